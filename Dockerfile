@@ -4,7 +4,7 @@
 FROM node:22-bookworm-slim AS node
 
 FROM rust:1.95-slim-bookworm AS build
-# RocksDB is compiled: make, a C++ compiler, libclang.
+# RocksDB is compiled from source and linked statically.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends g++ libclang-dev make \
  && rm -rf /var/lib/apt/lists/*
@@ -14,17 +14,19 @@ COPY --from=node /usr/local/lib/node_modules /usr/local/lib/node_modules
 RUN ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm
 WORKDIR /src
 COPY . .
+# For `messenger --version`: docker build --build-arg SOURCE_COMMIT=$(git rev-parse HEAD) .
+ARG SOURCE_COMMIT
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
     --mount=type=cache,target=/target,sharing=locked \
     export CARGO_TARGET_DIR=/target \
- && .ci/web \
+ && CI=true .ci/web \
  && cargo build --locked --release --workspace --bin messenger \
  && install -D -m 0755 --strip /target/release/messenger /out/messenger \
  && install -d -m 0700 /out/data \
  && install -d -m 0750 /out/secrets
 
 FROM debian:bookworm-slim
-# Backups go to stores whose certificates have to be believed.
+# Backups go to stores whose certificates must be verified.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates libstdc++6 \
  && rm -rf /var/lib/apt/lists/*
@@ -32,7 +34,7 @@ COPY --from=build /out/messenger /usr/local/bin/messenger
 COPY --from=build --chown=10001:10001 /out/data /var/lib/messenger
 # A volume that is mounted here for the first time belongs to the same user.
 COPY --from=build --chown=10001:10001 /out/secrets /etc/messenger/secrets
-# A number, so that whoever runs the image can see that it is not root.
+# A number, so that an orchestrator can verify that it is not root.
 USER 10001:10001
 WORKDIR /var/lib/messenger
 ENV MESSENGER_CONFIG=/etc/messenger/node.toml \
@@ -42,9 +44,9 @@ ENV MESSENGER_CONFIG=/etc/messenger/node.toml \
 VOLUME ["/var/lib/messenger"]
 # For clients, for other nodes, for operators.
 EXPOSE 7401 7501 7601
-# SIGTERM drains; it takes at most some 20 s, so stop it with a minute's patience.
+# SIGTERM drains; that takes up to about 20 s, so allow a stop timeout of one minute.
 STOPSIGNAL SIGTERM
-# Whoever restarts what is unhealthy must not do so to a node that waits for others.
+# Liveness, not readiness: a node that is waiting for its peers must not be restarted.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=120s --retries=3 CMD ["messenger", "health", "--live"]
 ENTRYPOINT ["messenger"]
 CMD ["serve"]

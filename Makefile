@@ -1,13 +1,13 @@
-# Two commands do everything, set-up included: `make run` and `make test`. The rest is for those who work on it.
+# `make run` and `make test` install what they need. `make help` lists the other targets; docs/development.md explains them.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 
-# Outside the clone, so that RocksDB is compiled once per machine whichever clone builds; one profile for all of it.
+# Outside the clone, so that dependencies are compiled once per machine.
 export CARGO_TARGET_DIR ?= $(HOME)/.cache/messenger/target
 export PATH := $(PATH):$(HOME)/.cargo/bin
 
-# A compiler cache helps where there is one; a compiler that was chosen already stays. (CC and CXX are make's own defaults.)
+# Use ccache if it is installed, unless the caller has chosen a compiler.
 ifneq ($(shell command -v ccache 2>/dev/null),)
 ifeq ($(origin CC),default)
 export CC := ccache gcc
@@ -18,43 +18,62 @@ endif
 endif
 
 MESSENGER := $(CARGO_TARGET_DIR)/debug/messenger
-RELEASE := $(CARGO_TARGET_DIR)/release/messenger
+OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 
-# It looks into the clone that it is told of; the one that it was built in may be gone.
+# Names this clone, because the binary may have been built in another one that no longer exists.
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
-.PHONY: help run test chaos chaos-long release bench bench-grow screenshots conformance fuzz lint format build setup
+.PHONY: help setup web build run check test test-clients lint format wasm generate chaos chaos-long prove release release-pgo deb \
+  bench bench-grow screenshots conformance fuzz
 
-help: ## this list
+help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
 
 setup:
 	@.ci/setup
 
-.PHONY: web
-web: ## the web client's files, which become part of the binary
+web: ## build the web client, which is embedded in the binary
 	@.ci/web
 
-build: setup web ## the binary alone
+build: setup web ## build the unoptimized binary
 	@cargo build --locked --workspace --bin messenger
 
-run: build ## builds and starts a local cluster of three nodes, and says how to try it
+ifeq ($(RELEASE),1)
+run: release
+	@exec "$(OPTIMISED)" dev
+else
+run: build ## build and start a local cluster of three nodes (RELEASE=1: the optimized binary)
+	@echo "This is an unoptimized build, about a quarter as fast as a release. For full speed, use: make run RELEASE=1"
 	@exec "$(MESSENGER)" dev
+endif
 
-# The binary comes with the tests' own dependency features, so nothing is compiled twice.
-test: setup web ## all tests
-	@.ci/servers
-	@cargo build --locked --workspace --all-targets
-	@export MESSENGER_BIN="$(MESSENGER)" failed=0; \
-		cargo test --locked --workspace --no-fail-fast || failed=1; \
-		.ci/clients || failed=1; \
-		exit $$failed
+check: ## before a commit: format, lint, and test the crates that changed (BASE=commit: since that commit)
+	@.ci/check
 
-.PHONY: test-clients
-test-clients: build ## those of the TypeScript SDK and the web client alone, in Node.js and Chromium
+test: $(if $(CRATE),setup web) ## run all tests (CRATE=gateway FILTER=pins: only some Rust tests)
+	@$(if $(CRATE),.ci/rust-tests $(CRATE) -- $(FILTER),.ci/test)
+
+test-clients: build ## test the TypeScript SDK and the web client, in Node.js and Chromium
+	@.ci/tools
 	@MESSENGER_BIN="$(MESSENGER)" .ci/clients
 
-chaos: setup ## ten minutes of broken nodes, disks, clocks and networks, and whether every promise was kept
+lint: setup web ## check formatting, lints, types and links; with cargo-deny also licences and advisories
+	@.ci/lint
+	@if cargo deny --version >/dev/null 2>&1; then cargo deny --locked check; \
+	else . .ci/lib; skip "licences and advisories" "cargo-deny is not installed (cargo install cargo-deny --locked)"; fi
+
+format: ## format the Rust sources
+	@cargo fmt --all
+
+wasm: ## rebuild the committed WebAssembly module after a change to client/ or proto/
+	@client/wasm/build
+
+generate: build ## regenerate the route table in docs/api.md and the SDK's API types
+	@UPDATE_DOCS=1 .ci/rust-tests gateway -- route_table
+	@.ci/npm sdk/typescript
+	@MESSENGER_BIN="$(MESSENGER)" npm --silent --prefix sdk/typescript run generate
+
+chaos: setup ## inject faults into nodes, disks, clocks and networks for about ten minutes, and check every invariant
 	@cargo build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) run --for 6m
 
@@ -62,47 +81,41 @@ chaos-long: setup ## the same for two hours
 	@cargo build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) run --for 2h
 
-.PHONY: prove
-prove: setup ## mistakes made on purpose, and whether each is noticed
+prove: setup ## inject known bugs, and check that the fault tests detect each one
 	@cargo build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) prove
 
-release: setup web ## the binary to install: optimised as a whole
-	@cargo build --locked --release --workspace --bin messenger
-	@echo "built $(RELEASE)"
+# A release must run on other machines, so it never links the prebuilt RocksDB.
+release release-pgo: export ROCKSDB_COMPILE := 1
 
-.PHONY: release-pgo
-release-pgo: setup web ## the same, arranged by what a loaded cluster runs: a tenth faster, and built twice
+release: web ## build the optimized binary, with RocksDB compiled from source and linked statically
+	@.ci/setup release
+	@cargo build --locked --release --workspace --bin messenger
+	@echo "built $(OPTIMISED)"
+
+release-pgo: web ## the same with profile-guided optimization: about 10 % faster, and built twice
+	@.ci/setup release
 	@node/scripts/pgo.sh
 
-# BINARY= takes one that is there, and builds none.
-.PHONY: deb
-deb: $(if $(BINARY),,release) ## a Debian package: binary, systemd unit, manual pages, completions
-	@deploy/debian/build.sh "$(or $(BINARY),$(RELEASE))" "$(CARGO_TARGET_DIR)/debian"
+deb: $(if $(BINARY),,release) ## build a Debian package (BINARY=path: from an existing binary)
+	@deploy/debian/build.sh "$(or $(BINARY),$(OPTIMISED))" "$(CARGO_TARGET_DIR)/debian"
 
-bench: release ## measures sending beside etcd and NATS, in three minutes
-	@exec node/scripts/bench.sh "$(RELEASE)"
+bench: release ## compare sending with etcd and NATS (three minutes)
+	@exec node/scripts/bench.sh "$(OPTIMISED)"
 
-bench-grow: release ## measures a cluster that grows and shrinks with a million messages, under load
-	@exec node/scripts/grow.py "$(RELEASE)"
+bench-grow: release ## measure a cluster with a million messages while it grows and shrinks under load
+	@exec node/scripts/grow.py "$(OPTIMISED)"
 
-screenshots: release ## pictures of the console under load, docs/console.png among them (needs Chromium)
+screenshots: release ## capture the console under load, including docs/console.png (needs Chromium)
+	@.ci/setup
 	@mkdir -p "$(CARGO_TARGET_DIR)/screenshots"
-	@MESSENGER_BIN="$(RELEASE)" MESSENGER_SCREENSHOTS="$(CARGO_TARGET_DIR)/screenshots" \
-	  cargo test --locked --workspace --test console signs_in -- --nocapture
+	@MESSENGER_BIN="$(OPTIMISED)" MESSENGER_SCREENSHOTS="$(CARGO_TARGET_DIR)/screenshots" \
+	  .ci/rust-tests tests -- console::an_operator_signs_in --nocapture
 	@cp "$(CARGO_TARGET_DIR)/screenshots/console.png" docs/console.png
 
-conformance: build ## generated clients, and every route asked what its description allows and forbids (tools from npm and PyPI)
+conformance: build ## test generated clients, and every route against its description (installs tools from npm and PyPI)
 	@exec node/scripts/conformance.sh "$(MESSENGER)"
 
-fuzz: setup ## ten minutes of bytes that are not quite what peers and clients send
-	@FUZZ_SECONDS=300 cargo test --locked --workspace --test fuzz -- --nocapture
-	@FUZZ_SECONDS=300 cargo test --locked --workspace --lib -- --nocapture no_text_upsets_the_reader
-
-lint: setup ## formatting, lints, types of scripts, licences and advisories
-	@.ci/lint
-	@if cargo deny --version >/dev/null 2>&1; then cargo deny --locked check; \
-	else echo "lint: cargo-deny is not installed, so licences and advisories were not checked (cargo install cargo-deny --locked)"; fi
-
-format: ## formats the sources
-	@cargo fmt --all
+fuzz: setup ## fuzz the peer and client parsers for ten minutes
+	@FUZZ_SECONDS=300 .ci/rust-tests proto -- tests::fuzz:: --nocapture
+	@FUZZ_SECONDS=300 .ci/rust-tests realtime -- no_text_upsets_the_reader --nocapture

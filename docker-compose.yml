@@ -1,8 +1,8 @@
-# Three nodes in three zones, watched by Prometheus, Grafana and Jaeger, on one machine: to try it, not to rely on it.
+# Three nodes in three zones on one machine, with Prometheus, Grafana and Jaeger. For evaluation only, not for production.
 #
 #   docker compose up
 #
-# The first start builds the image and makes the cluster's secrets, in the volume `secrets`. Then, in another terminal:
+# The first start builds the image and generates the cluster's secrets in the `secrets` volume. Then, in another terminal:
 #
 #   docker compose exec node-1 messenger cluster status
 #   docker compose exec node-1 messenger token alice
@@ -18,12 +18,12 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # What --wait waits for.
+  # `docker compose up --wait` waits for this check.
   healthcheck: { test: ["CMD", "messenger", "health"], interval: 10s, timeout: 5s, start_period: 120s, retries: 3 }
   depends_on: { make-secrets: { condition: service_completed_successfully } }
 
 services:
-  # Makes the secrets that are missing, and ends. All nodes read the same.
+  # Generates any missing secrets and exits. All nodes share these secrets.
   make-secrets:
     <<: *node
     command: ["secrets", "--keys", "/etc/messenger/keys/dev.json", "--operators", "/etc/messenger/keys/operators.json"]
@@ -36,7 +36,7 @@ services:
 
   node-1:
     <<: *node
-    # Once, for all four.
+    # Builds the image once, for all three nodes and make-secrets.
     build: .
     pull_policy: build
     environment:
@@ -79,7 +79,7 @@ services:
 
   prometheus:
     image: prom/prometheus:v3.5.0
-    # Its own user, in the nodes' group: of the secrets that may read its credential alone.
+    # Runs as its own user in the nodes' group. Its credential is the only secret that the group can read.
     user: "65534:10001"
     ports: ["127.0.0.1:9090:9090"]
     depends_on: { make-secrets: { condition: service_completed_successfully } }

@@ -27,5 +27,5 @@ for (const entry of await readdir(dist, { recursive: true, withFileTypes: true }
 }
 console.log(`a first visit loads ${String(loadedFirst)} bytes`);
 if (loadedFirst > LOADED_FIRST_MAX) {
-  throw new Error(`that is more than ${String(LOADED_FIRST_MAX)}; if the WebAssembly is an old one, client/wasm/build compiles it`);
+  throw new Error(`the first visit exceeds the limit of ${String(LOADED_FIRST_MAX)} bytes; if the WebAssembly module is outdated, rebuild it with "make wasm"`);
 }

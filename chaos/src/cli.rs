@@ -32,7 +32,7 @@ use std::time::Duration;
 /// A round is no longer than this, so that each can be played again by itself.
 const ROUND_MAX: Duration = Duration::from_mins(2);
 
-/// Break a cluster on purpose, and hold everything its clients were told against what is there afterwards.
+/// Inject faults into a cluster and check the responses that clients received against its final state.
 #[derive(Debug, Parser)]
 #[command(name = "messenger-chaos", version, after_help = EXIT_STATUS)]
 struct Cli {
@@ -42,45 +42,46 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Commands {
-    /// Start clusters, load them, and strike them with faults
+    /// Start clusters, put them under load and inject faults
     #[command(after_help = format!("{RUN_EXAMPLES}\n\n{EXIT_STATUS}"))]
     Run(RunArgs),
-    /// Strike again with the faults of a round that was played, at the same moments
+    /// Replay the faults of an earlier round with the same timing
     #[command(after_help = format!("{REPLAY_EXAMPLES}\n\n{EXIT_STATUS}"))]
     Replay(ReplayArgs),
-    /// Find the fewest faults with which a run still ends as badly
+    /// Find the smallest set of faults that reproduces a failure
     #[command(after_help = SHRINK_EXAMPLES)]
     Shrink(ShrinkArgs),
-    /// Have nodes make mistakes on purpose, and see that each is noticed by the promise that it breaks
+    /// Inject known bugs into nodes and verify that the expected invariant detects each one
     #[command(after_help = PROVE_EXAMPLES)]
     Prove(ProveArgs),
-    /// Play whole clusters on one thread, where a seed always tells the same story
+    /// Simulate whole clusters on one thread, deterministically for each seed
     #[command(after_help = format!("{SIM_EXAMPLES}\n\n{SIM_STATUS}"))]
     Sim(SimArgs),
-    /// Play one seed in this process
+    /// Simulate one seed in this process
     #[command(hide = true)]
     Simulate {
-        /// Where everything lies
+        /// Working directory
         directory: PathBuf,
-        /// The seed
+        /// Random seed
         seed: u64,
-        /// Seconds
+        /// Duration in seconds
         length: u64,
-        /// The faults that strike
+        /// Faults to inject
         only: Option<Chosen>,
     },
-    /// Count the instructions or cache misses that a message costs a simulated cluster, by function; takes Valgrind, and an optimised build
+    /// Count instructions or cache misses per message in a simulated cluster, by function; requires Valgrind and an
+    /// optimised build
     Cost {
         #[command(flatten)]
         load: cost::Load,
-        /// Where the profile is kept, for programs that show one
+        /// Output directory for the profile, for use with profile viewers
         #[arg(long, value_name = "DIR", default_value = ".messenger/cost")]
         report: PathBuf,
     },
-    /// Send what `cost` counts, in this process
+    /// Send the load that `cost` measures, in this process
     #[command(hide = true)]
     Count {
-        /// Where everything lies
+        /// Working directory
         directory: PathBuf,
         #[command(flatten)]
         load: cost::Load,
@@ -91,29 +92,29 @@ enum Commands {
 
 #[derive(Debug, Args)]
 struct SimArgs {
-    /// The seeds to play: from the first up to the last, which is left out, or a single one
+    /// Seeds to simulate: a range that excludes its end, or a single seed
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     seeds: Range<u64>,
-    /// How long faults strike in each, by the simulated clock
+    /// Fault injection duration per seed, in simulated time
     #[arg(long = "for", value_name = "DURATION", value_parser = duration, default_value = "60s")]
     length: Duration,
-    /// Only these faults strike, by their numbers: 0,3,7, or none
+    /// Inject only the faults with these numbers, such as 0,3,7, or none
     #[arg(long, value_name = "NUMBERS")]
     only: Option<Chosen>,
-    /// Where all that is known of a seed that failed is kept
+    /// Output directory for the logs and records of failed seeds
     #[arg(long, value_name = "DIR", default_value = ".messenger/sim")]
     report: PathBuf,
 }
 
 #[derive(Debug, Args)]
 struct RunArgs {
-    /// What is to happen, see `list`; every scenario in turn, if none is named
+    /// Scenario to run, see `list` [default: all scenarios in sequence]
     #[arg(long, value_name = "NAME", value_parser = named)]
     scenario: Option<&'static Scenario>,
-    /// Decides what strikes, whom, and what clients do; a new one each time, if none is given
+    /// Seed that determines the faults, their targets and the client workload [default: random]
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// How long faults strike, in all; longer runs are played in rounds of two minutes at most
+    /// Total fault injection duration; long runs are split into rounds of up to two minutes
     #[arg(long = "for", value_name = "DURATION", value_parser = duration, default_value = "60s")]
     length: Duration,
     #[command(flatten)]
@@ -122,7 +123,7 @@ struct RunArgs {
 
 #[derive(Debug, Args)]
 struct ReplayArgs {
-    /// The `round.json` of that round
+    /// The `round.json` file of the round to replay
     file: PathBuf,
     #[command(flatten)]
     place: PlaceArgs,
@@ -130,16 +131,16 @@ struct ReplayArgs {
 
 #[derive(Debug, Args)]
 struct ShrinkArgs {
-    /// The `round.json` of a round in which a promise was broken
+    /// The `round.json` file of a round that violated an invariant
     #[arg(required_unless_present = "seed", conflicts_with = "seed")]
     file: Option<PathBuf>,
-    /// How often some of a round's faults are tried: real nodes do not always do the same
+    /// Attempts per subset of faults, because real nodes are not deterministic
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
     tries: u32,
-    /// The seed of a simulation that failed
+    /// Seed of a failed simulation
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// How long faults struck in it
+    /// Fault injection duration of that simulation
     #[arg(long = "for", value_name = "DURATION", value_parser = duration, default_value = "60s")]
     length: Duration,
     #[command(flatten)]
@@ -148,7 +149,7 @@ struct ShrinkArgs {
 
 #[derive(Debug, Args)]
 struct ProveArgs {
-    /// One mistake alone; every one in turn, if none is named
+    /// Bug to inject [default: all bugs in sequence]
     #[arg(long, value_name = "NAME", value_parser = mistake)]
     bug: Option<Bug>,
     #[command(flatten)]
@@ -157,33 +158,36 @@ struct ProveArgs {
 
 #[derive(Debug, Args)]
 struct PlaceArgs {
-    /// The `messenger` binary; the one beside this program, if none is given
+    /// Path of the `messenger` binary [default: next to this program]
     #[arg(long, value_name = "FILE", env = "MESSENGER_BIN")]
     messenger: Option<PathBuf>,
-    /// Where the report goes, and a folder for each round
+    /// Output directory for the report, with one subdirectory per round
     #[arg(long, value_name = "DIR", default_value = ".messenger/chaos")]
     report: PathBuf,
 }
 
 fn named(name: &str) -> Result<&'static Scenario, String> {
-    scenario(name).ok_or_else(|| "there is no such scenario; `messenger-chaos list` shows them".into())
+    scenario(name).ok_or_else(|| "unknown scenario; `messenger-chaos list` lists the scenarios".into())
 }
 
 fn mistake(name: &str) -> Result<Bug, String> {
     let names = || Bug::ALL.map(Bug::name).join(", ");
-    Bug::named(name).ok_or_else(|| format!("there is no such mistake; there are {}", names()))
+    Bug::named(name).ok_or_else(|| format!("unknown bug; expected one of {}", names()))
 }
 
 fn duration(text: &str) -> Result<Duration, String> {
     let read = text.parse::<jiff::SignedDuration>().ok().and_then(|length| Duration::try_from(length).ok());
-    read.filter(|length| length.as_secs() > 0).ok_or_else(|| "write 90s, 10m or 2h, and a second at least".into())
+    read.filter(|length| length.as_secs() > 0)
+        .ok_or_else(|| "expected a duration of at least one second, such as 90s, 10m or 2h".into())
 }
 
 fn seeds(text: &str) -> Result<Range<u64>, String> {
     let (first, end) = text.split_once("..").unwrap_or((text, ""));
-    let first: u64 = first.parse().map_err(|_| "write 0..100, or 17")?;
+    let first: u64 = first.parse().map_err(|_| "expected a range such as 0..100, or a seed such as 17")?;
     let end = if end.is_empty() { first.checked_add(1) } else { end.parse().ok() };
-    end.filter(|end| *end > first).map(|end| first..end).ok_or_else(|| "write 0..100, or 17".into())
+    end.filter(|end| *end > first)
+        .map(|end| first..end)
+        .ok_or_else(|| "expected a range such as 0..100, or a seed such as 17".into())
 }
 
 /// Runs the command line of this process.
@@ -250,7 +254,7 @@ fn run(args: &RunArgs) -> Result<Verdict, Box<dyn Error>> {
 fn read(file: &Path) -> Result<(String, Seed, Vec<Planned>), Box<dyn Error>> {
     let text = fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))?;
     let planned = serde_json::from_str(&text).ok().and_then(|round| report::planned(&round));
-    Ok(planned.ok_or_else(|| format!("{} is no round's file, or not all of it", file.display()))?)
+    Ok(planned.ok_or_else(|| format!("{} is not a complete round file", file.display()))?)
 }
 
 fn replay(args: &ReplayArgs) -> Result<Verdict, Box<dyn Error>> {
@@ -269,7 +273,7 @@ fn shorten(args: &ShrinkArgs) -> Result<Verdict, Box<dyn Error>> {
     let Some(file) = &args.file else {
         let story = Story { seed: Seed(args.seed.unwrap_or_default()), length: args.length, only: None };
         let Some(shortest) = sim::shorten(&story)? else {
-            println!("nothing is wrong with it");
+            println!("the seed does not fail");
             return Ok(Verdict::Kept);
         };
         println!("{} {shortest}", called::program());
@@ -298,7 +302,7 @@ fn shorten(args: &ShrinkArgs) -> Result<Verdict, Box<dyn Error>> {
         shrink(all, &mut breaks)?;
     }
     let Some(worst) = worst else {
-        println!("no promise was broken in {} rounds with all of its faults", args.tries);
+        println!("no invariant was violated in {} rounds with all of the faults", args.tries);
         return Ok(Verdict::Kept);
     };
     println!("{} replay {}", called::program(), worst.display());
@@ -308,7 +312,7 @@ fn shorten(args: &ShrinkArgs) -> Result<Verdict, Box<dyn Error>> {
 fn prove(args: &ProveArgs) -> Result<Verdict, Box<dyn Error>> {
     let about = args.place.prepare()?;
     let mut verdict = Verdict::Kept;
-    let mut table = format!("{about}\n\n| mistake | the promise that it breaks | noticed after |\n|---|---|---|\n");
+    let mut table = format!("{about}\n\n| bug | violated invariant | detected after |\n|---|---|---|\n");
     for scene in proof::SCENES.iter().filter(|scene| args.bug.is_none_or(|bug| bug == scene.bug)) {
         let logs = args.place.report.join(format!("proof-{}", scene.bug));
         fs::create_dir_all(&logs)?;
@@ -316,13 +320,13 @@ fn prove(args: &ProveArgs) -> Result<Verdict, Box<dyn Error>> {
         let proof = scene.passes(&logs).and_then(|()| scene.catches(&logs));
         let noticed = match &proof {
             Ok((found, after)) => {
-                println!("noticed after {:.1} s: {}", after.as_secs_f64(), found.what);
+                println!("detected after {:.1} s: {}", after.as_secs_f64(), found.what);
                 format!("{:.1} s", after.as_secs_f64())
             }
             Err(why) => {
                 verdict = Verdict::Broken;
-                println!("{why}\nthe logs of the nodes are in {}", logs.display());
-                println!("again with: {} prove --bug {}", called::program(), scene.bug);
+                println!("{why}\nthe node logs are in {}", logs.display());
+                println!("reproduce with: {} prove --bug {}", called::program(), scene.bug);
                 "not proved".to_owned()
             }
         };
@@ -337,17 +341,17 @@ impl PlaceArgs {
     fn prepare(&self) -> Result<String, Box<dyn Error>> {
         let beside = std::env::current_exe()?.with_file_name("messenger");
         let messenger = fs::canonicalize(self.messenger.as_ref().unwrap_or(&beside))
-            .map_err(|error| format!("no messenger binary, say where by --messenger: {error}"))?;
+            .map_err(|error| format!("cannot find the messenger binary; specify it with --messenger: {error}"))?;
         let version = Command::new(&messenger).arg("--version").output();
         let version = version.map_err(|error| format!("{}: {error}", messenger.display()))?;
         let version = String::from_utf8_lossy(&version.stdout).trim().to_owned();
         if !version.starts_with("messenger ") {
-            return Err(format!("{} is no messenger binary", messenger.display()).into());
+            return Err(format!("{} is not a messenger binary", messenger.display()).into());
         }
         binary::choose(messenger);
         room(&self.report)?;
         let cores = std::thread::available_parallelism()?;
-        Ok(format!("{version}, three nodes on one machine of {cores} cores."))
+        Ok(format!("{version}, three nodes on one machine with {cores} cores."))
     }
 }
 
@@ -377,10 +381,10 @@ fn play(place: &Path, name: &str, seed: Seed, command: &str, plan: &Plan) -> Res
         println!("{complaint}");
     }
     if played.verdict() > Verdict::Kept {
-        println!("again with: {again}");
+        println!("reproduce with: {again}");
         // With no fault in it there is nothing to strike with again.
         if !played.round.faults.is_empty() {
-            println!("       or: {} replay {}", called::program(), own.join("round.json").display());
+            println!("            or: {} replay {}", called::program(), own.join("round.json").display());
         }
     }
     Ok(played)
@@ -388,7 +392,7 @@ fn play(place: &Path, name: &str, seed: Seed, command: &str, plan: &Plan) -> Res
 
 fn conclude(report: &Path, played: &[Played]) -> Verdict {
     let worst = played.iter().map(Played::verdict).max().unwrap_or(Verdict::Void);
-    println!("\n{} rounds, promises: {}; see {}", played.len(), worst.text(), report.display());
+    println!("\n{} rounds, invariants: {}; see {}", played.len(), worst.text(), report.display());
     worst
 }
 

@@ -55,7 +55,7 @@ pub fn conclude(record: &Record) {
     }
     let Conclusion { violations, idle, .. } = &conclusion;
     assert!(violations.is_empty(), "{} violations:\n{}", violations.len(), conclusion.shown().join("\n"));
-    assert!(idle.is_empty(), "the load never got going: {idle:?}");
+    assert!(idle.is_empty(), "parts of the workload made no progress: {idle:?}");
 }
 
 /// Parts of the load of which nothing came.

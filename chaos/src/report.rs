@@ -78,10 +78,11 @@ impl Played {
     pub fn complaints(&self) -> Vec<String> {
         let mut complaints = match &self.round.conclusion {
             Ok(conclusion) if !conclusion.idle.is_empty() => {
-                [conclusion.shown(), vec![format!("the load never got going: {:?}", conclusion.idle)]].concat()
+                [conclusion.shown(), vec![format!("parts of the workload made no progress: {:?}", conclusion.idle)]]
+                    .concat()
             }
             Ok(conclusion) => conclusion.shown(),
-            Err(why) => vec![format!("the round broke off: {why}")],
+            Err(why) => vec![format!("the round aborted: {why}")],
         };
         complaints.extend(self.round.late().into_iter().map(|(fault, gap)| {
             let bound = fault.kind.bound.unwrap_or_default().as_secs();
@@ -125,17 +126,17 @@ pub fn write(about: &str, played: &[Played]) -> String {
         // Text can always be added to text.
         let _written = writeln!(text, "{line}");
     };
-    say(format_args!("# What the cluster went through\n\n{about}\n"));
-    say(format_args!("{} rounds, {faults} faults. Promises: {}.\n", played.len(), worst.text()));
+    say(format_args!("# Chaos test report\n\n{about}\n"));
+    say(format_args!("{} rounds, {faults} faults. Invariants: {}.\n", played.len(), worst.text()));
     say(format_args!(
-        "| scenario | faults | longest wait for a thread | promises | again with |\n|---|---|---|---|---|"
+        "| scenario | faults | longest wait for a thread | invariants | reproduce with |\n|---|---|---|---|---|"
     ));
     for played in played {
         let longest = played.round.longest_gaps().into_iter().max().unwrap_or_default().as_secs_f64();
         let (faults, verdict) = (played.round.faults.len(), played.verdict().text());
         say(format_args!("| {} | {faults} | {longest:.1} s | {verdict} | `{}` |", played.scenario, played.command));
     }
-    say(format_args!("\n## What was checked\n\n| promise | broken |\n|---|---|"));
+    say(format_args!("\n## What was checked\n\n| invariant | violations |\n|---|---|"));
     let of = |played: &Played| Some((played.scenario.clone(), played.round.conclusion.as_ref().ok()?.clone()));
     let judged: Vec<_> = played.iter().filter_map(of).collect();
     for (promise, _) in INVARIANTS {
@@ -149,7 +150,7 @@ pub fn write(about: &str, played: &[Played]) -> String {
         scenarios.insert("none");
     }
     let columns = scenarios.iter().copied().collect::<Vec<_>>().join(" | ");
-    say(format_args!("\n| over | {columns} | in all |\n|---|{}--:|", "--:|".repeat(scenarios.len())));
+    say(format_args!("\n| checked | {columns} | total |\n|---|{}--:|", "--:|".repeat(scenarios.len())));
     // All rounds count the same things.
     for (at, (what, _)) in judged.first().iter().flat_map(|(_, judged)| judged.counts.iter().enumerate()) {
         let count = |wanted: Option<&str>| -> usize {
@@ -161,16 +162,11 @@ pub fn write(about: &str, played: &[Played]) -> String {
     }
     for played in played {
         say(format_args!("\n## {}, seed {}\n", played.scenario, played.seed.0));
-        say(format_args!(
-            "![Messages accepted and how long they took, over the faults]({}/timeline.svg)\n",
-            played.folder
-        ));
+        say(format_args!("![Accepted messages and latency during the faults]({}/timeline.svg)\n", played.folder));
         for complaint in played.complaints() {
             say(format_args!("- {complaint}"));
         }
-        say(format_args!(
-            "\n| at | what happened | whole again after | longest wait for a thread |\n|---|---|---|---|"
-        ));
+        say(format_args!("\n| at | fault | recovered after | longest wait for a thread |\n|---|---|---|---|"));
         for (fault, gap) in played.round.faults.iter().zip(played.round.longest_gaps()) {
             let whole = fault
                 .whole

@@ -128,7 +128,7 @@ async fn record(
     let strike = async |stage: &Stage, threads: &Arc<[Thread]>| {
         let probe = AvailabilityProbe::start(stage, "user-0", threads, PROBE_INTERVAL);
         strike(testbed, stage, plan, faults).await;
-        println!("{:>7.1} s  the cluster is left alone, and all is read from every node", stage.clock.now().seconds());
+        println!("{:>7.1} s  fault injection finished; reading all data from every node", stage.clock.now().seconds());
         felt = probe.stop().await;
     };
     let mut record = run::record_while(testbed.cluster.endpoints(), SHAPE, seed, strike).await;

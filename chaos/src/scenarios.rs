@@ -86,33 +86,33 @@ pub struct Scenario {
 pub const SCENARIOS: [Scenario; 11] = [
     Scenario { name: "kill", about: "nodes are killed, one at a time and all at once", kinds: &["kill", "kill-all"] },
     Scenario { name: "restart", about: "nodes are restarted one by one, as for an upgrade", kinds: &["restart"] },
-    Scenario { name: "power", about: "the power fails, and what was not synced is gone", kinds: &["power"] },
-    Scenario {
-        name: "pause",
-        about: "nodes stand still, and go on as if nothing had been",
-        kinds: &["freeze", "pause"],
-    },
+    Scenario { name: "power", about: "power fails and unsynced data is lost", kinds: &["power"] },
+    Scenario { name: "pause", about: "nodes are paused and resumed", kinds: &["freeze", "pause"] },
     Scenario {
         name: "disk",
-        about: "disks do not answer, are full, refuse what is written, or give back something else",
+        about: "disks stall, fill up, reject writes or return corrupt data",
         kinds: &["stalled-disk", "full-disk", "broken-disk", "damage"],
     },
-    Scenario { name: "clock", about: "clocks are stepped, ahead and back", kinds: &["clock"] },
+    Scenario { name: "clock", about: "clocks jump forward and backward", kinds: &["clock"] },
     Scenario {
         name: "partition",
-        about: "nodes do not reach each other, both ways or one",
+        about: "nodes are partitioned, in one or both directions",
         kinds: &["apart", "deaf", "mute", "one-way"],
     },
-    Scenario { name: "network", about: "the network is slow, and forgets connections", kinds: &["slow", "half-open"] },
-    Scenario { name: "flood", about: "more is sent than the cluster can take", kinds: &["flood"] },
+    Scenario {
+        name: "network",
+        about: "the network is slow and silently drops connections",
+        kinds: &["slow", "half-open"],
+    },
+    Scenario { name: "flood", about: "the load exceeds the cluster's capacity", kinds: &["flood"] },
     Scenario {
         name: "guest",
-        about: "nodes join, and leave or die, while others are in trouble",
+        about: "nodes join, leave or fail while other nodes have faults",
         kinds: &["guest", "guest-power"],
     },
     Scenario {
         name: "mixed",
-        about: "any of it, one after the other",
+        about: "all fault kinds, one after another",
         kinds: &[
             "kill",
             "kill-all",

@@ -28,7 +28,8 @@ impl FromStr for Chosen {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let given = if text == "none" { "" } else { text };
         let numbers = given.split(',').filter(|_| !given.is_empty()).map(str::parse);
-        let mut numbers: Vec<usize> = numbers.collect::<Result<_, _>>().map_err(|_| "write 0,3,7, or none")?;
+        let mut numbers: Vec<usize> =
+            numbers.collect::<Result<_, _>>().map_err(|_| "expected fault numbers such as 0,3,7, or none")?;
         numbers.sort_unstable();
         numbers.dedup();
         Ok(Self(numbers))

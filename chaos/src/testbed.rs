@@ -83,7 +83,7 @@ fn keep_logs(cluster: &Cluster, logs: &Path) {
     for node in cluster.nodes() {
         let kept = std::fs::copy(cluster.node_directory(node).join("log"), logs.join(format!("node-{node}.log")));
         if let Err(error) = kept {
-            eprintln!("the log of node {node} is not kept: {error}");
+            eprintln!("cannot save the log of node {node}: {error}");
         }
     }
 }

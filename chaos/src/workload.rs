@@ -51,7 +51,7 @@ impl Seed {
             Ok(given) => given.parse().expect("CHAOS_SEED is a number"),
             Err(_) => rand::rng().random(),
         };
-        println!("again with: CHAOS_SEED={seed} cargo test --workspace --test {test}");
+        println!("reproduce with: CHAOS_SEED={seed} cargo test --workspace --test faults {test}::");
         Self(seed)
     }
 

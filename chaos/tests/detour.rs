@@ -24,6 +24,7 @@ async fn threads(cluster: &Cluster) -> BTreeMap<u16, String> {
 
 #[test]
 fn every_node_reaches_every_thread_while_one_way_is_closed() {
+    let _shared = crate::MACHINE.blocking_read();
     let logs = tempfile::tempdir().expect("a temporary directory");
     let done = testbed::visit(Size::default(), Environment::new(), logs.path(), async |testbed| {
         let threads = threads(&testbed.cluster).await;

@@ -6,13 +6,9 @@ use messenger_chaos::run;
 use messenger_chaos::workload::{Seed, Shape, rounds};
 use messenger_tests::cluster::{Cluster, Size};
 use std::sync::Arc;
-use tokio::sync::Mutex;
-
-/// One cluster at a time: beside a second one under load, a busy machine gets neither anywhere.
-static TURN: Mutex<()> = Mutex::const_new(());
 
 async fn survive(fault: Fault<'_>, times: usize) {
-    let _turn = TURN.lock().await;
+    let _alone = crate::MACHINE.write().await;
     let seed = Seed::choose("kill");
     let cluster = Arc::new(Cluster::start(Size::default()));
     let record = run::record(&cluster, Shape::default(), seed, &vec![fault; rounds(times)]).await;

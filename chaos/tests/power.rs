@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_nodes_lose_what_they_had_not_synced() {
+    let _shared = crate::MACHINE.read().await;
     let seed = Seed::choose("power");
     let cluster = Arc::new(Cluster::start_with(Size::default(), power::disks_in));
     let disks = Disks::of(&cluster);
@@ -38,6 +39,7 @@ fn note(cluster: &Cluster, node: u16) -> PathBuf {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn disks_that_only_say_they_have_synced_are_found_out() {
     const SENDS: u64 = 50;
+    let _shared = crate::MACHINE.read().await;
     let seed = Seed::choose("power");
     let cluster = Cluster::start_with(Size::default(), power::disks_in);
     let disks = Disks::of(&cluster);

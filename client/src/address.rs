@@ -61,7 +61,7 @@ impl FromStr for ServerUrl {
             None => (text, None),
             Some(("http", rest)) => (rest, None),
             Some(("https", rest)) => (rest, Some(Trust::default())),
-            Some(_) => return Err(invalid("only http:// and https:// are spoken here")),
+            Some(_) => return Err(invalid("only http:// and https:// are supported")),
         };
         let rest = rest.strip_suffix('/').unwrap_or(rest);
         let parsed: http::uri::Authority =
@@ -70,7 +70,7 @@ impl FromStr for ServerUrl {
             return Err(invalid("expected http://host:port or https://host:port"));
         }
         let authority = match parsed.port() {
-            Some(port) if port.as_u16() == 0 => return Err(invalid("port 0 cannot be connected to")),
+            Some(port) if port.as_u16() == 0 => return Err(invalid("port 0 is not valid")),
             Some(_) => rest.to_owned(),
             None if rest.contains(':') && !rest.ends_with(']') => return Err(invalid("the port is not a number")),
             None => format!("{rest}:{}", if trust.is_some() { 443 } else { 80 }),
@@ -106,7 +106,7 @@ impl Servers {
     /// [`InvalidServer`] when there is none.
     pub fn new(all: Vec<ServerUrl>) -> Result<Self, InvalidServer> {
         if all.is_empty() {
-            return Err(InvalidServer { text: String::new(), reason: "name at least one server" });
+            return Err(InvalidServer { text: String::new(), reason: "specify at least one server" });
         }
         Ok(Self { all: all.into(), favourite: Arc::new(AtomicUsize::new(0)) })
     }

@@ -46,7 +46,7 @@ pub trait Sender {
             if files.is_empty() {
                 return self.send(readers, thread, draft).await;
             }
-            Err(ClientError::Protocol("this program sends no messages with files".into()))
+            Err(ClientError::Protocol("this program does not support messages with files".into()))
         }
     }
 }
@@ -151,7 +151,8 @@ impl Answer {
 }
 
 pub(crate) fn key_value(key: &str) -> Result<HeaderValue, ClientError> {
-    HeaderValue::from_str(key).map_err(|_| ClientError::Protocol("the idempotency key is no header value".into()))
+    HeaderValue::from_str(key)
+        .map_err(|_| ClientError::Protocol("the idempotency key is not a valid header value".into()))
 }
 
 pub(crate) fn json_text<T: Serialize>(value: &T) -> Result<String, ClientError> {

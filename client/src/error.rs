@@ -66,7 +66,7 @@ impl Problem {
             None => Self {
                 status,
                 code: format!("http_{status}"),
-                title: format!("The server answered {status}"),
+                title: format!("The server returned status {status}"),
                 detail: plain_text(body).unwrap_or_default(),
                 trace_id: None,
                 errors: Vec::new(),
@@ -173,16 +173,16 @@ pub enum ClientError {
         reason: String,
     },
     /// No answer before the deadline: the outcome is unknown.
-    #[error("no answer within {} s", seconds(*.0))]
+    #[error("no response within {} s", seconds(*.0))]
     TimedOut(Duration),
     /// The answer is not what the contract says.
-    #[error("not understood: {0}")]
+    #[error("protocol error: {0}")]
     Protocol(String),
     /// No token could be had.
     #[error("no token: {0}")]
     Token(String),
     /// Too many sends are waiting already.
-    #[error("too many sends are waiting")]
+    #[error("too many sends are queued")]
     Full,
     /// The client was closed.
     #[error("the connection was closed: {0}")]
@@ -275,7 +275,7 @@ mod tests {
         let problem = Problem::from_answer(502, None, &Bytes::from_static(b"<html>"));
         assert_eq!((problem.code.as_str(), problem.detail.as_str()), ("http_502", ""));
         let text = Problem::from_answer(400, None, &Bytes::from_static(b"This port speaks https.\n"));
-        assert_eq!(text.to_string(), "The server answered 400 (http_400): This port speaks https.");
+        assert_eq!(text.to_string(), "The server returned status 400 (http_400): This port speaks https.");
         assert!(problem.retryable() && problem.may_have_had_effects());
         assert!(!Problem::from_answer(404, None, &Bytes::new()).retryable());
     }
@@ -284,7 +284,7 @@ mod tests {
     fn a_deadline_is_told_in_seconds() {
         for (millis, text) in [(10_000, "10"), (500, "0.5"), (1_250, "1.25"), (0, "0")] {
             let error = ClientError::TimedOut(Duration::from_millis(millis));
-            assert_eq!(error.to_string(), format!("no answer within {text} s"));
+            assert_eq!(error.to_string(), format!("no response within {text} s"));
         }
     }
 

@@ -17,7 +17,7 @@ use std::borrow::Cow;
 
 /// The text was no frame.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("not a frame ({t}): {reason}")]
+#[error("invalid frame ({t}): {reason}")]
 pub struct InvalidFrame {
     t: String,
     reason: String,
@@ -331,9 +331,10 @@ impl Incoming {
             },
             "error" => ServerFrame::Error {
                 request_id: head.request_id.as_ref().map(|id| id.clone().into_owned()),
-                problem: Problem::parse(text.as_bytes())
-                    .map(Box::new)
-                    .ok_or_else(|| InvalidFrame { t: t.to_owned(), reason: "no problem document".into() })?,
+                problem: Problem::parse(text.as_bytes()).map(Box::new).ok_or_else(|| InvalidFrame {
+                    t: t.to_owned(),
+                    reason: "the problem document is missing".into(),
+                })?,
             },
             "subscribed" => ServerFrame::Subscribed { request_id: required(head.request_id.as_ref(), t)? },
             "ping" => ServerFrame::Ping,
@@ -350,7 +351,7 @@ fn body_borrowed<'a, T: Deserialize<'a>>(text: &'a str) -> Result<T, InvalidFram
 fn required(request_id: Option<&Cow<'_, str>>, t: &str) -> Result<String, InvalidFrame> {
     request_id
         .map(|id| id.clone().into_owned())
-        .ok_or_else(|| InvalidFrame { t: t.to_owned(), reason: "no request_id".into() })
+        .ok_or_else(|| InvalidFrame { t: t.to_owned(), reason: "request_id is missing".into() })
 }
 
 fn receipt(kind: ReceiptKind, t: &str, text: &str) -> Result<ServerFrame, InvalidFrame> {

@@ -107,8 +107,10 @@ impl Connection {
     fn request(&self, call: &Call) -> Result<Request<Full<Bytes>>, TransportError> {
         let mut request = Request::new(Full::new(call.body.clone()));
         *request.method_mut() = call.method.clone();
-        *request.uri_mut() =
-            call.target.parse().map_err(|_| TransportError::NotSent(format!("{:?} is not a path", call.target)))?;
+        *request.uri_mut() = call
+            .target
+            .parse()
+            .map_err(|_| TransportError::NotSent(format!("{:?} is not a valid path", call.target)))?;
         let headers = request.headers_mut();
         headers.insert(HOST, self.host.clone());
         if !call.body.is_empty() && !call.is_bare {

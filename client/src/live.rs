@@ -104,7 +104,7 @@ impl fmt::Display for EndReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Replaced => f.write_str("this device connected elsewhere"),
-            Self::Unauthenticated(detail) => write!(f, "the token is not accepted: {detail}"),
+            Self::Unauthenticated(detail) => write!(f, "the token was rejected: {detail}"),
             Self::Refused(problem) => problem.fmt(f),
             Self::Protocol(detail) => f.write_str(detail),
         }

@@ -300,7 +300,7 @@ impl Task {
                 },
                 () = until(wake) => {}
                 () = sleep_until(connected.silent_at), if connected.parked.is_none() => {
-                    return Over::Broken("the server fell silent".into());
+                    return Over::Broken("the server stopped responding".into());
                 }
             }
         }

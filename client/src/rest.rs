@@ -361,7 +361,7 @@ impl Caller for Rest {
 /// The `Authorization` header of a token.
 pub(crate) fn bearer(token: &str) -> Result<HeaderValue, ClientError> {
     let mut value = HeaderValue::from_str(&format!("Bearer {token}"))
-        .map_err(|_| ClientError::Token("it holds characters no header can".into()))?;
+        .map_err(|_| ClientError::Token("it contains characters that are not allowed in a header".into()))?;
     value.set_sensitive(true);
     Ok(value)
 }

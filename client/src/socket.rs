@@ -146,7 +146,7 @@ impl Socket {
                     return Err(CloseReason { code: Some(frame.code.into()), reason: frame.reason.to_string() });
                 }
                 Some(Ok(WsMessage::Close(None))) => return Err(CloseReason::broken("closed without a code")),
-                Some(Ok(WsMessage::Binary(_))) => return Err(CloseReason::broken("a binary frame came")),
+                Some(Ok(WsMessage::Binary(_))) => return Err(CloseReason::broken("unexpected binary frame")),
                 // Protocol-level pings are answered by the library.
                 Some(Ok(WsMessage::Ping(_) | WsMessage::Pong(_) | WsMessage::Frame(_))) => {}
                 Some(Err(e)) => return Err(CloseReason::broken(e.to_string())),

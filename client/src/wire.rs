@@ -22,7 +22,7 @@ use tokio_util::either::Either;
 
 /// Authorities that can't be believed as they are.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("not certificates of authorities: {0}")]
+#[error("invalid CA certificates: {0}")]
 pub struct InvalidTrust(String);
 
 /// Which authorities' word counts when a server says who it is.
@@ -69,7 +69,7 @@ impl Trust {
             roots.add(certificate).map_err(|error| InvalidTrust(error.to_string()))?;
         }
         if roots.is_empty() {
-            return Err(InvalidTrust("there is none".into()));
+            return Err(InvalidTrust("no certificate found".into()));
         }
         config(roots).map(Self::Only).map_err(InvalidTrust)
     }
@@ -79,7 +79,7 @@ impl Trust {
             let mut roots = RootCertStore::empty();
             roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
             if roots.is_empty() {
-                return Err("the system has no authorities to believe; name one with a CA file".into());
+                return Err("the system has no trusted CA certificates; specify a CA file".into());
             }
             config(roots)
         });
@@ -104,7 +104,7 @@ pub(crate) type Wire = Either<TcpStream, Box<TlsStream<TcpStream>>>;
 /// # Errors
 /// [`TransportError::NotSent`].
 pub(crate) async fn open(server: &ServerUrl, limit: Duration) -> Result<Wire, TransportError> {
-    let late = |_| TransportError::NotSent(format!("no connection within {} s", limit.as_secs_f32()));
+    let late = |_| TransportError::NotSent(format!("connection timed out after {} s", limit.as_secs_f32()));
     timeout(limit, dial(server)).await.map_err(late)?
 }
 

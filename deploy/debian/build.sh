@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Builds a Debian package of a binary that is there: build.sh BINARY DIRECTORY. Prints the package's path.
-# It takes dpkg-deb, dpkg-shlibdeps (package dpkg-dev) and strip. DEBFULLNAME and DEBEMAIL say whose package it is, DEB_VERSION names
-# another version than the binary's own, DEB_COMPRESSION a compression of dpkg-deb's. The same binary and commit give the same package.
+# Builds a Debian package from an existing binary and prints the package's path. Usage: build.sh BINARY DIRECTORY
+# Requires dpkg-deb, dpkg-shlibdeps (package dpkg-dev) and strip. DEBFULLNAME and DEBEMAIL set the maintainer, DEB_VERSION overrides
+# the binary's version, and DEB_COMPRESSION selects the dpkg-deb compression. The same binary and commit produce the same package.
 set -euo pipefail
 umask 022
 binary=$(realpath "$1")
@@ -39,10 +39,10 @@ install -D -m 0644 -t "$docs/examples" "$tree"/deploy/prometheus/rules.yml "$tre
 install -D -m 0644 -t "$docs/docs" "$tree"/docs/*.md
 install -m 0644 -t "$docs" "$here/copyright" "$tree/README.md"
 gzip -9n < "$tree/CHANGELOG.md" > "$docs/changelog.gz"
-printf 'messenger (%s) stable; urgency=medium\n\n  * What changed is in changelog.gz.\n\n -- %s  %s\n' \
+printf 'messenger (%s) stable; urgency=medium\n\n  * See changelog.gz for the list of changes.\n\n -- %s  %s\n' \
   "$version" "$maintainer" "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n > "$docs/changelog.Debian.gz"
 
-# What the binary is linked with, as a dependency for each library.
+# Add a dependency for each shared library that the binary links to.
 install -d "$work/debian"
 printf 'Source: messenger\n\nPackage: messenger\nArchitecture: any\n' > "$work/debian/control"
 libraries=$(cd "$work" && dpkg-shlibdeps -O --ignore-missing-info -e"$root/usr/bin/messenger" 2>/dev/null | sed 's/^shlibs:Depends=//')

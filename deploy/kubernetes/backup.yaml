@@ -1,5 +1,5 @@
-# A backup of the cluster of messenger.yaml every night, to a store that speaks S3, by a job of its own: for clusters whose nodes are not
-# to have the store's credentials. Others have [backup] in their configuration. How: docs/kubernetes.md.
+# A CronJob that backs up the cluster in messenger.yaml to an S3-compatible store every night. Use it if the nodes must not have the
+# store's credentials; otherwise configure [backup] on the nodes. See docs/kubernetes.md.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -13,7 +13,7 @@ spec:
       backoffLimit: 2
       template:
         metadata:
-          # Or the nodes' port for operators does not answer it.
+          # The NetworkPolicy requires the messenger-operator label for access to the admin port.
           labels: { app: messenger-backup, messenger-operator: "true" }
         spec:
           restartPolicy: Never
@@ -27,13 +27,13 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: backup
-              image: messenger   # as in messenger.yaml
+              image: messenger   # the same image as in messenger.yaml
               args: ["backup", "create", "s3://BUCKET/messenger"]
               env:
                 - { name: MESSENGER_ADMIN, value: "https://messenger-0.messenger:7601,https://messenger-1.messenger:7601" }
                 - { name: MESSENGER_CA, value: /etc/messenger-tls/ca.pem }
                 - { name: MESSENGER_CREDENTIAL_FILE, value: /etc/messenger-backup/credential }
-              # AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, and AWS_ENDPOINT for a store of your own.
+              # AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, and AWS_ENDPOINT for a store other than AWS.
               envFrom:
                 - secretRef: { name: messenger-backup-store }
               securityContext:

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Gives each pod of messenger.yaml a certificate, in the secret that they mount:
+# Issues a certificate for each pod in messenger.yaml and stores them in the Secret that the pods mount:
 #
 #   certificates.sh DIRECTORY CLUSTER NODE...
 #
-# DIRECTORY keeps the authority, which is made if there is none; CLUSTER is cluster.id, and each NODE the id of the node in
-# messenger-0, messenger-1 and so on. Run it again before a pod is added, and before certificates expire.
+# DIRECTORY holds the CA, which is created if it does not exist. CLUSTER is cluster.id. The NODE arguments are the node ids of
+# messenger-0, messenger-1 and so on. Run the script again before you add a pod and before the certificates expire.
 set -eu
 
 [ $# -ge 3 ] || { sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2; }

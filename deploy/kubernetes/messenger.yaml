@@ -1,7 +1,7 @@
-# A Messenger cluster of three nodes, in the namespace you apply it to. How: docs/kubernetes.md.
+# A three-node Messenger cluster, created in the namespace that you apply it to. See docs/kubernetes.md.
 #
-# A pod is the node whose name it has: messenger-0.messenger and so on. Those of cluster.nodes make the cluster; pods beyond them
-# join it.
+# Each pod's name identifies its node: messenger-0.messenger and so on. The pods listed in cluster.nodes create the cluster, and
+# additional pods join it.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -20,7 +20,7 @@ data:
     data_dir = "/var/lib/messenger"
 
     [cluster]
-    id = "c3a1f04e5b7d4926a8e0d1b2c3f4a5e6"   # draw your own: openssl rand -hex 16
+    id = "c3a1f04e5b7d4926a8e0d1b2c3f4a5e6"   # generate your own: openssl rand -hex 16
     bootstrap = true
     shards = 64
     replication = 3
@@ -34,13 +34,13 @@ data:
     keys = "/etc/messenger/keys.json"
     operators = "/etc/messenger-keys/operators.json"
 
-    # The addresses of what speaks TLS in front of the nodes: limits and the audit log go by the clients' own then. Whoever is
-    # trusted can claim any address, so name no network in which other pods are, unless the NetworkPolicy below lets nobody but
-    # the proxies reach the port for clients.
+    # The addresses of the TLS proxies in front of the nodes. With this set, rate limits and the audit log use the real client address.
+    # A trusted host can claim any client address, so do not list a network that contains other pods, unless the NetworkPolicy below
+    # allows only the proxies to reach the client port.
     # [proxies]
     # trusted = ["10.1.2.3"]
 
-    # Each pod sees its own certificate there, and no other's.
+    # Each pod mounts only its own certificate.
     [tls.peer]
     ca = "/etc/messenger-tls/ca.pem"
     cert = "/etc/messenger-tls/node.pem"
@@ -49,7 +49,7 @@ data:
     cert = "/etc/messenger-tls/node.pem"
     key = "/etc/messenger-tls/node.key"
 
-    # A backup every night, once there is a store for it: docs/kubernetes.md.
+    # Daily backups. Enable them once you have an object store: see docs/kubernetes.md.
     # [backup]
     # place = "s3://BUCKET/messenger"
     # operator = "/etc/messenger-keys/backups"
@@ -63,7 +63,7 @@ data:
       "keys": [{ "kid": "2026-01", "algorithm": "HS256", "secret_file": "/etc/messenger-keys/hs256" }]
     }
 ---
-# For nodes: each has a name of its own, also before it is ready, as they need each other to become so.
+# Headless Service for peers. Each pod has a DNS name even before it is ready, because nodes need each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -78,7 +78,7 @@ spec:
     - { name: peer, port: 7501 }
     - { name: admin, port: 7601 }
 ---
-# For clients: nodes that are ready. What speaks TLS stands in front of it.
+# Service for clients, backed by the ready nodes. Put a TLS proxy in front of it.
 apiVersion: v1
 kind: Service
 metadata:
@@ -89,8 +89,8 @@ spec:
   ports:
     - { name: client, port: 80, targetPort: client }
 ---
-# One node at a time goes by itself, for rollout.sh and for whoever drains machines: a shard with three replicas goes on with
-# two. A pod that is not ready may go only while all others are.
+# Allows one eviction at a time, by rollout.sh or a machine drain: a shard with three replicas stays available with two. A pod that
+# is not ready can be evicted only while all other pods are ready.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -101,7 +101,7 @@ spec:
   selector:
     matchLabels: { app: messenger }
 ---
-# Nodes speak to each other, operators and Prometheus from pods with the label messenger-operator, clients from anywhere.
+# Allows traffic between nodes, admin traffic from pods labelled messenger-operator, and client traffic from anywhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -135,15 +135,15 @@ metadata:
 spec:
   serviceName: messenger
   replicas: 3
-  # All pods start at once: a node is ready only with a majority of them, so OrderedReady would wait for the first one for ever,
-  # at the first start and whenever all pods are gone.
+  # Start all pods at once. A node becomes ready only when a majority is running, so OrderedReady would wait forever for the first
+  # pod, both at the first start and whenever all pods are down.
   podManagementPolicy: Parallel
-  # rollout.sh replaces the pods after a change. With Parallel, RollingUpdate looks only at pods that it has replaced: it would
-  # take a healthy pod while a lower one is not ready, which leaves no majority.
+  # rollout.sh replaces the pods after a change. With Parallel, RollingUpdate checks only the pods that it has already replaced. It
+  # could stop a healthy pod while a lower-numbered pod is not ready, and the cluster would lose quorum.
   updateStrategy:
     type: OnDelete
   minReadySeconds: 10
-  # A volume is a node's memory: it goes by hand, once the node was removed.
+  # A volume holds a node's data. Delete it manually after the node has been removed from the cluster.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -155,9 +155,9 @@ spec:
     spec:
       serviceAccountName: messenger
       automountServiceAccountToken: false
-      # Else Kubernetes makes MESSENGER_* variables of its own, which are no settings.
+      # Otherwise Kubernetes injects MESSENGER_* service variables, which are not valid settings.
       enableServiceLinks: false
-      # A drain takes at most some 20 s.
+      # A drain takes up to about 20 s.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -180,22 +180,22 @@ spec:
             matchLabels: { app: messenger }
       containers:
         - name: messenger
-          image: messenger   # where you pushed it, with a tag
+          image: messenger   # replace with your image name and tag
           args: ["serve", "--config", "/etc/messenger/node.toml"]
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: MESSENGER_HOST, value: "$(POD_NAME).messenger" }
-            # "::" where pods have IPv6 addresses.
+            # Use "::" if pods have IPv6 addresses.
             - { name: MESSENGER_LISTEN_IP, value: "0.0.0.0" }
-            # Of a pod beyond cluster.nodes: its own zone, and the nodes that it asks in turn to take it in, when it starts first.
+            # For a pod that is not in cluster.nodes: its zone, and the nodes that it tries in order to join at its first start.
             - { name: MESSENGER_ZONE, value: "$(POD_NAME)" }
             - { name: MESSENGER_JOIN, value: "https://messenger-0.messenger:7601,https://messenger-1.messenger:7601" }
             - { name: MESSENGER_CA, value: /etc/messenger-tls/ca.pem }
             - { name: MESSENGER_HEALTH, value: "https://$(POD_NAME).messenger:7601" }
-            # It lets nodes in, and does nothing else.
+            # This credential can only add nodes.
             - { name: MESSENGER_CREDENTIAL_FILE, value: /etc/messenger-keys/join }
-          # For [backup]: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, and AWS_ENDPOINT for a store of your own.
+          # For [backup]: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, and AWS_ENDPOINT for a store other than AWS.
           envFrom:
             - secretRef: { name: messenger-backup-store, optional: true }
           ports:

@@ -1,20 +1,20 @@
 #!/bin/sh
-# Replaces the pods of messenger.yaml by pods of its present template, one at a time:
+# Replaces the pods of messenger.yaml one at a time, so that they use the current pod template:
 #
 #   rollout.sh
 #
-# It evicts pods. The API server allows that only while the disruption budget has all other pods ready, whoever else takes pods
-# away at the time. Started again after it was stopped, it goes on where it was.
+# The script evicts pods. The disruption budget allows an eviction only while all other pods are ready, even if something else is
+# evicting pods at the same time. If the script is interrupted, run it again to resume.
 set -eu
 
 set=statefulset/messenger
 of_set() { kubectl get "$set" --output="jsonpath={$1}"; }
 
-# What was applied just now is not seen at once.
+# Wait until the controller has observed the latest change.
 until [ "$(of_set .metadata.generation)" = "$(of_set .status.observedGeneration)" ]; do sleep 1; done
 revision=$(of_set .status.updateRevision) namespace=$(of_set .metadata.namespace)
 
-# Pods of another template that are not on their way out, the last first.
+# Lists outdated pods that are not terminating, last pod first.
 outdated() {
     kubectl get pods --selector="app=messenger,controller-revision-hash!=$revision" \
         --output='jsonpath={range .items[*]}{.metadata.name} {.metadata.deletionTimestamp}{"\n"}{end}' |
@@ -29,11 +29,11 @@ evict() {
 while pods=$(outdated) && [ -n "$pods" ]; do
     for pod in $pods; do
         if said=$(evict "$pod"); then
-            echo "$pod is replaced"
+            echo "replacing $pod"
             break
         fi
         case $said in
-        # Another pod is not ready. If that is one of these, its own turn comes now.
+        # Another pod is not ready. If that pod is also outdated, this loop reaches it and evicts it first.
         *"disruption budget"* | *"not found"*) ;;
         *) echo "$pod: $said" >&2 && exit 1 ;;
         esac

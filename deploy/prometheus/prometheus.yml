@@ -1,4 +1,4 @@
-# Prometheus for the cluster of docker-compose.yml. Elsewhere, name the nodes' admin_addr.
+# Prometheus configuration for docker-compose.yml. For another cluster, set the targets to each node's admin_addr.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -8,7 +8,7 @@ rule_files:
 
 scrape_configs:
   - job_name: messenger
-    # Of an operator with the role watch.
+    # An operator credential with the watch role.
     authorization:
       credentials_file: /run/messenger/prometheus
     static_configs:

@@ -1,4 +1,4 @@
-# Alerts about a Messenger cluster. The job that scrapes the nodes' admin_addr is called messenger.
+# Alerting rules for a Messenger cluster. The job that scrapes the nodes' admin_addr must be named messenger.
 groups:
   - name: messenger
     rules:
@@ -8,8 +8,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "The cluster goes on while a majority of each shard's replicas is there. Another node less may stop shards. If its process ends again and again, its disk may refuse writes: docs/disk-errors.md. If it runs, its certificate may have expired: docs/certificates.md."
+          summary: "{{ $labels.instance }} is down"
+          description: "Shards stay available while a majority of their replicas is up. Another node failure may make shards unavailable. If the process keeps exiting, check for disk write errors: docs/disk-errors.md. If it is running, its certificate may have expired: docs/certificates.md."
           runbook: docs/dead-node.md
       - alert: MessengerMajorityLost
         expr: sum(messenger_ready{job="messenger"}) * 2 <= max(messenger_cluster_nodes{job="messenger"})
@@ -17,8 +17,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Half of the cluster's nodes or more are not ready"
-          description: "Some shards, or all, can neither be written to nor read."
+          summary: "At least half of the cluster's nodes are not ready"
+          description: "Some or all shards are unavailable for reads and writes."
           runbook: docs/lost-quorum.md
       - alert: MessengerNodeNotReady
         expr: messenger_ready{job="messenger"} == 0
@@ -26,8 +26,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} runs and is not ready"
-          description: "GET /readyz on its admin_addr says what it waits for."
+          summary: "{{ $labels.instance }} is running but not ready"
+          description: "GET /readyz on its admin_addr reports what the node is waiting for."
           runbook: docs/lost-quorum.md
       - alert: MessengerShardsWithoutLeader
         expr: messenger_replicas_without_leader{job="messenger"} > 0
@@ -35,8 +35,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} replicas on {{ $labels.instance }} know no leader"
-          description: "Their shards can neither be written to nor read through this node. `messenger cluster status` says which."
+          summary: "{{ $value }} replicas on {{ $labels.instance }} have no leader"
+          description: "Their shards are unavailable for reads and writes through this node. `messenger cluster status` lists them."
           runbook: docs/lost-quorum.md
       - alert: MessengerNodesMissing
         expr: max(messenger_cluster_nodes{job="messenger"}) > count(up{job="messenger"} == 1)
@@ -44,8 +44,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The cluster counts on nodes that are not there, or that nobody watches"
-          description: "Start them again, or drain and remove those that are gone for good."
+          summary: "Some cluster members are down or are not scraped by Prometheus"
+          description: "Restart the nodes or add them to Prometheus. Drain and remove any that have failed permanently."
           runbook: docs/dead-node.md
       - alert: MessengerShortOfDisk
         expr: messenger_short_of_disk{job="messenger"} == 1
@@ -53,8 +53,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} takes no commands: its disk is almost full"
-          description: "Others lead in its stead while they have room. messenger_disk_free_bytes says how much is left."
+          summary: "{{ $labels.instance }} is rejecting writes because its disk is almost full"
+          description: "Other nodes lead its shards as long as they have free space. messenger_disk_free_bytes shows the remaining space."
           runbook: docs/disk-full.md
       - alert: MessengerDiskFillsUp
         expr: >-
@@ -64,8 +64,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The disk of {{ $labels.instance }} will be full within a day"
-          description: "{{ $value | humanize1024 }}B would be left."
+          summary: "The disk of {{ $labels.instance }} is predicted to fill up within a day"
+          description: "Predicted free space in 24 hours: {{ $value | humanize1024 }}B."
           runbook: docs/disk-full.md
       - alert: MessengerSlowDisk
         expr: messenger_store_sync_seconds{job="messenger", quantile="0.99"} > 0.25
@@ -73,8 +73,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Syncing the log of {{ $labels.instance }} takes {{ $value | humanizeDuration }} (p99)"
-          description: "Every message waits for it at a majority of its shard's replicas."
+          summary: "Log sync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }} (p99)"
+          description: "Every message waits for a log sync on a majority of its shard's replicas."
           runbook: docs/disk-stalled.md
       - alert: MessengerDiskStalled
         expr: messenger_disk_stalled{job="messenger"} == 1
@@ -82,8 +82,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The disk of {{ $labels.instance }} does not answer"
-          description: "Others lead in its stead. The shards it holds have a replica less."
+          summary: "The disk of {{ $labels.instance }} is stalled"
+          description: "Other nodes have taken over leadership. The shards on this node have one replica fewer."
           runbook: docs/disk-stalled.md
       - alert: MessengerClockOff
         expr: messenger_clock_off{job="messenger"} == 1
@@ -91,16 +91,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The clock of {{ $labels.instance }} is wrong"
-          description: "It is off the majority's by more than half a second, so the node leads nothing."
+          summary: "Clock skew detected on {{ $labels.instance }}"
+          description: "The node's clock differs from the majority's by more than half a second, so it leads no shards."
           runbook: docs/wrong-clock.md
       - alert: MessengerCertificateExpires
         expr: messenger_tls_certificate_expires_timestamp_seconds{job="messenger"} - time() < 7 * 86400
         labels:
           severity: critical
         annotations:
-          summary: "The {{ $labels.listener }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
-          description: "After that nobody connects to it any more. A new one needs no restart."
+          summary: "The {{ $labels.listener }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "New connections will fail after it expires. Installing a new certificate requires no restart."
           runbook: docs/certificates.md
       - alert: MessengerPeersRefused
         expr: increase(messenger_connections_refused_total{job="messenger", listener="peer"}[15m]) > 5
@@ -108,8 +108,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} turns away who connects to its port for other nodes"
-          description: "It is a stranger, or a node with a wrong certificate or program. The log says why."
+          summary: "{{ $labels.instance }} is rejecting connections on its peer port"
+          description: "The source is an unknown client, or a node with an invalid certificate or an incompatible version. The log gives the reason."
           runbook: docs/strangers.md
       - alert: MessengerSlowMessages
         expr: messenger_send_seconds{job="messenger", quantile="0.99"} > 1
@@ -117,8 +117,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Messages that {{ $labels.instance }} takes are on disk after {{ $value | humanizeDuration }} (p99)"
-          description: "Look at the disks (messenger_store_sync_seconds), the processors, and at shards without a leader."
+          summary: "Message commit latency on {{ $labels.instance }} is {{ $value | humanizeDuration }} (p99)"
+          description: "Check disk latency (messenger_store_sync_seconds), CPU usage, and whether any shards have no leader."
           runbook: docs/disk-stalled.md
       - alert: MessengerSlowRequests
         expr: messenger_http_request_seconds{job="messenger", quantile="0.99"} > 1
@@ -126,8 +126,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Requests to {{ $labels.instance }} take {{ $value | humanizeDuration }} (p99)"
-          description: "Look at its disk, its processor, and at shards without a leader."
+          summary: "Request latency on {{ $labels.instance }} is {{ $value | humanizeDuration }} (p99)"
+          description: "Check the node's disk latency and CPU usage, and whether any shards have no leader."
       - alert: MessengerErrors
         expr: >-
           sum by (instance) (rate(messenger_http_requests_total{job="messenger", status="5xx"}[5m]))
@@ -136,8 +136,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value | humanizePercentage }} of what {{ $labels.instance }} answers are errors of the server"
-          description: "The `code` of the answers, and the node's log, say which. With MessengerOverloaded, it is asked for too much."
+          summary: "{{ $value | humanizePercentage }} of responses from {{ $labels.instance }} are server errors"
+          description: "The `code` field of the responses and the node's log identify the errors. If MessengerOverloaded is also firing, the cause is overload."
           runbook: docs/lost-quorum.md
       - alert: MessengerOverloaded
         expr: sum by (instance) (rate(messenger_rate_limited_total{job="messenger", scope="node"}[5m])) > 0
@@ -145,8 +145,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} turns messages away: it has more of them than it can carry out"
-          description: "Clients send them again later. If it goes on, add a node."
+          summary: "{{ $labels.instance }} is overloaded and is rejecting messages"
+          description: "Clients retry rejected messages later. If the overload persists, add a node."
           runbook: docs/grow.md
       - alert: MessengerReplicaBehind
         expr: messenger_replica_entries_behind_max{job="messenger"} > 10000
@@ -154,23 +154,23 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A replica on {{ $labels.instance }} has {{ $value }} entries to apply"
-          description: "It can't keep up. `messenger cluster status` says which."
+          summary: "A replica on {{ $labels.instance }} has {{ $value }} unapplied entries"
+          description: "The replica cannot keep up. `messenger cluster status` shows which shard is affected."
       - alert: MessengerReplicasDiffer
         expr: max(messenger_shards_differing{job="messenger"}) > 0
         labels:
           severity: critical
         annotations:
-          summary: "Replicas of {{ $value }} shards hold different rows"
-          description: "Clients of different nodes are told different things. `messenger cluster status` names the shards."
+          summary: "Replicas of {{ $value }} shards have diverged"
+          description: "Clients can get different results from different nodes. `messenger cluster status` lists the shards."
           runbook: docs/replicas-differ.md
       - alert: MessengerJobsDead
         expr: sum by (kind) (messenger_jobs_dead{job="messenger"}) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} jobs of the kind {{ $labels.kind }} failed for good"
-          description: "`messenger jobs dead` says why. `messenger jobs retry` has them run again, `messenger jobs drop` forgets them."
+          summary: "{{ $value }} {{ $labels.kind }} jobs have failed permanently"
+          description: "`messenger jobs dead` shows the errors. Run the jobs again with `messenger jobs retry`, or delete them with `messenger jobs drop`."
           runbook: docs/jobs.md
       - alert: MessengerJobsLate
         expr: max by (kind) (messenger_jobs_oldest_due_seconds{job="messenger"}) > 600
@@ -178,16 +178,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Jobs of the kind {{ $labels.kind }} have been due for {{ $value | humanizeDuration }}"
-          description: "There are more than nodes can run, what they call does not answer, or no leader knows the kind."
+          summary: "{{ $labels.kind }} jobs are overdue by {{ $value | humanizeDuration }}"
+          description: "There are more jobs than the nodes can process, a service that they call is not responding, or no leader supports this job kind."
           runbook: docs/jobs.md
       - alert: MessengerAuditLost
         expr: increase(messenger_audit_lost_total{job="messenger"}[15m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} did not record {{ $value }} writes in its audit log"
-          description: "Its disk can't keep up, or is short."
+          summary: "{{ $labels.instance }} dropped {{ $value }} audit records"
+          description: "The node's disk is too slow or is low on space."
           runbook: docs/disk-full.md
       - alert: MessengerShardsNotSpread
         expr: max(messenger_shards_not_spread{job="messenger"}) > 0
@@ -195,8 +195,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} shards have their replicas in fewer zones than they could"
-          description: "If one zone went, they could stop. `messenger cluster status` names them, and says what their moves wait for."
+          summary: "The replicas of {{ $value }} shards span fewer zones than they could"
+          description: "A zone failure could make these shards unavailable. `messenger cluster status` lists them and shows what their moves are waiting for."
           runbook: docs/grow.md
       - alert: MessengerBackupOld
         expr: >-
@@ -206,8 +206,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The newest backup was begun {{ $value | humanizeDuration }} ago"
-          description: "The log of the node that makes them says why: `the cluster was not backed up`. If there never was one, this counts from 1970."
+          summary: "The latest backup started {{ $value | humanizeDuration }} ago"
+          description: "The node that runs backups logs the cause: `scheduled backup failed`. If no backup exists, the age is measured from 1970."
           runbook: docs/restore.md
       - alert: MessengerFilesFail
         expr: sum(rate(messenger_media_errors_total{job="messenger"}[5m])) > 0
@@ -215,8 +215,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The store of photos and files fails"
-          description: "People can't send or fetch photos and files. The logs of the nodes say why: `the store of files failed`."
+          summary: "File storage requests are failing"
+          description: "Users cannot upload or download photos and files. The nodes log the cause: `file storage request failed`."
           runbook: docs/files.md
       - alert: MessengerPushFails
         expr: >-
@@ -226,8 +226,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Most notifications for {{ $labels.platform }} fail"
-          description: "People hear of messages only when they open the app. The logs of the nodes say why."
+          summary: "Most {{ $labels.platform }} push notifications are failing"
+          description: "Users see new messages only when they open the app. The nodes log the cause."
           runbook: docs/push.md
       - alert: MessengerMovesPaused
         expr: max(messenger_moves_paused{job="messenger"}) == 1
@@ -235,6 +235,6 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: "No shard begins to move, for a day now"
-          description: "`messenger cluster resume` lets them."
+          summary: "Shard moves have been paused for a day"
+          description: "Run `messenger cluster resume` to resume them."
           runbook: docs/grow.md

@@ -29,7 +29,7 @@ peers="$HOME/.cache/messenger/peers"
 export PATH="$PATH:$peers/usr/bin:$peers/nats/bin"
 
 say() { echo "bench: $*" >&2; }
-command -v "$messenger" >/dev/null || { say "$messenger is not there; build it first (make release)"; exit 2; }
+command -v "$messenger" >/dev/null || { say "$messenger not found; build it first (make release)"; exit 2; }
 rm -rf "$dir"
 mkdir -p "$dir" "$peers"
 runs=$dir/runs.jsonl
@@ -120,9 +120,9 @@ for system in $systems; do
   case $system in
   messenger) measured+=("$system") ;;
   etcd | nats)
-    if "bring_$system"; then measured+=("$system"); else say "no $system can be had here: measuring without it"; fi
+    if "bring_$system"; then measured+=("$system"); else say "$system is not available; skipping it"; fi
     ;;
-  *) say "there is no $system; SYSTEMS names etcd, nats and messenger" && exit 2 ;;
+  *) say "unknown system $system; SYSTEMS accepts etcd, nats and messenger" && exit 2 ;;
   esac
 done
 
@@ -134,8 +134,9 @@ for round in $(seq "$rounds"); do
   done
 done
 
-echo "Payload $payload bytes, ${seconds%s} s a run after ${warmup%s} s, median of $rounds rounds. Load and servers share the machine, and each system" \
-  "has three members. messenger: $shards shards. $(etcd --version 2>/dev/null | head -n 1 || true): $connections connection(s) to each member." \
-  "$(nats-server --version 2>/dev/null || true): a stream with three replicas, synced always, and a connection for each client."
+echo "Payload $payload bytes, ${seconds%s} s per run after a ${warmup%s} s warm-up, median of $rounds rounds." \
+  "The load generator and the servers share the machine, and each system has three members." \
+  "messenger: $shards shards. $(etcd --version 2>/dev/null | head -n 1 || true): $connections connection(s) per member." \
+  "$(nats-server --version 2>/dev/null || true): a stream with three replicas, fsync on every write, and one connection per client."
 echo
 "$messenger" bench compare "$runs"

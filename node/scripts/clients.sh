@@ -15,7 +15,7 @@ say() { echo "clients: $*"; }
 missing=()
 for program in node npm java python3; do command -v "$program" >/dev/null || missing+=("$program"); done
 if ((${#missing[@]})); then
-  say "${missing[*]} not found: it takes Node.js 20, Java 11 and Python 3.11, or newer ones" >&2
+  say "${missing[*]} not found: this script requires Node.js 20, Java 11 and Python 3.11, or newer" >&2
   exit 2
 fi
 
@@ -24,7 +24,7 @@ install() {
   local name=$1 list=$2
   shift 2
   cmp -s "$scripts/$list" "$tools/$name/installed" && return
-  say "installing what $list names into $tools/$name"
+  say "installing the packages in $list into $tools/$name"
   rm -rf "${tools:?}/$name"
   mkdir -p "$tools/$name"
   (cd "$tools/$name" && "$@")
@@ -46,7 +46,7 @@ status=0
 step() {
   local what=$1
   shift
-  if "$@" >step.log 2>&1; then say "$what: good"; else
+  if "$@" >step.log 2>&1; then say "$what: ok"; else
     status=1
     say "$what: FAILED"
     tail -n 60 step.log
@@ -93,10 +93,10 @@ step "openapi-generator's swift6" generate -g swift6 -o swift
 build() {
   local program=$1 directory=$2
   shift 2
-  if command -v "$program" >/dev/null; then step "$directory builds" env -C "$directory" "$@"; else say "$directory: not built, as there is no $program"; fi
+  if command -v "$program" >/dev/null; then step "$directory builds" env -C "$directory" "$@"; else say "$directory: not built: $program is not installed"; fi
 }
 if ! command -v go >/dev/null || env -C go go mod download 2>/dev/null; then build go go go build ./...; else
-  say "go: not built, as the modules that it needs can't be downloaded"
+  say "go: not built: its modules cannot be downloaded"
 fi
 build gradle kotlin gradle --quiet compileKotlin
 build swift swift swift build

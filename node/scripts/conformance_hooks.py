@@ -15,21 +15,20 @@ GOOD_DATA_REFUSED = "ST202"
 
 BEYOND_SCHEMAS = {
     # Which values are the caller's own, or belong to each other.
-    "must name exactly one other user in a 1_TO_1",
-    "nobody keeps oneself away",
-    "must be another's",
+    "must include exactly one other user for a 1_TO_1",
+    "must not be your own user id",
     "is given more than once",
     "must not be given together with before or since",
     # Which messages there are.
-    "must be the id of a message of this thread",
-    "is no message of the thread that the sender can see",
+    "must be the id of a message in this thread",
+    "must be a message in the thread that is visible to the sender",
     # Which texts are emoji or email addresses, and which days there are.
-    "must be one emoji, of at most 64 bytes",
-    "must be an email address, as ann@example.com",
+    "must be a single emoji of at most 64 bytes",
+    "must be an email address, such as ann@example.com",
     'must be 1-64 bytes without control characters, and not "." or ".."',
-    "must be a message id or an RFC 3339 time",
+    "must be a message id or an RFC 3339 timestamp",
     # A letter of any script, and ids but `.`, `..` and `me`.
-    "must have a letter or a digit",
+    "must contain a letter or a digit",
     "must be user ids, separated by commas",
 }
 # What has to come with a provider's code or ID token.

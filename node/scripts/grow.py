@@ -155,7 +155,7 @@ def main() -> None:
     dev = ["dev", "--nodes", "3", "--shards", SHARDS, "--data", str(DIR), "--base-port", str(BASE)]
     # Made once, for its configurations: nodes are started again one by one later on.
     cluster = start(*dev, log="dev")
-    wait("the cluster's start", lambda: config_of(3).exists() and "ready:" in (DIR / "dev").read_text(), 60)
+    wait("starting the cluster", lambda: config_of(3).exists() and "ready:" in (DIR / "dev").read_text(), 60)
     cluster.terminate()
     cluster.wait()
 
@@ -164,7 +164,7 @@ def main() -> None:
 
     founders = [serve(node) for node in (1, 2, 3)]
     admin, peer = admin_offset()
-    wait("the cluster's start", lambda: all(ready(node, admin) for node in (1, 2, 3)), 60)
+    wait("starting the cluster", lambda: all(ready(node, admin) for node in (1, 2, 3)), 60)
 
     stored = 0
     while stored < MESSAGES:
@@ -191,7 +191,7 @@ def main() -> None:
         return float(report["p99_ms"])
 
     rows: list[tuple[str, float, list[float], tuple[float, float]]] = []
-    rows.append(("nothing moves, right after storing", 0, [delivered() for _ in range(4)], (0, 0)))
+    rows.append(("no moves, right after loading", 0, [delivered() for _ in range(4)], (0, 0)))
 
     def step(what: str, act: Callable[[], None], nodes: int) -> None:
         """Measures window after window, from a change until every node has its part."""
@@ -207,14 +207,14 @@ def main() -> None:
         rows.append((what, time.monotonic() - begun, windows, moved))
         say(f"{what}: {rows[-1]}")
         # More nodes have more to do at the same load, on the same processors.
-        rows.append((f"nothing moves, {nodes} nodes", 0, [delivered() for _ in range(3)], (0, 0)))
+        rows.append((f"no moves, {nodes} nodes", 0, [delivered() for _ in range(3)], (0, 0)))
 
     def join(node: int, limits: str = "") -> None:
         configure(node, admin, peer, limits)
         credential = ["--credential-file", str(DIR / "keys" / "operator")]
         log = f"node-{node}.log"
         start("serve", "--config", str(config_of(node)), "--join", url(1, admin), *credential, log=log)
-        wait(f"node {node}'s start", lambda: ready(node, admin), 60)
+        wait(f"starting node {node}", lambda: ready(node, admin), 60)
 
     def drain(node: int) -> None:
         run("cluster", "drain", str(node), "--admin", url(1, admin))
@@ -233,27 +233,27 @@ def main() -> None:
         founders[node - 1].terminate()
         founders[node - 1].wait()
         serve(node)
-        again.append(wait(f"node {node}'s start", functools.partial(ready, node, admin), 60))
-    wait("the cluster's start", lambda: settled(3, admin))
+        again.append(wait(f"starting node {node}", functools.partial(ready, node, admin), 60))
+    wait("starting the cluster", lambda: settled(3, admin))
     before = sent(admin, range(1, 4))
     begun = time.monotonic()
     join(6, UNTHROTTLED)
-    wait("moving to a node that joins", lambda: settled(4, admin))
+    wait("moving replicas to the new node", lambda: settled(4, admin))
     alone = time.monotonic() - begun
     now = sent(admin, range(1, 4))
     bytes_alone, seconds_alone = now[0] - before[0], now[1] - before[1]
 
-    print(f"{stored} messages in {SHARDS} shards; {half} messages a second, half of what saturates three nodes ({most:.0f}).")
-    print(f"A node that was stopped is ready {max(again):.1f} s after it was started again, at most.")
-    speed = f", each at {bytes_alone / seconds_alone / 1e6:.0f} MB/s" if seconds_alone else ""
+    print(f"{stored} messages in {SHARDS} shards; {half} messages/s, half the peak rate of three nodes ({most:.0f}).")
+    print(f"A restarted node is ready within {max(again):.1f} s.")
+    speed = f", each transfer at {bytes_alone / seconds_alone / 1e6:.0f} MB/s" if seconds_alone else ""
     print(
-        f"Without load and unthrottled, a node that joins has its {bytes_alone / 1e6:.0f} MB of replicas after {alone:.1f} s: "
+        f"Without load and unthrottled, a new node receives {bytes_alone / 1e6:.0f} MB of replicas in {alone:.1f} s: "
         f"{bytes_alone / alone / 1e6:.0f} MB/s{speed}."
     )
-    print(f"Sends that failed for good: {lost['failed']}; acknowledged and not delivered: {lost['missing']}.")
+    print(f"Permanently failed sends: {lost['failed']}; acknowledged but not delivered: {lost['missing']}.")
     count, gone, torn = missing.check(MESSENGER, str(DIR), url(1))
-    print(f"Of {count} messages that were acknowledged, {len(gone)} are missing; {len(torn)} threads have gaps.\n")
-    print("| | took | p99 of delivery, windows of 15 s: median | worst | replicas sent | each at |")
+    print(f"Of {count} acknowledged messages, {len(gone)} are missing; {len(torn)} threads have gaps.\n")
+    print("| | duration | delivery p99 per 15 s window: median | worst | replica data sent | rate per transfer |")
     print("|---|--:|--:|--:|--:|--:|")
     for what, took, windows, (sent_bytes, seconds) in rows:
         windows.sort()
@@ -261,7 +261,7 @@ def main() -> None:
         middle, worst = windows[len(windows) // 2], windows[-1]
         print(f"| {what} | {took:.0f} s | {middle:.0f} ms | {worst:.0f} ms | {sent_bytes / 1e6:.0f} MB | {speed} |")
     if gone or torn:
-        sys.exit(f"grow: what was acknowledged is not all there: {(gone + torn)[:10]}")
+        sys.exit(f"grow: acknowledged messages are missing: {(gone + torn)[:10]}")
 
 
 if __name__ == "__main__":

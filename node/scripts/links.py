@@ -68,7 +68,7 @@ def main() -> int:
     listed = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, check=True, capture_output=True, text=True)
     paths = [path for path in listed.stdout.split("\0") if path and (ROOT / path).is_file()]
     folders = frozenset(path.split("/")[0] for path in paths if "/" in path)
-    found = [f"{path}: {name} is not there" for path in paths for name in sorted(set(broken(path, folders)))]
+    found = [f"{path}: {name} not found" for path in paths for name in sorted(set(broken(path, folders)))]
     print("\n".join(found), file=sys.stderr, end="\n" if found else "")
     return 1 if found else 0
 

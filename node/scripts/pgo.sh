@@ -18,7 +18,7 @@ say() { echo "pgo: $*" >&2; }
 host=$(rustc -vV | sed -n 's/^host: //p')
 profdata=$(rustc --print sysroot)/lib/rustlib/$host/bin/llvm-profdata
 if ! [ -x "$profdata" ] && ! rustup component add llvm-tools; then
-  say "llvm-profdata is missing, which comes with Rust's component llvm-tools (rustup component add llvm-tools)"
+  say "llvm-profdata not found; install Rust's llvm-tools component (rustup component add llvm-tools)"
   exit 2
 fi
 
@@ -59,7 +59,7 @@ pid=$!
 load() {
   say "bench $*"
   LLVM_PROFILE_FILE="$dir/load.profraw" "$dir/messenger" bench "$@" --server "$servers" --data "$dir/data" --wait 60s --warmup 1s >&2 \
-    || { say "the cluster did not take it:"; tail -20 "$dir/dev.log" >&2; exit 1; }
+    || { say "the benchmark failed; cluster log:"; tail -20 "$dir/dev.log" >&2; exit 1; }
 }
 load send --transport rest --clients 64 --seconds 15s
 load send --transport rest --clients 256 --seconds 8s

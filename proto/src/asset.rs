@@ -32,7 +32,7 @@ pub const ATTACHING_MS: u64 = 60 * 1_000;
 /// The object that tells one store of files from another.
 pub const FILES_MARK: &str = "store-id";
 /// Why a profile or a group can't show an asset.
-pub const NO_PICTURE: &str = "must be a picture of your own that the cluster can read";
+pub const NO_PICTURE: &str = "must be an image that you uploaded and that the cluster can decode";
 /// Released assets that one question to a thread's shard is answered with at most.
 pub const RELEASED_ASSETS_MAX: usize = 100;
 

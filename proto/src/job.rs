@@ -88,7 +88,7 @@ impl JobKind {
 impl FromStr for JobKind {
     type Err = InvalidId;
     fn from_str(text: &str) -> Result<Self, InvalidId> {
-        if is_kind(text) { Ok(Self(Cow::Owned(text.to_owned()))) } else { Err(InvalidId("kind of jobs")) }
+        if is_kind(text) { Ok(Self(Cow::Owned(text.to_owned()))) } else { Err(InvalidId("job kind")) }
     }
 }
 
@@ -110,8 +110,8 @@ impl Field for JobKind {
     }
     fn merge(slot: &mut Option<Self>, wire_type: WireType, buf: &mut Bytes) -> Result<(), WireError> {
         let bytes = read_delimited(wire_type, buf)?;
-        let text = std::str::from_utf8(&bytes).map_err(|_| WireError::Invalid("kind of jobs"))?;
-        *slot = Some(text.parse().map_err(|_| WireError::Invalid("kind of jobs"))?);
+        let text = std::str::from_utf8(&bytes).map_err(|_| WireError::Invalid("job kind"))?;
+        *slot = Some(text.parse().map_err(|_| WireError::Invalid("job kind"))?);
         Ok(())
     }
     fn missing() -> Option<Self> {

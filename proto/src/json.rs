@@ -111,14 +111,14 @@ fn exact() -> Schema {
     json_schema!({ "type": "integer", "format": "int64", "minimum": 0, "maximum": ClientSeq::MAX })
 }
 
-held_text!(UserId, name("A user; opaque."));
-held_text!(DeviceId, name("A device of a user; opaque."));
+held_text!(UserId, name("An opaque user id."));
+held_text!(DeviceId, name("An opaque id of one of a user's devices."));
 held_text!(
     Emoji,
     json_schema!({
         "type": "string", "minLength": 1, "maxLength": EMOJI_MAX, "pattern": PRINTABLE, "not": { "enum": [".", ".."] },
         "description": format!(
-            "1 to {EMOJI_MAX} bytes of UTF-8. What is put on has to be one emoji; older reactions may be any text."
+            "1 to {EMOJI_MAX} bytes of UTF-8. A new reaction must be one emoji; older ones may be any text."
         ),
     })
 );
@@ -126,7 +126,7 @@ held_text!(
 shown_text!(
     ThreadId,
     json_schema!({
-        "type": "string", "format": "uuid", "description": "A thread.",
+        "type": "string", "format": "uuid", "description": "A thread id.",
         "pattern": "^[0-9a-fA-F]{8}-([0-9a-fA-F]{4}-){3}[0-9a-fA-F]{12}$",
     })
 );
@@ -134,31 +134,32 @@ shown_text!(
     MessageId,
     json_schema!({
         "type": "string", "pattern": "^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$",
-        "description": "A message, as a ULID; increases along its thread.",
+        "description": "A message id (a ULID). Ids increase within a thread.",
     })
 );
 shown_text!(
     TaskId,
     json_schema!({
-        "type": "string", "pattern": "^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$", "description": "A task, as a ULID.",
+        "type": "string", "pattern": "^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$", "description": "A task id (a ULID).",
     })
 );
 shown_text!(
     ReportId,
     json_schema!({
-        "type": "string", "pattern": "^[0-7][0-9A-HJKMNP-TV-Z]{25}$", "description": "A report, as a ULID.",
+        "type": "string", "pattern": "^[0-7][0-9A-HJKMNP-TV-Z]{25}$", "description": "A report id (a ULID).",
     })
 );
 
 number!(KeyId, inline: false, exact());
 number!(RegistrationId, inline: false, exact());
 number!(Seq, inline: true, json_schema!({
-    "type": "integer", "format": "int64", "minimum": 1, "description": "Its number among the thread's events.",
+    "type": "integer", "format": "int64", "minimum": 1, "description": "The sequence number of an event in its thread.",
 }));
 number!(ClientSeq, inline: false, {
     let mut schema = exact();
-    schema.insert("description".into(), "The device's own number of the message in its thread; may skip. One that was used stays \
-        used, also when a device of that id is deleted and comes back: go on from there, or take another id.".into());
+    schema.insert("description".into(), "The device's own sequence number for the message in its thread. Gaps are \
+        allowed. A number cannot be reused, even after the device is deleted and restored with the same id: continue \
+        from the last number, or use a new device id.".into());
     schema
 });
 
@@ -189,13 +190,13 @@ word!(ErrorCode, inline: false, {
 fn explain(code: ErrorCode) -> String {
     let retry = match code {
         // Asking again does not help, but in time the device may publish keys.
-        ErrorCode::PrekeysExhausted => "not to be sent again at once, but after `Retry-After`",
+        ErrorCode::PrekeysExhausted => "Do not retry before `Retry-After`",
         ErrorCode::DeviceMismatch => {
-            "not to be sent again as it is, but key and `client_seq` may be used with other envelopes"
+            "Do not retry unchanged; the key and `client_seq` can be reused with corrected envelopes"
         }
-        _ if code.retryable() => "may be sent again",
-        _ => "not to be sent again as it is",
+        _ if code.retryable() => "Can be retried",
+        _ => "Do not retry unchanged",
     };
-    let effects = if code.may_have_had_effects() { "may have had effects" } else { "had no effect" };
-    format!("{}: {}; {retry}, {effects}.", code.status(), code.title())
+    let effects = if code.may_have_had_effects() { "may have taken effect" } else { "had no effect" };
+    format!("{}: {}. {retry}. The request {effects}.", code.status(), code.title())
 }

@@ -50,3 +50,6 @@ pub mod version;
 pub mod wake;
 pub mod weight;
 pub mod wire;
+
+#[cfg(test)]
+mod tests;

@@ -45,7 +45,7 @@ impl Field for DataName {
     fn merge(slot: &mut Option<Self>, wire_type: WireType, buf: &mut Bytes) -> Result<(), WireError> {
         let mut text = None;
         String::merge(&mut text, wire_type, buf)?;
-        *slot = Some(Self::new(&text.unwrap_or_default()).ok_or(WireError::Invalid("name of an entry"))?);
+        *slot = Some(Self::new(&text.unwrap_or_default()).ok_or(WireError::Invalid("entry name"))?);
         Ok(())
     }
     fn missing() -> Option<Self> {

@@ -37,7 +37,7 @@ impl Field for NameWord {
     fn merge(slot: &mut Option<Self>, wire_type: WireType, buf: &mut Bytes) -> Result<(), WireError> {
         let mut text = None;
         String::merge(&mut text, wire_type, buf)?;
-        *slot = Some(Self::new(&text.unwrap_or_default()).ok_or(WireError::Invalid("word of a name"))?);
+        *slot = Some(Self::new(&text.unwrap_or_default()).ok_or(WireError::Invalid("name word"))?);
         Ok(())
     }
     fn missing() -> Option<Self> {

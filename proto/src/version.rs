@@ -20,10 +20,27 @@ pub struct Version(pub u32);
 /// its step, which knows the log's; a frame's writer asks what was agreed with the peer. What rules did before stays in the
 /// machine for earlier batches: logs hold them for as long as nobody purged them, and new replicas begin with them.
 pub const VERSIONS: [(Version, &str); 2] = [
-    (Version::FIRST, "all that there was at the first release"),
+    (Version::FIRST, "  - all features of the first release"),
     (
         Version::SEVEN,
-        "who may write is checked where a write is applied, and a block hides all that the other side changes",
+        "  - accounts, roles and moderators, and sign-in with other providers
+  - API keys and OAuth 2.0 apps
+  - profiles and user search
+  - data exports and user deletion
+  - photos, voice, video and files, and group pictures
+  - push notifications
+  - per-user thread settings (mute, archive, favourite, hide)
+  - message requests, and control over who can add a user to a thread
+  - encrypted history backups, and history transfer to a new device
+  - background jobs
+  - deletion of other members' messages by group admins
+  - devices without keys in device lists
+  - control messages that do not count as unread
+  - no replay of a device's own read markers when it resumes
+  - batching of messages that are pipelined over a socket
+  - blocks that also hide the blocked user's edits, reactions, title changes and new groups
+  - rejection of writes from deleted devices and suspended users or devices at the time a write is applied
+  - detection of nodes that run on a copied data directory or use a different media location",
     ),
 ];
 

@@ -102,7 +102,7 @@ pub fn read_delimited(wire_type: WireType, buf: &mut Bytes) -> Result<Bytes, Wir
     let length = take_varint(buf)?;
     match usize::try_from(length) {
         Ok(length) if length <= buf.remaining() => Ok(buf.split_to(length)),
-        _ => Err(WireError::Malformed("length beyond the end".into())),
+        _ => Err(WireError::Malformed("length exceeds the buffer".into())),
     }
 }
 

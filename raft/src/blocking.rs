@@ -73,6 +73,6 @@ fn give_way() {
     // On other systems that is about the whole process.
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::setpriority_process(None, NICE) {
-        tracing::debug!(%error, "long work is as urgent as all else");
+        tracing::debug!(%error, "failed to lower the priority of background work");
     }
 }

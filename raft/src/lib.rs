@@ -9,7 +9,6 @@ pub mod blocking;
 pub mod clock;
 pub mod entry;
 pub mod group;
-pub mod machine;
 pub mod metric_names;
 pub mod setting;
 pub mod snapshot;
@@ -19,3 +18,6 @@ pub mod trace;
 pub mod transport;
 pub mod types;
 mod wire;
+
+#[cfg(test)]
+mod tests;

@@ -40,14 +40,18 @@ pub const OUTCOME: &str = "outcome";
 
 /// Describes the metrics to the recorder; once per process.
 pub fn describe() {
-    describe_histogram!(SYNC_SECONDS, Unit::Seconds, "Time of a sync of the write-ahead log");
-    describe_histogram!(BATCH_TASKS, Unit::Count, "Tasks of all groups in a batch of the log writer");
-    describe_histogram!(BATCH_BYTES, Unit::Bytes, "Bytes of a batch of the log writer");
+    describe_histogram!(SYNC_SECONDS, Unit::Seconds, "Duration of a write-ahead log sync");
+    describe_histogram!(BATCH_TASKS, Unit::Count, "Tasks from all groups per log writer batch");
+    describe_histogram!(BATCH_BYTES, Unit::Bytes, "Bytes per log writer batch");
     describe_histogram!(APPLY_ENTRIES, Unit::Count, "Entries applied in one batch");
     describe_counter!(SNAPSHOT_BYTES, Unit::Bytes, "Bytes of snapshots sent to other nodes");
-    describe_histogram!(SNAPSHOT_SECONDS, Unit::Seconds, "Time from sending a snapshot until it is in place");
-    describe_gauge!(JOBS_RUNNING, Unit::Count, "Jobs that run at the shards led here, by kind");
-    describe_counter!(JOB_RUNS, Unit::Count, "Runs of jobs that ended, by kind and outcome");
-    describe_counter!(CONNECTIONS_REFUSED, Unit::Count, "Connections turned away: noise, or no certificate to believe");
-    describe_histogram!(APPLY_SECONDS, Unit::Seconds, "Time of applying a batch of entries");
+    describe_histogram!(SNAPSHOT_SECONDS, Unit::Seconds, "Time from sending a snapshot until it is installed");
+    describe_gauge!(JOBS_RUNNING, Unit::Count, "Running jobs on the shards this node leads, by kind");
+    describe_counter!(JOB_RUNS, Unit::Count, "Finished job runs, by kind and outcome");
+    describe_counter!(
+        CONNECTIONS_REFUSED,
+        Unit::Count,
+        "Connections rejected for invalid traffic or an untrusted certificate"
+    );
+    describe_histogram!(APPLY_SECONDS, Unit::Seconds, "Time to apply a batch of entries");
 }

@@ -15,16 +15,16 @@ pub enum SnapshotError {
     #[error("the snapshot is damaged: {0}")]
     Damaged(&'static str),
     /// The snapshot is of another group.
-    #[error("the snapshot is of another group")]
+    #[error("the snapshot belongs to a different group")]
     WrongGroup,
     /// The rows have effects of a newer leader than the one on whose behalf they would be sent.
     #[error("the leader has changed")]
     LeaderChanged,
     /// It came from another node, and can only be installed.
-    #[error("a snapshot on its way in can't be sent on")]
+    #[error("an incoming snapshot cannot be forwarded")]
     OnItsWayIn,
     /// The disk has no room for it beside its reserve.
-    #[error("the disk has {free} bytes left, and it takes {needed}")]
+    #[error("the disk has {free} bytes free, but {needed} are required")]
     NoRoom {
         /// What is left.
         free: u64,

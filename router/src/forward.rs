@@ -95,8 +95,8 @@ impl Router {
         let forwarded = Box::pin(self.shared.forward(slot, ShardCall::Command(command), deadline));
         async move {
             if !is_known {
-                let detail =
-                    "this is there once all nodes run the new version, and `messenger cluster finalize` was run";
+                let detail = "this feature is available once all nodes run the new version and `messenger cluster \
+                              finalize` has been run";
                 return Err(Refusal::new(ErrorCode::Unavailable, detail));
             }
             match forwarded.await? {
@@ -287,7 +287,7 @@ fn is_unknown(outcome: &CommandOutcome) -> bool {
 fn still_unknown(refusal: Refusal) -> Refusal {
     match refusal.code {
         ErrorCode::Unavailable | ErrorCode::Overloaded => {
-            Refusal::new(ErrorCode::OutcomeUnknown, "no answer came in time; the request may have been done")
+            Refusal::new(ErrorCode::OutcomeUnknown, "the request timed out and may have taken effect")
         }
         _ => refusal,
     }
@@ -295,7 +295,7 @@ fn still_unknown(refusal: Refusal) -> Refusal {
 
 /// An answer of another kind than the call.
 pub(crate) fn mismatch() -> Refusal {
-    Refusal::new(ErrorCode::Internal, "the shard gave an answer of another kind")
+    Refusal::new(ErrorCode::Internal, "the shard returned an unexpected response type")
 }
 
 /// Counts a refusal that is the router's own.
@@ -323,7 +323,7 @@ impl Shared {
 
     /// Room for calls.
     pub(crate) fn admit(&self, calls: usize, bytes: usize) -> Result<Pass, Refusal> {
-        let refusal = || refuse(Refusal::new(ErrorCode::Overloaded, "this node has too many requests in hand"));
+        let refusal = || refuse(Refusal::new(ErrorCode::Overloaded, "this node has too many requests in flight"));
         self.gate.admit(calls, bytes).ok_or_else(refusal)
     }
 
@@ -362,7 +362,7 @@ impl Shared {
 
     async fn attempt(&self, node: NodeId, shard: ShardId, call: &ShardCall, until: Instant) -> AttemptResult {
         let requests = vec![request(shard, call.clone(), until)];
-        let no_answer = || Err(CallError::Lost("no answer".into()));
+        let no_answer = || Err(CallError::Lost("no response".into()));
         match timeout_at(until, self.transport.call(node, requests, until)).await {
             Ok(mut results) => results.pop().unwrap_or_else(no_answer),
             Err(_) => no_answer(),

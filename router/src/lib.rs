@@ -24,6 +24,9 @@ pub mod subscribe;
 pub mod transport;
 mod weight;
 
+#[cfg(test)]
+mod tests;
+
 pub use admission::Limits;
 pub use forward::Router;
 pub use subscribe::{Interest, Subscription, SubscriptionItem, Topic};

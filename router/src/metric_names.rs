@@ -23,8 +23,12 @@ pub const RESULT: &str = "result";
 
 /// Describes the metrics to the recorder; once per process.
 pub fn describe() {
-    describe_counter!(RETRIES, Unit::Count, "Attempts at a shard call that were followed by another one, by reason");
-    describe_counter!(REFUSALS, Unit::Count, "Shard calls refused by the router itself, by error code");
+    describe_counter!(RETRIES, Unit::Count, "Shard call attempts that were retried, by reason");
+    describe_counter!(REFUSALS, Unit::Count, "Shard calls rejected by the router itself, by error code");
     describe_counter!(SUBSCRIPTION_OPENS, Unit::Count, "Attempts to open a shard's stream, by result");
-    describe_counter!(SUBSCRIPTION_RESETS, Unit::Count, "Times a shard's subscriber was sent to storage, by reason");
+    describe_counter!(
+        SUBSCRIPTION_RESETS,
+        Unit::Count,
+        "Times a shard's subscriber had to catch up from storage, by reason"
+    );
 }

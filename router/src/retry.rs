@@ -168,10 +168,10 @@ impl RetryState {
     /// What to tell the caller of a call without an outcome.
     pub(crate) fn give_up(self) -> Refusal {
         if self.has_effects && self.may_have_had_effects {
-            return Refusal::new(ErrorCode::OutcomeUnknown, "no answer came in time; the request may have been done");
+            return Refusal::new(ErrorCode::OutcomeUnknown, "the request timed out and may have taken effect");
         }
         let refusal = self.refusal.filter(|refusal| refusal.code == ErrorCode::Unavailable);
-        refusal.unwrap_or_else(|| Refusal::new(ErrorCode::Unavailable, "no leader took the request in time"))
+        refusal.unwrap_or_else(|| Refusal::new(ErrorCode::Unavailable, "no leader accepted the request in time"))
     }
 }
 

@@ -63,7 +63,7 @@ impl Shared {
             match part {
                 Part::Single { index, outcome } => answers[index] = Some(answer(outcome)),
                 Part::Group { items, node, sent_at, mut results } => {
-                    let missing = || Err(CallError::Lost("no answer".into()));
+                    let missing = || Err(CallError::Lost("no response".into()));
                     results.resize_with(items.len(), missing);
                     let mut left = Vec::new();
                     for ((mut item, route), result) in items.into_iter().zip(results) {
@@ -76,7 +76,7 @@ impl Shared {
                 }
             }
         }
-        let lost = || Err(Refusal::new(ErrorCode::Internal, "a query got no answer"));
+        let lost = || Err(Refusal::new(ErrorCode::Internal, "a query returned no response"));
         answers.into_iter().map(|answer| answer.unwrap_or_else(lost)).collect()
     }
 

@@ -124,7 +124,7 @@ impl Sources {
             match source.next(&self.service).await {
                 Ok(item) => return item,
                 Err(end) => {
-                    tracing::debug!(shard = %self.service.shard, ?end, "a stream is over");
+                    tracing::debug!(shard = %self.service.shard, ?end, "shard stream ended");
                     let sound = end != End::Silent && since.elapsed() >= SOUND;
                     self.current = None;
                     self.left(sound);
@@ -149,7 +149,7 @@ impl Sources {
                 Some((Source::new(&self.service, node, stream, reopened), since))
             }
             Err(error) => {
-                tracing::debug!(shard = %self.service.shard, %error, "no stream");
+                tracing::debug!(shard = %self.service.shard, %error, "cannot open the shard stream");
                 self.left(false);
                 None
             }
@@ -206,7 +206,7 @@ impl Service {
     async fn open(&self, node: Option<NodeId>) -> Result<(NodeId, ShardStream), CallError> {
         let node = node.ok_or_else(|| CallError::NotSent("the shard has no replicas".into()))?;
         let opening = timeout(OPEN_MAX, self.shared.transport.open(node, self.shard)).await;
-        let result = opening.unwrap_or_else(|_| Err(CallError::Lost("opening took too long".into())));
+        let result = opening.unwrap_or_else(|_| Err(CallError::Lost("timed out opening the stream".into())));
         let label = if result.is_ok() { "ok" } else { "failed" };
         metrics::counter!(names::SUBSCRIPTION_OPENS, names::RESULT => label).increment(1);
         Ok((node, result?))

@@ -18,7 +18,7 @@ pub enum CallError {
     #[error("not sent: {0}")]
     NotSent(String),
     /// The request may have had effects.
-    #[error("answer lost: {0}")]
+    #[error("response lost: {0}")]
     Lost(String),
 }
 

@@ -5,8 +5,10 @@
 //! Invariants: a rule looks at one file at a time and says every breach it finds; comments, strings and test modules
 //! never count as code.
 
+mod crates;
 pub mod modules;
 
+use crates::{CRATES, KEPT_IN};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
@@ -46,49 +48,9 @@ pub struct Source {
     pub text: String,
 }
 
-/// The crates of the workspace: folder, name in code, and the ones of ours it may import.
-const CRATES: [(&str, &str, &[&str]); 10] = [
-    ("proto", "messenger_proto", &[]),
-    ("client", "messenger_client", &["messenger_proto"]),
-    ("client/wasm", "messenger_wasm", &["messenger_proto", "messenger_client"]),
-    ("router", "messenger_router", &["messenger_proto"]),
-    ("raft", "messenger_raft", &["messenger_proto"]),
-    ("node", "messenger_node", &["messenger_proto", "messenger_client", "messenger_router", "messenger_raft"]),
-    ("web", "messenger_web", &[]),
-    (
-        "node/tool",
-        "messenger_tool",
-        &["messenger_proto", "messenger_client", "messenger_raft", "messenger_node", "messenger_web"],
-    ),
-    ("tests", "messenger_tests", &["messenger_proto", "messenger_client", "messenger_node"]),
-    (
-        "chaos",
-        "messenger_chaos",
-        &[
-            "messenger_proto",
-            "messenger_client",
-            "messenger_router",
-            "messenger_raft",
-            "messenger_node",
-            "messenger_tests",
-            "messenger_tool",
-        ],
-    ),
-];
-
-/// Libraries that only one crate may name, so that a change of mind about them stays in it.
-const KEPT_IN: [(&str, &str); 6] = [
-    ("openraft", "raft"),
-    ("rocksdb", "raft"),
-    ("hashring", "router"),
-    ("axum", "node"),
-    ("vodozemac", "client"),
-    ("redb", "client"),
-];
-
 /// Where the rules of the domain live: decided by their arguments alone.
 const PURE: [&str; 17] = [
-    "raft/src/machine/",
+    "raft/machine/src/",
     "raft/src/group/balance.rs",
     "raft/src/group/meta_voters.rs",
     "raft/src/group/members.rs",
@@ -96,14 +58,14 @@ const PURE: [&str; 17] = [
     "router/src/ring.rs",
     "router/src/placement/",
     "router/src/backoff.rs",
-    "node/src/backup/chunks.rs",
-    "node/src/realtime/session/",
-    "node/src/realtime/presence/shown_users.rs",
-    "node/src/realtime/ephemeral/block_versions.rs",
-    "node/src/rates/bucket.rs",
-    "node/src/audit/busiest.rs",
-    "node/src/admin/console/live.rs",
-    "node/src/admin/console/troubles.rs",
+    "node/service/src/backup/chunks.rs",
+    "node/realtime/src/session/",
+    "node/realtime/src/presence/shown_users.rs",
+    "node/realtime/src/ephemeral/block_versions.rs",
+    "node/service/src/access/rates/bucket.rs",
+    "node/service/src/audit/busiest.rs",
+    "node/admin/src/console/live.rs",
+    "node/admin/src/console/troubles.rs",
     "chaos/src/oracle/",
 ];
 
@@ -112,16 +74,16 @@ const PURE: [&str; 17] = [
 const TOLD_THE_TIME: [&str; 12] = [
     "router/src/retry.rs",
     "router/src/interest.rs",
-    "node/src/audit/senders.rs",
+    "node/service/src/audit/senders.rs",
     "node/tool/src/chat/pending.rs",
     "node/tool/src/chat/typing.rs",
     "node/tool/src/chat/view.rs",
-    "node/src/realtime/ack/pending.rs",
-    "node/src/realtime/ephemeral/throttle.rs",
-    "node/src/realtime/hub/reads.rs",
-    "node/src/realtime/presence/table.rs",
-    "node/src/realtime/presence/last_known.rs",
-    "node/src/realtime/registry/connections.rs",
+    "node/realtime/src/ack/pending.rs",
+    "node/realtime/src/ephemeral/throttle.rs",
+    "node/realtime/src/hub/reads.rs",
+    "node/realtime/src/presence/table.rs",
+    "node/realtime/src/presence/last_known.rs",
+    "node/realtime/src/registry/connections.rs",
 ];
 
 /// What pure code has no business with: I/O, tasks, clocks, chance, and maps whose order differs between runs.
@@ -192,9 +154,9 @@ pub fn sources(root: &Path) -> std::io::Result<Vec<Source>> {
 /// Every breach of every rule.
 #[must_use]
 pub fn check(sources: &[Source]) -> Vec<Breach> {
-    let rules = [imports, manifests, kept_libraries, purity, headers, length, marks];
+    let rules = [imports, manifests, kept_libraries, purity, headers, length, marks, shard_calls];
     let found = sources.iter().flat_map(|source| rules.iter().flat_map(move |rule| rule(source)));
-    found.chain(listed(sources)).collect()
+    found.chain(listed(sources)).chain(undeclared_tests(sources)).collect()
 }
 
 /// Every path that a rule names is there: what was moved would be checked no longer.
@@ -205,7 +167,7 @@ pub fn listed(sources: &[Source]) -> Vec<Breach> {
     paths.map(|path| Breach { file: (*path).to_owned(), what: "is to be pure, and is not there".to_owned() }).collect()
 }
 
-/// The crates of ours that a source names are those its crate may import, and within `node` the modules likewise.
+/// The crates of ours that a source names are those its crate may import, and likewise for the modules of a crate.
 #[must_use]
 pub fn imports(source: &Source) -> Vec<Breach> {
     let Some((_, own, allowed)) = crate_of(source) else { return Vec::new() };
@@ -259,8 +221,8 @@ pub fn kept_libraries(source: &Source) -> Vec<Breach> {
     let words = Words::of(&source.text);
     KEPT_IN
         .iter()
-        .filter(|(library, home)| folder != home && words.contains(library))
-        .map(|(library, home)| breach(source, format!("names {library}, which only {home} may")))
+        .filter(|(library, homes)| !homes.contains(folder) && words.contains(library))
+        .map(|(library, homes)| breach(source, format!("names {library}, which only {} may", homes.join(", "))))
         .collect()
 }
 
@@ -296,7 +258,7 @@ pub fn headers(source: &Source) -> Vec<Breach> {
     if opening.is_empty() {
         return vec![breach(source, "does not open with `//!`".to_owned())];
     }
-    let thin = source.path.ends_with("build.rs") || source.path.ends_with("src/main.rs");
+    let thin = ["build.rs", "raft/link.rs", "src/main.rs"].iter().any(|name| source.path.ends_with(name));
     if thin || is_test_file(&source.path) {
         return Vec::new();
     }
@@ -336,6 +298,42 @@ pub fn marks(source: &Source) -> Vec<Breach> {
         .iter()
         .filter(|mark| code.contains(*mark))
         .map(|mark| breach(source, format!("holds {mark}")))
+        .collect()
+}
+
+/// Routes, sockets and start-up code send commands and queries to shards only through the service layer.
+#[must_use]
+pub fn shard_calls(source: &Source) -> Vec<Breach> {
+    let is_above = ["node/gateway/", "node/realtime/", "node/src/"].iter().any(|path| source.path.starts_with(path));
+    if !is_above || !source.is_rust() || is_test_file(&source.path) {
+        return Vec::new();
+    }
+    let code: String = code_of(&source.text).split_whitespace().collect();
+    let is_called = |method: &&str| ["router", "router()"].iter().any(|on| code.contains(&format!("{on}.{method}(")));
+    ["ask", "ask_at", "ask_each", "query", "scatter", "run", "run_at", "run_each", "command", "commands"]
+        .into_iter()
+        .filter(is_called)
+        .map(|method| breach(source, format!("calls Router::{method} instead of a use case")))
+        .collect()
+}
+
+/// A file in a `tests` directory beside `src` is compiled only if that directory's `main.rs` declares it.
+#[must_use]
+pub fn undeclared_tests(sources: &[Source]) -> Vec<Breach> {
+    let is_undeclared = |source: &&Source| {
+        let inner = crate_of(source).and_then(|(folder, ..)| Some((folder, source.path.strip_prefix(folder)?)));
+        let Some((folder, name)) = inner.and_then(|(folder, inner)| Some((folder, inner.strip_prefix("/tests/")?)))
+        else {
+            return false;
+        };
+        let declaration = format!("mod {};", name.split(['/', '.']).next().unwrap_or_default());
+        let main = sources.iter().find(|main| main.path == format!("{folder}/tests/main.rs"));
+        name != "main.rs" && !main.is_some_and(|main| main.text.lines().any(|line| line == declaration))
+    };
+    sources
+        .iter()
+        .filter(is_undeclared)
+        .map(|source| breach(source, "is not declared in tests/main.rs".to_owned()))
         .collect()
 }
 

@@ -15,6 +15,7 @@ pub mod files;
 pub mod http;
 pub mod layout;
 pub mod ledger;
+pub mod missing;
 pub mod released;
 pub mod s3;
 pub mod sdk;

@@ -10,6 +10,8 @@ use std::process::Command;
 
 /// The first release; its data are of version 6.
 pub const FIRST: &str = "2122d69";
+/// Release 0.2.0; its data is of version 7.
+pub const SECOND: &str = "b0a0832";
 
 /// The folder of a release's samples.
 #[must_use]

@@ -179,10 +179,13 @@ async fn operators_name_people_by_username_address_or_id_and_are_told_whom_they_
     let both = format!("{ann} ({id})");
     for named in [&ann, &email, &id] {
         let (_, said, told) = run(&["user", "suspend", named]);
-        assert!(said.starts_with(&format!("{both} is suspended since ")) && said.lines().count() == 1, "{said}{told}");
+        assert!(
+            said.starts_with(&format!("{both} has been suspended since ")) && said.lines().count() == 1,
+            "{said}{told}"
+        );
         login(&http, &ann, PASSWORD).await.expect_problem(401, "suspended");
         assert_eq!(run(&["user", "unsuspend", named]).1, format!("{both} is not suspended\n"));
-        assert_eq!(run(&["user", "role", named, "moderator"]).1, format!("{both} is moderator now\n"));
+        assert_eq!(run(&["user", "role", named, "moderator"]).1, format!("{both} now has the role moderator\n"));
         let (status, _, told) = run(&["user", "reset", named]);
         assert!(status == Some(0) && told.contains(&both), "{told}");
         let (status, _, told) = run(&["key", "create", "--scopes", "chat.write", "--user", named]);
@@ -208,13 +211,13 @@ async fn operators_name_people_by_username_address_or_id_and_are_told_whom_they_
     let _ = outsider.get("/v1/threads").await.expect(200);
     let (_, said, told) = run(&["user", "show", &ann]);
     assert!(
-        said == format!("{ann} is not suspended\n") && told.contains(&format!("for {both} say --id {id}")),
+        said == format!("{ann} is not suspended\n") && told.contains(&format!("for {both}, use --id {id}")),
         "{told}"
     );
     assert_eq!(run(&["user", "show", "--id", &id]).1, format!("{id} is not suspended\n"));
     let (status, _, told) = run(&["user", "delete", &ann]);
-    assert!(status == Some(2) && told.contains(&format!("{ann} may be {ann} or {both}")), "{told}");
-    assert_eq!(run(&["user", "role", &ann, "user"]).1, format!("{both} is user now\n"));
+    assert!(status == Some(2) && told.contains(&format!("{ann} matches both {ann} and {both}")), "{told}");
+    assert_eq!(run(&["user", "role", &ann, "user"]).1, format!("{both} now has the role user\n"));
 }
 
 /// Many want one name at once while a node dies: one of them has it, and nobody's half-made account keeps a name.

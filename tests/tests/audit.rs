@@ -173,7 +173,7 @@ async fn who_is_suspended_is_out_on_all_nodes_and_finds_what_was_sent_meanwhile(
 
     let url = admin_url(&cluster, 1);
     let shown = said(&cluster.messenger_as("eve", &["user", "show", &bob, "--admin", &url]));
-    assert!(shown.contains("is suspended since") && !shown.contains("knows no thread"), "{shown}");
+    assert!(shown.contains("has been suspended since") && !shown.contains("has no threads"), "{shown}");
     let bbo = unique("bbo");
     let slip = cluster.messenger_as("sam", &["user", "suspend", &bbo, "--admin", &url]);
     assert!(
@@ -181,7 +181,7 @@ async fn who_is_suspended_is_out_on_all_nodes_and_finds_what_was_sent_meanwhile(
         "{slip:?}"
     );
     let slip = said(&cluster.messenger_as("sam", &["user", "suspend", "--id", &bbo, "--admin", &url]));
-    assert!(slip.contains("is suspended since") && slip.contains("knows no thread and no device"), "{slip}");
+    assert!(slip.contains("has been suspended since") && slip.contains("has no threads or devices"), "{slip}");
     let _lifted = said(&cluster.messenger_as("sam", &["user", "unsuspend", &bob, "--admin", &url]));
     for (node, device) in [(3, &phone), (1, &tablet)] {
         let at = device.at(cluster.client_addr(node));
@@ -227,8 +227,8 @@ async fn operators_name_people_as_people_do_and_the_log_says_who_it_was() {
     let mallory = Device::new(cluster.client_addr(2), &user, &text(&made, "device_id"), token);
     let run = |arguments: &[&str]| said(&cluster.messenger_as("dana", &[arguments, &["--admin", &url]].concat()));
     let suspended = run(&["user", "suspend", &name.to_uppercase()]);
-    assert!(suspended.starts_with(&format!("{name} ({user}) is suspended since")), "{suspended}");
-    assert!(!suspended.contains("is that the name?"), "{suspended}");
+    assert!(suspended.starts_with(&format!("{name} ({user}) has been suspended since")), "{suspended}");
+    assert!(!suspended.contains("check the name"), "{suspended}");
     mallory.get("/v1/threads").await.expect_problem(401, "suspended");
     let _lifted = run(&["user", "unsuspend", &user]);
     let _role = run(&["user", "role", &name, "moderator"]);
@@ -285,7 +285,8 @@ async fn a_report_through_any_node_reaches_the_operators() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_operators_look_at_is_recorded_without_what_they_looked_for() {
-    let cluster = Cluster::shared();
+    // The test pages through the whole log.
+    let cluster = Cluster::start(Size::default());
     // Nobody else here goes by that name.
     let (name, nobody) = ("ruth", unique("nobody"));
     let asked = ["audit", "senders", "reports"].map(|what| format!("/admin/{what}?page_size=1"));

@@ -235,7 +235,7 @@ async fn a_cluster_backs_itself_up_whatever_fails_and_whichever_node_dies() {
     cluster.wait_ready();
     let failures = || (1..=3).map(|node| metric(&cluster, node, "messenger_backup_failures_total")).sum::<f64>();
     wait::until("it is told that there is no backup", wait::PATIENCE, || (failures() >= 1.0).then_some(()));
-    assert!((1..=3).any(|node| cluster.log(node).contains("the cluster was not backed up")));
+    assert!((1..=3).any(|node| cluster.log(node).contains("scheduled backup failed")));
     std::fs::remove_file(&place).expect("it is there");
 
     let first = wait::until("there is a backup", wait::PATIENCE, || listed(&cluster, &place).first().cloned());

@@ -386,7 +386,9 @@ async fn noise_on_any_port_ends_no_node_and_disturbs_nobody() {
     for (listener, reason) in [("client", "HTTP"), ("admin", "HTTP"), ("peer", "HTTP/2")] {
         let counted = format!("messenger_connections_refused_total{{listener=\"{listener}\",why=\"noise\"}} ");
         assert!(metrics.contains(&counted) && !metrics.contains(&format!("{counted}0\n")), "{counted}: {metrics}");
-        let line = format!("turned away listener=\"{listener}\" why=\"noise\" reason=\"it does not speak {reason}\"");
+        let line = format!(
+            "connection rejected listener=\"{listener}\" why=\"noise\" reason=\"the peer did not send valid {reason}\""
+        );
         assert_eq!(s.cluster.log(1).matches(&line).count(), 1, "{line}: {}", s.cluster.log(1));
     }
     assert_eq!(s.his.history(&s.thread).await.len(), 2);

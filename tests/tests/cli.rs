@@ -142,7 +142,7 @@ fn every_command_explains_itself_and_wrong_usage_has_its_own_status() {
     for command in [&["listen", "--as", "bob"][..], &["chat", "--as", "bob", "--with", "alice"]] {
         let mistaken = cluster.messenger(&[command, &["--server", &operators, "--data", data]].concat());
         let why = String::from_utf8_lossy(&mistaken.stderr).into_owned();
-        assert!(!mistaken.status.success() && why.contains("the address for operators"), "{command:?}: {why}");
+        assert!(!mistaken.status.success() && why.contains("the admin address"), "{command:?}: {why}");
     }
 }
 

@@ -3,6 +3,7 @@
 use messenger_tests::cluster::{Cluster, Size, binary, operators};
 use messenger_tests::device::{base64, unique};
 use messenger_tests::http::raw;
+use messenger_tests::missing;
 use messenger_tests::{wait, workspace};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -144,7 +145,7 @@ fn every_command_has_its_manual_page_with_examples_and_exit_statuses() {
         let name = ["messenger".to_owned()].iter().chain(path).cloned().collect::<Vec<_>>().join("-");
         let page = fs::read_to_string(directory.path().join("pages").join(format!("{name}.1")));
         let page = page.unwrap_or_else(|error| panic!("{name}: {error}")).replace('\\', "");
-        for wanted in ["Exit status:", "  3   the configuration is wrong", "  11  a second signal"] {
+        for wanted in ["Exit status:", "  3   invalid configuration", "  11  a second signal"] {
             assert!(page.contains(wanted), "{name}: {wanted} in {page}");
         }
         let leaf = !commands.iter().any(|other| other.len() > path.len() && other.starts_with(path));
@@ -228,12 +229,12 @@ fn the_systemd_unit_fits_the_binary() {
     let prevented: BTreeSet<&str> =
         directives(&unit, "RestartPreventExitStatus").into_iter().flat_map(str::split_whitespace).collect();
     let lasting = [
-        "the command line is wrong",
-        "the configuration is wrong",
+        "invalid command line",
+        "invalid configuration",
         "the data directory belongs to another",
-        "the data directory is corrupt",
-        "the cluster refused",
-        "another version of the program",
+        "the data directory or a backup is corrupt",
+        "the cluster rejected the request",
+        "a different version of this program",
     ];
     let statuses: BTreeSet<&str> = lasting
         .iter()
@@ -261,7 +262,7 @@ fn verify_unit(unit: &str) {
     fs::write(&path, lines.join("\n") + "\n").expect("it is writable");
     match Command::new("systemd-analyze").arg("verify").arg(&path).output() {
         Ok(verified) => assert!(verified.status.success() && verified.stderr.is_empty(), "{verified:?}"),
-        Err(_) => eprintln!("systemd-analyze is not here: the unit was not verified by it"),
+        Err(_) => missing::skip("systemd-analyze is not installed (apt-get install systemd)"),
     }
 }
 
@@ -323,7 +324,7 @@ async fn a_debug_bundle_has_what_is_there_and_neither_secrets_nor_names() {
         made
     };
     let made = bundle(&["--file", "bundle.tar.gz"]);
-    assert!(text(&made.stderr).contains("without metrics/node-3.txt: "), "{made:?}");
+    assert!(text(&made.stderr).contains("skipped metrics/node-3.txt: "), "{made:?}");
     let archive = fs::read(cluster.directory().join("bundle.tar.gz")).expect("it was written");
     let files = unpacked(&archive);
     let has = |path: &str, wanted: &str| {
@@ -340,7 +341,7 @@ async fn a_debug_bundle_has_what_is_there_and_neither_secrets_nor_names() {
     has("logs/node-1.txt", "a row is refused thread=(left out) user=(left out) error=thread (id) is gone");
     has("host/system.txt", "MemTotal");
     has("host/disks.txt", "free");
-    has("host/threads.txt", "percent of a core");
+    has("host/threads.txt", "percent of one core");
     has("manifest.json", "metrics/node-3.txt");
     for (path, content) in &files {
         let names = [&alice, &bob, &thread, &said, &base64(&said)];
@@ -354,4 +355,17 @@ async fn a_debug_bundle_has_what_is_there_and_neither_secrets_nor_names() {
     for (path, content) in &whole {
         assert!(!secrets.iter().any(|secret| content.contains(secret)), "a secret in {path}");
     }
+}
+
+#[test]
+fn the_version_names_the_release_and_the_commit() {
+    let output = Command::new(binary::messenger()).arg("--version").output().expect("the binary starts");
+    let printed = String::from_utf8(output.stdout).expect("it is UTF-8");
+    let commit = printed.strip_prefix(concat!("messenger ", env!("CARGO_PKG_VERSION"), " ("));
+    let commit = commit.and_then(|rest| rest.strip_suffix(")\n")).unwrap_or_else(|| panic!("{printed}"));
+    if !workspace::root().join(".git").exists() {
+        return missing::skip("the sources are not a git checkout");
+    }
+    let kind = Command::new("git").args(["cat-file", "-t", commit]).current_dir(workspace::root()).output();
+    assert_eq!(kind.expect("git starts").stdout, b"commit\n", "{printed}");
 }

@@ -3,10 +3,11 @@
 use bytes::Bytes;
 use http::Method;
 use messenger_tests::browser::Browser;
-use messenger_tests::cluster::Cluster;
 use messenger_tests::cluster::operators::{bearer, credential};
+use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::unique;
 use messenger_tests::http::Http;
+use messenger_tests::missing;
 use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -19,7 +20,8 @@ async fn overview(cluster: &Cluster, node: u16) -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_overview_is_of_all_nodes_through_any() {
-    let cluster = Cluster::shared();
+    // Only the busiest threads are listed, so other tests must not add any.
+    let cluster = Cluster::start(Size::default());
     let (alice, bob) = (unique("alice"), unique("bob"));
     let hers = cluster.device(1, &alice, "phone");
     let thread = hers.one_to_one(&bob).await;
@@ -72,15 +74,15 @@ const MARKUP: &str = r#"(async () => {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_operator_signs_in_and_sees_the_cluster() {
     let Some(mut browser) = Browser::open().await else {
-        return eprintln!("Chromium is not here: the console was not opened (apt-get install chromium)");
+        return missing::skip("Chromium is not installed (apt-get install chromium)");
     };
-    let cluster = Cluster::shared();
+    let cluster = std::sync::Arc::new(Cluster::start(Size::default()));
     let origin = format!("http://{}/", cluster.admin_addr(1));
     browser.dress("light", 1280, 900).await;
     browser.visit(&origin).await;
     browser.wait("document.activeElement.id === 'credential' && document.getElementById('console').hidden").await;
     browser.press("a credential that nobody was ever given", "Enter").await;
-    browser.wait("document.getElementById('refused').textContent.includes(\"no operator's\")").await;
+    browser.wait("document.getElementById('refused').textContent.includes(\"matches no operator\")").await;
     browser.press(&credential("prometheus"), "Enter").await;
     browser.wait("document.querySelectorAll('#nodes li').length === 3 && document.getElementById('door').hidden").await;
     assert!(browser.evaluate("location.href").await == json!(origin), "nothing came into the address");

@@ -4,6 +4,7 @@ use messenger_tests::cluster::operators::bearer;
 use messenger_tests::cluster::{Cluster, Size, binary, ports, process};
 use messenger_tests::device::unique;
 use messenger_tests::http::{raw, status_of};
+use messenger_tests::missing;
 use messenger_tests::{wait, workspace, yaml};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -99,7 +100,7 @@ fn first_start(directory: &Path, compose: &Value, here: impl Fn(&str) -> String)
     assert_eq!(made.len(), 3, "{made:?}");
     for (path, secret) in &made {
         let name = path.file_name().expect("it has a name").display();
-        assert_eq!(said.matches(&format!("messenger/secrets/{name} was made")).count(), 1, "{said}");
+        assert_eq!(said.matches(&format!("messenger/secrets/{name} was created")).count(), 1, "{said}");
         assert!(secret.trim().len() >= 40 && !said.contains(secret.trim()), "{said}");
         let permissions = fs::metadata(path).expect("it is there").permissions().mode() & 0o777;
         // Prometheus is another user of the group.
@@ -379,7 +380,7 @@ fn promtool(arguments: &[&str], input: &str) {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn();
-    let Ok(mut child) = started else { return eprintln!("promtool is not here: {arguments:?} was not asked") };
+    let Ok(mut child) = started else { return missing::skip("promtool is not installed (run .ci/tools)") };
     let mut stdin = child.stdin.take().expect("it is piped");
     stdin.write_all(input.as_bytes()).expect("it reads");
     drop(stdin);

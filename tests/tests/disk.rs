@@ -77,7 +77,7 @@ async fn a_lone_node_short_of_disk_serves_reads_and_tells_operators_why_it_refus
     // Clients are told nothing of nodes and disks; operators are.
     assert_eq!(text(&refused, "code"), "overloaded");
     let ready = cluster.told(1, "/readyz");
-    assert!(ready.starts_with("HTTP/1.1 200") && ready.contains("every write to them is refused"), "{ready}");
+    assert!(ready.starts_with("HTTP/1.1 200") && ready.contains("all writes to them are rejected"), "{ready}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -103,5 +103,5 @@ async fn the_node_that_has_room_leads_and_sends_through_the_others_go_on() {
     cluster.wait_gone(2);
     assert_eq!(ids(&device.history(&thread).await), sent);
     let log = fs::read_to_string(cluster.node_directory(2).join("log")).expect("a node keeps a log");
-    assert!(!log.contains("leaving while still leading"), "{log}");
+    assert!(!log.contains("shutting down while still leader"), "{log}");
 }

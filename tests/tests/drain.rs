@@ -12,7 +12,7 @@ use std::net::TcpStream;
 use std::path::PathBuf;
 
 /// What a node says that waited for others as long as it may.
-const GAVE_UP: &str = "was fit to take over in time";
+const GAVE_UP: &str = "was ready to take over in time";
 
 fn leads(status: &Value, node: u16) -> usize {
     let shards = status["shards"].as_array().expect("shards are a list");
@@ -39,8 +39,8 @@ async fn a_node_that_is_told_to_stop_leaves_in_good_order() {
     let status = cluster.exit_status(LEAVING).expect("it was restarted by this test");
     assert_eq!(status.code(), Some(0));
     let log = fs::read_to_string(cluster.node_directory(LEAVING).join("log")).expect("a node keeps a log");
-    assert!(!log.contains("leaving while still leading"), "leaders move before the process ends");
-    assert!(!log.contains("another address or store"), "no peer has moved, the node itself goes: {log}");
+    assert!(!log.contains("shutting down while still leader"), "leaders move before the process ends");
+    assert!(!log.contains("address or store changed"), "no peer has moved, the node itself goes: {log}");
     assert_eq!(leads(&cluster.status(1), LEAVING), 0);
     cluster.restart(LEAVING);
     let _went = steady.finish(&cluster, &[1, 2, 3]).await;
@@ -89,7 +89,7 @@ fn a_second_signal_ends_a_node_with_a_status_of_its_own() {
     assert_eq!(status.code(), Some(11), "it had not drained");
     let log = fs::read_to_string(cluster.node_directory(LEAVING).join("log")).expect("a node keeps a log");
     let last = log.lines().last().unwrap_or_default();
-    assert!(last.starts_with("messenger: ") && last.contains("before it had drained"), "{last}");
+    assert!(last.starts_with("messenger: ") && last.contains("before it finished draining"), "{last}");
     let help = cluster.messenger(&["serve", "--help"]);
     let help = String::from_utf8(help.stdout).expect("help is UTF-8");
     assert!(help.contains("  11  "), "the status is documented: {help}");

@@ -166,7 +166,7 @@ async fn what_a_lost_phone_had_not_read_comes_to_the_next_one_and_is_read_only_t
     hers.sees(&read);
     let shown = hers.shown();
     let place = |text: &str| shown.iter().position(|line| line.contains(text)).expect("it is shown");
-    assert!(place("could not read a message of yours") < place(&read), "{shown:#?}");
+    assert!(place("could not decrypt a message from you") < place(&read), "{shown:#?}");
     his.leave();
     hers.leave();
 }
@@ -193,12 +193,12 @@ async fn new_keys_are_sent_what_they_missed_once_the_writer_has_compared_them_an
     let (ann, ben) = (unique("ann"), unique("ben"));
     let mut hers = ben_loses_a_message(&cluster, &ann, &ben).await;
     let his = Talker::start(&cluster, 3, &ben, "phone", &ann);
-    hers.sees("compare the new number, then /resend");
+    hers.sees("compare the new safety number, then type /resend");
     hers.types("/verify");
     hers.types("/resend");
-    hers.sees(&format!("sent again to {ben}'s phone"));
+    hers.sees(&format!("resent to {ben}'s phone"));
     his.sees_at_the_end(": unseen");
-    assert!(!his.shown().iter().any(|line| line.contains("connected again")), "{:#?}", his.shown());
+    assert!(!his.shown().iter().any(|line| line.contains("reconnected")), "{:#?}", his.shown());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -222,7 +222,7 @@ async fn what_devices_ask_and_answer_is_not_unread() {
 
     let before = summary(&ben).await;
     let mut hers = Talker::start(&cluster, 1, &ann, "phone", &ben);
-    hers.sees("compare the new number, then /resend");
+    hers.sees("compare the new safety number, then type /resend");
     hers.types("/resend");
     let answered = eventually("her phone sends it again", || async {
         let summary = summary(&ben).await;
@@ -247,7 +247,7 @@ async fn a_deleted_device_is_signed_out_and_is_written_to_again_once_it_signs_in
     his.sees_at_the_end(": hello");
     let _gone = cluster.device(3, &ben, "laptop").delete("/v1/users/me/devices/phone").await.expect(204);
     assert_eq!(his.ends().code(), Some(10), "as with a token that is not accepted");
-    his.sees("this device, phone, was deleted and signed out; start the chat again to sign in anew");
+    his.sees("this device, phone, was deleted and signed out; restart the chat to sign in again");
     let listed = cluster.device(1, &ann, "asks").get(&format!("/v1/users/{ben}/devices")).await.expect(200);
     let names = |listed: &serde_json::Value| listed["devices"].to_string();
     assert!(!names(&listed).contains("phone"), "it does not come back by itself: {listed}");

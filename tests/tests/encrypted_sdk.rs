@@ -24,7 +24,7 @@ fn the_sdk_and_the_terminal_talk_see_one_safety_number_and_hear_of_new_devices()
     anns.does(&json!({"safety": bob}));
     let number = anns.tells("the safety number", |line| line["safety"]["digits"].as_str().map(str::to_owned));
     bobs.types("/verify");
-    bobs.sees("sees the same number if nobody sits between you");
+    bobs.sees("sees the same number unless the chat is intercepted");
     // The terminal shows it in two rows.
     let groups: Vec<&str> = number.split(' ').collect();
     for row in groups.chunks(6) {

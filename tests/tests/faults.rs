@@ -55,8 +55,14 @@ async fn a_node_in_trouble_leads_nothing_and_its_clients_notice_nothing() {
     let cluster = start();
     let cases = [
         (Trouble::Free(1 << 20), "the disk is almost full", "messenger_short_of_disk", "almost full", "short_of_disk"),
-        (Trouble::Stalled, "the disk does not answer", "messenger_disk_stalled", "does not answer", "disk_stalled"),
-        (Trouble::Ahead(HOUR), "clock is off the majority's", "messenger_clock_off", "clock is off", "clock_off"),
+        (Trouble::Stalled, "the disk is stalled", "messenger_disk_stalled", "is stalled", "disk_stalled"),
+        (
+            Trouble::Ahead(HOUR),
+            "clock is out of sync with the majority",
+            "messenger_clock_off",
+            "clock is out of sync",
+            "clock_off",
+        ),
         (Trouble::Ahead(-HOUR), "", "", "", ""),
     ];
     for (trouble, line, metric, reason, status) in cases {

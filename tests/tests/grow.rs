@@ -76,11 +76,11 @@ fn a_joiner_that_is_killed_at_any_moment_comes_back_as_the_same_node() {
     let cluster = Cluster::start(SIZE);
     let fourth = cluster.add("zone-4");
     let moments = [
-        "asking to join the cluster",
+        "requesting to join the cluster",
         "waiting: the meta group has no leader yet",
-        "waiting: the cluster's record is not known yet",
-        "waiting: the meta group has not taken note of this node yet",
-        "waiting: some replica is behind its leader",
+        "waiting: the cluster metadata is not available yet",
+        "waiting: the node has not checked in with the meta group yet",
+        "waiting: a replica is behind its leader",
         "ready node=",
     ];
     for (turn, moment) in (1..).zip(moments) {

@@ -66,11 +66,14 @@ async fn jobs_that_wait_run_although_every_node_was_killed_meanwhile() {
     let partial = jobs(&cluster, &["list"]);
     let why = String::from_utf8_lossy(&partial.stderr).into_owned();
     assert_eq!(partial.status.code(), Some(8), "{partial:?}");
-    assert!(why.contains("shards 0, 1, 2, 3 did not answer") && why.lines().count() == 1, "{why}");
+    assert!(why.contains("shards 0, 1, 2, 3 did not respond") && why.lines().count() == 1, "{why}");
     let status = wait::until("no leader is left", PATIENCE, || {
         Some(cluster.does(3, &["status"])).filter(|status| status.contains("4 without a leader"))
     });
-    assert!(status.contains("moves: 0 shards under way") && status.contains("not known of 4 shards"), "{status}");
+    assert!(
+        status.contains("moves: 0 shards in progress") && status.contains("status unknown for 4 shards"),
+        "{status}"
+    );
     cluster.kill(3);
     for node in cluster.nodes() {
         cluster.start_node(node);
@@ -93,7 +96,7 @@ async fn dead_jobs_are_listed_retried_and_dropped_also_after_a_restore() {
     assert!(done(&jobs(&cluster, &["check", "--fail"])).contains("4 are dead"));
     let all = dead(&cluster);
     assert_eq!(all.len(), 4);
-    assert!(all.iter().all(|(_, error)| error == "it was added to fail"), "{all:?}");
+    assert!(all.iter().all(|(_, error)| error == "the test job failed as requested"), "{all:?}");
     wait::until("the gauge says so", PATIENCE, || {
         (counted(&cluster, r#"messenger_jobs_dead{kind="check"}"#) > 3.0).then_some(())
     });
@@ -113,7 +116,7 @@ async fn dead_jobs_are_listed_retried_and_dropped_also_after_a_restore() {
     let _told = done(&jobs(&cluster, &["drop", first]));
     let again = jobs(&cluster, &["drop", first]);
     assert!(
-        !again.status.success() && String::from_utf8_lossy(&again.stderr).contains("no job of this id is dead"),
+        !again.status.success() && String::from_utf8_lossy(&again.stderr).contains("no dead job with this id"),
         "{again:?}"
     );
     assert_eq!(dead(&cluster).len(), 3);

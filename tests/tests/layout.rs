@@ -35,31 +35,41 @@ fn an_import_against_the_layers_is_caught() {
 }
 
 #[test]
-fn a_module_of_node_that_names_one_above_it_is_caught() {
+fn a_module_that_names_one_above_it_is_caught() {
     let cases = [
-        ("node/src/rates/mod.rs", "use crate::gateway::error::ApiError;\n", "rates names gateway, and may not"),
-        ("node/src/config/mod.rs", "fn f() { crate::rates::bucket::f() }\n", "config names rates, and may not"),
+        ("node/service/src/access/rates/mod.rs", "use messenger_gateway::Room;\n", "imports messenger_gateway"),
         (
-            "node/src/rpc/meta.rs",
-            "use crate::{readiness::Phase, boot::{BootError, run}};\n",
-            "rpc names boot, and may not",
+            "node/service/src/access/rates/mod.rs",
+            "use crate::access::{bearers::Bearers, rates::X};\n",
+            "access::rates names access::bearers, and may not",
         ),
-        ("node/src/tls/mod.rs", "use crate::boot;\n", "tls names boot, and may not"),
-        ("node/src/fresh.rs", "fn f() {}\n", "fresh has no place among node's modules"),
+        ("node/base/src/config/mod.rs", "fn f() { crate::auth::keys::f() }\n", "config names auth, and may not"),
         (
-            "node/src/rpc/meta.rs",
-            "use super::super::boot::run;\n",
-            "reaches the crate by `super`, where `crate` is to be said",
+            "node/base/src/rpc/meta.rs",
+            "use crate::{readiness::Phase, tls::{Error, load}};\n",
+            "rpc names tls, and may not",
+        ),
+        ("node/src/control/moves.rs", "use crate::boot;\n", "control names boot, and may not"),
+        ("node/src/fresh.rs", "fn f() {}\n", "fresh has no place among the crate's modules"),
+        (
+            "node/base/src/rpc/meta.rs",
+            "use super::super::tls::load;\n",
+            "leaves its layer through `super`; use `crate`",
+        ),
+        (
+            "node/service/src/notify/mail/mod.rs",
+            "use super::push::X;\n",
+            "leaves its layer through `super`; use `crate`",
         ),
     ];
     for (path, text, what) in cases {
         assert_eq!(found(&layout::imports(&source(path, text))), [what], "{path}");
     }
     for (path, text) in [
-        ("node/src/boot/mod.rs", "use crate::{rpc::{meta, cli}, readiness};\n"),
-        ("node/src/boot/node.rs", "use super::cli::X; // crate::cli\n"),
-        ("node/src/gateway/tests/edge.rs", "use crate::realtime::X;\n"),
-        ("node/src/rates/mod.rs", "#[cfg(test)]\nmod tests {\n    use crate::gateway::X;\n}\n"),
+        ("node/src/boot/mod.rs", "use crate::{control::{moves, cli}, jobs};\n"),
+        ("node/src/jobs/assets.rs", "use super::X; // crate::boot\n"),
+        ("node/service/src/audit/tests/mod.rs", "use crate::use_cases::X;\n"),
+        ("node/service/src/audit/mod.rs", "#[cfg(test)]\nmod tests {\n    use crate::use_cases::X;\n}\n"),
         ("node/src/lib.rs", "pub mod cli;\n"),
     ] {
         assert!(layout::imports(&source(path, text)).is_empty(), "{path}");
@@ -67,12 +77,38 @@ fn a_module_of_node_that_names_one_above_it_is_caught() {
 }
 
 #[test]
-fn the_modules_of_node_are_in_order() {
-    let mut lower = Vec::new();
-    for (module, allowed) in layout::modules::NODE {
-        assert!(allowed.iter().all(|name| lower.contains(name)), "{module} names one that is not below it");
-        lower.push(module);
+fn the_modules_of_each_crate_are_in_order() {
+    for (_, layers) in layout::modules::LAYERS {
+        let mut lower = Vec::new();
+        for (module, allowed) in layers {
+            assert!(allowed.iter().all(|name| lower.contains(name)), "{module} names one that is not below it");
+            lower.push(module);
+        }
     }
+}
+
+#[test]
+fn a_call_to_a_shard_that_bypasses_the_service_layer_is_caught() {
+    let query = "let rows = node\n    .router()\n    .ask_each(queries, deadline).await;\n";
+    let bad = source("node/realtime/src/socket/replay.rs", query);
+    assert_eq!(found(&layout::shard_calls(&bad)), ["calls Router::ask_each instead of a use case"]);
+    let bad = source("node/src/jobs/mod.rs", "self.router.run(header, op, deadline).await;\n");
+    assert_eq!(found(&layout::shard_calls(&bad)), ["calls Router::run instead of a use case"]);
+    assert!(layout::shard_calls(&source("node/service/src/use_cases/pins.rs", query)).is_empty());
+}
+
+#[test]
+fn a_test_file_that_would_not_be_compiled_is_caught() {
+    let sources = [
+        source("tests/tests/main.rs", "mod chat;\nmod surface;\n// mod pins;\n"),
+        source("tests/tests/chat.rs", ""),
+        source("tests/tests/surface/rows.rs", ""),
+        source("tests/tests/pins.rs", ""),
+        source("raft/tests/store.rs", ""),
+        source("raft/src/tests/store.rs", ""),
+    ];
+    let files: Vec<String> = layout::undeclared_tests(&sources).into_iter().map(|breach| breach.file).collect();
+    assert_eq!(files, ["tests/tests/pins.rs", "raft/tests/store.rs"]);
 }
 
 #[test]
@@ -101,42 +137,42 @@ fn a_library_outside_its_crate_is_caught() {
 #[test]
 fn a_clock_chance_or_io_in_pure_code_is_caught() {
     let cases = [
-        ("raft/src/machine/send.rs", "use std::time::Instant;\n", "Instant"),
-        ("raft/src/machine/send.rs", "let now = std::time::SystemTime::now();\n", "SystemTime"),
-        ("raft/src/machine/read/page.rs", "use std::collections::HashMap;\n", "HashMap"),
+        ("raft/machine/src/send.rs", "use std::time::Instant;\n", "Instant"),
+        ("raft/machine/src/send.rs", "let now = std::time::SystemTime::now();\n", "SystemTime"),
+        ("raft/machine/src/read/page.rs", "use std::collections::HashMap;\n", "HashMap"),
         ("router/src/placement/flow.rs", "let n: u8 = rand::random();\n", "rand"),
         ("router/src/ring.rs", "pub async fn f() {}\n", "async"),
-        ("node/src/realtime/session/mod.rs", "use tokio::sync::mpsc;\n", "tokio"),
-        ("node/src/realtime/presence/shown_users.rs", "use std::collections::HashMap;\n", "HashMap"),
-        ("node/src/realtime/presence/table.rs", "let now = tokio::time::Instant::now();\n", "Instant::now"),
-        ("node/src/realtime/registry/connections.rs", "use tokio::sync::mpsc;\n", "tokio"),
-        ("node/src/realtime/ack/pending.rs", "let late = due.elapsed();\n", "elapsed"),
-        ("node/src/realtime/hub/reads.rs", "async fn f() {}\n", "async"),
-        ("node/src/audit/senders.rs", "use std::fs;\n", "std::fs"),
+        ("node/realtime/src/session/mod.rs", "use tokio::sync::mpsc;\n", "tokio"),
+        ("node/realtime/src/presence/shown_users.rs", "use std::collections::HashMap;\n", "HashMap"),
+        ("node/realtime/src/presence/table.rs", "let now = tokio::time::Instant::now();\n", "Instant::now"),
+        ("node/realtime/src/registry/connections.rs", "use tokio::sync::mpsc;\n", "tokio"),
+        ("node/realtime/src/ack/pending.rs", "let late = due.elapsed();\n", "elapsed"),
+        ("node/realtime/src/hub/reads.rs", "async fn f() {}\n", "async"),
+        ("node/service/src/audit/senders.rs", "use std::fs;\n", "std::fs"),
         ("node/tool/src/chat/view.rs", "let colour: u8 = rand::random();\n", "rand"),
         ("router/src/interest.rs", "let at = std::time::SystemTime::now();\n", "SystemTime"),
-        ("node/src/realtime/session/window.rs", "use std::{fmt, fs};\n", "std::fs"),
+        ("node/realtime/src/session/window.rs", "use std::{fmt, fs};\n", "std::fs"),
         ("proto/src/ids.rs", "use std::time::Instant;\n", "Instant"),
     ];
     for (path, text, name) in cases {
         assert_eq!(found(&layout::purity(&source(path, text))), [format!("is pure, and names {name}")], "{path}");
     }
     let tests_may = "fn pure() {}\n\n#[cfg(test)]\nmod tests {\n    use std::collections::HashMap;\n}\n";
-    assert!(layout::purity(&source("raft/src/machine/send.rs", tests_may)).is_empty());
+    assert!(layout::purity(&source("raft/machine/src/send.rs", tests_may)).is_empty());
     let after_tests = format!("{tests_may}use std::collections::HashSet;\n");
-    assert_eq!(layout::purity(&source("raft/src/machine/send.rs", &after_tests)).len(), 1);
+    assert_eq!(layout::purity(&source("raft/machine/src/send.rs", &after_tests)).len(), 1);
     let good = "/// Not an Instant.\nuse std::time::Duration;\nlet operand = 1;\n";
-    assert!(layout::purity(&source("raft/src/machine/send.rs", good)).is_empty());
-    assert!(layout::purity(&source("node/src/realtime/socket.rs", "use tokio::net;\n")).is_empty());
+    assert!(layout::purity(&source("raft/machine/src/send.rs", good)).is_empty());
+    assert!(layout::purity(&source("node/realtime/src/socket.rs", "use tokio::net;\n")).is_empty());
     let told = "use std::collections::HashMap;\nuse tokio::time::Instant;\nfn at(now: Instant) {}\n";
-    assert!(layout::purity(&source("node/src/realtime/registry/connections.rs", told)).is_empty());
+    assert!(layout::purity(&source("node/realtime/src/registry/connections.rs", told)).is_empty());
 }
 
 #[test]
 fn a_pure_file_that_was_moved_is_missed() {
     let mut sources = layout::sources(&workspace::root()).unwrap();
     assert!(layout::listed(&sources).is_empty());
-    for moved in ["node/src/realtime/registry/connections.rs", "chaos/src/oracle/"] {
+    for moved in ["node/realtime/src/registry/connections.rs", "chaos/src/oracle/"] {
         sources.retain(|source| !source.path.starts_with(moved));
         let missed = layout::listed(&sources).into_iter().find(|breach| breach.file == moved);
         assert_eq!(missed.unwrap().what, "is to be pure, and is not there");

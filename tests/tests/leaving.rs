@@ -196,7 +196,7 @@ async fn operators_delete_people_by_name_and_by_id() {
         let said = cluster.messenger_as("dana", &[&["user", "delete"], arguments, &["--admin", &admin]].concat());
         (said.status.success(), String::from_utf8_lossy(&said.stdout).into_owned())
     };
-    assert_eq!(run(&[&username]), (true, format!("{username} ({}) is deleted\n", ann.user)));
+    assert_eq!(run(&[&username]), (true, format!("deleted {username} ({})\n", ann.user)));
     assert!(!run(&[&username]).0, "nobody has the name");
     assert!(run(&["--id", &outsider.user]).0);
     assert!(!run(&["--id", &unique("slip")]).0, "nobody knows it");

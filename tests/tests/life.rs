@@ -75,8 +75,8 @@ fn join_with_deaths(cluster: &Cluster, zone: &str, via: u16) -> u16 {
         cluster.start_joining(joiner, via);
         wait::until("replicas come to the joiner", wait::PATIENCE, || {
             let log = cluster.log(joiner);
-            let came =
-                log[before..].contains("a replica begins here") || log[before..].contains("replicas are starting");
+            let came = log[before..].contains("starting a new, empty replica")
+                || log[before..].contains("replicas are starting");
             came.then_some(())
         });
         cluster.kill(joiner);
@@ -89,7 +89,7 @@ fn join_with_deaths(cluster: &Cluster, zone: &str, via: u16) -> u16 {
 fn shrink(cluster: &Cluster, going: [u16; 2], staying: [u16; 3]) {
     let [asked, other, _] = staying;
     for node in going {
-        assert!(cluster.does(asked, &["drain", &node.to_string()]).contains("drains"));
+        assert!(cluster.does(asked, &["drain", &node.to_string()]).contains("is draining"));
     }
     let planner = cluster.status(asked)["meta"]["leader"].as_u64().and_then(|node| u16::try_from(node).ok());
     let victim = planner.filter(|node| *node != asked).unwrap_or(other);

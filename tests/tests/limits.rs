@@ -54,7 +54,7 @@ async fn limits_change_with_sighup_and_a_wrong_configuration_changes_nothing() {
                 .map(str::to_owned)
         })
     };
-    hang_up(with_limits(&known, TIGHT), "are in force");
+    hang_up(with_limits(&known, TIGHT), "SIGHUP: reloaded");
     for _ in 0..3 {
         assert_eq!(limit(&list().await), Some("3"));
     }
@@ -62,7 +62,7 @@ async fn limits_change_with_sighup_and_a_wrong_configuration_changes_nothing() {
     refused.expect_problem(429, "rate_limited");
     assert!(refused.header("retry-after").is_some());
 
-    let line = hang_up(with_limits(&known, &TIGHT.replace("= 3600", "= 0")), "all stays as it was");
+    let line = hang_up(with_limits(&known, &TIGHT.replace("= 3600", "= 0")), "keeping the current configuration");
     assert!(line.contains("rate_limits.reads.window_s"), "{line}");
     list().await.expect_problem(429, "rate_limited");
 }
@@ -84,7 +84,7 @@ async fn what_a_node_takes_on_and_from_which_pages_changes_with_sighup() {
         let limits = table["limits"].as_table_mut().expect("dev writes limits");
         limits.insert("disk_reserve_bytes".into(), (1_i64 << 60).into());
     });
-    assert!(said.contains("are in force") && !said.contains("restart"), "{said}");
+    assert!(said.contains("SIGHUP: reloaded") && !said.contains("restart"), "{said}");
     wait::eventually("commands are refused", async || (create().await.status.as_u16() == 503).then_some(())).await;
     assert_eq!(create().await.header("access-control-allow-origin"), Some("http://localhost:3000"));
 
@@ -94,7 +94,7 @@ async fn what_a_node_takes_on_and_from_which_pages_changes_with_sighup() {
         table["log"]["filter"] = "debug".into();
     });
     assert!(
-        said.contains("are in force") && said.ends_with("after a restart: limits.store_bytes, log.filter"),
+        said.contains("SIGHUP: reloaded") && said.ends_with("require a restart: limits.store_bytes, log.filter"),
         "{said}"
     );
     wait::eventually("commands are taken again", async || (create().await.status.as_u16() == 201).then_some(())).await;
@@ -117,7 +117,7 @@ async fn sockets_end_with_the_key_that_let_them_in() {
     let take = |keys: &Value, times: usize| {
         fs::write(&path, keys.to_string()).expect("it is writable");
         process::signal(cluster.pid(1).expect("it runs"), Signal::SIGHUP);
-        let in_force = || (cluster.log(1).matches("are in force").count() == times).then_some(());
+        let in_force = || (cluster.log(1).matches("SIGHUP: reloaded").count() == times).then_some(());
         wait::until("the keys are in force", wait::PATIENCE, in_force);
     };
     // Another key beside it changes nothing.

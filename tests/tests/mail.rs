@@ -78,7 +78,10 @@ fn a_mail_goes_encrypted_and_signed_in_to_a_server_that_is_believed() {
         }
 
         let nobody = test_mail(directory, "nobody@example.org");
-        assert!(said(&nobody).contains("the address gets no mail") && !said(&nobody).contains("nobody@"), "{nobody:?}");
+        assert!(
+            said(&nobody).contains("the address is undeliverable") && !said(&nobody).contains("nobody@"),
+            "{nobody:?}"
+        );
         // Another authority vouches for it now.
         fs::remove_dir_all(directory.join("tls")).expect("it is ours");
         run(directory, &["cert", "ca", "--dir", "tls"]);
@@ -186,9 +189,7 @@ async fn a_mail_that_the_server_puts_off_is_sent_again() {
     config.insert("mail".into(), toml::Value::Table(mail.parse().expect("it is TOML")));
     fs::write(&path, config.to_string()).expect("it is writable");
     process::signal(cluster.pid(1).expect("the node runs"), Signal::SIGHUP);
-    wait::until("the node takes it", wait::PATIENCE, || {
-        cluster.log(1).contains("are in force as configured").then_some(())
-    });
+    wait::until("the node takes it", wait::PATIENCE, || cluster.log(1).contains("SIGHUP: reloaded").then_some(()));
 
     let new = json!({"username": "ann", "email": "later@example.org", "password": "correct horse battery"});
     post(&cluster, 1, None, "/v1/auth/register", &new, 201).await;

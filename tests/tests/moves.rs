@@ -14,7 +14,7 @@ const SHARDS: u32 = 6;
 #[test]
 fn nodes_go_only_when_nothing_counts_on_them() {
     let cluster = Cluster::start(Size { nodes: 3, shards: SHARDS });
-    cluster.refuses(1, &["drain", "3"], "have another node join first");
+    cluster.refuses(1, &["drain", "3"], "add another node first");
     cluster.refuses(1, &["remove", "3"], "drain it first");
     cluster.refuses(1, &["drain", "7"], "no such node");
 
@@ -133,7 +133,7 @@ fn who_waits_for_a_drain_sees_it_end_though_the_node_that_was_asked_is_gone() {
     // Nothing moves: only the wait ends.
     let (status, said) = cluster.operate(1, &["drain", "3", "--wait", "--timeout", "1s"]);
     assert!(
-        status == 13 && said.contains("the drain of node 3 goes on") && said.contains("moves are paused"),
+        status == 13 && said.contains("the drain of node 3 continues") && said.contains("moves are paused"),
         "{said}"
     );
     let mut wait = Wait::begin(&cluster, GOES, GOES);
@@ -142,7 +142,7 @@ fn who_waits_for_a_drain_sees_it_end_though_the_node_that_was_asked_is_gone() {
     let pid = i32::try_from(wait.child.id()).expect("process ids are positive 32-bit numbers");
     process::signal(Pid::from_raw(pid), Signal::SIGINT);
     let (status, _, said) = wait.end(first);
-    assert!(status == Some(130) && said.contains("the drain of node 3 goes on"), "{status:?}: {said}");
+    assert!(status == Some(130) && said.contains("the drain of node 3 continues"), "{status:?}: {said}");
     assert_eq!(state_of(&cluster.status(1), GOES), "draining");
 
     // Somebody else has it stay.
@@ -150,7 +150,7 @@ fn who_waits_for_a_drain_sees_it_end_though_the_node_that_was_asked_is_gone() {
     let first = wait.next().expect("it says how far it is");
     cluster.does(2, &["drain", "3", "--undo"]);
     let (status, last, said) = wait.end(first);
-    assert!(status == Some(1) && last["state"] == "active" && said.contains("undone"), "{status:?}: {said}");
+    assert!(status == Some(1) && last["state"] == "active" && said.contains("was cancelled"), "{status:?}: {said}");
 
     // The only node that it was told of is the one that dies.
     let mut wait = Wait::begin(&cluster, GOES, GOES);

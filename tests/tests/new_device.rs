@@ -41,7 +41,7 @@ async fn a_new_device_reads_what_was_said_before_it_came() {
     let code = after(&laptop, "enter this code on your other device: /link ");
     phone.sees("enter it here: /link CODE");
     phone.types(&format!("/link {code}"));
-    laptop.sees("2 messages came from the backup");
+    laptop.sees("restored 2 messages from the backup");
     laptop.types("/history");
     laptop.sees_at_the_end(": the first thing");
     laptop.sees_at_the_end(": the answer");
@@ -54,7 +54,7 @@ async fn a_new_device_reads_what_was_said_before_it_came() {
     let mut tablet = Talker::start(&cluster, 1, &ann, "tablet", &ben);
     tablet.sees("end-to-end encrypted");
     tablet.types("/restore 0000-0000-0000-0000-0000-0000-0000");
-    tablet.sees("this is not a recovery key");
+    tablet.sees("invalid recovery key");
     wait::until("the last message is in the backup", wait::PATIENCE, || {
         tablet.types(&format!("/restore {key}"));
         std::thread::sleep(wait::PAUSE * 20);

@@ -39,7 +39,7 @@ fn a_dead_node_is_replaced_by_itself_and_is_one_of_the_cluster_when_it_is_back()
     // Two of three more would be too few: one that dies now stays what it is.
     cluster.kill(3);
     cluster.status_when(1, "it is not heard of", |status| state_of(status, 3) == "unreachable");
-    cluster.refuses(1, &["replace", "3"], "have another node join first");
+    cluster.refuses(1, &["replace", "3"], "add another node first");
     cluster.restart(3);
 
     cluster.restart(4);
@@ -68,7 +68,7 @@ fn shards_that_lost_their_majority_are_told_of_by_who_is_left() {
     let is_ready = |status| (cluster.ready_status(3) == Some(status)).then_some(());
     wait::until("clients are sent elsewhere", wait::PATIENCE, || is_ready(503));
     let why = cluster.told(3, "/readyz");
-    assert!(why.starts_with("HTTP/1.1 503") && why.contains("no shard has a leader"), "{why}");
+    assert!(why.starts_with("HTTP/1.1 503") && why.contains("no shard has a known leader"), "{why}");
     cluster.restart(1);
     wait::until("and come back", wait::PATIENCE, || is_ready(200));
     cluster.status_when(3, "two of three go on", |status| lost(status) == 0);
@@ -97,8 +97,8 @@ fn leaders_are_handed_over_and_moves_held_back_as_operators_say() {
     wait::until("the other one leads", SETTLED_WITHIN, || (cluster.settled_leaders()[0] == other).then_some(()));
     cluster.refuses(1, &["transfer", "0", "9"], "has no replica of shard 0; nodes ");
     cluster.refuses(1, &["transfer", "60", "1"], "no shard 60");
-    assert!(cluster.does(1, &["rebalance", "--dry-run"]).contains("all replicas are where they should be"));
-    cluster.refuses(1, &["replace", "2", "--with", "9"], "have one join first");
+    assert!(cluster.does(1, &["rebalance", "--dry-run"]).contains("no replicas need to move"));
+    cluster.refuses(1, &["replace", "2", "--with", "9"], "add one first");
 
     // A fourth comes while moves are paused; one of those that are planned is called off.
     cluster.does(1, &["pause"]);

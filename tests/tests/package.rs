@@ -1,6 +1,7 @@
 //! Tests of the Debian package.
 
 use messenger_tests::cluster::binary;
+use messenger_tests::missing;
 use messenger_tests::workspace;
 use std::fs;
 use std::path::Path;
@@ -17,7 +18,7 @@ fn messenger(arguments: &[&str]) -> Output {
 /// The output of a program that is to succeed; nothing, with a word on it, where it is not installed.
 fn installed(program: &str, arguments: &[&str]) -> Option<String> {
     let Ok(output) = Command::new(program).args(arguments).env("DEB_COMPRESSION", "none").output() else {
-        eprintln!("{program} is not here: {arguments:?} was not asked");
+        missing::skip(&format!("{program} is not installed"));
         return None;
     };
     assert!(output.status.success(), "{program} {arguments:?}: {output:?}");
@@ -39,7 +40,7 @@ fn the_debian_package_has_all_that_a_node_needs_and_keeps_its_data() {
     let control = ask(&["--field", package]);
     let version = String::from_utf8(messenger(&["--version"]).stdout).expect("it is UTF-8");
     assert!(
-        control.contains(&format!("Version: {}-1\n", version.trim().trim_start_matches("messenger "))),
+        control.contains(&format!("Version: {}-1\n", version.split_whitespace().nth(1).expect("a version"))),
         "{control}"
     );
     assert!(control.contains("libc6 (>= ") && control.contains("adduser"), "{control}");

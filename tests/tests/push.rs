@@ -15,7 +15,7 @@ fn service(cluster: &Cluster) -> Option<Server> {
             push.insert("private_hosts".into(), vec!["127.0.0.1"].into());
             table.insert("push".into(), push.into());
         });
-        assert!(said.contains("in force as configured"), "{said}");
+        assert!(said.contains("SIGHUP: reloaded"), "{said}");
     }
     Some(service)
 }

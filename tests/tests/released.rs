@@ -1,10 +1,18 @@
 //! Tests of data from released versions: it opens whole, and reads answer what they did then.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use messenger_proto::version::Versions;
 use messenger_tests::cluster::Cluster;
+use messenger_tests::device::Device;
 use messenger_tests::device::{ids, text};
 use messenger_tests::released;
-use serde_json::Value;
+use serde_json::{Value, json};
+use std::collections::HashMap;
+use tokio::sync::Mutex;
+
+/// The released clusters all use the same ports.
+static PORTS: Mutex<()> = Mutex::const_new(());
 
 /// What of a recorded answer today's does not say, each with its path in it; members may have been added since.
 fn differences(path: &str, recorded: &Value, now: &Value, found: &mut Vec<String>) {
@@ -24,25 +32,59 @@ fn differences(path: &str, recorded: &Value, now: &Value, found: &mut Vec<String
     }
 }
 
-async fn compare(cluster: &Cluster, when: &str) {
-    let recorded = std::fs::read_to_string(released::folder(released::FIRST).join("answers.json"));
+async fn sign_in(cluster: &Cluster, username: &str) -> Device {
+    let credentials = json!({"username": username, "password": "correct horse battery", "device_id": "test"});
+    let session = cluster.device(1, "ann", "phone").post("/v1/auth/login", &[], &credentials).await.expect(200);
+    Device::new(cluster.client_addr(1), &text(&session["user"], "user_id"), "test", text(&session, "access_token"))
+}
+
+async fn compare(cluster: &Cluster, release: &str) {
+    let recorded = std::fs::read_to_string(released::folder(release).join("answers.json"));
     let recorded: Vec<Value> = serde_json::from_str(&recorded.expect("answers were recorded")).expect("they are JSON");
     assert!(recorded.len() > 20, "{}", recorded.len());
+    let mut accounts = HashMap::new();
     let mut found = Vec::new();
     for (turn, row) in (0_u16..).zip(&recorded) {
-        let (user, path) = (row["user"].as_str().expect("a user"), row["path"].as_str().expect("a path"));
-        let device = cluster.device(turn % 3 + 1, user, "phone");
-        let answer = device.get(path).await;
-        differences(&format!("{user} {path}"), &row["answer"], &answer.expect(200), &mut found);
+        let (node, path) = (turn % 3 + 1, text(row, "path"));
+        let (user, device) = if let Some(username) = row["login"].as_str() {
+            if !accounts.contains_key(username) {
+                accounts.insert(username, sign_in(cluster, username).await);
+            }
+            (username.to_owned(), accounts[username].at(cluster.client_addr(node)))
+        } else {
+            (text(row, "user"), cluster.device(node, &text(row, "user"), "phone"))
+        };
+        let answer = device.get(&path).await;
+        match row["base64"].as_str() {
+            Some(file) => assert!(STANDARD.encode(&answer.body) == file, "{user} {path} differs: {}", answer.status),
+            None => differences(&format!("{user} {path}"), &row["answer"], &answer.expect(200), &mut found),
+        }
     }
-    assert!(found.is_empty(), "{when}:\n{}", found.join("\n"));
+    assert!(
+        found.is_empty(),
+        "{}",
+        found.join(
+            "
+"
+        )
+    );
 }
 
 #[tokio::test]
 async fn data_of_the_first_release_say_what_they_said_and_can_be_added_to() {
-    let cluster = Cluster::released();
+    opens_and_accepts_writes(released::FIRST).await;
+}
+
+#[tokio::test]
+async fn data_of_the_second_release_gives_the_same_responses_and_accepts_writes() {
+    opens_and_accepts_writes(released::SECOND).await;
+}
+
+async fn opens_and_accepts_writes(release: &str) {
+    let _ports = PORTS.lock().await;
+    let cluster = Cluster::released(release);
     assert_eq!(cluster.status(1)["version"], Versions::SPOKEN.newest.0);
-    compare(&cluster, "after the newest version came into force").await;
+    compare(&cluster, release).await;
 
     let ann = cluster.device(2, "ann", "new-phone");
     let threads = ann.get("/v1/threads").await.expect(200);

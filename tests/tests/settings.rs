@@ -134,7 +134,7 @@ fn what_a_variable_says_wrongly_is_told_by_its_own_name() {
     let warned = messenger(directory.path(), &[("MESSENGER_DATA_DIR", "/data")], &["config", "check"]);
     let said = text(&warned.stderr);
     assert!(
-        warned.status.success() && said.contains("MESSENGER_DATA_DIR has no effect: is MESSENGER_DATA meant?"),
+        warned.status.success() && said.contains("MESSENGER_DATA_DIR has no effect: did you mean MESSENGER_DATA?"),
         "{said}"
     );
 }

@@ -251,11 +251,11 @@ async fn an_app_signs_in_by_a_token_of_its_platform_on_one_device() {
     let office = world.office.id_token("phone", "n-1", &ann).await;
     let forged = format!("{}A", &token[..token.len() - 4]);
     for (token, nonce, why) in [
-        (&stranger, "n-1", "another client"),
-        (&token, "n-2", "another nonce"),
-        (&office, "n-1", "another issuer"),
+        (&stranger, "n-1", "different client"),
+        (&token, "n-2", "nonce does not match"),
+        (&office, "n-1", "different issuer"),
         (&forged, "n-1", ""),
-        (&"x".to_owned(), "n-1", "none"),
+        (&"x".to_owned(), "n-1", "malformed"),
     ] {
         let problem = world.post(1, path, &body(token, nonce, "phone")).await.expect_problem(403, "invalid_sign_in");
         assert!(text(&problem, "detail").contains(why), "{problem}");
@@ -409,7 +409,7 @@ async fn who_has_no_password_lets_an_app_in_by_the_provider() {
     let (back, cookie) = visit().await;
     assert_eq!(get(&back, "").await.status, 400, "another browser");
     let stranger = get(&back, &cookie).await;
-    assert!(stranger.status == 403 && html(&stranger).contains("Nobody here"), "{}", html(&stranger));
+    assert!(stranger.status == 403 && html(&stranger).contains("No account is linked"), "{}", html(&stranger));
 
     let user = world.enter("google", &ann).await["user"]["user_id"].clone();
     let (back, cookie) = visit().await;

@@ -106,7 +106,7 @@ async fn a_sign_in_stays_in_its_place_though_the_account_is_called_otherwise() {
     let out = logout(&old);
     assert!(out.status.success(), "{out:?}");
     let again = String::from_utf8_lossy(&logout(&new).stderr).into_owned();
-    assert!(again.contains("is not signed in here"), "{again}");
+    assert!(again.contains("is not signed in on this machine"), "{again}");
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn accounts_chat_by_their_names_and_one_sign_in_serves_one_command_at_a_time() {
     let server = format!("http://{}", cluster.client_addr(3));
     let second = cluster.messenger(&["listen", "--as", &ann, "--server", &server]);
     let why = String::from_utf8_lossy(&second.stderr);
-    assert!(!second.status.success() && why.contains("another messenger command uses the sign-in"), "{why}");
+    assert!(!second.status.success() && why.contains("another messenger command is using the session"), "{why}");
     hers.leave();
     let logout = |account: &str| cluster.messenger(&["logout", account, "--server", &server]);
     let out = logout(&ann);
@@ -135,7 +135,7 @@ fn accounts_chat_by_their_names_and_one_sign_in_serves_one_command_at_a_time() {
     let out = logout(&ben);
     assert!(out.status.success(), "it has ended already: {out:?}");
     let again = String::from_utf8_lossy(&logout(&ben).stderr).into_owned();
-    assert!(again.contains("is not signed in here"), "{again}");
+    assert!(again.contains("is not signed in on this machine"), "{again}");
 }
 
 #[test]
@@ -150,17 +150,17 @@ fn nobody_chats_as_or_with_another_user_whose_id_is_an_account_s_name() {
         let told = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.code() == Some(status) && told.contains(why), "{output:?}");
     };
-    fails(&["chat", "--as", &ann, "--with", &nobody], 2, &format!("nobody here is called {nobody}"));
+    fails(&["chat", "--as", &ann, "--with", &nobody], 2, &format!("user {nobody} not found"));
     let out = cluster.messenger(&["logout", &ann, "--server", &server]);
     assert!(out.status.success(), "{out:?}");
-    let signed_out = format!("{ann} is signed out: messenger login {ann}");
+    let signed_out = format!("{ann} is signed out: run `messenger login {ann}`");
     fails(&["chat", "--as", &ann, "--with", &ben], 10, &signed_out);
     fails(&["listen", "--as", &ann], 10, &signed_out);
     // Users of tokens from outside find accounts by their names, and are found by their ids.
     let alice = unique("alice");
     let mut hers = Talker::start(&cluster, 1, &alice, "phone", &ben);
     hers.types("hello");
-    hers.sees("nobody else here has a device yet");
+    hers.sees("no other participant has a device yet");
     let his = Talker::start(&cluster, 2, &ben, "terminal", &alice);
     his.sees(&format!(" {alice}: hello"));
 }

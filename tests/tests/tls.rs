@@ -128,7 +128,7 @@ async fn everything_is_said_encrypted_and_nothing_otherwise() {
     assert_eq!(output.status.code(), Some(8), "{}", said(&output));
     let plain = format!("http://{}", cluster.admin_addr(1));
     let output = cluster.messenger(&["cluster", "status", "--admin", &plain]);
-    assert!(output.status.code() == Some(8) && said(&output).contains("write https://"), "{}", said(&output));
+    assert!(output.status.code() == Some(8) && said(&output).contains("use https://"), "{}", said(&output));
     let listeners = [
         (cluster.client_addr(1), "HTTP/1.1 400 Bad Request\r\n"),
         (cluster.peer_addr(1), ""),
@@ -144,13 +144,13 @@ async fn everything_is_said_encrypted_and_nothing_otherwise() {
     let answer = secured.ask(cluster.client_addr(2), "/livez", &ca).await.expect("an answer");
     assert_eq!((answer.status, answer.header("strict-transport-security")), (200, Some("max-age=31536000")));
     let (metrics, seen) = (secured.metrics(2).await, secured.metrics(1).await);
-    let http = "plain HTTP where https is spoken";
+    let http = "plain HTTP request on an HTTPS port";
     for (listener, reason) in [("client", http), ("admin", http), ("peer", "received corrupt message")] {
         // Who spoke plainly was turned away, counted, and told of once.
         let refused = format!("messenger_connections_refused_total{{listener=\"{listener}\",why=\"tls\"}} ");
         let refused = seen.lines().find_map(|line| line.strip_prefix(&refused)?.parse::<u64>().ok());
         assert!(refused.is_some_and(|count| count > 0), "{listener}: {refused:?}");
-        let line = format!("a caller is turned away listener=\"{listener}\" why=\"tls\" reason=\"{reason}");
+        let line = format!("connection rejected listener=\"{listener}\" why=\"tls\" reason=\"{reason}");
         assert_eq!(cluster.log(1).matches(&line).count(), 1, "{line}: {}", cluster.log(1));
         let row = format!("messenger_tls_certificate_expires_timestamp_seconds{{listener=\"{listener}\"}}");
         assert!(metrics.contains(&row), "{row}");
@@ -169,7 +169,7 @@ async fn certificates_are_renewed_while_it_runs_and_wrong_ones_change_nothing() 
     let good = std::fs::read(dir.join("node-1.pem")).expect("it was made");
     std::fs::copy(dir.join("node-2.pem"), dir.join("node-1.pem")).expect("it is writable");
     process::signal(pid, Signal::SIGHUP);
-    secured.wait_said(1, "all stays as it was");
+    secured.wait_said(1, "keeping the current configuration");
     assert!(secured.ask(client, "/livez", &old).await.is_some());
 
     // A node does not start with what is another's, and the configuration says so before.
@@ -190,10 +190,10 @@ async fn certificates_are_renewed_while_it_runs_and_wrong_ones_change_nothing() 
     let new = secured.authority("next");
     std::fs::write(dir.join("ca.pem"), [&old[..], &new[..]].concat()).expect("it is writable");
     let renew = |node: u16| {
-        let before = cluster.log(node).matches("are in force as configured now").count();
+        let before = cluster.log(node).matches("SIGHUP: reloaded").count();
         process::signal(cluster.pid(node).expect("it runs"), Signal::SIGHUP);
         wait::until("it is in force", wait::PATIENCE, || {
-            (cluster.log(node).matches("are in force as configured now").count() > before).then_some(())
+            (cluster.log(node).matches("SIGHUP: reloaded").count() > before).then_some(())
         });
     };
     cluster.nodes().for_each(renew);
@@ -232,7 +232,7 @@ async fn an_expired_certificate_is_foretold_and_refused_and_a_new_one_heals_with
     secured.start_node(LATE);
     secured.wait_said(LATE, "the certificate has expired");
     let refused =
-        "a caller is turned away listener=\"peer\" why=\"tls\" reason=\"invalid peer certificate: certificate expired";
+        "connection rejected listener=\"peer\" why=\"tls\" reason=\"invalid peer certificate: certificate expired";
     secured.wait_said(1, refused);
     let until = "messenger_tls_certificate_expires_timestamp_seconds{listener=\"peer\"} ";
     assert!(secured.metrics(1).await.contains(until));

@@ -3,6 +3,7 @@
 use messenger_tests::cluster::{Cluster, ports};
 use messenger_tests::device::{Device, text, unique};
 use messenger_tests::http::raw;
+use messenger_tests::missing;
 use messenger_tests::token::Key;
 use messenger_tests::wait::{self, PATIENCE};
 use messenger_tests::workspace;
@@ -51,7 +52,7 @@ async fn the_page_s_endpoints_give_tokens_that_a_node_takes() {
     for (language, file, program) in ENDPOINTS {
         let code = block(&page, language);
         if !is_here(program) {
-            println!("not run, as there is no {program}: the endpoint in {language}");
+            missing::skip(&format!("{program} is not installed, so the {language} endpoint was not run"));
             continue;
         }
         let path = directory.path().join(file);

@@ -90,7 +90,7 @@ async fn a_collector_that_is_gone_is_nobody_s_matter() {
         send(&hers, &thread, client_seq, "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01").await;
     }
     wait::until("the log says so", wait::PATIENCE, || {
-        cluster.log(1).contains("the collector does not take traces").then_some(())
+        cluster.log(1).contains("trace export to the collector failed").then_some(())
     });
     assert_eq!(hers.history(&thread).await.len(), 20);
 }

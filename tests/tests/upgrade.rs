@@ -85,7 +85,7 @@ async fn nodes_are_upgraded_one_by_one_under_load_and_older_ones_are_refused_onc
     let early = finalize(&cluster);
     let said = String::from_utf8_lossy(&early.stderr);
     assert_eq!(early.status.code(), Some(9), "{said}");
-    assert!(said.contains("node 3 speaks") && !said.contains("node 2 speaks"), "{said}");
+    assert!(said.contains("node 3 supports") && !said.contains("node 2 supports"), "{said}");
     assert_eq!(cluster.status(2)["version"], old);
     upgrade(&cluster, 3);
 
@@ -93,7 +93,7 @@ async fn nodes_are_upgraded_one_by_one_under_load_and_older_ones_are_refused_onc
     cluster.kill(3);
     let done = finalize(&cluster);
     assert!(done.status.success(), "{done:?}");
-    assert!(String::from_utf8_lossy(&done.stdout).contains(&format!("version {new} is in force")), "{done:?}");
+    assert!(String::from_utf8_lossy(&done.stdout).contains(&format!("version {new} is active")), "{done:?}");
     let status = cluster.status(1);
     assert_eq!(
         (&status["version"], &status["nodes"][0]["versions"]),
@@ -102,7 +102,7 @@ async fn nodes_are_upgraded_one_by_one_under_load_and_older_ones_are_refused_onc
     assert!(finalize(&cluster).status.success(), "there is nothing left to do");
 
     let told = refused(&cluster, 3, || cluster.start_node(3));
-    assert!(told.contains(&format!("version {new} is in force")), "{told}");
+    assert!(told.contains(&format!("version {new} is active")), "{told}");
     start(&cluster, 3, NEWER);
     cluster.kill(2);
     let told = refused(&cluster, 2, || cluster.start_node(2));
@@ -110,7 +110,7 @@ async fn nodes_are_upgraded_one_by_one_under_load_and_older_ones_are_refused_onc
     start(&cluster, 2, NEWER);
     let fourth = cluster.add("zone-4");
     let told = refused(&cluster, fourth, || cluster.start_joining(fourth, 1));
-    assert!(told.contains(&format!("version {new} is in force")), "{told}");
+    assert!(told.contains(&format!("version {new} is active")), "{told}");
 
     let accepted = steady.finish().await;
     assert!(!accepted.is_empty());
@@ -137,8 +137,8 @@ async fn a_peer_that_speaks_another_version_is_refused_logged_and_counted() {
         ..Hello::default()
     };
     let refused = peer.handshake(stranger).await.expect_err("there is no common version");
-    assert!(refused.message().contains("speaks 98 to 99"), "{refused}");
-    assert!(cluster.log(1).contains("node 9 speaks version 98 to 99"), "{}", cluster.log(1));
+    assert!(refused.message().contains("supports 98 to 99"), "{refused}");
+    assert!(cluster.log(1).contains("node 9 supports version 98 to 99"), "{}", cluster.log(1));
     let headers = [("authorization", &*bearer("prometheus"))];
     let asked = Http::new(cluster.admin_addr(1)).request(Method::GET, "/metrics", &headers, "").await;
     let metrics = asked.expect("the node answers");

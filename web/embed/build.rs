@@ -1,7 +1,8 @@
 //! Build script of the web client's crate: lists the built files for the compiler.
 //!
-//! Owns: which files of `dist` become part of the program.
-//! Must not know: how they are built.
+//! `make` builds the client into `dist` first. Where that has not happened, as in `cargo install --git`, this script builds it.
+
+mod npm;
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -22,22 +23,28 @@ fn files(folder: &Path, found: &mut Vec<PathBuf>) -> io::Result<()> {
 }
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let dist = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("dist");
-    println!("cargo::rerun-if-changed=embed/build.rs");
+    let web = PathBuf::from(env::var("CARGO_MANIFEST_DIR")?);
+    let out = PathBuf::from(env::var("OUT_DIR")?);
+    let mut dist = web.join("dist");
     println!("cargo::rerun-if-changed={}", dist.display());
-    // A path that is not there would count as changed each time.
+    // Cargo treats a path that does not exist as changed in every build.
     let _exists = fs::create_dir_all(&dist);
+    if !dist.join("index.html").exists()
+        && let Some(built) = npm::build(&web, &out)?
+    {
+        dist = built;
+    }
     let mut found = Vec::new();
     if dist.is_dir() {
         files(&dist, &mut found)?;
     }
     let mut table = String::from("&[\n");
     for path in found {
-        let name = path.strip_prefix(&dist)?.to_str().ok_or("a file's name is no UTF-8")?.replace('\\', "/");
-        let path = path.to_str().ok_or("a folder's name is no UTF-8")?;
+        let name = path.strip_prefix(&dist)?.to_str().ok_or("a file name is not UTF-8")?.replace('\\', "/");
+        let path = path.to_str().ok_or("a directory name is not UTF-8")?;
         writeln!(table, "    ({name:?}, include_bytes!({path:?})),")?;
     }
     table.push(']');
-    fs::write(Path::new(&env::var("OUT_DIR")?).join("files.rs"), table)?;
+    fs::write(out.join("files.rs"), table)?;
     Ok(())
 }

@@ -1,6 +1,6 @@
 // Starts the client.
 
-import "../../node/src/admin/console/tokens.css";
+import "../../node/admin/src/console/tokens.css";
 import "./styles/base.css";
 import "./styles/chat.css";
 import { effect } from "@preact/signals";
@@ -12,7 +12,7 @@ import { preference } from "./state/preferences";
 import { finish, takeReturn } from "./state/sign-in";
 import { account, call, signedOut } from "./state/store";
 import { App } from "./ui/app";
-import { closeDialogs } from "./ui/dialog";
+import { closeDialogs } from "./ui/shared/dialog";
 
 effect(() => {
   const { dataset } = document.documentElement;

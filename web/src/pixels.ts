@@ -28,14 +28,14 @@ function scaled(source: Source, longest: number, isSquare = false): HTMLCanvasEl
   canvas.width = Math.max(1, Math.round(wide * factor));
   canvas.height = Math.max(1, Math.round(high * factor));
   const context = canvas.getContext("2d");
-  if (context === null) throw new Error("no canvas");
+  if (context === null) throw new Error("canvas is not available");
   context.imageSmoothingQuality = "high";
   context.drawImage(source, (width - wide) / 2, (height - high) / 2, wide, high, 0, 0, canvas.width, canvas.height);
   return canvas;
 }
 
 function encoded(canvas: HTMLCanvasElement, type: string, quality: number): Promise<Blob> {
-  return new Promise((resolve, reject) => canvas.toBlob((blob) => (blob === null ? reject(new Error("the picture is too large")) : resolve(blob)), type, quality));
+  return new Promise((resolve, reject) => canvas.toBlob((blob) => (blob === null ? reject(new Error("the image is too large")) : resolve(blob)), type, quality));
 }
 
 /** As JPEG, or as WebP if it may be seen through. */
@@ -58,10 +58,10 @@ export async function withImage<T>(blob: Blob, use: (image: HTMLImageElement) =>
     const image = new Image();
     await new Promise<void>((resolve, reject) => {
       image.onload = () => resolve();
-      image.onerror = () => reject(new Error("it is no picture"));
+      image.onerror = () => reject(new Error("the file is not an image"));
       image.src = url;
     });
-    if (image.naturalWidth * image.naturalHeight > pixelsMax) throw new Error("the picture is too large");
+    if (image.naturalWidth * image.naturalHeight > pixelsMax) throw new Error("the image is too large");
     await image.decode();
     return await use(image);
   } finally {
@@ -116,7 +116,7 @@ export function dataUrl(blob: Blob): Promise<string> {
   return new Promise((resolve, reject) => {
     const reader = new FileReader();
     reader.onload = () => resolve(reader.result as string);
-    reader.onerror = () => reject(new Error("the picture can’t be read"));
+    reader.onerror = () => reject(new Error("the image could not be read"));
     reader.readAsDataURL(blob);
   });
 }

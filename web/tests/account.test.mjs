@@ -20,7 +20,7 @@ test("a password is changed by the one before, and all data can be taken along",
   await page.getByLabel("Current password", { exact: true }).fill("wrong password");
   await page.getByLabel("New password", { exact: true }).fill(NEXT);
   await page.getByRole("button", { name: "Save" }).click();
-  await page.getByRole("alert").filter({ hasText: "This password is wrong." }).waitFor();
+  await page.getByRole("alert").filter({ hasText: "Incorrect password." }).waitFor();
   await page.getByLabel("Current password", { exact: true }).fill(PASSWORD);
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByText("Password changed.").waitFor();
@@ -44,11 +44,11 @@ test("an email address counts once its code was entered", async () => {
   await dialog.getByRole("button", { name: "Send code" }).click();
   await dialog.getByRole("textbox", { name: /^Code/ }).fill("AAAA-BBBB-CCCC");
   await dialog.getByRole("button", { name: "Confirm" }).click();
-  await page.getByRole("alert").filter({ hasText: "This code is wrong" }).waitFor();
+  await page.getByRole("alert").filter({ hasText: "This code is incorrect" }).waitFor();
   const [, code] = await all.cluster.heard(/Confirm your email[^]*?code is (\w{4}-\w{4}-\w{4})/i);
   await dialog.getByRole("textbox", { name: /^Code/ }).fill(code);
   await dialog.getByRole("button", { name: "Confirm" }).click();
-  await page.getByText("Your email address is confirmed.").waitFor();
+  await page.getByText("Your email address has been confirmed.").waitFor();
   await openAccount(page);
   await page.getByRole("button", { name: "Email address dan@example.org" }).waitFor();
 });
@@ -63,10 +63,10 @@ test("who leaves takes their messages along, if they want that", async () => {
   await openAccount(ben.page);
   await ben.page.getByRole("button", { name: "Delete account" }).click();
   const dialog = ben.page.getByRole("dialog", { name: "Delete account" });
-  await dialog.getByRole("radio", { name: "They are deleted for everybody" }).click();
+  await dialog.getByRole("radio", { name: "Delete them for everyone" }).click();
   await dialog.getByLabel("Password", { exact: true }).fill(PASSWORD);
   await dialog.getByRole("button", { name: "Delete account" }).click();
-  await ben.page.getByText("Your account is deleted.").waitFor();
+  await ben.page.getByText("Your account has been deleted.").waitFor();
   await ben.page.getByRole("heading", { name: "Sign in" }).waitFor();
   assert.equal(await ben.page.getByText("You were signed out").count(), 0);
   await message(cleo.page, "This message was deleted").waitFor();

@@ -16,7 +16,7 @@ test("a token of somebody else's issuer lets in", async () => {
   await page.getByRole("button", { name: "Use a token" }).click();
   await page.getByLabel("Access token").fill("not.a.token");
   await page.getByRole("button", { name: "Sign in" }).click();
-  await page.getByRole("alert").filter({ hasText: "This token is not accepted." }).waitFor();
+  await page.getByRole("alert").filter({ hasText: "This token is invalid." }).waitFor();
   await page.getByLabel("Access token").fill(stdout);
   await page.getByRole("button", { name: "Sign in" }).click();
   const ben = await signUp(all, "Ben Okafor");
@@ -31,7 +31,7 @@ test("a token of somebody else's issuer lets in", async () => {
 test("an invitation link asks for a name and a password alone", async () => {
   const page = await (await openBrowser(all)).newPage();
   await page.goto(`${all.site.url}#invite=mi_abc%2Fdef`);
-  await page.getByText("You are invited.").waitFor();
+  await page.getByText("You’ve been invited.").waitFor();
   const sent = page.waitForRequest(/auth\/register/);
   await page.getByLabel("Username").fill("invited1");
   await page.getByLabel("Password", { exact: true }).fill(PASSWORD);
@@ -53,7 +53,7 @@ test("one browser has several accounts, each tab its own, and one device signs o
   await second.getByLabel("Username or email address").fill(ben.username);
   await second.getByLabel("Password", { exact: true }).fill("wrong password");
   await second.getByRole("button", { name: "Sign in" }).click();
-  await second.getByRole("alert").filter({ hasText: "Name or password is wrong." }).waitFor();
+  await second.getByRole("alert").filter({ hasText: "Incorrect username or password." }).waitFor();
   await second.getByLabel("Password", { exact: true }).fill(PASSWORD);
   await second.getByRole("button", { name: "Sign in" }).click();
   await leaveEarlier(second);
@@ -65,6 +65,6 @@ test("one browser has several accounts, each tab its own, and one device signs o
   await ben.page.getByRole("button", { name: "Settings" }).click();
   await ben.page.getByRole("button", { name: "Devices" }).click();
   await ben.page.getByRole("button", { name: "Sign out this device" }).click();
-  await second.getByText("You were signed out. Sign in to go on.").waitFor();
+  await second.getByText("You were signed out. Sign in to continue.").waitFor();
   await ann.page.getByRole("link", { name: "Ben Okafor" }).waitFor();
 });

@@ -5,6 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { openBrowser, PASSWORD, stage } from "./harness.mjs";
+import { missing } from "./missing.mjs";
 import { SECRET, startProvider } from "./provider.mjs";
 
 const NEXT = "staple battery horse";
@@ -74,9 +75,9 @@ test("who forgot the password gets in by a code that is mailed, and by no other"
   await page.getByRole("button", { name: "Forgot password?" }).click();
   await page.getByLabel("Username or email address").fill("gina");
   await page.getByRole("button", { name: "Send code" }).click();
-  await page.getByRole("status").filter({ hasText: "a code is on its way" }).waitFor();
+  await page.getByRole("status").filter({ hasText: "we’ve sent a code to it" }).waitFor();
   await choosePassword(page, "AAAA-BBBB-CCCC");
-  await says(page, "This code is wrong");
+  await says(page, "This code is incorrect");
   await choosePassword(page, await mailed("Set a new password"));
   await isIn(page);
   // All other devices were signed out.
@@ -95,13 +96,13 @@ test("an account that an operator made begins with its code, also by a link", as
 });
 
 test("a provider lets in who goes through with it, and nothing of that stays in the address", async (context) => {
-  if (provider === null) return context.skip("the provider is not installed: run .ci/servers");
+  if (provider === null) return context.skip(missing(context.name, "the OpenID provider is not installed (run .ci/servers)"));
   await allow("open");
   await provider.know({ sub: "kim", preferred_username: "kim", name: "Kim Lee" });
   const page = await open();
   await page.getByRole("button", { name: "Continue with Work" }).click();
   await page.getByRole("link", { name: "Cancel" }).click();
-  await says(page, "You did not finish signing in there.");
+  await says(page, "Sign-in was cancelled.");
   assert.equal(new URL(page.url()).search, "");
 
   const asked = page.waitForRequest(/auth\/oauth\/work$/);
@@ -112,19 +113,19 @@ test("a provider lets in who goes through with it, and nothing of that stays in 
 
   // The same address in another tab is worth nothing.
   const other = await open(`?code=${code}&state=${state}`);
-  await says(other, "This sign-in is over");
+  await says(other, "This sign-in attempt has expired");
   await page.getByRole("button", { name: "Settings" }).click();
   await page.getByRole("button", { name: "Account", exact: true }).click();
   await page.getByText("You can sign in with Work.").waitFor();
 });
 
 test("where accounts take an invitation, its field is there from the start, and a provider's newcomers need one, too", async (context) => {
-  if (provider === null) return context.skip("the provider is not installed: run .ci/servers");
+  if (provider === null) return context.skip(missing(context.name, "the OpenID provider is not installed (run .ci/servers)"));
   await allow("invitation");
   await provider.know({ sub: "lea", preferred_username: "lea", name: "Lea Wolf" });
   const page = await open();
   await signInAtWork(page, "lea");
-  await says(page, "You have no account here yet. To make one, enter your invitation code and choose Work again.");
+  await says(page, "You don’t have an account yet. To create one, enter your invitation code and continue with Work again.");
   await page.getByLabel("Invitation code").fill(await all.cluster.tell("user", "invite"));
   await signInAtWork(page, "lea");
   await isIn(page);
@@ -135,7 +136,7 @@ test("where accounts take an invitation, its field is there from the start, and 
   await second.getByLabel("Username").fill("mia");
   await second.getByLabel("Password", { exact: true }).fill(PASSWORD);
   await second.getByRole("button", { name: "Create account" }).click();
-  await says(second, "This invitation is not valid");
+  await says(second, "This invitation is invalid");
   await second.getByLabel("Invitation code").fill(await all.cluster.tell("user", "invite"));
   await second.getByRole("button", { name: "Create account" }).click();
   await isIn(second);
@@ -144,9 +145,9 @@ test("where accounts take an invitation, its field is there from the start, and 
 test("where registration is closed there is no form for it", async () => {
   await allow("closed");
   const page = await open();
-  await page.getByText("The people who run this server make the accounts here.").waitFor();
+  await page.getByText("Registration is closed. Ask your administrator for an account.").waitFor();
   assert.equal(await page.getByRole("button", { name: "Create account" }).count(), 0);
   const invited = await open("#invite=inv_none");
-  await invited.getByRole("heading", { name: "No new accounts here" }).waitFor();
+  await invited.getByRole("heading", { name: "Registration is closed" }).waitFor();
   assert.equal(await invited.getByRole("textbox").count(), 0);
 });

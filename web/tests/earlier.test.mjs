@@ -28,7 +28,7 @@ async function beginBackup(page) {
   const [file] = await Promise.all([page.waitForEvent("download"), begun.getByRole("button", { name: "Download" }).click()]);
   assert.ok((await readFile(await file.path(), "utf8")).replace(/\W/g, "").includes(key.replace(/\W/g, "")));
   assert.ok(await begun.getByRole("button", { name: "Done" }).isDisabled());
-  await begun.getByLabel("I have kept it").check();
+  await begun.getByLabel("I’ve saved my key").check();
   await begun.getByRole("button", { name: "Done" }).click();
   await page.getByText("Your messages are backed up.").waitFor();
   await page.getByRole("button", { name: "Close" }).last().click();
@@ -42,7 +42,7 @@ async function openBackup(page) {
 
 /** What a device reads that has earlier messages, and that it takes part in what is said now. */
 async function readsAll(page, { one, other }, now) {
-  await page.getByRole("button", { name: "Show chats" }).click();
+  await page.getByRole("button", { name: "Go to chats" }).click();
   await page.getByRole("link", { name: other.name }).click();
   for (const text of ["before the new device", "an answer from before"]) await message(page, text).waitFor();
   assert.equal(await page.getByText("Messages from before you signed in on this device").count(), 0);
@@ -54,22 +54,22 @@ test("a new device gets the messages by a code that is entered on another one", 
   const both = await acquainted("Ann Smith", "Ben Okafor");
   const { page } = both.one;
   const fresh = await signInAnew(all, both.one);
-  await fresh.getByRole("dialog", { name: "Get your messages" }).getByRole("button", { name: "From another device" }).click();
-  await page.getByRole("status").filter({ hasText: "asks for your messages" }).getByRole("button", { name: "Hand over" }).click();
+  await fresh.getByRole("dialog", { name: "Restore your messages" }).getByRole("button", { name: "From another device" }).click();
+  await page.getByRole("status").filter({ hasText: "is requesting your messages" }).getByRole("button", { name: "Transfer" }).click();
   const shown = fresh.getByLabel("Code for your other device").filter({ hasText: /\d{4} \d{4}/ });
   const code = await shown.innerText();
   const dialog = page.getByRole("dialog");
 
   // A wrong code ends that try, and both go on with another one.
   await dialog.getByLabel("Code", { exact: true }).fill(code.replace(/\d/g, (digit) => String(9 - Number(digit))));
-  await dialog.getByRole("button", { name: "Hand over" }).click();
-  await dialog.getByRole("alert").filter({ hasText: "That is not the code" }).waitFor();
+  await dialog.getByRole("button", { name: "Transfer" }).click();
+  await dialog.getByRole("alert").filter({ hasText: "Incorrect code" }).waitFor();
   await dialog.getByLabel("Code", { exact: true }).waitFor();
   const next = await shown.innerText();
   assert.notEqual(next, code);
   await dialog.getByLabel("Code", { exact: true }).fill(next);
-  await dialog.getByRole("button", { name: "Hand over" }).click();
-  await fresh.getByText("2 messages came.").waitFor();
+  await dialog.getByRole("button", { name: "Transfer" }).click();
+  await fresh.getByText("2 messages restored.").waitFor();
   await dialog.getByRole("button", { name: "Done" }).click();
   await readsAll(fresh, both, "from the new device");
 });
@@ -77,8 +77,8 @@ test("a new device gets the messages by a code that is entered on another one", 
 test("messages go on coming after the connection was lost, without another code", async () => {
   const both = await acquainted("Eve Lund", "Finn Roth");
   const fresh = await signInAnew(all, both.one);
-  await fresh.getByRole("dialog", { name: "Get your messages" }).getByRole("button", { name: "From another device" }).click();
-  await both.one.page.getByRole("status").filter({ hasText: "asks for your messages" }).getByRole("button", { name: "Hand over" }).click();
+  await fresh.getByRole("dialog", { name: "Restore your messages" }).getByRole("button", { name: "From another device" }).click();
+  await both.one.page.getByRole("status").filter({ hasText: "is requesting your messages" }).getByRole("button", { name: "Transfer" }).click();
   const shown = fresh.getByLabel("Code for your other device").filter({ hasText: /\d{4} \d{4}/ });
   const dialog = both.one.page.getByRole("dialog");
   const lost = [];
@@ -88,12 +88,12 @@ test("messages go on coming after the connection was lost, without another code"
     return route.abort();
   });
   await dialog.getByLabel("Code", { exact: true }).fill(await shown.innerText());
-  await dialog.getByRole("button", { name: "Hand over" }).click();
+  await dialog.getByRole("button", { name: "Transfer" }).click();
   await dialog.getByRole("button", { name: "Done" }).click();
   // After 15 seconds the call is given up, and the next one begins with the backup's key.
   await fresh.waitForRequest((request) => lost.length > 0 && /prefix=backup/.test(request.url()));
   await fresh.context().unroute(isRead);
-  await fresh.getByText("2 messages came.").waitFor();
+  await fresh.getByText("2 messages restored.").waitFor();
 });
 
 test("a new device gets the messages by the recovery key", async () => {
@@ -102,15 +102,15 @@ test("a new device gets the messages by the recovery key", async () => {
   await openBackup(page);
   const key = await beginBackup(page);
   const fresh = await signInAnew(all, both.one);
-  await fresh.getByRole("dialog", { name: "Get your messages" }).getByRole("button", { name: "With your recovery key" }).click();
-  const restore = fresh.getByRole("dialog", { name: "With your recovery key" });
+  await fresh.getByRole("dialog", { name: "Restore your messages" }).getByRole("button", { name: "Use your recovery key" }).click();
+  const restore = fresh.getByRole("dialog", { name: "Use your recovery key" });
   const wrong = key.replace(/\w/, (first) => (first === "A" ? "B" : "A"));
   await restore.getByLabel("Recovery key").fill(wrong);
-  await restore.getByRole("button", { name: "Get messages" }).click();
-  await restore.getByRole("alert").filter({ hasText: "This key opens no backup" }).waitFor();
+  await restore.getByRole("button", { name: "Restore messages" }).click();
+  await restore.getByRole("alert").filter({ hasText: "Incorrect recovery key" }).waitFor();
   await restore.getByLabel("Recovery key").fill(key);
-  await restore.getByRole("button", { name: "Get messages" }).click();
-  await fresh.getByText("2 messages came.").waitFor();
+  await restore.getByRole("button", { name: "Restore messages" }).click();
+  await fresh.getByText("2 messages restored.").waitFor();
   await readsAll(fresh, both, "from the restored device");
 
   // One device takes another backup; the other one says so once it has something to add, and goes on with that.
@@ -120,12 +120,12 @@ test("a new device gets the messages by the recovery key", async () => {
   const next = await beginBackup(fresh);
   assert.notEqual(next, key);
   await send(page, "for the other backup");
-  const told = page.getByRole("status").filter({ hasText: "Another backup took the place of this device’s." });
-  await told.getByRole("button", { name: "Get messages" }).click();
-  await page.getByRole("button", { name: "With your recovery key" }).click();
+  const told = page.getByRole("status").filter({ hasText: "Your backup was replaced on another device." });
+  await told.getByRole("button", { name: "Restore messages" }).click();
+  await page.getByRole("button", { name: "Use your recovery key" }).click();
   await page.getByRole("textbox", { name: "Recovery key" }).fill(next);
-  await page.getByRole("button", { name: "Get messages" }).last().click();
-  await page.getByText("There was no message that this device lacks.").waitFor();
-  await page.getByRole("button", { name: "Show chats" }).click();
+  await page.getByRole("button", { name: "Restore messages" }).last().click();
+  await page.getByText("This device already has all your messages.").waitFor();
+  await page.getByRole("button", { name: "Go to chats" }).click();
   await told.waitFor({ state: "hidden" });
 });

@@ -213,7 +213,7 @@ test("what the server refuses says why, and goes when it is tried again", async 
   await ann.route(/\/v1\/(assets|media)/, (route) => route.fulfill(refusal));
   await attach(ann, "File", [{ name: "notes.txt", mimeType: "text/plain", buffer: Buffer.from("notes") }]);
   await composer(ann).press("Enter");
-  const again = ann.getByRole("button", { name: "This server has no room left for files. Try again" });
+  const again = ann.getByRole("button", { name: "The server’s file storage is full. Try again" });
   await again.waitFor();
   await ann.unroute(/\/v1\/(assets|media)/);
   await again.click();
@@ -229,7 +229,7 @@ test("a photo that the browser can't open goes without its place, and what is no
   await attach(ann, "Photo or video", [{ name: "notes.jpg", mimeType: "image/jpeg", buffer: notes }]);
   const tray = ann.getByRole("list", { name: "Files to send" });
   await tray.getByText("684 bytes").waitFor();
-  await tray.getByText("Sent as it is, with all that is in it").waitFor();
+  await tray.getByText("Sent unchanged, including metadata").waitFor();
   await composer(ann).press("Enter");
   await ben.getByRole("link", { name: "Ann Smith" }).click();
   const lake = await saved(ben, () => ben.getByRole("button", { name: "Save lake.heic" }).click());
@@ -240,7 +240,7 @@ test("a photo that the browser can't open goes without its place, and what is no
   // Whoever wants it as it is gets it so.
   await attach(ann, "Photo or video", [{ name: "original.heic", mimeType: "image/heic", buffer: heic }]);
   await ann.getByRole("checkbox", { name: "Send originals" }).check();
-  await tray.getByText("Sent as it is, with all that is in it").waitFor();
+  await tray.getByText("Sent unchanged, including metadata").waitFor();
   await composer(ann).press("Enter");
   assert.deepEqual((await saved(ben, () => ben.getByRole("button", { name: "Save original.heic" }).click())).bytes, heic);
 });
@@ -293,7 +293,7 @@ test("a folder can't be sent, and what is beside it can", async () => {
     const data = { items: [], files: [join(folder, "Holiday"), join(folder, "notes.txt")], dragOperationsMask: 1 };
     const session = await ann.context().newCDPSession(ann);
     for (const type of ["dragEnter", "dragOver", "drop"]) await session.send("Input.dispatchDragEvent", { type, x: x + 5, y: y + 5, data });
-    await ann.getByRole("status").getByText("Holiday is a folder. Choose the files in it.").waitFor();
+    await ann.getByRole("status").getByText("Holiday is a folder. Select the files inside it instead.").waitFor();
     await ann.getByRole("list", { name: "Files to send" }).getByText("notes.txt").waitFor();
     assert.equal(await ann.getByRole("list", { name: "Files to send" }).getByRole("listitem").count(), 1);
   } finally {
@@ -327,7 +327,7 @@ test("a voice message is recorded, heard, sent and played", async () => {
     const box = await ann.getByRole("button", { name: "Record voice message" }).boundingBox();
     await ann.mouse.move(box.x + 9, box.y + 9);
     await ann.mouse.down();
-    await recorder.getByText("Slide away to discard").waitFor();
+    await recorder.getByText("Slide to cancel").waitFor();
     await recorder.getByText("0:01").waitFor();
     if (move) await ann.mouse.move(box.x - 200, box.y + 9, { steps: 3 });
     await ann.mouse.up();

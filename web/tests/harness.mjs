@@ -204,7 +204,7 @@ export async function programOf({ site }, { username }) {
 
 /** Answers what a new device is asked after a sign-in. */
 export async function leaveEarlier(page) {
-  await page.getByRole("dialog", { name: "Get your messages" }).getByRole("button", { name: "Not now" }).click();
+  await page.getByRole("dialog", { name: "Restore your messages" }).getByRole("button", { name: "Not now" }).click();
 }
 
 /** Signs somebody in with another browser, which asks about earlier messages then; its page. */
@@ -221,7 +221,7 @@ export async function signInAnew(all, { username }) {
 /** Opens a conversation by the name of a person. */
 export async function writeTo(page, person) {
   await page.getByRole("button", { name: "New chat" }).first().click();
-  await page.getByRole("searchbox", { name: "Name of a person" }).fill(person.username);
+  await page.getByRole("searchbox", { name: "Search by name" }).fill(person.username);
   await page.getByRole("dialog").getByRole("button", { name: person.name }).click();
   await composer(page).waitFor();
 }

@@ -118,10 +118,10 @@ test("the terminal chat hands its messages to a browser of the same person", asy
   await page.getByText("Waiting for your other device").waitFor();
   gus.type("/link");
   const code = await page.getByLabel("Code for your other device").filter({ hasText: /\d{4} \d{4}/ }).innerText();
-  await gus.hears(/shows a code now/);
+  await gus.hears(/is showing a code/);
   gus.type(`/link ${code}`);
-  await page.getByText("1 message came.").waitFor();
-  await page.getByRole("button", { name: "Show chats" }).click();
+  await page.getByText("1 message restored.").waitFor();
+  await page.getByRole("button", { name: "Go to chats" }).click();
   await page.getByRole("link", { name: "Fay Moss" }).click();
   await message(page, "said in the terminal").waitFor();
 });
@@ -135,7 +135,7 @@ test("people are warned when keys change, and can compare them", async () => {
   await message(eve.page, "hello").waitFor();
   const before = await safetyNumber(dan.page);
   assert.equal(await safetyNumber(eve.page), before);
-  await dan.page.getByRole("button", { name: "They match" }).click();
+  await dan.page.getByRole("button", { name: "Mark as verified" }).click();
   await dan.page.keyboard.press("Escape");
 
   const again = await signIn(all, eve);

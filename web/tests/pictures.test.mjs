@@ -41,7 +41,7 @@ test("a picture of one's own is cut to a square, and shown to others wherever th
 
   const profile = await openProfile(ann.page);
   await choose(ann.page, { name: "notes.jpg", mimeType: "image/jpeg", buffer: Buffer.from("no picture") });
-  await profile.getByRole("alert").getByText("notes.jpg is no picture").waitFor();
+  await profile.getByRole("alert").getByText("notes.jpg isn’t an image").waitFor();
   await choose(ann.page, { name: "me.jpg", mimeType: "image/jpeg", buffer: await photo(ann.page, 1600, 1200) });
   assert.deepEqual(await size(profile.locator(".avatar img")), [640, 640]);
   assert.equal(await profile.getByRole("alert").count(), 0);
@@ -163,7 +163,7 @@ test("an admin gives a group a picture, and its members see it and who did it", 
   await choose(ann.page, { name: "lake.jpg", mimeType: "image/jpeg", buffer: await photo(ann.page, 300, 400) });
   assert.deepEqual(await size(edit.locator(".avatar img")), [300, 300]);
   await edit.getByRole("button", { name: "Save" }).click();
-  await ben.page.getByText("Ann Smith changed the group’s picture").waitFor();
+  await ben.page.getByText("Ann Smith changed the group picture").waitFor();
   await row.locator("img").waitFor();
   await ben.page.locator(".conversation .bar img").waitFor();
   await ann.page.getByRole("dialog", { name: "Details" }).locator(".avatar.l img").waitFor();
@@ -172,6 +172,6 @@ test("an admin gives a group a picture, and its members see it and who did it", 
   await open();
   await edit.getByRole("button", { name: "Remove picture" }).click();
   await edit.getByRole("button", { name: "Save" }).click();
-  await ben.page.getByText("Ann Smith removed the group’s picture").waitFor();
+  await ben.page.getByText("Ann Smith removed the group picture").waitFor();
   await row.locator("img").waitFor({ state: "detached" });
 });

@@ -19,13 +19,13 @@ test("a stranger is let in or blocked, and heard in the background from then on"
   await composer(eve.page).press("Enter");
   await eve.page.locator(".message").last().getByRole("img", { name: "Sent", exact: true }).waitFor();
   const { page } = ann;
-  await page.getByRole("button", { name: "2 people want to write to you" }).click();
+  await page.getByRole("button", { name: "2 message requests" }).click();
 
   // Both are seen to until the cluster has answered, and then the list is there again.
   await page.getByRole("link", { name: "Eve Adams" }).click();
   await message(page, "this is Eve").waitFor();
   // Nobody has to see what a stranger sends.
-  const hidden = page.getByRole("button", { name: "Show what this person sent" });
+  const hidden = page.getByRole("button", { name: "Show media" });
   await hidden.waitFor();
   assert.equal(await page.locator('.picture img[src^="blob:"]').count(), 0);
   await hidden.click();

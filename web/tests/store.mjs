@@ -5,6 +5,7 @@ import { access, readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { missing } from "./missing.mjs";
 
 const MODULES = join(homedir(), ".cache/messenger/servers/python");
 
@@ -13,7 +14,10 @@ export const FOLDER = { args: [], env: {}, stop: () => undefined, async *objects
 
 /** How a cluster is told of it, and its end; where it is not installed, that is {@link FOLDER}. */
 export async function startStore() {
-  if (!(await access(join(MODULES, "wanted")).then(() => true, () => false))) return FOLDER;
+  if (!(await access(join(MODULES, "wanted")).then(() => true, () => false))) {
+    missing("browser tests with S3", "the S3 store is not installed (run .ci/servers), so a directory was used");
+    return FOLDER;
+  }
   const script = await readFile(new URL("../../tests/src/servers/s3.py", import.meta.url), "utf8");
   const env = { ...process.env, PYTHONPATH: MODULES, SERVER: JSON.stringify({ bucket: "files" }) };
   const child = spawn("python3", ["-W", "ignore", "-c", script], { env, stdio: ["pipe", "pipe", "inherit"] });

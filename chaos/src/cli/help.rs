@@ -3,13 +3,12 @@
 //! Owns: those texts.
 //! Must not know: what the commands do.
 
-pub(super) const EXIT_STATUS: &str = "\
-Exit status:
-  0  every promise was kept
-  1  a promise was broken, or a round broke off under faults
-  2  it could not begin: the command line is wrong, or a file or the `messenger` binary is missing
-  3  a round proved nothing, or broke off before something struck, as it does without a C compiler
-  4  a thread kept messages waiting for longer than it may, and every other promise was kept; a busy machine does that, too";
+pub(super) const EXIT_STATUS: &str = "Exit status:
+  0  all invariants held
+  1  an invariant was violated, or a round aborted during fault injection
+  2  the run could not start: invalid command line, or a file or the `messenger` binary is missing
+  3  a round was inconclusive, or aborted before the first fault (for example, without a C compiler)
+  4  a thread was unavailable for longer than allowed, but all other invariants held; a busy machine can cause this";
 
 pub(super) const RUN_EXAMPLES: &str = "\
 Examples:
@@ -21,22 +20,21 @@ pub(super) const REPLAY_EXAMPLES: &str = "\
 Examples:
   messenger-chaos replay .messenger/chaos/partition-42/round.json";
 
-pub(super) const SIM_STATUS: &str = "\
-Exit status:
-  0  every promise was kept
-  1  a promise was broken, or a story broke off under faults
-  2  it could not begin: the command line is wrong, or there is no C compiler
-  3  a story proved nothing, or broke off before something struck";
+pub(super) const SIM_STATUS: &str = "Exit status:
+  0  all invariants held
+  1  an invariant was violated, or a simulation aborted during fault injection
+  2  the run could not start: invalid command line, or no C compiler
+  3  a simulation was inconclusive, or aborted before the first fault";
 
 pub(super) const SHRINK_EXAMPLES: &str = "\
 Examples:
-  messenger-chaos shrink --seed 17 --for 2m                              # of a simulation
-  messenger-chaos shrink .messenger/chaos/partition-42/round.json        # of real nodes
+  messenger-chaos shrink --seed 17 --for 2m                              # a simulation
+  messenger-chaos shrink .messenger/chaos/partition-42/round.json        # real nodes
 
 Exit status:
-  0  nothing was wrong, so there was nothing to find
-  1  the last line printed plays what is left
-  2  the command line is wrong";
+  0  the failure did not reproduce
+  1  the failure reproduced; the last line of output is the command that replays the remaining faults
+  2  invalid command line";
 
 pub(super) const PROVE_EXAMPLES: &str = "\
 Examples:
@@ -44,9 +42,9 @@ Examples:
   messenger-chaos prove --bug ack-before-fsync
 
 Exit status:
-  0  each mistake was noticed as soon as it should be, and sound nodes pass the same scenes
-  1  one was not, or they do not
-  2  the command line is wrong";
+  0  every bug was detected in time, and nodes without the bug passed the same tests
+  1  a bug was not detected in time, or nodes without the bug failed
+  2  invalid command line";
 
 pub(super) const SIM_EXAMPLES: &str = "\
 Examples:

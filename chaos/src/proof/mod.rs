@@ -79,7 +79,7 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
     },
     Scene {
         bug: Bug::StaleRead,
-        mistake: "a leader that was replaced answers from what it has",
+        mistake: "a deposed leader serves reads from its local state",
         promise: READS,
         within: MINUTE,
         size: SMALL,
@@ -87,7 +87,7 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
     },
     Scene {
         bug: Bug::DedupeLost,
-        mistake: "what was done is forgotten before a failover is over",
+        mistake: "idempotency records expire before a failover completes",
         promise: UNKNOWN,
         within: MINUTE,
         size: SMALL,
@@ -103,7 +103,7 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
     },
     Scene {
         bug: Bug::ResumeSkipsEdits,
-        mistake: "a device that comes back is not told of edits",
+        mistake: "a reconnecting device does not receive edits",
         promise: EVENTS,
         within: AT_ONCE,
         size: SMALL,
@@ -111,7 +111,7 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
     },
     Scene {
         bug: Bug::WatermarkGoesBack,
-        mistake: "a read mark goes back",
+        mistake: "a read marker moves backward",
         promise: RECEIPTS,
         within: AT_ONCE,
         size: SMALL,
@@ -135,7 +135,7 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
     },
     Scene {
         bug: Bug::OutboxDropped,
-        mistake: "a new leader forgets what its predecessor had still to tell other shards",
+        mistake: "a new leader drops its predecessor's pending cross-shard messages",
         promise: MEMBERS,
         within: MINUTE,
         size: Size { nodes: 4, shards: 16 },
@@ -143,7 +143,7 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
     },
     Scene {
         bug: Bug::IdsGoBack,
-        mistake: "message ids go back with a leader's clock",
+        mistake: "message ids move backward with a leader's clock",
         promise: SEQUENCE,
         within: MINUTE,
         size: SMALL,
@@ -151,7 +151,7 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
     },
     Scene {
         bug: Bug::IdsCollide,
-        mistake: "message ids are a leader's clock and a counter, and come twice when it is set back",
+        mistake: "message ids consist of a leader's clock and a counter, and repeat when the clock is set back",
         promise: DURABLE,
         within: MINUTE,
         size: SMALL,
@@ -159,7 +159,7 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
     },
     Scene {
         bug: Bug::SubscriptionSkips,
-        mistake: "a subscription skips what happened while it moved away from a leader",
+        mistake: "a subscription skips events while it switches leaders",
         promise: DELIVERY,
         within: MINUTE,
         size: SMALL,
@@ -167,7 +167,7 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
     },
     Scene {
         bug: Bug::DeletedDeviceWrites,
-        mistake: "a deleted device goes on writing",
+        mistake: "a deleted device can still write",
         promise: DEVICES,
         within: AT_ONCE,
         size: SMALL,
@@ -203,12 +203,12 @@ impl fmt::Display for Unproven {
         };
         match self {
             Self::NoMistake => {
-                f.write_str("the binary makes no mistakes: it takes one that was built without --release")
+                f.write_str("this binary does not support bug injection: use one built without --release")
             }
-            Self::BrokeOff(why) => write!(f, "the scene broke off: {why}"),
-            Self::Missed(others) => write!(f, "it was not noticed{}", list(others)),
-            Self::Late(after) => write!(f, "it was noticed after {:.1} s, which is too late", after.as_secs_f64()),
-            Self::Falsely(violations) => write!(f, "sound nodes are said to break promises{}", list(violations)),
+            Self::BrokeOff(why) => write!(f, "the test aborted: {why}"),
+            Self::Missed(others) => write!(f, "the bug was not detected{}", list(others)),
+            Self::Late(after) => write!(f, "the bug was detected too late, after {:.1} s", after.as_secs_f64()),
+            Self::Falsely(violations) => write!(f, "invariants were violated without the bug{}", list(violations)),
         }
     }
 }

@@ -41,25 +41,25 @@ const ACK_EVERY: u64 = 64;
 const WARM_UP: u64 = 3;
 const NODES: u16 = 3;
 
-/// Clients that each have a thread, send to it, and wait for the answer.
+/// Closed-loop clients, each sending to a separate thread.
 #[derive(Debug, Clone, Args)]
 pub struct Load {
-    /// Clients
+    /// Number of clients
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=4_096))]
     clients: u32,
-    /// Messages of each client that are counted
+    /// Number of measured messages per client
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
     messages: u64,
-    /// Messages that each client sends over a socket before it waits for an answer; by HTTP, if none is given
+    /// Send over a socket with this many messages in flight per client [default: send over HTTP]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=256))]
     in_flight: Option<u64>,
-    /// Bytes of a message
+    /// Message size in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 256)]
     payload: usize,
-    /// The cluster's shards
+    /// Number of shards
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..=64))]
     shards: u32,
-    /// Count the misses of a second-level cache of 512 KiB instead of instructions
+    /// Count misses in a 512 KiB L2 cache instead of instructions
     #[arg(long)]
     misses: bool,
 }
@@ -177,7 +177,7 @@ impl Cost {
 impl fmt::Display for Cost {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let total: u64 = self.functions.values().map(|count| count.own).sum();
-        writeln!(f, "{} {} a message, over all nodes", total / self.messages.max(1), self.unit.name)?;
+        writeln!(f, "{} {} per message, over all nodes", total / self.messages.max(1), self.unit.name)?;
         let mut parts: BTreeMap<String, u64> = BTreeMap::new();
         for (function, count) in &self.functions {
             *parts.entry(part_of(function)).or_default() += count.own;
@@ -186,7 +186,7 @@ impl fmt::Display for Cost {
         let functions = || self.functions.iter().map(|(name, count)| (name.as_str(), count));
         self.list(f, functions().map(|(name, count)| (name, count.own)), "by function:")?;
         let own = functions().filter(|(name, _)| name.contains("messenger_"));
-        self.list(f, own.map(|(name, count)| (name, count.all)), "by function, with what it calls:")
+        self.list(f, own.map(|(name, count)| (name, count.all)), "by function, including callees:")
     }
 }
 
@@ -323,7 +323,7 @@ mod tests {
         let cost = Cost::read(profile, 2, INSTRUCTIONS);
         let counts = [("a::b::c", Count { own: 6, all: 46 }), ("memcpy", Count { own: 40, all: 40 })];
         assert_eq!(cost.functions, counts.map(|(name, count)| (name.to_owned(), count)).into());
-        assert!(cost.to_string().starts_with("23 instructions a message"), "{cost}");
+        assert!(cost.to_string().starts_with("23 instructions per message"), "{cost}");
     }
 
     #[test]
@@ -331,6 +331,6 @@ mod tests {
         let profile = "events: Ir Dr I1mr ILmr DLmr DLmw\n\nfn=(1) a::b::c\n0 500 90 70 3 2 1\n+4 80 10 5 4\n* 7\n";
         let cost = Cost::read(profile, 2, MISSES);
         assert_eq!(cost.functions, [("a::b::c".to_owned(), Count { own: 10, all: 10 })].into());
-        assert!(cost.to_string().starts_with("5 cache misses a message"), "{cost}");
+        assert!(cost.to_string().starts_with("5 cache misses per message"), "{cost}");
     }
 }

@@ -110,17 +110,20 @@ impl Told {
     fn say(&self, story: &Story) {
         let outcome = match &self.outcome {
             Ok(outcome) => outcome,
-            Err(why) => return println!("seed {} broke off: {why}", story.seed.0),
+            Err(why) => return println!("seed {} aborted: {why}", story.seed.0),
         };
         let Lived { messages, faults, .. } = self.lived();
         let trace = outcome["trace"].as_str().unwrap_or("?");
         let wait = outcome["longest_wait"].as_f64().unwrap_or(0.0);
-        println!("seed {}: {messages} messages, {faults} faults, {wait:.1} s in vain, trace {trace}", story.seed.0);
+        println!(
+            "seed {}: {messages} messages, {faults} faults, longest wait {wait:.1} s, trace {trace}",
+            story.seed.0
+        );
         for what in outcome["violations"].as_array().into_iter().flatten() {
             println!("  {}", what.as_str().unwrap_or_default());
         }
         if self.verdict() == Verdict::Void {
-            println!("  it proves little: nothing came of {}", outcome["idle"]);
+            println!("  inconclusive: no progress in {}", outcome["idle"]);
         }
     }
 }
@@ -143,7 +146,7 @@ pub fn play_all(seeds: Range<u64>, length: Duration, only: Option<&Chosen>, repo
         if told.verdict() > Verdict::Kept {
             let kept = report.join(format!("seed-{seed}"));
             told.keep(&kept)?;
-            println!("  again with: {} {story}; see {}", called::program(), kept.display());
+            println!("  reproduce with: {} {story}; see {}", called::program(), kept.display());
         }
         fs::remove_dir_all(&told.directory)?;
         Ok((told.verdict(), told.lived()))
@@ -172,7 +175,7 @@ pub fn play_all(seeds: Range<u64>, length: Duration, only: Option<&Chosen>, repo
     let took = begun.elapsed().as_secs_f64();
     let Lived { seconds, messages, faults } = all;
     println!("{count} seeds, {messages} messages, {faults} faults");
-    println!("{seconds:.0} s of a cluster in {took:.0} s: {:.0} a minute", seconds / took * 60.0);
+    println!("simulated {seconds:.0} s in {took:.0} s: {:.0} s per minute", seconds / took * 60.0);
     Ok(worst)
 }
 
@@ -188,7 +191,7 @@ pub fn shorten(story: &Story) -> Result<Option<Story>, Box<dyn Error>> {
     let with = |only: &Chosen| Story { only: Some(only.clone()), ..story.clone() };
     let fewest = shrink(first.struck.clone(), |only| {
         let same = place.play(&program, &with(only))?.fault().as_ref() == Some(&fault);
-        println!("  with faults {only}: {}", if same { "the same" } else { "not so" });
+        println!("  with faults {only}: {}", if same { "same failure" } else { "not reproduced" });
         Ok(same)
     })?;
     Ok(Some(with(&fewest)))

@@ -7,8 +7,8 @@
 use super::machine::Page;
 use super::part::Part;
 use crate::power::cut::{self, Lost};
+use messenger_base::config::{Config, Overrides};
 use messenger_node::boot::{self, BootError};
-use messenger_node::config::{Config, Overrides};
 use messenger_proto::version::Versions;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -66,7 +66,7 @@ impl Node {
             config.log.filter = std::env::var("MESSENGER_LOG").unwrap_or_else(|_| "off".into());
             Ok(config)
         };
-        let config = read().unwrap_or_else(|error: messenger_node::config::ConfigError| panic!("{error}"));
+        let config = read().unwrap_or_else(|error: messenger_base::config::ConfigError| panic!("{error}"));
         let part = Part::new(number, page);
         let life = part.runtime().spawn(boot::run_here(config, Box::new(read), Versions::SPOKEN));
         self.running = Some((part, life));

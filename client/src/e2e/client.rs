@@ -40,16 +40,16 @@ pub enum E2eError {
     #[error(transparent)]
     Seal(#[from] SealError),
     /// Nobody but this device could read it.
-    #[error("nobody else has a device yet")]
+    #[error("no other participant has a device yet")]
     Nobody,
     /// Another device began a backup, whose key this one has not.
-    #[error("there is a backup already: restore it by its recovery key or from another device, or end it")]
+    #[error("a backup already exists: restore it with its recovery key or from another device, or delete it")]
     BackupExists,
     /// The recovery key opens no backup of this user's.
-    #[error("this recovery key opens no backup of yours")]
+    #[error("this recovery key does not match your backup")]
     WrongRecoveryKey,
     /// The devices changed at every try.
-    #[error("the devices of the conversation keep changing")]
+    #[error("the conversation's device list keeps changing")]
     Changing,
 }
 

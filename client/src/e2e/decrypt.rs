@@ -49,7 +49,7 @@ pub(super) fn decrypt(
         if let OlmMessage::PreKey(first) = message
             && sessions::knows(&peer.sessions, first)
         {
-            return Ok(Err("it was read before"));
+            return Ok(Err("the message was already decrypted once"));
         }
     }
     if let OlmMessage::PreKey(first) = message {
@@ -61,14 +61,14 @@ pub(super) fn decrypt(
                 session.begun_with = (first.message().chain_index() > 0).then(|| row.pickle.clone());
             }
             // Whose it is stands inside; what is not even a payload begins nothing.
-            let Ok(payload) = Payload::open(&plaintext) else { return Ok(Err("it holds no message")) };
+            let Ok(payload) = Payload::open(&plaintext) else { return Ok(Err("the payload is invalid")) };
             let identity = Identity::from_slice(&payload.sender_identity);
             let Some(identity) = identity.filter(|id| id.agreement() == first.identity_key()) else {
-                return Ok(Err("its writer is not who the session is with"));
+                return Ok(Err("the sender's identity does not match the session"));
             };
             let whose = DeviceRef { user_id: place.sender.clone(), device_id: payload.sender_device.clone() };
             if payload.sender != whose.user_id || !(place.edited || whose.device_id == *place.device) {
-                return Ok(Err("it was written by another device"));
+                return Ok(Err("the sending device does not match"));
             }
             let (mut peer, news) = meet(tx, &whose, &identity, payload.sender_registration)?;
             sessions::add(&mut peer.sessions, session);
@@ -84,5 +84,5 @@ pub(super) fn decrypt(
         peer.renew = true;
         tx.put(PEERS, key, peer)?;
     }
-    Ok(Err("this device has no key for it"))
+    Ok(Err("this device has no key for the message"))
 }

@@ -32,13 +32,13 @@ impl fmt::Debug for Identity {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum BadBundle {
     /// The keys have another form than ours.
-    #[error("its keys are of a kind this client does not know")]
+    #[error("its key type is not supported by this client")]
     Form,
     /// A signature is missing or wrong.
-    #[error("its keys are not signed by it")]
+    #[error("its key signature is invalid")]
     Signature,
     /// None of its keys are left, and it has none to stand in.
-    #[error("it has no keys left")]
+    #[error("it has no prekeys left")]
     Exhausted,
 }
 

@@ -189,10 +189,10 @@ impl KeyStore {
         let message = match open(ciphertext) {
             Opened::Plain => {
                 let text = std::str::from_utf8(ciphertext)
-                    .map_or_else(|_| format!("({} bytes that are no text)", ciphertext.len()), str::to_owned);
+                    .map_or_else(|_| format!("({} bytes of binary data)", ciphertext.len()), str::to_owned);
                 return Ok(Read::of(RecordKind::Plain, text));
             }
-            Opened::Broken => return Ok(Read::unreadable("the envelope is broken", Vec::new())),
+            Opened::Broken => return Ok(Read::unreadable("the envelope is malformed", Vec::new())),
             Opened::Olm(message) => message,
         };
         if in_replay && must_wait(tx, &message, place)? {
@@ -231,22 +231,22 @@ impl KeyStore {
         let number = number_key(payload.thread, &payload.sender, &payload.sender_device, payload.client_seq);
         let before: Option<NumberRow> = tx.get(NUMBERS, &number)?;
         Ok(if payload.thread != place.thread {
-            Some("it was written for another conversation")
+            Some("the message was encrypted for another conversation")
         } else if payload.sender != *place.sender || payload.sender_device != whose.device_id {
-            Some("it was written by somebody else")
+            Some("the sender does not match")
         } else if peer.is_none_or(|peer| peer.identity != payload.sender_identity) {
-            Some("its writer is not who the session is with")
+            Some("the sender's identity does not match the session")
         } else if payload.recipient != self.user
             || payload.recipient_device != self.device
             || payload.recipient_identity != own_identity(tx)?.as_bytes()
         {
-            Some("it was written for another device")
+            Some("the message was encrypted for another device")
         } else if before.is_some_and(|row| row.id != place.id || !edit_fits) {
-            Some("it repeats an earlier message")
+            Some("the message is a replay of an earlier one")
         } else if edit_fits || message_fits {
             None
         } else {
-            Some("it was written as another message")
+            Some("the payload belongs to another message")
         })
     }
 

@@ -435,7 +435,8 @@ fn new_account() -> Result<AccountRow, StoreError> {
 /// A new stand-in for one-time keys; the one before stays good for what is under way.
 fn replace_fallback(row: &mut AccountRow, account: &mut Account) -> Result<(), StoreError> {
     account.generate_fallback_key();
-    let key = account.fallback_key().into_values().next().ok_or(StoreError::Damaged("no key was made"))?;
+    let key =
+        account.fallback_key().into_values().next().ok_or(StoreError::Damaged("no fallback key was generated"))?;
     account.mark_keys_as_published();
     row.last_key_id += 1;
     row.fallback = KeyRow { id: row.last_key_id, key: Bytes::copy_from_slice(key.as_bytes()) };

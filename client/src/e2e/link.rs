@@ -79,7 +79,7 @@ fn commitment(public: &[u8]) -> Bytes {
 }
 
 fn broken<E>(_: E) -> E2eError {
-    StoreError::Damaged("what the other device wrote makes no sense").into()
+    StoreError::Damaged("the other device sent invalid data").into()
 }
 
 /// What the code and the key are made for.

@@ -45,13 +45,13 @@ pub enum SealError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// It is too long for one message, or for so many devices.
-    #[error("it is too long to send it, encrypted, to {0} devices")]
+    #[error("the message is too long to encrypt for {0} devices")]
     TooLong(usize),
     /// There is no session with a device: it takes a bundle first.
-    #[error("the keys of {0}'s {1} are missing")]
+    #[error("the keys of {0}'s device {1} are missing")]
     NoSession(String, String),
     /// It does not wait any more.
-    #[error("it was sent already")]
+    #[error("the message was already sent")]
     NotWaiting,
 }
 

@@ -79,11 +79,11 @@ messenger_proto::wire_struct! {
 /// Why a payload is none.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum BadPayload {
-    #[error("it is too long")]
+    #[error("the payload is too long")]
     TooLong,
-    #[error("it is not padded as it should be")]
+    #[error("the payload has invalid padding")]
     Padding,
-    #[error("it is of a newer version than this client")]
+    #[error("the payload requires a newer client version")]
     Version,
     #[error(transparent)]
     Wire(#[from] WireError),

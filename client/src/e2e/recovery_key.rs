@@ -33,7 +33,7 @@ impl fmt::Debug for RecoveryKey {
 
 /// It is mistyped, or no recovery key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("this is not a recovery key; it has seven groups of four letters and digits")]
+#[error("invalid recovery key: expected seven groups of four letters and digits")]
 pub struct InvalidRecoveryKey;
 
 fn digits(number: u128, count: usize) -> impl Iterator<Item = u8> {

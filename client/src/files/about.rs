@@ -132,11 +132,11 @@ pub struct InvalidFiles(&'static str);
 
 fn check(key: &Bytes, size: u64, file_type: &str) -> Result<(), InvalidFiles> {
     Err(InvalidFiles(if !matches!(key.len(), 0 | KEY) {
-        "a file's key has 32 bytes"
+        "a file key must be 32 bytes"
     } else if size > ASSET_BYTES_MAX {
-        "no file is that large"
+        "the file size is too large"
     } else if file_type.len() > ASSET_TYPE_MAX {
-        "a file's type has at most 127 bytes"
+        "a file type must not exceed 127 bytes"
     } else {
         return Ok(());
     }))
@@ -149,10 +149,10 @@ impl MessageFile {
             check(&thumbnail.key, thumbnail.size, &thumbnail.file_type)?;
         }
         if self.name.len() > ASSET_NAME_MAX {
-            return Err(InvalidFiles("a file's name has at most 255 bytes"));
+            return Err(InvalidFiles("a file name must not exceed 255 bytes"));
         }
         if self.waveform.len() > WAVEFORM_MAX || self.preview.len() > PREVIEW_MAX {
-            return Err(InvalidFiles("a waveform has at most 64 bytes, a preview 1,024"));
+            return Err(InvalidFiles("a waveform must not exceed 64 bytes, and a preview 1,024 bytes"));
         }
         Ok(())
     }
@@ -169,7 +169,7 @@ impl Files {
     /// [`InvalidFiles`].
     pub fn new(files: Vec<MessageFile>) -> Result<Self, InvalidFiles> {
         if files.len() > FILES_MAX {
-            return Err(InvalidFiles("a message has at most 16 files"));
+            return Err(InvalidFiles("a message can have up to 16 files"));
         }
         files.iter().try_for_each(MessageFile::check)?;
         Ok(Self(files))

@@ -53,7 +53,9 @@ impl Rest {
                 Err(error) => return Err(error.into()),
             };
             if answer.body.len() as u64 != range.end - range.start {
-                return Err(ClientError::Protocol("another part of the file came than was asked for".into()).into());
+                return Err(
+                    ClientError::Protocol("the server returned a different byte range than requested".into()).into()
+                );
             }
             let (opening, writing) = (Arc::clone(&cipher), Arc::clone(&into));
             let written = spawn_blocking(move || {

@@ -17,7 +17,7 @@ const SEALED_CHUNK: u64 = CHUNK + TAG;
 
 /// Some of a file is not what was sealed with its key, or not in its place.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the file is damaged, or not the one that was sent")]
+#[error("the file is corrupt or is not the file that was sent")]
 pub struct Damaged;
 
 /// Seals and opens the chunks of one file.

@@ -32,7 +32,7 @@ pub enum TransferError {
     #[error(transparent)]
     Io(#[from] std::io::Error),
     /// Somebody wrote to the file meanwhile.
-    #[error("the file changed while it was read")]
+    #[error("the file changed while it was being read")]
     Changed,
     /// What the cluster has is not what was sent.
     #[error(transparent)]

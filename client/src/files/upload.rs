@@ -79,7 +79,7 @@ fn tus(method: Method, path: &str) -> Call {
 
 fn offset(answer: &Answer) -> Result<u64, ClientError> {
     let offset = answer.header(OFFSET.as_str()).and_then(|text| text.parse().ok());
-    offset.ok_or_else(|| ClientError::Protocol("the answer does not say how much has arrived".into()))
+    offset.ok_or_else(|| ClientError::Protocol("the response has no valid Upload-Offset header".into()))
 }
 
 impl Rest {
@@ -110,7 +110,7 @@ async fn begin(rest: &Rest, size: u64) -> Result<(AssetId, String), ClientError>
         .header(IDEMPOTENCY_KEY, key_value(&crate::fresh_key())?);
     let answer = rest.call(begin).await?;
     let id = answer.header("location").and_then(|location| location.rsplit('/').next()?.parse().ok());
-    let id: AssetId = id.ok_or_else(|| ClientError::Protocol("the answer does not say where the file goes".into()))?;
+    let id: AssetId = id.ok_or_else(|| ClientError::Protocol("the response has no valid upload location".into()))?;
     Ok((id, format!("/v1/media/{id}")))
 }
 
@@ -140,7 +140,7 @@ async fn send(rest: &Rest, path: &str, source: &Arc<Source>, mut told: impl FnMu
                 }
                 let arrived = offset(&rest.call(tus(Method::HEAD, path)).await?)?;
                 if arrived > total {
-                    return Err(ClientError::Protocol("more has arrived than was sent".into()).into());
+                    return Err(ClientError::Protocol("the server reported more bytes than were sent".into()).into());
                 }
                 failures = if arrived > at { 0 } else { failures + 1 };
                 piece = (piece / 2).max(PIECE_MIN);

@@ -43,7 +43,7 @@ use std::path::PathBuf;
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// Another process works with it.
-    #[error("{} is in use: this device chats already, in another terminal; choose another device", .0.display())]
+    #[error("{} is in use by another chat on this device; close that chat or choose another device", .0.display())]
     InUse(PathBuf),
     /// A file or directory cannot be read or made.
     #[error("{}: {source}", path.display())]
@@ -57,7 +57,10 @@ pub enum StoreError {
     #[error("the local store failed: {0}")]
     Database(String),
     /// The key file is lost, or another's.
-    #[error("{} does not open what is stored beside it; move the directory away to begin with new keys", .0.display())]
+    #[error(
+        "{} cannot decrypt the store in its directory; move the directory away to start with new keys",
+        .0.display()
+    )]
     Key(PathBuf),
     /// A row is not what it should be.
     #[error("the local store is damaged: {0}")]
@@ -138,7 +141,7 @@ impl Store {
     fn check(&self, tables: &[Table]) -> Result<(), StoreError> {
         match self.read(|view| view.rows().get(CHECK, CHECK_KEY))?.as_deref() {
             Some(CHECK_VALUE) => Ok(()),
-            Some(_) => Err(StoreError::Damaged("its format is another")),
+            Some(_) => Err(StoreError::Damaged("its format is not supported")),
             // A database that was made and never written.
             None => self.create(tables),
         }

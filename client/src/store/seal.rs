@@ -26,9 +26,9 @@ impl Seal {
     }
 
     pub(super) fn open(&self, table: Table, key: &[u8], sealed: &[u8]) -> Result<Bytes, StoreError> {
-        let (nonce, body) = sealed.split_first_chunk::<NONCE>().ok_or(StoreError::Damaged("a row is cut"))?;
+        let (nonce, body) = sealed.split_first_chunk::<NONCE>().ok_or(StoreError::Damaged("a row is truncated"))?;
         let payload = Payload { msg: body, aad: &table.place(key) };
         let opened = self.0.decrypt(&XNonce::from(*nonce), payload);
-        opened.map(Bytes::from).map_err(|_| StoreError::Damaged("a row does not open"))
+        opened.map(Bytes::from).map_err(|_| StoreError::Damaged("a row cannot be decrypted"))
     }
 }

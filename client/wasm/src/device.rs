@@ -120,7 +120,7 @@ impl Device {
 impl Device {
     fn open(user: &str, device: &str, key: &[u8], disk: Disk, host: Host) -> Result<Self, Failure> {
         let (user, device): (UserId, DeviceId) = (id(user)?, id(device)?);
-        let key = key.try_into().map_err(|_| Failure::argument("a key has 32 bytes"))?;
+        let key = key.try_into().map_err(|_| Failure::argument("the key must be 32 bytes"))?;
         let key_store = Arc::new(KeyStore::open_on(disk, key, user, device)?);
         let ear = host.clone();
         let e2e = E2e::new(host.clone(), Arc::clone(&key_store), Arc::new(move |news| tell(&ear, &(&news).into())));
@@ -204,7 +204,8 @@ impl Device {
             }
             "safetyNumber" => {
                 let compared = self.e2e.safety_numbers(&[arguments.id()?]).await?.pop();
-                let compared = compared.ok_or_else(|| Failure::argument("this is about somebody else"))?;
+                let compared =
+                    compared.ok_or_else(|| Failure::argument("no safety number is available for this user"))?;
                 json(&SafetyNumber { digits: compared.number, devices: compared.devices })
             }
             "agreeToResend" => {
@@ -237,7 +238,8 @@ impl Device {
                 let Some(mut asking) = self.asking.take() else {
                     // The key came, and the messages did not all.
                     let restored = self.e2e.resume_restore().await?;
-                    let messages = restored.ok_or_else(|| Failure::argument("nothing was asked for"))?;
+                    let messages =
+                        restored.ok_or_else(|| Failure::argument("no link request or restore is in progress"))?;
                     return json(&KeyRequest::Restored { messages });
                 };
                 let request = match self.e2e.asked(&mut asking).await {
@@ -268,7 +270,7 @@ impl Device {
             }
             "offered" => {
                 let Some(mut offering) = self.offering.take() else {
-                    return Err(Failure::argument("nothing was offered"));
+                    return Err(Failure::argument("no link offer is in progress"));
                 };
                 let state = match self.e2e.is_shown(&mut offering).await {
                     Ok(true) => Ok("shown"),
@@ -285,10 +287,12 @@ impl Device {
             }
             "giveKey" => {
                 let code = arguments.text()?;
-                let Some(offering) = self.offering.take() else { return Err(Failure::argument("nothing was offered")) };
+                let Some(offering) = self.offering.take() else {
+                    return Err(Failure::argument("no link offer is in progress"));
+                };
                 json(&self.e2e.give_key(offering, &code).await?)
             }
-            _ => Err(Failure::argument(format!("there is no method {method}"))),
+            _ => Err(Failure::argument(format!("unknown method {method}"))),
         }
     }
 

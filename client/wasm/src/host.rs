@@ -46,7 +46,7 @@ extern "C" {
 /// What an exception says.
 fn said(thrown: &JsValue) -> String {
     let message = js_sys::Reflect::get(thrown, &"message".into()).ok().and_then(|message| message.as_string());
-    message.or_else(|| thrown.as_string()).unwrap_or_else(|| "it failed without saying why".into())
+    message.or_else(|| thrown.as_string()).unwrap_or_else(|| "unknown error".into())
 }
 
 /// An exception of the disk's. Of a text that is an error itself, the standard library would bring what escapes any letter.
@@ -106,7 +106,7 @@ impl Caller for Host {
         let answer = Host::call(self, call.method.as_str(), &call.target, key, body).await.map_err(lost)?;
         let answer = js_sys::Array::from(&answer);
         let (Some(status), Some(body)) = (answer.get(0).as_f64(), answer.get(1).as_string()) else {
-            return Err(ClientError::Protocol("a call is answered with a status and a body".into()));
+            return Err(ClientError::Protocol("the response must have a status and a body".into()));
         };
         #[allow(clippy::cast_sign_loss, reason = "a status is none below zero")]
         let answer = Answer { status: status as u16, headers: HeaderMap::new(), body: body.into() };

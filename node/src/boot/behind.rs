@@ -6,7 +6,7 @@
 //! Must not know: what entries hold.
 //! Invariants: it ends, at the latest after [`CATCH_UP_MAX`]: a node that can't catch up serves what needs no replica here.
 
-use crate::rpc::transport::NodeTransport;
+use messenger_base::rpc::transport::NodeTransport;
 use messenger_proto::ids::{LogIndex, NodeId, ShardId};
 use messenger_proto::rpc::{NodeCall, NodeStatus, StatusQuery};
 use messenger_proto::wire::Wire;
@@ -46,7 +46,7 @@ pub(super) async fn catch_up(host: &Host, transport: &NodeTransport, expected: &
         }
     };
     if timeout(CATCH_UP_MAX, caught_up).await.is_err() {
-        tracing::warn!("some replica is still behind its leader; serving all the same");
+        tracing::warn!("a replica is still behind its leader; serving anyway");
     }
 }
 

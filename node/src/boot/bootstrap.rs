@@ -5,7 +5,7 @@
 //! Must not know: how it is replicated.
 //! Invariants: proposing it again changes nothing: the meta group refuses a second record.
 
-use crate::config::{ClusterConfig, Config};
+use messenger_base::config::{ClusterConfig, Config};
 use messenger_proto::ids::{ClusterId, IncarnationId};
 use messenger_proto::meta::{ClusterState, Restore};
 use messenger_proto::version::Versions;
@@ -53,7 +53,7 @@ pub fn differs(configured: &ClusterConfig, record: &ClusterState) -> Option<Stri
     let other = settings.into_iter().filter(|(_, here, made)| here != made);
     let said: Vec<String> =
         other.map(|(name, here, made)| format!("{name} is {here} here, but {made} in the cluster")).collect();
-    let why = "the cluster was made so, and what is configured here has no effect";
+    let why = "these settings were fixed when the cluster was created, so the local values have no effect";
     (!said.is_empty()).then(|| format!("{}: {why}", said.join(", ")))
 }
 

@@ -18,8 +18,8 @@ pub(super) fn begin() -> Result<(), BootError> {
     let named = if cfg!(debug_assertions) { std::env::var_os(ENV) } else { None };
     let Some(name) = named else { return Ok(()) };
     let bug = name.to_str().and_then(Bug::named);
-    let bug = bug.ok_or_else(|| BootError::Config(format!("{ENV} names no mistake: {}", name.display())))?;
+    let bug = bug.ok_or_else(|| BootError::Config(format!("{ENV} is not a known bug: {}", name.display())))?;
     commit(bug);
-    tracing::error!("{ENV}={bug}: this node is broken on purpose and loses or spoils what it is given");
+    tracing::error!("{ENV}={bug}: this node is deliberately broken and loses or corrupts data");
     Ok(())
 }

@@ -6,9 +6,9 @@
 //! handed over until consensus stops.
 
 use super::BootError;
-use super::leaders::Leaders;
 use super::node::Node;
 use super::serving::Serving;
+use crate::control::leaders::Leaders;
 use std::time::Duration;
 use tokio::io::AsyncReadExt;
 use tokio::signal::unix::{Signal, SignalKind, signal};

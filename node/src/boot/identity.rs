@@ -4,9 +4,10 @@
 //! Must not know: what is in the rest of the directory.
 //! Invariants: a directory that is another node's is not touched.
 
+use super::BootError;
 use super::join::{Joining, ask};
-use super::{BootError, peers};
-use crate::config::{Config, PeerConfig};
+use crate::control::peers;
+use messenger_base::config::{Config, PeerConfig};
 use messenger_raft::group::host::stored_record;
 use messenger_raft::store::{OpenError, Store, StoreError};
 use messenger_raft::transport::Peers;
@@ -32,12 +33,13 @@ pub(super) async fn identify(
             return Ok((store.create_identity(cluster, node).map_err(unreadable)?, peers::of_config(config)));
         }
         let Some(join) = join else {
-            let advice = "is new, and cluster.nodes is not there: name a node of the cluster with --join";
+            let advice = "is new and cluster.nodes is not set: specify a node of the cluster with --join";
             return Err(BootError::Config(format!("{} {advice}", config.node.data_dir.display())));
         };
         let join = join()?;
         if join.credential.is_some() && config.auth.operators.is_none() {
-            let why = "the cluster has operators: without them this node would obey everybody on its machine";
+            let why = "the cluster has operators: without the setting, this node would accept admin requests from any \
+                       local user";
             return Err(BootError::Config(format!("auth.operators is missing, and {why}")));
         }
         let drawn = store.draw_id().map_err(unreadable)?;

@@ -7,10 +7,10 @@
 //! The directory becomes the node's only after the cluster has taken note of it.
 
 use super::BootError;
-use crate::config::{Config, PeerConfig};
-use crate::operator_api::{JoinAnswer, JoinPeer, JoinRequest};
 use bytes::Bytes;
 use http::HeaderValue;
+use messenger_base::config::{Config, PeerConfig};
+use messenger_base::operator_api::{JoinAnswer, JoinPeer, JoinRequest};
 use messenger_client::{Answer, Call, Connection, Problem, ServerUrl};
 use messenger_proto::ids::{NodeId, StoreId};
 use messenger_proto::meta::VERSIONS_FIELD;
@@ -60,7 +60,7 @@ pub(super) async fn ask(
     };
     let body = serde_json::to_vec(&request).map_err(|error| BootError::Runtime(error.to_string()))?;
     let call = Call::new(http::Method::POST, "/admin/nodes").body(body).authorized(join.credential.clone());
-    tracing::info!("asking to join the cluster");
+    tracing::info!("requesting to join the cluster");
     let deadline = Instant::now() + JOIN_WITHIN;
     let (mut said, mut refusals) = (String::new(), 0);
     for admin in join.admins.iter().cycle() {
@@ -84,12 +84,12 @@ pub(super) async fn ask(
             return Err(BootError::Unreachable(line));
         }
         if line != said {
-            tracing::info!("{line}; asking again");
+            tracing::info!("{line}; retrying");
             said = line;
         }
         sleep(PAUSE).await;
     }
-    Err(BootError::Config("--join names no node".into()))
+    Err(BootError::Config("--join specifies no node".into()))
 }
 
 async fn attempt(admin: &ServerUrl, call: &Call) -> Result<Answer, String> {
@@ -98,7 +98,7 @@ async fn attempt(admin: &ServerUrl, call: &Call) -> Result<Answer, String> {
         connection.exchange(call).await
     };
     let answer = timeout(TRY_WITHIN, exchange).await;
-    answer.map_err(|_| format!("nothing within {} s", TRY_WITHIN.as_secs()))?.map_err(|error| error.to_string())
+    answer.map_err(|_| format!("no response within {} s", TRY_WITHIN.as_secs()))?.map_err(|error| error.to_string())
 }
 
 /// What an answer says: an id; or that it may be another one later.
@@ -107,7 +107,8 @@ fn read(answer: &Answer) -> Result<Result<(NodeId, Peers), String>, BootError> {
         return joined(&answer.body).map(Ok);
     }
     if answer.status == http::StatusCode::NOT_FOUND.as_u16() {
-        let advice = "it answers, but takes in no nodes: name a node's admin_addr with --join, not its client_addr";
+        let advice =
+            "the address does not accept join requests: pass a node's admin_addr to --join, not its client_addr";
         return Err(BootError::Refused(advice.into()));
     }
     let problem = Problem::from_answer(answer.status, None, &answer.body);
@@ -119,13 +120,13 @@ fn read(answer: &Answer) -> Result<Result<(NodeId, Peers), String>, BootError> {
     }
     let fields = problem.errors.iter().map(|error| format!("; {}: {}", error.field, error.message));
     let said = if problem.detail.is_empty() { &problem.title } else { &problem.detail };
-    let advice = "; name the file with a credential of the role join with --credential-file";
+    let advice = "; pass a file that contains a credential with the role join to --credential-file";
     let advice = if answer.status == http::StatusCode::UNAUTHORIZED.as_u16() { advice } else { "" };
     Err(BootError::Refused(format!("{said}{}{advice}", fields.collect::<String>()).replace('\n', " ")))
 }
 
 fn joined(body: &Bytes) -> Result<(NodeId, Peers), BootError> {
-    let unreadable = || BootError::Refused("it answers something else: is it a node's admin_addr?".into());
+    let unreadable = || BootError::Refused("unexpected response: is this a node's admin_addr?".into());
     let answer: JoinAnswer = serde_json::from_slice(body).map_err(|_| unreadable())?;
     let peer = |peer: JoinPeer| {
         let store = peer.store_id.map(|id| id.parse()).transpose().map_err(|_| unreadable())?;

@@ -3,8 +3,8 @@
 //! Owns: those of `[limits]` that count from SIGHUP on, for everything but the gateway.
 //! Must not know: how anything keeps to them.
 
-use crate::config::LimitsConfig;
-use crate::gateway::Room;
+use messenger_base::config::LimitsConfig;
+use messenger_gateway::Room;
 use messenger_raft::setting::Setting;
 use messenger_raft::store::StoreOptions;
 use messenger_router::placement::plan::Caps;

@@ -4,7 +4,7 @@
 //! Must not know: who is heard there.
 
 use super::BootError;
-use crate::config::{Address, Config};
+use messenger_base::config::{Address, Config};
 use tokio::net::TcpListener;
 
 /// The listeners of a node, bound before anything else happens.
@@ -28,7 +28,8 @@ pub async fn bind(config: &Config, address: &Address) -> Result<TcpListener, Boo
             // Many systems look their own name up in a file that says so.
             let is_hidden = address.ip().is_none() && !address.is_of("localhost");
             if is_hidden && listener.local_addr().is_ok_and(|at| at.ip().is_loopback()) {
-                tracing::warn!(%address, "this host takes the name for itself alone, and no other reaches it: set node.listen_ip");
+                tracing::warn!(%address, "the host name resolves to a loopback address here, so other hosts cannot \
+                                          connect: set node.listen_ip");
             }
             Ok(listener)
         }

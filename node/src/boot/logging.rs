@@ -3,8 +3,9 @@
 //! Owns: the form of its lines, and that one which is written while a request is worked on carries its trace id.
 //! Must not know: who writes lines.
 
-use crate::api::trace::TraceId;
-use crate::config::{LogConfig, LogFormat};
+use super::log_targets::with_current_paths;
+use messenger_base::api::trace::TraceId;
+use messenger_base::config::{LogConfig, LogFormat};
 use messenger_raft::trace;
 use std::fmt;
 use tracing::{Event, Subscriber};
@@ -29,7 +30,7 @@ pub fn start(config: &LogConfig) {
 
 /// What is written, by an operator's filter.
 fn filter(wanted: &str) -> EnvFilter {
-    let filter = EnvFilter::try_new(wanted).unwrap_or_else(|_| EnvFilter::new("info"));
+    let filter = EnvFilter::try_new(with_current_paths(wanted)).unwrap_or_else(|_| EnvFilter::new("info"));
     if wanted.contains("openraft::raft") {
         return filter;
     }
@@ -121,6 +122,27 @@ mod tests {
         assert!(!is_written(&ordinary));
         assert!(is_written("info,openraft::raft=error"));
         assert!(!is_written("info,messenger_raft=debug"));
+    }
+
+    #[test]
+    fn a_filter_for_the_module_paths_of_the_last_release_selects_the_same_lines() {
+        let selected = |wanted| {
+            tracing::subscriber::with_default(tracing_subscriber::registry().with(filter(wanted)), || {
+                [
+                    tracing::enabled!(target: "messenger_base::rpc::handler", tracing::Level::DEBUG),
+                    tracing::enabled!(target: "messenger_service::notify::wake", tracing::Level::DEBUG),
+                    tracing::enabled!(target: "messenger_gateway::middleware::edge", tracing::Level::DEBUG),
+                    tracing::enabled!(target: "messenger_raft::group", tracing::Level::DEBUG),
+                ]
+            })
+        };
+        assert_eq!(selected("info"), [false; 4]);
+        assert_eq!(selected("info,messenger_node=debug"), [true, true, true, false]);
+        assert_eq!(selected("info,messenger_node::rpc::handler=debug"), [true, false, false, false]);
+        assert_eq!(selected("info,messenger_node::boot=debug"), [false, true, false, false]);
+        assert_eq!(selected("info,messenger_node::gateway::edge=debug"), [false, false, true, false]);
+        assert_eq!(selected("messenger_node::boot::pushes=warn,messenger_node=debug"), [true, false, true, false]);
+        assert_eq!(selected("messenger_base::rpc=warn,messenger_node=debug"), [false, true, true, false]);
     }
 
     #[test]

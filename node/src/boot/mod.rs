@@ -7,38 +7,24 @@
 //! once it knows the cluster's record and every replica it hosts has found a leader; a storage failure ends the process
 //! with its own status and nothing is written after it.
 
-mod assets;
-mod backups;
 mod behind;
 mod bootstrap;
 mod bug_injection;
-mod deletions;
 mod drain;
-mod exports;
-mod failure_detector;
-mod gauges;
 mod identity;
-mod jobs;
 mod join;
-mod leaders;
-mod led;
 mod limits;
 mod listeners;
+mod log_targets;
 mod logging;
-mod mails;
-mod moves;
 mod node;
-mod node_stats;
-mod peers;
-mod pushes;
 mod reload;
 mod secured;
 mod serving;
-mod sessions;
 mod start;
 mod systemd;
 
-pub use backups::MakeBackup;
+pub use crate::control::backups::MakeBackup;
 pub use bootstrap::first_record;
 pub use drain::PARENT_ENV;
 pub use join::{Join, Joining};
@@ -46,8 +32,8 @@ pub use logging::start as start_logging;
 pub use reload::Reload;
 pub use secured::tls_problem;
 
-use crate::config::{Address, Config, ConfigError};
-use crate::gateway::Pages;
+use messenger_base::config::{Address, Config, ConfigError};
+use messenger_gateway::Pages;
 use messenger_proto::error::Refusal;
 use messenger_proto::meta::VERSIONS_FIELD;
 use messenger_proto::version::Versions;
@@ -89,11 +75,12 @@ pub enum BootError {
     #[error("storage failed: {0}")]
     Storage(String),
     /// The cluster does not take this node.
-    #[error("the cluster refuses this node: {0}")]
+    #[error("the cluster rejected this node: {0}")]
     Refused(String),
     /// The data directory is not the latest that the node had.
     #[error(
-        "the cluster refuses this node: {0}; no node can go on without its latest data directory: replace it as docs/dead-node.md says"
+        "the cluster rejected this node: {0}; a node cannot run without its latest data directory: replace the node as \
+         described in docs/dead-node.md"
     )]
     Outdated(String),
     /// The version in force in the cluster, or that of the data directory, is none that this program speaks.
@@ -103,7 +90,7 @@ pub enum BootError {
     #[error("{0}")]
     Unreachable(String),
     /// A second signal came while it drained.
-    #[error("a second signal ended it before it had drained, while it led {led} of its groups")]
+    #[error("a second signal stopped the node before it finished draining, while it still led {led} of its groups")]
     CutShort {
         /// Groups that it still led.
         led: usize,

@@ -4,31 +4,27 @@
 //! Must not know: what flows through them.
 
 use super::Threads;
-use super::backups::{Backups, MakeBackup};
 use super::bootstrap::first_record;
 use super::drain::{PARENT_ENV, Signals, drain};
 use super::identity::{identify, unreadable};
 use super::join::Joining;
-use super::leaders::Leaders;
 use super::limits::Limits;
 use super::listeners::{Listeners, bind};
-use super::mails::Mails;
-use super::moves::Moves;
-use super::pushes::Pushes;
 use super::reload::{Believed, Reload, Reloads};
 use super::secured::{self, Secured};
-use super::sessions::NodeSessions;
-use super::{BootError, gauges, led, serving, systemd};
-use crate::config::{ClusterConfig, Config};
-use crate::gateway::Pages;
-use crate::mail::{Mailer, Post};
-use crate::media::Media;
-use crate::push::{Pusher, Services};
-use crate::readiness::Readiness;
-use crate::rpc::cross::RouterCross;
-use crate::rpc::handler::NodeHandler;
-use crate::rpc::meta::MetaClient;
-use crate::rpc::transport::NodeTransport;
+use super::{BootError, serving, systemd};
+use crate::control::backups::{Backups, MakeBackup};
+use crate::control::leaders::Leaders;
+use crate::control::moves::Moves;
+use crate::control::sessions::NodeSessions;
+use crate::control::{gauges, led};
+use messenger_base::config::{ClusterConfig, Config};
+use messenger_base::readiness::Readiness;
+use messenger_base::rpc::cross::RouterCross;
+use messenger_base::rpc::handler::NodeHandler;
+use messenger_base::rpc::meta::MetaClient;
+use messenger_base::rpc::transport::NodeTransport;
+use messenger_gateway::Pages;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::version::Versions;
 use messenger_raft::blocking;
@@ -40,6 +36,11 @@ use messenger_raft::store::{Store, StoreOptions};
 use messenger_raft::transport::{Links, PeerServer, Peers, Runs, TransportConfig};
 use messenger_raft::types::Identity;
 use messenger_router::Router;
+use messenger_service::media::Media;
+use messenger_service::notify::account_mail::Mails;
+use messenger_service::notify::mail::{Mailer, Post};
+use messenger_service::notify::push::{Pusher, Services};
+use messenger_service::notify::wake::Pushes;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -208,7 +209,7 @@ async fn live(
         () = drain(&node, serving) => ended,
         () = signals.next() => {
             let led = node.host.leads();
-            tracing::warn!(led, "stopping at once");
+            tracing::warn!(led, "stopping immediately");
             Err(BootError::CutShort { led })
         }
     }
@@ -278,7 +279,9 @@ fn assemble(
         record: Arc::clone(&recorded),
     };
     let sessions = Arc::new(NodeSessions::default());
-    let waking = Pushes::beside(&mails, pusher.clone(), Arc::clone(&sessions));
+    let connected = Arc::clone(&sessions);
+    let waking =
+        Pushes::beside(&mails, pusher.clone(), Arc::new(move |user, device| connected.is_connected(user, device)));
     let host = Host::new(HostParts {
         node: identity.node,
         store,
@@ -290,7 +293,7 @@ fn assemble(
         disk_reserve_bytes: limits.disk_reserve_bytes.clone(),
         tail_bytes: config.limits.tail_bytes as usize,
         cross: Arc::clone(&cross) as _,
-        jobs: super::jobs::kinds(main.clone(), mails, waking, media.clone()),
+        jobs: crate::jobs::kinds(main.clone(), mails, waking, media.clone()),
         runtime: raft.clone(),
         storage_watch: main.clone(),
         erase_every: limits.erase_every.clone(),
@@ -298,7 +301,7 @@ fn assemble(
     .map_err(|error| BootError::Runtime(error.to_string()))?;
     // It is made once.
     let _ = recorded.set(host.record());
-    tokio::spawn(super::peers::follow(peers, host.record()));
+    tokio::spawn(crate::control::peers::follow(peers, host.record()));
     let handler = NodeHandler::new(host.clone(), links.clone(), Arc::clone(&sessions) as _, readiness.clone(), main);
     let transport = NodeTransport::new(identity.node, handler.clone(), links.clone());
     let meta = MetaClient::new(host.clone(), links.clone());
@@ -354,7 +357,7 @@ impl Node {
             tokio::select! {
                 () = self.removed() => Err(BootError::Refused("it was removed from the cluster".into())),
                 // Its replicas are started by now: what has none yet begins with nothing.
-                settled = moves.settle() => settled,
+                settled = moves.settle() => settled.map_err(BootError::from),
                 () = moves.plan() => Ok(()),
                 why = self.meta.disowned() => Err(BootError::Refused(why)),
             }
@@ -392,7 +395,7 @@ impl Node {
         let stop = self.stop.clone();
         raft.spawn(async move {
             if let Err(error) = server.serve(listener, stop).await {
-                tracing::error!(%error, "other nodes can't reach this one any more");
+                tracing::error!(%error, "the peer listener stopped; other nodes can no longer reach this node");
             }
         });
     }

@@ -8,16 +8,17 @@
 use super::BootError;
 use super::limits::Limits;
 use super::secured::{Expiries, Secured};
-use crate::admin::AdminAuth;
-use crate::auth::{self, Authenticator, KeySet, Operators};
-use crate::config::{AuthConfig, Config, ConfigError};
-use crate::gateway::cors::Origins;
-use crate::gateway::{AdmissionLimits, GatewayState, Pages};
-use crate::mail::{Mailer, Post};
-use crate::media::{Forbidden, Media};
-use crate::push::{Pusher, Services};
-use crate::rates::Rates;
-use crate::realtime::Realtime;
+use messenger_admin::AdminAuth;
+use messenger_base::auth;
+use messenger_base::auth::{Authenticator, KeySet, Operators};
+use messenger_base::config::{AuthConfig, Config, ConfigError};
+use messenger_gateway::middleware::cors::Origins;
+use messenger_gateway::{AdmissionLimits, GatewayState, Pages};
+use messenger_realtime::Realtime;
+use messenger_service::access::rates::Rates;
+use messenger_service::media::{Forbidden, Media};
+use messenger_service::notify::mail::{Mailer, Post};
+use messenger_service::notify::push::{Pusher, Services};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -65,7 +66,9 @@ impl Reloads {
                     day.reset_immediately();
                     tell(&config.needing_restart(started));
                 }
-                Err(error) => tracing::error!(%error, "SIGHUP: the configuration is wrong, all stays as it was"),
+                Err(error) => {
+                    tracing::error!(%error, "SIGHUP: the configuration is invalid; keeping the current configuration");
+                }
             }
         }
     }
@@ -73,14 +76,13 @@ impl Reloads {
 
 /// Says what came of it; `waiting` are settings that were changed and need a restart.
 fn tell(waiting: &[String]) {
-    let what = "limits, rate_limits, proxies, mail, push, web, allowed_origins, forbidden files, keys of tokens, operators and certificates";
+    let what = "limits, rate_limits, proxies, mail, push, web, allowed_origins, forbidden files, token keys, operators \
+                and certificates";
     if waiting.is_empty() {
-        tracing::info!("SIGHUP: {what} are in force as configured now");
+        tracing::info!("SIGHUP: reloaded {what}");
     } else {
         let waiting = waiting.join(", ");
-        tracing::warn!(
-            "SIGHUP: {what} are in force as configured now; changed too, and in force after a restart: {waiting}"
-        );
+        tracing::warn!("SIGHUP: reloaded {what}; other changes require a restart: {waiting}");
     }
 }
 

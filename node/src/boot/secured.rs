@@ -6,9 +6,9 @@
 //! so, and one that was not stays encrypted, until the node starts again.
 
 use super::BootError;
-use crate::config::{CertifiedFiles, ClientTls, Config, TlsConfig};
-use crate::metric_names;
-use crate::tls::{Fresh, ListenerTls, TlsFileError, credentials, good_until};
+use messenger_base::config::{CertifiedFiles, ClientTls, Config, TlsConfig};
+use messenger_base::metric_names;
+use messenger_base::tls::{Fresh, ListenerTls, TlsFileError, credentials, good_until};
 use messenger_proto::ids::StoreId;
 use messenger_raft::transport::PeerTls;
 use messenger_raft::types::Identity;
@@ -104,7 +104,7 @@ impl Secured {
             ("peer", self.peer.is_some(), config.peer.is_some()),
         ] {
             if now != configured {
-                tracing::warn!(listener = name, "whether it is encrypted changes with a restart only");
+                tracing::warn!(listener = name, "enabling or disabling TLS requires a restart");
             }
         }
         Ok(())

@@ -5,28 +5,30 @@
 
 use super::BootError;
 use super::node::Node;
-use super::node_stats::StatsSource;
 use super::reload::{Believed, InForce};
 use super::secured::Secured;
-use super::sessions::{Caller, Others};
-use crate::accounts::{self, Accounts, Providers};
-use crate::admin::status::StatusSource;
-use crate::admin::{self, AdminAuth, AdminContext, AdminState, Comparison, READS};
-use crate::audit::{Audit, AuditParts};
-use crate::auth::{self, Authenticator, KeySet, Operators};
-use crate::bearers::Bearers;
-use crate::config::Config;
-use crate::gateway::cors::Origins;
-use crate::gateway::serve::{ServeLimits, serve};
-use crate::gateway::{self, AdmissionLimits, AsksConsent, DEADLINE, GatewayParts, GatewayState, Pages, Room};
-use crate::metric_names;
-use crate::rates::Rates;
-use crate::realtime::{Realtime, RealtimeParts, Tuning};
-use crate::revocations::Revocations;
-use crate::traces::Exporting;
+use crate::control::node_stats::StatsSource;
+use crate::control::sessions::{Caller, Others};
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
+use messenger_admin::status::StatusSource;
+use messenger_admin::{AdminAuth, AdminContext, AdminState, Comparison, READS};
+use messenger_base::auth;
+use messenger_base::auth::{Authenticator, KeySet, Operators};
+use messenger_base::config::Config;
+use messenger_base::metric_names;
+use messenger_base::traces::Exporting;
+use messenger_gateway::middleware::cors::Origins;
+use messenger_gateway::server::{ServeLimits, serve};
+use messenger_gateway::{AdmissionLimits, AsksConsent, DEADLINE, GatewayParts, GatewayState, Pages, Room};
 use messenger_raft::blocking;
+use messenger_realtime::{Realtime, RealtimeParts, Tuning};
+use messenger_service::access::bearers::Bearers;
+use messenger_service::access::rates::Rates;
+use messenger_service::access::revocations::Revocations;
+use messenger_service::accounts;
+use messenger_service::accounts::{Accounts, Providers};
+use messenger_service::audit::{Audit, AuditParts};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -103,8 +105,9 @@ pub fn start(
     }
     let folded = metrics.clone();
     tokio::spawn(stop.clone().run_until_cancelled_owned(keep_up(move || folded.run_upkeep())));
-    let operators = admin::routes(AdminState { status: Arc::new(status), metrics, context, auth: auth.clone() });
-    let clients = insistent(gateway::router_with(gateway.clone(), realtime.routes()), config);
+    let operators =
+        messenger_admin::routes(AdminState { status: Arc::new(status), metrics, context, auth: auth.clone() });
+    let clients = insistent(messenger_gateway::router_with(gateway.clone(), realtime.routes()), config);
     let client_limits = ServeLimits::new(node.limits.connections.clone());
     let admin_limits = ServeLimits {
         listener: "admin",
@@ -142,7 +145,8 @@ pub fn start(
 fn auth(config: &Config, operators: Option<Operators>, rates: &Rates) -> Result<AdminAuth, BootError> {
     let address = config.this_node()?.admin_addr;
     if operators.is_none() && !address.ip().is_some_and(|ip| ip.is_loopback()) {
-        tracing::warn!(%address, "no operators are configured (auth.operators): only this machine is answered there");
+        tracing::warn!(%address, "no operators are configured (auth.operators): the admin address accepts only local \
+                                  requests");
     }
     Ok(AdminAuth::new(operators, rates.clone(), address))
 }

@@ -9,7 +9,7 @@ use super::bootstrap::differs;
 use super::drain::PARENT_ENV;
 use super::node::Node;
 use super::{BootError, behind};
-use crate::config::ClusterConfig;
+use messenger_base::config::ClusterConfig;
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::{CheckIn, ClusterState};
 use messenger_raft::blocking;
@@ -34,7 +34,7 @@ impl Node {
     /// Brings the node to where it can take requests.
     pub(super) async fn start(&self, first: Option<ClusterState>, configured: &ClusterConfig) -> Result<(), BootError> {
         // Before it votes, or answers for anything: its data may be an old copy.
-        self.readiness.waiting("other nodes have yet to say what they know of this one");
+        self.readiness.waiting("other nodes have not confirmed this node's identity yet");
         self.links.settled(HEARD_WITHIN).await;
         self.readiness.waiting("the meta group has no leader yet");
         self.host.start_meta().await?;
@@ -43,14 +43,14 @@ impl Node {
                 first.nodes.iter().map(|node| (node.id, node.peer_addr.clone())).collect();
             // Before anything is made that the next start would go on with. `messenger dev` knows that there is nobody else.
             if members.len() == 1 && std::env::var_os(PARENT_ENV).is_none() {
-                self.readiness.waiting("others may know this node, if its data were lost");
+                self.readiness.waiting("checking whether other nodes know this node, in case its data was lost");
                 sleep(CALLED_WITHIN).await;
             }
             self.host.initialize(META_GROUP, &members).await?;
             self.meta.bootstrap(first).await?;
         }
         let mut record = self.host.record();
-        self.readiness.waiting("the cluster's record is not known yet");
+        self.readiness.waiting("the cluster metadata is not available yet");
         let differs = match record.wait_for(|state| state.epoch > 0).await {
             Ok(state) => differs(configured, &state).filter(|_| configured.bootstrap),
             Err(_) => return Err(BootError::Runtime("the meta group stopped".into())),
@@ -59,7 +59,7 @@ impl Node {
         if let Some(differs) = differs {
             tracing::warn!("{differs}");
         }
-        self.readiness.waiting("the meta group has not taken note of this node yet");
+        self.readiness.waiting("the node has not checked in with the meta group yet");
         let this = self.host.node();
         let recorded = self.meta.known_record().await?.node(this).and_then(|node| node.run);
         if let Some(why) = recorded.and_then(|run| self.runs.lacks(this, run)) {
@@ -74,13 +74,14 @@ impl Node {
         };
         self.meta.check_in(CheckIn { node: this, store, versions, run, found, files }).await?;
         // There are no shards before.
-        self.restored("a backup is yet to be taken in, by `messenger restore`", |state| !state.shards.is_empty()).await;
+        self.restored("no backup has been restored yet; run `messenger restore`", |state| !state.shards.is_empty())
+            .await;
         let expected = self.start_shards().await?;
-        self.readiness.waiting("some replica has found no leader yet");
+        self.readiness.waiting("a replica has no leader yet");
         let led = self.led(&expected).await;
-        self.readiness.waiting("some replica is behind its leader");
+        self.readiness.waiting("a replica is behind its leader");
         behind::catch_up(&self.host, &self.transport, &led).await;
-        self.restored("a backup is being taken in", |state| state.restore.is_none()).await;
+        self.restored("a backup is being restored", |state| state.restore.is_none()).await;
         Ok(())
     }
 

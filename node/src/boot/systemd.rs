@@ -4,7 +4,7 @@
 //! Must not know: what makes a node ready.
 //! Invariants: nobody is waited for: what can't be sent now is sent with the next notification, and the node lives on.
 
-use crate::readiness::{Phase, Readiness};
+use messenger_base::readiness::{Phase, Readiness};
 use std::ffi::OsStr;
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::ffi::OsStrExt;

@@ -3,10 +3,11 @@
 //! Owns: reading that key, and minting a client's tokens with it.
 //! Must not know: how tokens are signed or checked.
 
-pub use messenger_node::auth::Grant;
+pub use messenger_base::auth::Grant;
 
+use messenger_base::auth;
+use messenger_base::auth::{SigningKey, dev_keys_path, load_signing_key};
 use messenger_client::{Mint, NoToken, TokenSource};
-use messenger_node::auth::{self, SigningKey, dev_keys_path, load_signing_key};
 use messenger_proto::ids::{InvalidId, Millis, UserId};
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -17,7 +18,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 #[derive(Debug, thiserror::Error)]
 pub enum MintError {
     /// There is no key: the cluster was not started here.
-    #[error("{} does not exist: start a local cluster first (`messenger dev`), or name its --data directory", .0.display())]
+    #[error(
+        "{} does not exist: start a local cluster first (`messenger dev`), or specify its directory with --data",
+        .0.display()
+    )]
     NoKey(PathBuf),
     /// The file cannot be read or is no key.
     #[error(transparent)]

@@ -1,14 +1,14 @@
 //! Deletions and suspensions from before version 7: the leader has threads told of them.
 //!
 //! Owns: when the next rows are looked at.
-//! Must not know: which rows, or what threads are told (see [`machine::Backfill`]).
+//! Must not know: which rows, or what threads are told (see [`messenger_machine::Backfill`]).
 //! Invariants: only a leader acts, and the shard's rows say how far it is, so a death or a change of leader loses nothing; few
 //! users are queued at a time, so that changes made meanwhile don't wait behind all of them; ends once there is nothing to do.
 
 use super::outcome::Proposed;
 use super::proposer::Proposer;
-use crate::machine::{self, Backfill};
 use crate::store::{Format, GroupReader};
+use messenger_machine::Backfill;
 use messenger_proto::member_snapshot::TellAccess;
 use messenger_proto::request::CommandHeader;
 use messenger_proto::version::Version;
@@ -37,8 +37,9 @@ pub async fn work(
         format.comes_to(Version::SEVEN).await;
         let (mut pause, mut queued) = (PAUSE, None::<Instant>);
         loop {
-            let is_full = || machine::member_snapshots_due(&reader.view(), None, QUEUE).map(|due| due.len() == QUEUE);
-            let look = machine::backfill(&reader.view()).and_then(|state| Ok((state, is_full()?)));
+            let is_full =
+                || messenger_machine::member_snapshots_due(&reader.view(), None, QUEUE).map(|due| due.len() == QUEUE);
+            let look = messenger_machine::backfill(&reader.view()).and_then(|state| Ok((state, is_full()?)));
             let is_due = match look {
                 Ok((Backfill::Done, _)) => return,
                 Ok((Backfill::Early, _)) => false,
@@ -50,7 +51,7 @@ pub async fn work(
                     }
                     leads()
                 }
-                Err(error) => return reader.fail("reading whom threads are to be told of", &error.to_string()),
+                Err(error) => return reader.fail("reading members to backfill", &error.to_string()),
             };
             pause = if is_due { PAUSE } else { (pause * 2).min(PAUSE_MAX) };
             sleep(pause).await;

@@ -38,7 +38,7 @@ impl Caller {
 
     /// Gives it the results of its commands, which come next.
     fn give(self, results: &mut impl Iterator<Item = CommandResult>) {
-        let lost = || Lost("the entry gave no result".into());
+        let lost = || Lost("the log entry produced no result".into());
         match self {
             Self::One(answer) => {
                 let _ = answer.send(results.next().map(Proposed::Applied).ok_or_else(lost));

@@ -31,7 +31,7 @@ impl fmt::Display for Limit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Disk => "the disk is almost full",
-            Self::Writes => "the database slows writes down until it has caught up",
+            Self::Writes => "the database is throttling writes until it catches up",
         })
     }
 }
@@ -81,9 +81,9 @@ impl DiskPressure {
             return;
         }
         if let Some(reason) = now {
-            tracing::warn!(%reason, "no command is taken while storage is at its limits");
+            tracing::warn!(%reason, "rejecting writes while storage is at its limits");
         } else {
-            tracing::info!("commands are taken again");
+            tracing::info!("accepting writes again");
         }
         self.admission.shed(now);
         self.before = now;

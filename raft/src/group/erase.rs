@@ -12,18 +12,17 @@
 
 use super::registry::Registry;
 use crate::blocking;
-use crate::machine::rows::earlier_text::EarlierTextKey;
-use crate::machine::rows::envelopes::EnvelopesKey;
-use crate::machine::rows::member::SeqRange;
-use crate::machine::rows::message;
-use crate::machine::rows::of_message::of_messages;
-use crate::machine::rows::of_user;
-use crate::machine::rows::seen_version::SeenVersionKey;
 use crate::setting::Setting;
 use crate::store::{Erased, Store};
 use crate::transport::Groups;
 use crate::types::GroupId;
 use futures_util::future::join_all;
+use messenger_machine::rows::earlier_text::EarlierTextKey;
+use messenger_machine::rows::envelopes::EnvelopesKey;
+use messenger_machine::rows::member::SeqRange;
+use messenger_machine::rows::message;
+use messenger_machine::rows::seen_version::SeenVersionKey;
+use messenger_machine::{of_messages, places_of_user};
 use messenger_proto::event::{Event, ThreadEventBody};
 use messenger_proto::ids::{LogIndex, Seq, ThreadId, UserId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,7 +72,7 @@ impl Due {
             ];
             places.map(|range| range.from..range.to)
         };
-        let of_users = self.users.iter().flat_map(of_user::places).map(|range| range.from..range.to);
+        let of_users = self.users.iter().flat_map(places_of_user).map(|range| range.from..range.to);
         Erased::Ranges(self.spans.iter().flat_map(rows).chain(of_users).collect())
     }
 
@@ -186,10 +185,7 @@ async fn erase(store: &Store, registry: &Registry, erasures: &Erasures, waiting:
     let erased = erased.map_err(|error| error.to_string()).and_then(|erased| erased.map_err(|error| error.to_string()));
     if let Err(why) = erased {
         // A failed write has stopped the node; whatever else it was, the next round tries again.
-        tracing::error!(
-            why,
-            "what was deleted, edited or has disappeared may still be on this disk: trying again later"
-        );
+        tracing::error!(why, "deleted, edited or expired content may still be on this disk; retrying later");
         for (group, due) in ready {
             again(group, due);
         }

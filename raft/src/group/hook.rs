@@ -9,10 +9,10 @@ use super::jobs::Jobs;
 use super::outbox::Outbox;
 use super::rules::BatchEffects;
 use super::tail::Tail;
-use crate::machine;
-use crate::machine::tables::TableError;
+
 use crate::store::{ApplyHook, Format, GroupReader};
 use crate::types::GroupId;
+use messenger_machine::tables::TableError;
 use messenger_proto::event::Event;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::query::{Answer, ClusterStateQuery, Query};
@@ -69,7 +69,7 @@ pub(super) struct MetaHook {
 
 /// The cluster's record as a replica of the meta group has it; `None` before there is one.
 pub(super) fn record(reader: &GroupReader) -> Result<Option<ClusterState>, TableError> {
-    match machine::meta::answer(&reader.view(), &Query::ClusterState(ClusterStateQuery {}))? {
+    match messenger_machine::meta::answer(&reader.view(), &Query::ClusterState(ClusterStateQuery {}))? {
         Ok(Answer::ClusterState(state)) => Ok(Some(state)),
         _ => Ok(None),
     }
@@ -80,14 +80,14 @@ impl MetaHook {
         match record(&self.reader) {
             Ok(Some(state)) => self.publish(state),
             Ok(None) => {}
-            Err(error) => self.reader.fail("reading the cluster's record", &error.to_string()),
+            Err(error) => self.reader.fail("reading the cluster metadata", &error.to_string()),
         }
     }
 
     fn publish(&self, state: ClusterState) {
         // Waits for the disk once in an upgrade. In vain if this program does not speak it: then the node ends.
         if let Err(error) = self.format.admit(state.version) {
-            tracing::error!(%error, "the cluster's version can't be taken note of");
+            tracing::error!(%error, "cannot record the cluster version");
         }
         self.record.send_if_modified(|current| {
             let newer = state.epoch > current.epoch;

@@ -331,7 +331,7 @@ impl Host {
     /// [`HostError`] when the group isn't hosted or its core has stopped.
     pub async fn initialize(&self, group: GroupId, members: &[(NodeId, String)]) -> Result<(), HostError> {
         let failed = |message: String| HostError::Raft { group, message };
-        let replica = self.group(group).ok_or_else(|| failed("is not hosted here".into()))?;
+        let replica = self.group(group).ok_or_else(|| failed("is not hosted on this node".into()))?;
         let known = replica.raft().is_initialized().await.map_err(|error| failed(error.to_string()))?;
         // One that was destroyed here began long ago.
         if known || self.inner.parts.store.forgotten(group)?.is_some() {
@@ -406,7 +406,7 @@ impl Host {
             ShardCall::Run(run) => replica.run(&run.commands, deadline).await,
             ShardCall::Query(query) => Ok(replica.query(query, deadline).await),
             ShardCall::Session(_) | ShardCall::Presence(_) => {
-                let detail = "sessions and who is there are the node's matter, not a replica's";
+                let detail = "session and presence calls are handled by the node, not by a replica";
                 Ok(ShardOutcome::Refused(Refusal::new(ErrorCode::Internal, detail)))
             }
         }
@@ -423,7 +423,7 @@ impl Host {
             }
         };
         if timeout(REPLICAS_STOP_WITHIN, stop).await.is_err() {
-            return tracing::warn!("replicas are still waiting for the disk: ending without them");
+            return tracing::warn!("replicas are still waiting for the disk; shutting down without them");
         }
         let store = self.inner.parts.store.clone();
         // What fails or is not done in time costs the next start time, and nothing else.

@@ -14,7 +14,7 @@ mod dispatcher;
 mod member_updates;
 
 use super::proposer::Proposer;
-use crate::machine;
+
 use crate::store::GroupReader;
 use dispatcher::Dispatcher;
 use futures_util::future::BoxFuture;
@@ -119,7 +119,7 @@ impl Outbox {
         let mut progress = self.progress.subscribe();
         loop {
             progress.mark_unchanged();
-            match machine::outbox_pending(&self.reader.view(), barrier) {
+            match messenger_machine::outbox_pending(&self.reader.view(), barrier) {
                 Ok(false) => return,
                 Ok(true) => self.wake(),
                 Err(error) => self.reader.fail("reading the outbox", &error.to_string()),

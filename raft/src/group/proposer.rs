@@ -150,7 +150,7 @@ impl Proposer {
     ) -> Result<Proposed<T>, Lost> {
         // Another shard may hear sooner of a version than this node, and what it says is to be taken by the rules of that one.
         if let Err(error) = commands.iter().try_for_each(|command| self.format.admit(command.op.in_force())) {
-            tracing::error!(%error, "the cluster's version can't be taken note of");
+            tracing::error!(%error, "cannot record the cluster version");
             return Ok(Proposed::NotLeader(None));
         }
         // As elements of `CommandBatch.commands`, ready to be strung together.

@@ -25,11 +25,11 @@ use super::stall::Stall;
 use super::tail::Tail;
 use crate::blocking;
 use crate::clock::HybridClock;
-use crate::machine;
-use crate::machine::tables::TableError;
+
 use crate::store::{GroupReader, StateMachine, Store};
 use crate::transport::Links;
 use crate::types::{GroupId, META_GROUP, TypeConfig};
+use messenger_machine::tables::TableError;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{LogIndex, NodeId, Term};
 use messenger_proto::query::{Query, QueryResult};
@@ -344,7 +344,7 @@ impl Replica {
     pub async fn transfer(&self, to: NodeId) {
         self.wake();
         if let Err(error) = self.0.raft.trigger().transfer_leader(to.0).await {
-            tracing::warn!(group = %self.0.group, %to, %error, "leadership can't be handed over");
+            tracing::warn!(group = %self.0.group, %to, %error, "cannot transfer leadership");
         }
     }
 
@@ -385,14 +385,14 @@ impl Replica {
     fn answer(&self, query: Query) -> Result<Option<QueryResult>, TableError> {
         let view = self.0.reader.view();
         if self.0.group == META_GROUP {
-            return machine::meta::answer(&view, &query).map(Some);
+            return messenger_machine::meta::answer(&view, &query).map(Some);
         }
-        let query = machine::answerable(&view, query)?;
-        query.map(|query| machine::answer(&view, &query, self.0.clock.agreed())).transpose()
+        let query = messenger_machine::answerable(&view, query)?;
+        query.map(|query| messenger_machine::answer(&view, &query, self.0.clock.agreed())).transpose()
     }
 
     fn unreadable(&self, why: &str) -> ShardOutcome {
-        self.0.reader.fail("answering a query", why);
+        self.0.reader.fail("executing a query", why);
         ShardOutcome::Refused(Refusal::new(ErrorCode::Internal, "the shard's data can't be read"))
     }
 
@@ -408,9 +408,9 @@ impl Replica {
 }
 
 fn overloaded() -> Refusal {
-    Refusal::new(ErrorCode::Overloaded, "too much is waiting at the shard's leader; try again shortly")
+    Refusal::new(ErrorCode::Overloaded, "too many requests are queued at the shard's leader; try again shortly")
 }
 
 fn arriving() -> Refusal {
-    Refusal::new(ErrorCode::Unavailable, "the thread does not know its new member yet; try again shortly")
+    Refusal::new(ErrorCode::Unavailable, "the thread has not finished adding its new member; try again shortly")
 }

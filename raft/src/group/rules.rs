@@ -5,10 +5,9 @@
 //! Invariants: a batch that can't be decoded was never proposed by this program: it stops the node rather than letting
 //! replicas differ.
 
-use crate::machine;
-use crate::machine::tables::{Overlay, TableError};
 use crate::store::{GroupRows, LogPosition, Machine, Outcome};
 use bytes::Bytes;
+use messenger_machine::tables::{Overlay, TableError};
 use messenger_proto::command::{Command, CommandBatch, CommandResult, Op};
 use messenger_proto::event::Event;
 use messenger_proto::version::Version;
@@ -58,8 +57,8 @@ impl Machine for ShardRules {
         if batch.commands.iter().any(|command| matches!(command.op, Op::LoadRows(_))) {
             self.news.restored.store(true, Ordering::Relaxed);
         }
-        let applied = machine::apply(tables, position.index, &batch)?;
-        if machine::adds_timed_rows(tables.writes()) {
+        let applied = messenger_machine::apply(tables, position.index, &batch)?;
+        if messenger_machine::adds_timed_rows(tables.writes()) {
             self.news.timed.store(true, Ordering::Relaxed);
         }
         // Where an answer waits there are rows. None waits until a profile was told.
@@ -68,7 +67,11 @@ impl Machine for ShardRules {
         if applied.results.iter().any(waits) || applied.events.iter().any(is_profile) {
             self.news.grows.store(true, Ordering::Relaxed);
         }
-        if batch.commands.iter().zip(&applied.results).any(|(command, result)| machine::says_again(&command.op, result))
+        if batch
+            .commands
+            .iter()
+            .zip(&applied.results)
+            .any(|(command, result)| messenger_machine::says_again(&command.op, result))
         {
             self.news.said_again.store(true, Ordering::Relaxed);
         }
@@ -90,7 +93,7 @@ impl Machine for MetaRules {
         position: LogPosition,
         batch: &Bytes,
     ) -> Result<Outcome, TableError> {
-        let applied = machine::meta::apply(tables, position.index, &decode(batch, position)?)?;
+        let applied = messenger_machine::meta::apply(tables, position.index, &decode(batch, position)?)?;
         Ok(Outcome { results: applied.results, events: applied.events })
     }
 

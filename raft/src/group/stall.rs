@@ -95,8 +95,8 @@ impl Stall {
     fn take(&self, now: Judgement) {
         self.stuck.send_if_modified(|stuck| std::mem::replace(stuck, now.is_stuck) != now.is_stuck);
         match (self.unfit.swap(now.is_unfit, Ordering::Relaxed), now.is_unfit) {
-            (false, true) => tracing::error!("the disk does not answer: this node leads nothing until it does"),
-            (true, false) => tracing::info!("the disk answers again"),
+            (false, true) => tracing::error!("the disk is stalled: this node leads no groups until it recovers"),
+            (true, false) => tracing::info!("the disk has recovered"),
             _ => {}
         }
     }

@@ -111,7 +111,7 @@ impl Engine {
         for (family, key) in keys::BATCH {
             let number = match self.get(family, key)? {
                 Some(row) => {
-                    <[u8; 8]>::try_from(&*row).map_err(|_| StoreError::Corrupt("the number of a batch".into()))?
+                    <[u8; 8]>::try_from(&*row).map_err(|_| StoreError::Corrupt("invalid batch number".into()))?
                 }
                 None => [0; 8],
             };

@@ -89,7 +89,7 @@ impl GroupLog {
         let mut iterator = engine.iterate(keys::LOG, keys::log(group, from).to_vec(), keys::log_end(group));
         iterator.seek_to_first();
         if let Some(key) = iterator.key() {
-            log.first = keys::parse_log(key).ok_or_else(|| StoreError::Corrupt("a log key".into()))?.1;
+            log.first = keys::parse_log(key).ok_or_else(|| StoreError::Corrupt("invalid log key".into()))?.1;
             iterator.seek_to_last();
             let value = iterator.value().unwrap_or_default();
             let last = decode_entry(value)?.log_id;

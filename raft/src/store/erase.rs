@@ -79,7 +79,7 @@ fn await_old_manifests(db: &Path, within: Duration) -> Result<(), StoreError> {
             return Ok(());
         }
         if Instant::now() >= deadline {
-            return Err(StoreError::Unfinished("the database keeps an old list of its files".into()));
+            return Err(StoreError::Unfinished("the database has not deleted an old manifest yet".into()));
         }
         sleep(LOOK_EVERY);
     }
@@ -103,14 +103,14 @@ impl Engine {
     fn without_failures(&self, work: impl FnOnce() -> Result<(), StoreError>) -> Result<(), StoreError> {
         let failures = || {
             let count = self.db().property_int_value(BACKGROUND_ERRORS).map_err(|error| read_error(&error))?;
-            count.ok_or_else(|| StoreError::Read("the database does not count its failures".into()))
+            count.ok_or_else(|| StoreError::Read("the database does not report its background error count".into()))
         };
         let before = failures()?;
         work()?;
         if failures()? == before {
             return Ok(());
         }
-        Err(StoreError::Unfinished("files could not be compacted; LOG in the database's directory says why".into()))
+        Err(StoreError::Unfinished("compaction failed; see LOG in the database directory".into()))
     }
 
     /// What is in memory goes to files.
@@ -119,7 +119,7 @@ impl Engine {
         let families = [keys::LOG, keys::META, keys::STATE].map(|name| self.family(name));
         let mut wait = FlushOptions::default();
         wait.set_wait(true);
-        self.db().flush_cfs_opt(&families, &wait).map_err(|error| self.fatal.raise("storing rows", error.as_ref()))
+        self.db().flush_cfs_opt(&families, &wait).map_err(|error| self.fatal.raise("flushing rows", error.as_ref()))
     }
 
     /// Has the manifest written without what past versions of it say: any new file does, so a row that never changes is

@@ -4,7 +4,7 @@
 //! Must not know: what was being stored.
 //! Invariants: the first fatal error wins, and is never taken back; whoever waits for the signal sees it.
 
-use crate::machine::tables::TableError;
+use messenger_machine::tables::TableError;
 use messenger_proto::version::{Version, Versions};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -25,7 +25,7 @@ pub enum OpenError {
         reason: String,
     },
     /// A newer program wrote it.
-    #[error("{path} has format {found}, and this program reads {spoken}: start a newer one")]
+    #[error("{path} has format {found}, but this release reads {spoken}: run a newer release")]
     NewerFormat {
         /// The directory.
         path: PathBuf,
@@ -36,7 +36,8 @@ pub enum OpenError {
     },
     /// A program wrote it that is too old to be followed by this one.
     #[error(
-        "{path} has format {found}, and this program reads {spoken}: upgrade by way of a release that reads both; data from before the first release, format {first}, can't be taken over", first = Version::FIRST
+        "{path} has format {found}, but this release reads {spoken}: upgrade through a release that reads both; data \
+         from before the first release (format {first}) cannot be migrated", first = Version::FIRST
     )]
     OlderFormat {
         /// The directory.
@@ -114,7 +115,7 @@ pub enum StoreError {
     #[error("{0}")]
     Unfinished(String),
     /// The caller broke a rule of the log, such as leaving a hole in it.
-    #[error("not possible on this log: {0}")]
+    #[error("invalid log operation: {0}")]
     Misuse(String),
 }
 

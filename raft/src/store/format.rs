@@ -61,7 +61,7 @@ impl Format {
             let mut kept = self.0.kept.lock().unwrap_or_else(PoisonError::into_inner);
             if version > *kept {
                 write(&self.0.root, version)
-                    .map_err(|error| StoreError::Version(format!("version {version} can't be noted: {error}")))?;
+                    .map_err(|error| StoreError::Version(format!("cannot record version {version}: {error}")))?;
                 *kept = version;
             }
         }
@@ -81,7 +81,7 @@ impl Format {
 
     fn outgrown(&self, version: Version) -> String {
         let spoken = self.0.spoken;
-        format!("version {version} is in force in the cluster, and this program speaks {spoken}: start a newer one")
+        format!("version {version} is active in the cluster, but this release supports {spoken}: run a newer release")
     }
 
     /// Resolves, with a line for people, once a version is in force that this program does not speak.
@@ -101,11 +101,11 @@ pub(super) fn read(root: &Path) -> Result<Option<Version>, OpenError> {
     match fs::read_to_string(root.join(FILE)) {
         Ok(text) => match text.trim().parse() {
             Ok(version) => Ok(Some(Version(version))),
-            Err(_) => Err(OpenError::Corrupt { path, reason: "the format file holds no number".into() }),
+            Err(_) => Err(OpenError::Corrupt { path, reason: "the format file does not contain a number".into() }),
         },
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) if error.kind() == io::ErrorKind::InvalidData => {
-            Err(OpenError::Corrupt { path, reason: "the format file holds no number".into() })
+            Err(OpenError::Corrupt { path, reason: "the format file does not contain a number".into() })
         }
         Err(error) => Err(OpenError::Io { path, reason: error.to_string() }),
     }
@@ -152,7 +152,7 @@ mod tests {
         for _ in 0..2 {
             assert!(format.admit(Version(7)).is_err());
         }
-        assert!(outgrown().is_some_and(|line| line.contains("version 7") && line.contains("speaks 5 to 6")));
+        assert!(outgrown().is_some_and(|line| line.contains("version 7") && line.contains("supports 5 to 6")));
         assert_eq!(read(directory.path()).unwrap(), Some(Version(6)), "what is there is of 6 still");
     }
 

@@ -94,9 +94,9 @@ impl Group {
     pub(crate) fn check(&self) -> Result<(), StoreError> {
         let (log, applied) = (self.log(), self.machine().applied.log_id);
         let problem = if applied > log.last {
-            "has applied more than its log holds"
+            "has an applied position beyond the end of its log"
         } else if applied < log.purged {
-            "has applied less than its log begins with"
+            "has an applied position before the start of its log"
         } else {
             return Ok(());
         };

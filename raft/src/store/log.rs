@@ -54,7 +54,7 @@ impl LogStore {
             let contiguous = entries.iter().map(|entry| entry.log_id.index).eq(expected.clone());
             let complete = expected.end == wanted.end;
             if !contiguous || (!complete && (entries.is_empty() || limit == usize::MAX)) {
-                let message = format!("the log of group {} has a hole in {wanted:?}", self.group.id);
+                let message = format!("the log of group {} has a gap in {wanted:?}", self.group.id);
                 return Err(StoreError::Corrupt(message));
             }
             if complete && bytes < limit {

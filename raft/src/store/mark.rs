@@ -71,8 +71,8 @@ impl SyncedMark {
         let synced = decode(bytes).ok_or_else(|| corrupt(format!("the file `{FILE}` is damaged")))?;
         if found < synced {
             return Err(corrupt(format!(
-                "the write-ahead log ends at batch {found}, and batch {synced} had been synced: part of it is damaged or \
-                 gone, and with it entries this node has answered for"
+                "the write-ahead log ends at batch {found}, but batch {synced} was synced: part of the log is damaged \
+                 or missing, including entries that this node acknowledged"
             )));
         }
         Ok(Self { file, last: found, told: Arc::new(AtomicU64::new(synced)), synced: Instant::now() })

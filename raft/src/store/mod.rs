@@ -248,7 +248,8 @@ impl Store {
                     rows.status().map_err(|error| engine::read_error(&error))?;
                     break;
                 };
-                let group = keys::group_of(key).ok_or_else(|| StoreError::Corrupt(format!("a key of {family}")))?;
+                let group =
+                    keys::group_of(key).ok_or_else(|| StoreError::Corrupt(format!("invalid key in {family}")))?;
                 groups.insert(group);
                 seek = keys::log_end(group);
             }

@@ -71,7 +71,7 @@ impl Store {
         let engine = &self.0.engine;
         let mut runs: BTreeMap<u64, RunRow> = read(engine, keys::RUNS)?.into_iter().collect();
         let last = runs.last_key_value().map_or(0, |(number, _)| *number);
-        let number = last.checked_add(1).ok_or_else(|| StoreError::Corrupt("the number of a run".into()))?;
+        let number = last.checked_add(1).ok_or_else(|| StoreError::Corrupt("invalid run number".into()))?;
         let synced = Arc::clone(&self.0.batches.synced);
         let began_at = self.0.batches.found.max(synced.load(Ordering::Acquire));
         let (id, meta) = (RunId(rand::random()), engine.family(keys::META));
@@ -114,7 +114,7 @@ impl RunHistory {
     pub fn condemn(&self, why: &str) {
         let noted = self.write(true, |engine, batch| batch.put_cf(engine.family(keys::META), keys::OUTDATED, why));
         if let Err(error) = noted {
-            tracing::warn!(%error, "it can't be noted that the data directory is outdated");
+            tracing::warn!(%error, "failed to mark the data directory as outdated");
         }
     }
 

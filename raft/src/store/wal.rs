@@ -48,7 +48,8 @@ fn settle_logs(root: &Path, db: &Path) -> io::Result<()> {
         let name = log.file_stem().unwrap_or_default().to_string_lossy();
         let aside = root.join(ASIDE).join(format!("{name}-{at}"));
         fs::create_dir_all(&aside)?;
-        tracing::warn!(log = %log.display(), at, aside = %aside.display(), "the write-ahead log is cut where it is damaged");
+        tracing::warn!(log = %log.display(), at, aside = %aside.display(), "truncating the write-ahead log at the \
+            damaged position");
         keep_end(log, at, &aside)?;
         // The later ones first: should the process die in between, the gap is found again.
         for later in logs[number + 1..].iter().rev() {

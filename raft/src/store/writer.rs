@@ -277,7 +277,7 @@ impl Worker {
             let begun = Instant::now();
             self.engine.sync()?;
             metrics::synced(begun.elapsed());
-            self.mark.advance().map_err(|error| self.engine.fatal.raise("noting a sync", &error.to_string()))?;
+            self.mark.advance().map_err(|error| self.engine.fatal.raise("recording a sync", &error.to_string()))?;
         }
         Ok(())
     }

@@ -45,7 +45,7 @@ impl Feed {
                 append_slot.send(append);
                 Ok(())
             }
-            _ => Err("the append session has ended or is overrun".into()),
+            _ => Err("the append session has ended or its queue is full".into()),
         }
     }
 }
@@ -75,11 +75,11 @@ impl<P: RaftPort> Sessions<P> {
         port: impl FnOnce() -> Option<P>,
     ) -> Result<(), String> {
         if self.by_group.get(&group).is_none_or(|current| current.id != session) {
-            let port = port().ok_or_else(|| format!("group {group} is not hosted here"))?;
+            let port = port().ok_or_else(|| format!("group {group} is not hosted on this node"))?;
             let opened = self.open(session, port);
             self.by_group.insert(group, opened);
         }
-        let Some(current) = self.by_group.get_mut(&group) else { return Err("the session is gone".into()) };
+        let Some(current) = self.by_group.get_mut(&group) else { return Err("the session no longer exists".into()) };
         let pushed = match &current.feed {
             Some(feed) => feed.push(append, ticket),
             None => Err("the append session has ended".into()),

@@ -130,9 +130,9 @@ pub(crate) fn lone_result(
     Ok(match response {
         AppendEntriesResponse::Success => Ok(last),
         AppendEntriesResponse::PartialSuccess(matched) => Ok(*matched),
-        AppendEntriesResponse::Conflict => {
-            Err(StreamAppendError::Conflict(prev.ok_or(WireError::Invalid("conflict with nothing"))?))
-        }
+        AppendEntriesResponse::Conflict => Err(StreamAppendError::Conflict(
+            prev.ok_or(WireError::Invalid("conflict without a previous log position"))?,
+        )),
         AppendEntriesResponse::HigherVote(vote) => Err(StreamAppendError::HigherVote(*vote)),
     })
 }

@@ -61,15 +61,15 @@ pub(crate) enum ConnectError {
     Dial(String),
     #[error("TLS: {0}")]
     Tls(String),
-    #[error("the peer refuses: {0}")]
+    #[error("rejected by the peer: {0}")]
     Refused(String),
-    #[error("the peer refuses: {0}")]
+    #[error("rejected by the peer: {0}")]
     Supplanted(String),
-    #[error("the peer refuses: {0}")]
+    #[error("rejected by the peer: {0}")]
     Rival(String),
     #[error(transparent)]
     Mismatch(#[from] Mismatch),
-    #[error("no connection in {0:?}")]
+    #[error("connection timed out after {0:?}")]
     Timeout(Duration),
 }
 
@@ -193,7 +193,7 @@ impl Keeper {
                 self.shared.supplanted.send_replace(Some(mismatch.to_string()));
             }
             ConnectError::Address | ConnectError::Tls(_) | ConnectError::Refused(_) | ConnectError::Mismatch(_) => {
-                tracing::error!(%node, addr, %error, "no link with the peer");
+                tracing::error!(%node, addr, %error, "cannot establish a link with the peer");
             }
         }
         *said = text;
@@ -295,7 +295,7 @@ impl Keeper {
         let found = shared.runs.find(shared.identity.node, &theirs)?;
         let heard = shared.runs.meet(&met, &theirs, &told).await?;
         shared.clock.observe(self.node, Millis(theirs.clock_ms), Millis(theirs.wall_ms));
-        tracing::debug!(node = %self.node, version = %met.version, "agreed with the peer");
+        tracing::debug!(node = %self.node, version = %met.version, "peer handshake completed");
         Ok(Agreed { store: met.store, heard, found })
     }
 
@@ -365,8 +365,8 @@ async fn moved(mut listed: watch::Receiver<Peer>, then: &Peer, connected: Option
         now.addr != then.addr || !same_store
     });
     match moved.await {
-        Ok(_) => "it has another address or store now",
-        Err(_) => "it is not listed any more",
+        Ok(_) => "the peer's address or store changed",
+        Err(_) => "the peer is no longer listed",
     }
 }
 
@@ -421,12 +421,12 @@ mod tests {
         list.send_replace(Peer { store: None, ..peer.clone() });
         assert!(futures_util::poll!(std::pin::pin!(watching(peer.store))).is_pending(), "nothing has changed");
         list.send_replace(Peer { addr: "there:1".into(), ..peer.clone() });
-        assert!(watching(peer.store).await.contains("another address"));
+        assert!(watching(peer.store).await.contains("address or store changed"));
         list.send_replace(Peer { store: Some(StoreId([2; 16])), ..peer.clone() });
-        assert!(watching(peer.store).await.contains("another address"));
+        assert!(watching(peer.store).await.contains("address or store changed"));
         list.send_replace(peer.clone());
         drop(list);
-        assert!(watching(peer.store).await.contains("not listed"));
+        assert!(watching(peer.store).await.contains("no longer listed"));
     }
 
     #[test]

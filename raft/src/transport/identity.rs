@@ -35,10 +35,10 @@ pub type Peers = BTreeMap<NodeId, Peer>;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Mismatch {
     /// The hello is missing or not well-formed.
-    #[error("no well-formed hello: {0}")]
+    #[error("malformed hello: {0}")]
     Malformed(&'static str),
     /// There is no version that both ends speak.
-    #[error("node {node} speaks version {theirs}, and this one {ours}")]
+    #[error("node {node} supports version {theirs}, but this node supports {ours}")]
     Version {
         /// Who it says it is.
         node: NodeId,
@@ -56,7 +56,7 @@ pub enum Mismatch {
         theirs: ClusterId,
     },
     /// Another node than the one that should live at the address.
-    #[error("node {theirs} answers where node {expected} should")]
+    #[error("node {theirs} responded at the address of node {expected}")]
     Node {
         /// Who was called.
         expected: NodeId,
@@ -64,13 +64,13 @@ pub enum Mismatch {
         theirs: NodeId,
     },
     /// Its certificate speaks for another node, or for none.
-    #[error("the certificate of who claims to be node {0} says something else")]
+    #[error("the peer claims to be node {0}, but its certificate does not match")]
     Certificate(NodeId),
     /// A node under this node's own id.
-    #[error("the other end claims to be node {0}, as this one is")]
+    #[error("the peer claims to be node {0}, which is this node's id")]
     Myself(NodeId),
     /// This node, which others know on another data directory.
-    #[error("this is node {node} on store {ours}, but the cluster knows it on {theirs}")]
+    #[error("this is node {node} on store {ours}, but the cluster has it registered on {theirs}")]
     Supplanted {
         /// This node.
         node: NodeId,
@@ -91,7 +91,8 @@ pub enum Mismatch {
     },
     /// This node, on a data directory that lacks what a peer knows of it.
     #[error(
-        "node {node} runs on an old copy of its data directory, which lacks what others know of its start number {known}"
+        "node {node} runs on an old copy of its data directory, which lacks data that other nodes saw from its run \
+         {known}"
     )]
     Outdated {
         /// This node.
@@ -103,7 +104,7 @@ pub enum Mismatch {
     #[error("node {0} is connected from another process, and this one has a copy of its data directory")]
     Rival(NodeId),
     /// Storage fails here.
-    #[error("it can't be noted who calls: {0}")]
+    #[error("cannot record the caller: {0}")]
     Unnoted(String),
 }
 
@@ -129,16 +130,16 @@ impl Mismatch {
     /// What a stranger may be told: not who we are.
     pub(crate) fn status(&self) -> tonic::Status {
         match self {
-            Self::Malformed(_) => tonic::Status::unauthenticated("a hello is required"),
-            Self::Version { ours, theirs, .. } => {
-                tonic::Status::failed_precondition(format!("it speaks version {ours}, and who calls speaks {theirs}"))
-            }
+            Self::Malformed(_) => tonic::Status::unauthenticated("a valid handshake is required"),
+            Self::Version { ours, theirs, .. } => tonic::Status::failed_precondition(format!(
+                "the peer supports version {ours}, but the caller supports {theirs}"
+            )),
             Self::Cluster { .. } => tonic::Status::permission_denied("not a node of this cluster"),
             // The one code of its kind: who is told so will never be let in.
             Self::Store { .. } => tonic::Status::already_exists(self.to_string()),
             // Likewise: it may be let in once the other process is gone.
             Self::Rival(_) => tonic::Status::aborted(self.to_string()),
-            Self::Unnoted(_) => tonic::Status::unavailable("storage fails"),
+            Self::Unnoted(_) => tonic::Status::unavailable("storage failure"),
             Self::Node { .. }
             | Self::Certificate(_)
             | Self::Myself(_)
@@ -281,7 +282,7 @@ mod tests {
         for apart in [meets(5, 4), meets(9, 8), meets(0, 0)] {
             let refused = apart.unwrap_err();
             assert!(matches!(refused, Mismatch::Version { node: NodeId(2), .. }), "{refused}");
-            assert!(refused.status().message().contains("speaks version 6 to 7"), "{refused}");
+            assert!(refused.status().message().contains("supports version 6 to 7"), "{refused}");
         }
     }
 

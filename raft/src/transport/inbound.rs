@@ -78,7 +78,7 @@ impl Answers {
     /// Queues an answer, waiting for room; in vain once the lane is gone.
     pub(crate) async fn send(&self, call: u64, result: Result<Bytes, Failed>) {
         let frame = match result {
-            Ok(body) if body.len() > FRAME_MAX => refusal("the answer is too large"),
+            Ok(body) if body.len() > FRAME_MAX => refusal("the response is too large"),
             Ok(body) => Frame { body, ..Frame::default() },
             Err(Failed::Busy) => Frame { failure: Failure::Busy.into(), ..Frame::default() },
             // An empty reason would read as success.
@@ -196,7 +196,7 @@ impl<G: Groups, H: LinkHandler> Inbound<G, H> {
         match method {
             Method::Append | Method::Heartbeat | Method::Vote | Method::PreVote | Method::TransferLeader => {
                 let answer = Box::pin(async move {
-                    let port = groups.port(group).ok_or_else(|| format!("group {group} is not hosted here"))?;
+                    let port = groups.port(group).ok_or_else(|| format!("group {group} is not hosted on this node"))?;
                     consensus(&port, method, frame.body).await
                 });
                 tokio::spawn(work_on(frame.call, answer, deadline, answers, (work, bytes)));

@@ -32,7 +32,7 @@ pub enum LinkError {
     #[error("too busy: {0}")]
     Busy(String),
     /// It left, and no answer came: it may have had effects.
-    #[error("no answer: {0}")]
+    #[error("no response: {0}")]
     Lost(String),
     /// The peer answered that it did not carry it out.
     #[error("refused: {0}")]
@@ -57,7 +57,7 @@ impl From<String> for Failed {
 impl From<Failed> for LinkError {
     fn from(failed: Failed) -> Self {
         match failed {
-            Failed::Busy => Self::Busy("too much is under way at the peer".into()),
+            Failed::Busy => Self::Busy("too many requests are in flight at the peer".into()),
             Failed::Refused(reason) => Self::Refused(reason),
         }
     }
@@ -257,7 +257,7 @@ impl LaneSender {
     /// Permits of the byte bound that a call takes.
     fn cost(&self, call: &Call) -> Result<u32, LinkError> {
         if call.body.len() > FRAME_MAX {
-            return Err(LinkError::NotSent(format!("{} bytes are too many for one call", call.body.len())));
+            return Err(LinkError::NotSent(format!("{} bytes exceed the size limit of a call", call.body.len())));
         }
         // At most FRAME_MAX and a little.
         Ok((call.body.len() + FRAME_OVERHEAD).min(self.bytes_max) as u32)
@@ -311,7 +311,7 @@ impl Answer {
     pub(crate) async fn until(mut self, deadline: Instant) -> Result<Bytes, LinkError> {
         match timeout_at(deadline, &mut self).await {
             Ok(result) => result,
-            Err(_) => Err(self.failure("the deadline has passed")),
+            Err(_) => Err(self.failure("deadline exceeded")),
         }
     }
 

@@ -50,7 +50,7 @@ pub(crate) fn incoming(
             match listener.accept().await {
                 Ok((io, _)) => {
                     if let Err(error) = io.set_nodelay(true) {
-                        tracing::debug!(%error, "a connection was gone before it was served");
+                        tracing::debug!(%error, "a connection closed before it was served");
                         continue;
                     }
                     let patience = Some(Box::pin(tokio::time::sleep(patience)));
@@ -74,7 +74,7 @@ impl AsyncRead for Accepted {
         if let Some(patience) = &mut self.patience
             && patience.as_mut().poll(context).is_ready()
         {
-            self.caller.refuse("it said nothing");
+            self.caller.refuse("the peer sent no data");
             return Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, "no HTTP/2 preface")));
         }
         let before = buf.filled().len();
@@ -82,7 +82,7 @@ impl AsyncRead for Accepted {
         let said = buf.filled().get(before..).unwrap_or_default();
         let (expected, missing) = self.missing.split_at(said.len().min(self.missing.len()));
         if !said.starts_with(expected) {
-            self.caller.refuse("it does not speak HTTP/2");
+            self.caller.refuse("the peer did not send valid HTTP/2");
             return Poll::Ready(Err(io::Error::new(io::ErrorKind::InvalidData, "no HTTP/2 preface")));
         }
         self.missing = missing;

@@ -27,9 +27,9 @@ use tokio::time::{Instant, Sleep};
 pub(crate) enum PipelineError {
     #[error(transparent)]
     Link(#[from] LinkError),
-    #[error("no answer for {0:?}")]
+    #[error("no response for {0:?}")]
     Stalled(Duration),
-    #[error("it is too far behind, and is sent a snapshot")]
+    #[error("the follower is too far behind and needs a snapshot")]
     LeftBehind,
 }
 

@@ -38,7 +38,7 @@ impl Refusals {
     pub fn note(&self, why: &'static str, reason: &str) {
         counter!(CONNECTIONS_REFUSED, LISTENER => self.listener, WHY => why).increment(1);
         if self.is_news(reason, Instant::now()) {
-            tracing::warn!(listener = self.listener, why, reason, "a caller is turned away");
+            tracing::warn!(listener = self.listener, why, reason, "connection rejected");
         }
     }
 

@@ -214,7 +214,7 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
     ) -> Result<Response<pb::SnapshotDone>, Status> {
         let caller = self.admit(&request)?;
         let _heard = self.meet(caller).await?;
-        let busy = |_| Status::resource_exhausted("another snapshot is under way");
+        let busy = |_| Status::resource_exhausted("another snapshot transfer is in progress");
         let _turn = self.snapshots.try_acquire().map_err(busy)?;
         let received = snapshot_in::receive(&*self.groups, request.into_inner(), self.config.snapshot_stall);
         let stopped = || Status::unavailable("the node is stopping");
@@ -229,9 +229,9 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
         let caller = self.admit(&request)?;
         let (from, _) = self.meet(caller).await?;
         let mut requests = request.into_inner();
-        let late = |_| Status::deadline_exceeded("no shard was named");
+        let late = |_| Status::deadline_exceeded("no shard was specified");
         let first = timeout(FIRST_REQUEST, requests.message()).await.map_err(late)??;
-        let first = first.ok_or_else(|| Status::invalid_argument("no shard was named"))?;
+        let first = first.ok_or_else(|| Status::invalid_argument("no shard was specified"))?;
         let (changes, wanted) = mpsc::channel(subscribe::CHANGES);
         let items = self.handler.subscribe(from, ShardId(first.shard), wanted).map_err(Status::failed_precondition)?;
         let (messages, closed) = self.tie(subscribe::messages(items, &self.config));

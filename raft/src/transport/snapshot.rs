@@ -79,7 +79,7 @@ pub(crate) enum SendError {
     #[error("no progress for {0:?}")]
     Stalled(Duration),
     /// Refused for a reason that lasts: the disk has no room, or it speaks another version.
-    #[error("not taken: {0}")]
+    #[error("snapshot rejected: {0}")]
     NotNow(String),
 }
 

@@ -21,11 +21,13 @@ pub(crate) async fn receive<G: Groups>(
     mut chunks: Streaming<SnapshotChunk>,
     stall: Duration,
 ) -> Result<SnapshotDone, Status> {
-    let first = next(&mut chunks, stall).await?.ok_or_else(|| Status::aborted("the snapshot broke off"))?;
+    let first =
+        next(&mut chunks, stall).await?.ok_or_else(|| Status::aborted("the snapshot transfer was interrupted"))?;
     let malformed = |error: WireError| Status::invalid_argument(error.to_string());
     let header = SnapshotHeader::decode_from(first.header).map_err(malformed)?;
     let group = GroupId(header.group);
-    let port = groups.port(group).ok_or_else(|| Status::not_found(format!("group {group} is not hosted here")))?;
+    let port =
+        groups.port(group).ok_or_else(|| Status::not_found(format!("group {group} is not hosted on this node")))?;
 
     let mut sink = groups.snapshots().sink(group).await.map_err(failed)?;
     while let Some(chunk) = next(&mut chunks, stall).await? {
@@ -40,18 +42,18 @@ pub(crate) async fn receive<G: Groups>(
 fn failed(error: SnapshotError) -> Status {
     match error {
         SnapshotError::Damaged(_) | SnapshotError::WrongGroup => {
-            tracing::warn!(%error, "what a leader sent is not taken");
+            tracing::warn!(%error, "rejected a snapshot from a leader");
             Status::data_loss(error.to_string())
         }
         SnapshotError::NoRoom { .. } => {
-            tracing::warn!(%error, "no replica is taken in");
+            tracing::warn!(%error, "not enough disk space to accept a replica");
             Status::failed_precondition(error.to_string())
         }
         SnapshotError::Store(_)
         | SnapshotError::Files(_)
         | SnapshotError::LeaderChanged
         | SnapshotError::OnItsWayIn => {
-            tracing::error!(%error, "cannot take a snapshot");
+            tracing::error!(%error, "cannot receive a snapshot");
             Status::internal("the receiver cannot store the snapshot")
         }
     }

@@ -41,7 +41,7 @@ pub(crate) async fn open(
     links.stamp(node, request.metadata_mut());
     let response = timeout_at(deadline, client.subscribe(request))
         .await
-        .map_err(|_| LinkError::Lost("the deadline has passed".into()))?
+        .map_err(|_| LinkError::Lost("deadline exceeded".into()))?
         .map_err(|status| LinkError::Refused(status.message().into()))?;
     let items =
         response.into_inner().map_ok(|message| stream::iter(message.items.into_iter().map(decoded))).try_flatten();
@@ -52,7 +52,7 @@ pub(crate) async fn open(
 
 fn decoded(item: Bytes) -> Result<StreamItem, Status> {
     StreamItem::decode_from(item).map_err(|_| {
-        tracing::warn!("a malformed stream item; the subscription ends");
+        tracing::warn!("malformed stream item; closing the subscription");
         Status::internal("malformed")
     })
 }

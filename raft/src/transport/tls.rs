@@ -47,22 +47,22 @@ pub fn speaks_for(certificate: &CertificateDer<'_>, cluster: ClusterId, node: No
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// No certificate of an authority.
-    #[error("no certificate of an authority to believe")]
+    #[error("no trusted CA certificate")]
     NoAuthority,
     /// No certificate of this node.
-    #[error("no certificate to show")]
+    #[error("no certificate for this node")]
     NoCertificate,
     /// The certificate is another node's.
-    #[error("the certificate does not say {0}, which is this node's name")]
+    #[error("the certificate does not include this node's name, {0}")]
     NotMine(String),
     /// Nodes that go by the same authorities as this one would not believe it.
-    #[error("the certificate is of no authority that is believed: {0}")]
+    #[error("the certificate is not signed by a trusted CA: {0}")]
     Disowned(rustls::Error),
     /// A certificate or key is not what it should be, or they don't belong together.
     #[error("{0}")]
     Unusable(#[from] rustls::Error),
     /// The authorities can't be used.
-    #[error("the authorities: {0}")]
+    #[error("invalid CA certificates: {0}")]
     Authority(#[from] rustls::server::VerifierBuilderError),
 }
 

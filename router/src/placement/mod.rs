@@ -35,13 +35,13 @@ pub enum PlacementError {
         replication: u32,
     },
     /// The number of shards is outside `1..=16384`.
-    #[error("{0} shards; there can be 1 to 16384")]
+    #[error("{0} shards; the number must be 1 to 16384")]
     ShardCount(u32),
     /// A node is listed twice.
     #[error("node {0} is listed twice")]
     DuplicateNode(NodeId),
     /// The previous placement names a shard twice, or one that does not exist.
-    #[error("the previous placement of shard {0} does not fit")]
+    #[error("the previous placement of shard {0} is invalid")]
     PreviousShard(ShardId),
 }
 

@@ -29,10 +29,12 @@ pub enum PreferError {
         replicas: Vec<NodeId>,
     },
     /// The node is on its way out, or gone.
-    #[error("node {0} is not active, so its replicas and leaders move away")]
+    #[error("node {0} is not active, so its replicas and leaders are moving to other nodes")]
     NotActive(NodeId),
     /// The node leads its share, and none of its shards can be led by the other one instead.
-    #[error("node {0} leads its share already, and none of its shards has a replica to lead it instead")]
+    #[error(
+        "node {0} already leads its share of shards, and none of them can be handed to another replica in exchange"
+    )]
     Full(NodeId),
 }
 

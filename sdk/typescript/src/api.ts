@@ -8,7 +8,7 @@ import type { TokenSource } from "./token.js";
 
 export type Method = "get" | "post" | "put" | "patch" | "delete";
 
-/** The routes that a method has. */
+/** The routes that support an HTTP method. */
 export type PathOf<M extends Method> = {
   [P in keyof paths]: paths[P] extends Partial<Record<M, infer O>> ? ([NonNullable<O>] extends [never] ? never : P) : never;
 }[keyof paths];
@@ -27,21 +27,21 @@ type BodyGiven<O> = O extends { requestBody: { content: { "application/json": in
     ? { readonly body?: T }
     : unknown;
 
-/** What every call takes. */
+/** Options accepted by every request. */
 export interface CallOptions {
-  /** Names the request, so that a repeat is answered as the first one was; one is made up for every POST. */
+  /** The idempotency key. A retry with the same key returns the original response. Generated for every POST by default. */
   readonly key?: string;
-  /** Gives the call up. It may have been carried out all the same. */
+  /** Aborts the request. The server may still have executed it. */
   readonly signal?: AbortSignal;
 }
 
-/** What a call of a route takes. */
+/** The options of a request to a route. */
 export type Options<M extends Method, P extends PathOf<M>> = CallOptions &
   PathGiven<Operation<M, P>> &
   QueryGiven<Operation<M, P>> &
   BodyGiven<Operation<M, P>>;
 
-/** What a route answers; `undefined` where that is nothing. */
+/** The response body of a route, or `undefined` if it has none. */
 export type Answer<M extends Method, P extends PathOf<M>> =
   Operation<M, P> extends { responses: infer R }
     ? { [S in keyof R]: R[S] extends { content: { "application/json": infer T } } ? T : undefined }[keyof R]
@@ -49,32 +49,32 @@ export type Answer<M extends Method, P extends PathOf<M>> =
 
 type Given<O> = Partial<O> extends O ? [options?: O] : [options: O];
 
-/** A request as it is sent. */
+/** A raw HTTP request. */
 export interface Call {
   readonly method: string;
   /** Path and query. */
   readonly path: string;
   readonly key?: string | undefined;
-  /** JSON, unless `headers` say otherwise. */
+  /** Sent as JSON unless `headers` sets another `Content-Type`. */
   readonly body?: string | Blob | Uint8Array<ArrayBuffer> | undefined;
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Milliseconds that a try may take longer than usual, as with a large body. */
+  /** Milliseconds added to the attempt timeout and the deadline, for example for a large body. */
   readonly extra?: number | undefined;
-  /** The answer is a file of any size: its beginning alone has to come in time. */
+  /** Returns the response body as a `Blob` of any size. The timeout applies only until the headers arrive. */
   readonly isFile?: boolean | undefined;
-  /** The same, and the file is given as it comes. What breaks it off then is for the caller to deal with. */
+  /** Like `isFile`, but returns the body as a stream. The caller must handle errors that interrupt the stream. */
   readonly isStream?: boolean | undefined;
 }
 
-/** What came back, whatever the status. */
+/** A raw HTTP response, with any status. */
 export interface RawAnswer {
   readonly status: number;
-  /** Empty where it is a file. */
+  /** Empty if the body is returned in `file` or `stream`. */
   readonly body: string;
-  /** What was asked for as a file. */
+  /** The body, if the request set `isFile`. */
   readonly file?: Blob;
-  /** What was asked for as a stream. */
+  /** The body, if the request set `isStream`. */
   readonly stream?: ReadableStream<Uint8Array> | null;
   readonly headers: Headers;
   readonly retryAfter: string | null;
@@ -82,22 +82,22 @@ export interface RawAnswer {
 
 export interface ApiOptions {
   readonly servers: string | readonly string[] | Servers;
-  /** Whose calls these are; without it, only those that need no token work. */
+  /** Supplies access tokens. Without it, only unauthenticated routes work. */
   readonly tokens?: TokenSource | undefined;
-  /** Milliseconds after which a call ends, however many tries it took. */
+  /** Total timeout of a request in milliseconds, including retries. Default: 15,000. */
   readonly deadline?: number | undefined;
-  /** Milliseconds after which one try ends and the next server is asked. */
+  /** Timeout of one attempt in milliseconds, after which the next server is tried. Default: 5,000. */
   readonly attempt?: number | undefined;
   readonly pause?: Pause | undefined;
 }
 
 /**
- * Calls of one user:
+ * A REST API client for one user:
  *
  *     const thread = await api.get("/v1/threads/{thread_id}", { path: { thread_id } });
  *
- * A call is tried at one server after the other, under one `Idempotency-Key`, until it succeeds, is refused for good, or its deadline
- * has come. It rejects with a {@link MessengerError}.
+ * A request is retried on each server in turn, with the same `Idempotency-Key`, until it succeeds, fails permanently or reaches its
+ * deadline. Failed requests reject with a {@link MessengerError}.
  */
 export class Api {
   readonly servers: Servers;
@@ -134,7 +134,7 @@ export class Api {
     return this.request("delete", path, ...given);
   }
 
-  /** What a route answers as a file, however long that takes. */
+  /** Downloads the response body as a `Blob`. The timeout applies only until the headers arrive. */
   async download<P extends PathOf<"get">>(path: P, ...[given]: Given<Options<"get", P>>): Promise<Blob> {
     const options: CallOptions & { path?: object; query?: object } = given ?? {};
     const asked = expand(path, options.path ?? {}, options.query ?? {});
@@ -143,7 +143,7 @@ export class Api {
     return answer.file;
   }
 
-  /** Any route. */
+  /** Sends a request to any route. */
   async request<M extends Method, P extends PathOf<M>>(
     method: M,
     path: P,
@@ -163,11 +163,11 @@ export class Api {
     try {
       return JSON.parse(answer.body) as Answer<M, P>;
     } catch (cause) {
-      throw new MessengerError("The answer was not understood", { code: "protocol", status: answer.status, cause });
+      throw new MessengerError("Invalid response", { code: "protocol", status: answer.status, cause });
     }
   }
 
-  /** Makes a call, retries included, and gives the final answer, refusals too. Rejects where there is none. */
+  /** Sends a request with retries and returns the final response, even if its status is an error. Rejects if there is no response. */
   async answer(call: Call): Promise<RawAnswer> {
     const until = Date.now() + this.#deadline + (call.extra ?? 0);
     const backoff = new Backoff(this.#pause, this.servers.count);
@@ -236,8 +236,8 @@ export class Api {
     } catch (cause) {
       if (call.signal?.aborted) throw aborted(call.signal);
       if (controller.signal.aborted) {
-        const detail = `${server} did not answer within ${String(limit / 1000)} s`;
-        return new MessengerError("No answer", { code: "timed_out", retryable: true, detail, cause });
+        const detail = `${server} did not respond within ${String(limit / 1000)} s`;
+        return new MessengerError("Request timed out", { code: "timed_out", retryable: true, detail, cause });
       }
       return new MessengerError(`Cannot reach ${server}`, { code: "unreachable", retryable: true, detail: reasonOf(cause), cause });
     } finally {
@@ -247,7 +247,7 @@ export class Api {
   }
 }
 
-/** A fresh idempotency key: 128 random bits, in hexadecimal. */
+/** Generates an idempotency key: 128 random bits in hexadecimal. */
 export function freshKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -260,14 +260,14 @@ function reasonOf(error: unknown): string {
 }
 
 function aborted(signal: AbortSignal | undefined): MessengerError {
-  return new MessengerError("The call was given up", { code: "aborted", cause: signal?.reason });
+  return new MessengerError("The request was aborted", { code: "aborted", cause: signal?.reason });
 }
 
 function expand(path: string, params: object, query: object): string {
   const values = params as Record<string, string | number>;
   const filled = path.replace(/\{(\w+)\}/g, (_, name: string) => {
     const value = values[name];
-    if (value === undefined || value === "") throw new TypeError(`${path} needs ${name}`);
+    if (value === undefined || value === "") throw new TypeError(`${path} requires the path parameter ${name}`);
     return encodeURIComponent(value);
   });
   const given = Object.entries(query as Record<string, unknown>).filter(([, value]) => value !== undefined && value !== null);

@@ -2,9 +2,9 @@
 
 /** The bounds of a {@link Backoff}, in milliseconds. */
 export interface Pause {
-  /** The first pause, before jitter. */
+  /** The first retry delay, before jitter. */
   readonly first: number;
-  /** No pause is longer. */
+  /** The maximum retry delay. */
   readonly ceiling: number;
 }
 

@@ -221,7 +221,7 @@ const SEALED = "\0messenger-olm\u0001";
 function read(ciphertext: string | null): Pick<KeptMessage, "kind" | "text"> {
   if (ciphertext === null) return { kind: "absent", text: "" };
   const text = decode(ciphertext);
-  if (text === undefined || text.startsWith(SEALED)) return { kind: "unreadable", text: "It is encrypted, and this client has no keys." };
+  if (text === undefined || text.startsWith(SEALED)) return { kind: "unreadable", text: "This client has no keys to decrypt this message." };
   return { kind: "plain", text: text === UNSAID ? "" : text };
 }
 

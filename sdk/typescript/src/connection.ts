@@ -85,7 +85,7 @@ export class Connection {
       this.#failure = message ?? "";
     };
     this.#socket.onclose = ({ code, reason }) => {
-      this.end({ code, reason: reason || this.#failure || `the connection closed with ${String(code)}` });
+      this.end({ code, reason: reason || this.#failure || `the connection closed with code ${String(code)}` });
     };
     this.#listen();
   }
@@ -131,7 +131,7 @@ export class Connection {
     // Its own token changes nothing, and is answered.
     this.send({ t: "auth", request_id: RENEWAL, token: this.#token });
     this.#probeTimer = setTimeout(() => {
-      this.end({ code: 1006, reason: "the server fell silent" });
+      this.end({ code: 1006, reason: "the server stopped responding" });
     }, PROBE_LIMIT);
   }
 
@@ -172,7 +172,7 @@ export class Connection {
     try {
       frame = JSON.parse(String(data)) as ServerFrame;
     } catch {
-      this.end({ code: 1006, reason: "what came is no frame" });
+      this.end({ code: 1006, reason: "received an invalid frame" });
       return;
     }
     switch (frame.t) {
@@ -206,7 +206,7 @@ export class Connection {
       () => {
         if (Date.now() - this.#heardAt >= this.#silence) {
           if (!this.#isGreeted) {
-            this.end({ code: 1006, reason: "the server did not answer" });
+            this.end({ code: 1006, reason: "the handshake timed out" });
             return;
           }
           this.#heardAt = Date.now();

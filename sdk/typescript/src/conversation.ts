@@ -24,17 +24,17 @@ export interface Parts {
 }
 
 export interface SendOptions {
-  /** The id of the message that this one answers. */
+  /** The id of the message to reply to. */
   readonly replyTo?: string;
-  /** Sent with it, 16 at most: new ones, and what `messenger.files.upload` answered. */
+  /** Up to 16 attachments: files to upload, or results of `messenger.files.upload`. */
   readonly files?: readonly (Blob | FileToSend | MessageFile)[];
-  /** Told while files are uploaded, in bytes of all of them. */
+  /** Reports upload progress, in bytes across all files. */
   readonly onProgress?: (sent: number, of: number) => void;
-  /** Gives the upload of files up. */
+  /** Aborts the file uploads. */
   readonly signal?: AbortSignal;
 }
 
-/** A thread; making one asks nothing. */
+/** A handle to a thread. Creating one sends no request. */
 export class Conversation {
   readonly id: string;
   readonly #parts: Parts;
@@ -44,25 +44,28 @@ export class Conversation {
     this.#parts = parts;
   }
 
-  /** Its title, members and settings. */
+  /** Fetches the thread's title, members and settings. */
   get(): Promise<Thread> {
     return this.#parts.api.get("/v1/threads/{thread_id}", { path: { thread_id: this.id } });
   }
 
   /**
-   * Sends a message; comes back when it is committed, however long the network is away. It is stored first, and survives a restart.
-   * Files are uploaded before that, in this process.
+   * Sends a message and resolves once it is committed, retrying through network outages. The message is stored locally first and survives
+   * a restart. Attachments are uploaded before it is stored, so their uploads do not survive a restart.
    */
   async send(text: string, options: SendOptions = {}): Promise<KeptMessage> {
     const message = await this.#store(text, options);
     const committed = this.#parts.outbox.committed(message.clientSeq);
     this.#parts.outbox.add(message);
     const sent = await committed;
-    if (sent === null) throw new MessengerError("The message was given up", { code: "aborted" });
+    if (sent === null) throw new MessengerError("The message was discarded", { code: "aborted" });
     return sent;
   }
 
-  /** Sends a message; comes back when it is stored here, and its files are uploaded. What becomes of it is told by `sent` and `failed`. */
+  /**
+   * Queues a message and resolves once its attachments are uploaded and it is stored locally. The `sent` and `failed` events report the
+   * outcome.
+   */
   async queue(text: string, options: SendOptions = {}): Promise<QueuedMessage> {
     const message = await this.#store(text, options);
     this.#parts.outbox.add(message);
@@ -100,7 +103,7 @@ export class Conversation {
     return files;
   }
 
-  /** Has a message of one's own say something else; the cluster takes this for 15 minutes. */
+  /** Edits one of the user's own messages. The server accepts edits for 15 minutes after sending. */
   async edit(messageId: string, text: string): Promise<void> {
     const members = await this.#parts.members.of(this.id);
     const message = await this.#parts.content.edit(this.id, messageId, text, members);
@@ -119,22 +122,22 @@ export class Conversation {
     await this.#parts.api.delete("/v1/messages/{message_id}/reactions/{emoji}", { path: { message_id: messageId, emoji } });
   }
 
-  /** The newest messages, or the last ones before a message; oldest first. */
+  /** Returns the latest `count` messages, or the last `count` before `beforeId`, oldest first. */
   history(count: number, beforeId?: string): Promise<KeptMessage[]> {
     return this.#parts.content.history(this.id, count, beforeId);
   }
 
-  /** Everything up to a message was shown. */
+  /** Marks the thread as read up to a message. */
   read(messageId: string): Promise<void> {
     return this.#parts.read(this.id, messageId);
   }
 
-  /** A key was pressed: others are shown that one types. May be called on every key. */
+  /** Shows a typing indicator to the other members. Safe to call on every keystroke. */
   typed(): void {
     this.#parts.typing.typed(this.id);
   }
 
-  /** The text was emptied or left. */
+  /** Clears the typing indicator. Call it when the input is cleared or loses focus. */
   stopped(): void {
     this.#parts.typing.stopped(this.id);
   }

@@ -12,40 +12,43 @@ import type {
 } from "./generated/schema.js";
 import type { LiveState } from "./live.js";
 
-/** Events, each with what its handlers get: plain data, but for errors. */
+/** The events and their payloads. Payloads are plain data, except for errors. */
 export interface MessengerEvents {
-  /** A message that is new here, one's own included. */
+  /** A message that is new to this device, including the user's own messages. */
   message: KeptMessage;
-  /** A message as it is now: edited, deleted, reacted to, or readable at last. */
+  /** The current state of a message after an edit, a deletion, a reaction or a delayed decryption. */
   changed: KeptMessage;
-  /** A message that is to be shown no more. */
+  /** A message that should no longer be displayed. */
   removed: { readonly id: string };
-  /** A message of this device waits to be sent: for showing it at once. */
+  /** A message was queued on this device. Use this event to display it immediately. */
   queued: QueuedMessage;
-  /** It is committed. Its `message` may have come before. */
+  /** A queued message was committed. Its `message` event may arrive before this one. */
   sent: { readonly clientSeq: number; readonly message: KeptMessage };
-  /** It was refused for good, as after one has left the thread. It is kept until `discard`, and `retry` sends it again. */
+  /**
+   * A queued message was permanently rejected, for example because the user left the thread. It is kept until you call `discard`; `retry`
+   * sends it again.
+   */
   failed: { readonly message: QueuedMessage; readonly error: unknown };
-  /** A thread was made, or its title, members or pins changed. */
+  /** A thread was created, or its title, members or pins changed. */
   thread: ThreadFrame;
-  /** One's messages up to `id` reached somebody. */
+  /** The user's messages up to `id` were delivered to a recipient. */
   delivered: DeliveredFrame;
-  /** Somebody read up to a message. */
+  /** A member read the thread up to a message. */
   read: ReadFrame;
   typing: TypingFrame;
   presence: PresenceFrame;
-  /** Somebody's profile changed. */
+  /** A user's profile changed. */
   user: UserFrame;
-  /** One's own settings of a thread changed on another device. */
+  /** The user changed their settings for a thread on another device. */
   me: MeFrame;
-  /** A file of one's own that the cluster can read was looked into, and others can have it now. */
+  /** The server finished processing an unencrypted file that the user uploaded. Other users can now download it. */
   asset: AssetFrame;
-  /** Of encryption: somebody has a new device, or other keys. */
+  /** A user's devices or encryption keys changed. */
   devices: DeviceNews;
-  /** What was missed is here. */
+  /** All events missed while offline have been delivered. */
   caughtUp: undefined;
   state: LiveState;
-  /** A handler failed, or something in the background did. Without a handler for it, it is reported as uncaught. */
+  /** A handler or a background task failed. If this event has no handler, the error is reported as uncaught. */
   error: unknown;
 }
 

@@ -6,8 +6,9 @@ import type { GapFrame, Message } from "./generated/schema.js";
 const PAGE = 100;
 
 /**
- * Reads gaps a page at a time: every message that was created or changed in one, as it is now, in the order of the changes, and those
- * of the frames that follow too. A connection that breaks meanwhile brings the same gap again, of which only the rest is read then.
+ * Fetches the messages omitted by a `gap` frame, one page at a time. Returns the current state of every message created or changed since
+ * the start of the gap, in order of change, including those in the frames that follow it. If the connection drops and the same gap is
+ * reported again, reading resumes where it stopped.
  */
 export class GapReader {
   readonly #api: Api;

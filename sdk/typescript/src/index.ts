@@ -1,4 +1,4 @@
-/** Client of a Messenger cluster, for browsers and Node. */
+/** Messenger client for browsers and Node.js. */
 export { Api, freshKey } from "./api.js";
 export type { Answer, ApiOptions, Call, CallOptions, Method, Options, PathOf, RawAnswer } from "./api.js";
 export { MessengerError } from "./errors.js";

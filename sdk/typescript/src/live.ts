@@ -27,25 +27,25 @@ const UNAUTHENTICATED = 4401;
 const REPLACED = 4409;
 const CLOSED = { reason: "closed", detail: "" } as const;
 
-/** What a handler gets. Later releases of the cluster add kinds. */
+/** A frame passed to the handler. Later server releases may add frame types. */
 export type LiveFrame = Exclude<ServerFrame, HelloFrame | PingFrame | AuthenticatedFrame>;
 
-/** Why a connection will not come back by itself. */
+/** Why a connection ended and will not reconnect automatically. */
 export type EndReason =
-  /** The same device connected elsewhere, as in another tab. */
+  /** The same device connected from elsewhere, such as another tab. */
   | "replaced"
-  /** The token is not, or no longer, accepted: the user is to sign in again. */
+  /** The token was rejected. The user must sign in again. */
   | "signed_out"
-  /** The cluster refuses the device for another reason. */
+  /** The server rejected the device for another reason. */
   | "refused"
   | "closed";
 
-/** How a connection is. */
+/** The state of a connection. */
 export type LiveState =
   | { readonly state: "connecting"; readonly server: string }
-  /** It stands; what was missed comes now. */
+  /** Connected. Missed events are delivered next. */
   | { readonly state: "online"; readonly server: string; readonly userId: string; readonly deviceId: string }
-  /** It broke, and is tried again after so many milliseconds. */
+  /** Disconnected. The next attempt is in `retryIn` milliseconds. */
   | { readonly state: "offline"; readonly reason: string; readonly retryIn: number }
   | { readonly state: "ended"; readonly reason: EndReason; readonly detail: string };
 
@@ -53,20 +53,20 @@ export interface LiveOptions {
   readonly servers: string | readonly string[] | Servers;
   readonly tokens: TokenSource;
   /**
-   * Takes frames, one after the other. A frame is acknowledged once this has returned, or its promise has resolved: store what must
-   * not be lost before that. If it throws, the frame comes again on another connection. A message comes once, and again only if it
-   * says something else by then.
+   * Handles frames one at a time, in order. A frame is acknowledged when the handler returns or its promise resolves, so persist anything
+   * you need before then. If the handler throws, the frame is redelivered on a new connection. A message is delivered once, and again
+   * only if it has changed.
    */
   readonly onFrame: (frame: LiveFrame) => void | Promise<void>;
   readonly onState?: ((state: LiveState) => void) | undefined;
-  /** A message that the device has, where its storage lost some that came later: what came since is given again. */
+  /** Replays everything after this message. Use it when the device's storage has lost later messages. */
   readonly lastSeenId?: string | undefined;
-  /** Milliseconds in which a server has to greet. */
+  /** Timeout for the server's `hello` frame, in milliseconds. Default: 5,000. */
   readonly handshake?: number | undefined;
   readonly pause?: Pause | undefined;
 }
 
-/** Keeps a device connected, from the moment it is made until {@link close}. */
+/** A realtime connection that opens on construction and reconnects automatically until {@link close} is called. */
 export class Live {
   readonly #options: LiveOptions;
   readonly #servers: Servers;
@@ -95,7 +95,7 @@ export class Live {
     this.#running = this.#run();
   }
 
-  /** Moves the read mark of a thread, now or when the connection is back. */
+  /** Advances the read marker of a thread, immediately or after reconnecting. */
   read(threadId: string, upTo: string): void {
     // Marks only move forward, and ids grow along a thread.
     if ((this.#reads.get(threadId) ?? "") >= upTo) return;
@@ -105,31 +105,31 @@ export class Live {
     if (this.#connection?.isGreeted) this.#connection.send({ t: "read", thread_id: threadId, up_to: upTo });
   }
 
-  /** Says that the user types, or stopped; nothing when there is no connection. */
+  /** Starts or stops the typing indicator. Does nothing while disconnected. */
   typing(threadId: string, stop = false): void {
     if (this.#connection?.isGreeted) this.#connection.send({ t: "typing", thread_id: threadId, stop });
   }
 
-  /** Says whether the user is at this device. */
+  /** Sets the user's presence on this device. */
   presence(status: "online" | "away"): void {
     this.#status = status;
     if (this.#connection?.isGreeted) this.#connection.send({ t: "presence", status });
   }
 
-  /** Tries at once, or sees whether the connection still stands: for when a network came back, or the machine woke up. */
+  /** Reconnects immediately, or checks that the connection is alive. Call it when the network returns or the machine wakes up. */
   wake(): void {
     this.#wake();
     this.#connection?.probe();
   }
 
-  /** Something was committed of which a frame comes: a connection that brings none is looked at. */
+  /** Signals that a frame is expected for a committed write. If no frame arrives, the connection is probed. */
   expect(): void {
     this.#connection?.expect();
   }
 
   /**
-   * Acknowledges what was taken and disconnects; waits for the handler, if it is busy, for some seconds. A handler that waits for this
-   * itself gets its frame again next time.
+   * Acknowledges the handled frames and disconnects. Waits a few seconds for a running handler to finish. If a handler awaits this
+   * method, its frame is redelivered on the next connection.
    */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -211,7 +211,7 @@ export class Live {
   /** Whether a connection's end is the end of all of them. */
   #endOf({ code, reason, problem }: Over): { reason: EndReason; detail: string } | undefined {
     const detail = problem?.message ?? reason;
-    if (code === REPLACED) return { reason: "replaced", detail: "This device connected elsewhere." };
+    if (code === REPLACED) return { reason: "replaced", detail: "This device connected from another tab or process." };
     if (code === ABUSE) return { reason: "refused", detail };
     // Who is suspended is let in again some day.
     if (code !== UNAUTHENTICATED || problem?.retryable || problem?.code === "suspended") return undefined;
@@ -261,7 +261,7 @@ export class Live {
         try {
           await this.#give(frame as LiveFrame);
         } catch (error) {
-          const reason = `a frame could not be taken: ${error instanceof Error ? error.message : String(error)}`;
+          const reason = `the frame handler failed: ${error instanceof Error ? error.message : String(error)}`;
           connection.end({ code: BROKEN, reason });
           return;
         }
@@ -270,7 +270,7 @@ export class Live {
     }
     if (!this.#isFull) return;
     connection.flush();
-    connection.end({ code: BROKEN, reason: "more came than was taken" });
+    connection.end({ code: BROKEN, reason: "the receive buffer overflowed" });
   }
 
   async #give(frame: LiveFrame): Promise<void> {

@@ -29,16 +29,19 @@ const SHOWN_MAX = 65_536;
 export type OpenEncryption = (options: EncryptionOptions) => Promise<Encryption>;
 
 export interface MessengerOptions {
-  /** Addresses of any nodes of one cluster: `https://chat.example`. */
+  /** URLs of one or more nodes of the same cluster, such as `https://chat.example`. */
   readonly servers: string | readonly string[];
-  /** Keeps the sign-in and what waits to be sent; without one, both end with the page or process. Each account needs its own. */
+  /**
+   * Persists the session and unsent messages. Without it, both are lost when the page closes or the process exits. Each account needs its
+   * own storage.
+   */
   readonly storage?: Storage;
-  /** Without it messages are sent as they are. */
+  /** Enables end-to-end encryption. Without it, messages are sent as plaintext. */
   readonly encryption?: OpenEncryption;
 }
 
 /**
- * A client that is signed in:
+ * A signed-in client:
  *
  *     const ann = await Messenger.signIn({ servers: "https://chat.example" }, { username: "ann", password });
  *     ann.on("message", (message) => console.log(message.text));
@@ -47,14 +50,14 @@ export interface MessengerOptions {
 export class Messenger {
   readonly userId: string;
   readonly deviceId: string;
-  /** All of the cluster's REST API. */
+  /** A typed client for the full REST API. */
   readonly api: Api;
-  /** The sign-in; none with tokens from elsewhere. */
+  /** The session, or `undefined` if the client was created with {@link withTokens}. */
   readonly session: Session | undefined;
-  /** What encrypts, if anything does: its safety numbers and search. */
+  /** The device's encryption, if enabled. Provides safety numbers and message search. */
   readonly encryption: Encryption | undefined;
 
-  /** Uploads and downloads files of messages. */
+  /** Uploads and downloads attachments. */
   readonly files: Files;
 
   readonly #tokens: TokenSource;
@@ -106,34 +109,34 @@ export class Messenger {
     });
   }
 
-  /** Makes an account, and signs in. */
+  /** Creates an account and signs in. */
   static async register(options: MessengerOptions, registration: Registration): Promise<Messenger> {
     const place = placeOf(options);
     return Messenger.#of(options, place, await Session.register(place, registration));
   }
 
-  /** Signs in by a name and a password. */
+  /** Signs in with a username and password. */
   static async signIn(options: MessengerOptions, credentials: Credentials): Promise<Messenger> {
     const place = placeOf(options);
     return Messenger.#of(options, place, await Session.signIn(place, credentials));
   }
 
-  /** Goes on with the sign-in that the storage holds; `undefined` if there is none. */
+  /** Resumes the stored session. Returns `undefined` if there is none. */
   static async resume(options: MessengerOptions & { readonly storage: Storage }): Promise<Messenger | undefined> {
     const place = placeOf(options);
     const session = await Session.resume(place);
     return session && Messenger.#of(options, place, session);
   }
 
-  /** Goes on with what another way to sign in answered, as that by an OpenID Connect provider. */
+  /** Creates a client from the response of another sign-in method, such as OpenID Connect. */
   static async adopt(options: MessengerOptions, signedIn: SignedIn): Promise<Messenger> {
     const place = placeOf(options);
     return Messenger.#of(options, place, await Session.adopt(place, signedIn));
   }
 
   /**
-   * Goes on with tokens from elsewhere, as from your own server. The function is asked for one whenever one is needed, and is told which
-   * was refused.
+   * Creates a client that uses externally issued tokens, for example from your own backend. `token` is called whenever a new token is
+   * needed, and receives the rejected token if there is one.
    */
   static async withTokens(
     options: MessengerOptions,
@@ -147,7 +150,7 @@ export class Messenger {
     const bearer = session ? { sub: session.userId, did: session.deviceId } : claimsOf(await tokens.token());
     const { sub: userId, did: deviceId } = bearer;
     if (typeof userId !== "string" || typeof deviceId !== "string") {
-      throw new MessengerError("The token does not say whose it is", { code: "protocol", detail: "sub and did are needed" });
+      throw new MessengerError("Invalid token", { code: "protocol", detail: "the sub and did claims are required" });
     }
     const api = new Api({ servers: place.servers, tokens });
     let tell: (news: DeviceNews) => void = () => undefined;
@@ -164,12 +167,15 @@ export class Messenger {
     return messenger;
   }
 
-  /** Adds a handler; the answer removes it. A frame is acknowledged when its handlers are done, and comes again if they never are. */
+  /**
+   * Adds an event handler and returns a function that removes it. A frame is acknowledged after its handlers finish, and is redelivered
+   * if they never do.
+   */
   on<E extends EventName>(name: E, handler: Handler<E>): () => void {
     return this.#events.on(name, handler);
   }
 
-  /** Connects, and stays connected until `close`, or until the state is `ended`. Add handlers before. */
+  /** Connects, and reconnects automatically until `close` is called or the state is `ended`. Add handlers first. */
   connect(): void {
     if (this.#live) return;
     this.#outbox.open();
@@ -187,7 +193,7 @@ export class Messenger {
     });
   }
 
-  /** A thread by its id. */
+  /** Returns a handle to the thread with this id. */
   thread(id: string): Conversation {
     return new Conversation(id, {
       api: this.api,
@@ -202,12 +208,12 @@ export class Messenger {
     });
   }
 
-  /** A page of the threads, latest activity first; `cursor` is the `next_cursor` of the page before. */
+  /** Lists one page of threads, most recently active first. `cursor` is the `next_cursor` of the previous page. */
   threads(options: { readonly cursor?: string; readonly state?: "accepted" | "requested" } = {}): Promise<ThreadPage> {
     return this.api.get("/v1/threads", { query: options });
   }
 
-  /** Somebody by username; `undefined` if nobody has it, or does not want to be found. */
+  /** Finds a user by username. Returns `undefined` if the user does not exist or has opted out of search. */
   async find(username: string): Promise<User | undefined> {
     const wanted = username.trim().normalize("NFKC").toLowerCase();
     let cursor: string | null = null;
@@ -221,12 +227,12 @@ export class Messenger {
     return undefined;
   }
 
-  /** Opens the one thread with somebody, by user id. */
+  /** Opens the direct thread with a user, creating it if necessary. */
   async open(userId: string): Promise<Conversation> {
     return this.#make({ type: "1_TO_1", participants: [userId] });
   }
 
-  /** Makes a group with these people, by user id. */
+  /** Creates a group with the given users. */
   async createGroup(title: string, userIds: readonly string[]): Promise<Conversation> {
     return this.#make({ type: "GROUP", title, participants: [...userIds] });
   }
@@ -236,35 +242,38 @@ export class Messenger {
     return this.thread(thread.id);
   }
 
-  /** Tries again at once, and sees whether the connection still stands. Browsers say when a network came back; elsewhere, call this. */
+  /**
+   * Retries pending work immediately and checks the connection. In browsers this happens automatically when the network returns;
+   * elsewhere, call it yourself.
+   */
   wake(): void {
     this.#live?.wake();
     this.#outbox.wake();
     this.files.wake();
   }
 
-  /** Says whether the user is at this device. */
+  /** Sets the user's presence on this device. */
   presence(status: "online" | "away"): void {
     this.#live?.presence(status);
   }
 
-  /** Sends a message again that was refused. */
+  /** Retries a rejected message. */
   async retry(clientSeq: number): Promise<void> {
     const message = (await this.#content.waiting()).find((waiting) => waiting.clientSeq === clientSeq);
     if (message) this.#outbox.add(message);
   }
 
-  /** Gives up a message that waits or was refused. One that was tried may have arrived all the same. */
+  /** Discards a queued or rejected message. If a send was already attempted, the message may still have been delivered. */
   discard(clientSeq: number): Promise<void> {
     return this.#content.giveUp(clientSeq);
   }
 
-  /** Messages that wait to be sent, or were refused. */
+  /** Returns the queued and rejected messages. */
   waiting(): Promise<readonly QueuedMessage[]> {
     return this.#content.waiting();
   }
 
-  /** Disconnects. What waits to be sent goes on when the device is next here. */
+  /** Disconnects. Queued messages are sent the next time this device connects. */
   async close(): Promise<void> {
     this.#unlisten();
     this.files.close();
@@ -275,7 +284,7 @@ export class Messenger {
     await this.#content.close();
   }
 
-  /** Signs this device out, and closes. */
+  /** Closes the client and signs this device out. */
   async signOut(): Promise<void> {
     await this.close();
     await this.session?.signOut();

@@ -1,2 +1,2 @@
-/** What only Node has. */
+/** APIs that are only available in Node.js. */
 export { fileStorage } from "./storage/file.js";

@@ -27,7 +27,7 @@ export function problemOf(status: number, body: string, retryAfter?: string | nu
     const text = body.trim();
     const isLine = text.length <= TEXT_MAX && !/^[<{[]/.test(text) && !text.includes("\n");
     const details = { code: `http_${String(status)}`, status, retryable: passes("", status), detail: isLine ? text : "" };
-    return new MessengerError(`The server answered ${String(status)}`, { ...details, ...wait });
+    return new MessengerError(`The server returned HTTP ${String(status)}`, { ...details, ...wait });
   }
   return problemFrom({ ...document, status }, wait);
 }
@@ -37,7 +37,7 @@ export function problemFrom(document: Members, more: Partial<ErrorDetails> = {})
   const code = String(document["code"]);
   const status = Number(document["status"] ?? 0);
   const text = (name: string): string | undefined => (typeof document[name] === "string" ? document[name] : undefined);
-  return new MessengerError(text("title") ?? "Refused", {
+  return new MessengerError(text("title") ?? "Request rejected", {
     code,
     status,
     retryable: passes(code, status),

@@ -20,13 +20,13 @@ interface Kept {
 }
 
 export interface SessionOptions extends Pick<ApiOptions, "servers" | "deadline" | "attempt" | "pause"> {
-  /** Keeps the sign-in over a reload. Several accounts need a storage each. */
+  /** Persists the session across reloads. Each account needs its own storage. */
   readonly storage: Storage;
 }
 
 /**
- * Tokens of a sign-in. Each refresh token is good once, so only one refresh is under way at a time, in all tabs of a browser together,
- * and what it gave is stored before it is used.
+ * The tokens of a signed-in device. Refresh tokens are single-use, so only one refresh runs at a time across all browser tabs, and new
+ * tokens are stored before they are used.
  */
 export class Session implements TokenSource {
   readonly #api: Api;
@@ -40,25 +40,25 @@ export class Session implements TokenSource {
     this.#kept = kept;
   }
 
-  /** Makes an account, and signs in. */
+  /** Creates an account and signs in. */
   static register(options: SessionOptions, registration: Registration): Promise<Session> {
     const body = { ...registration, device_id: registration.device_id ?? newDeviceId() };
     return Session.#begin(options, (api) => api.post("/v1/auth/register", { body }));
   }
 
-  /** Signs in by a password. Name the `device_id` that the device had before, if it had one. */
+  /** Signs in with a password. If the device has signed in before, pass its previous `device_id`. */
   static signIn(options: SessionOptions, credentials: Credentials): Promise<Session> {
     // Named here, so that a repeat after a lost answer does not make a second device.
     const body = { ...credentials, device_id: credentials.device_id ?? newDeviceId() };
     return Session.#begin(options, (api) => api.post("/v1/auth/login", { body }));
   }
 
-  /** Goes on with what a sign-in of any other kind answered. */
+  /** Creates a session from the response of another sign-in method. */
   static async adopt(options: SessionOptions, signedIn: SignedIn): Promise<Session> {
     return Session.#begin(options, () => Promise.resolve(signedIn));
   }
 
-  /** Goes on with the sign-in that the storage holds, if there is one. */
+  /** Resumes the stored session, if there is one. */
   static async resume(options: SessionOptions): Promise<Session | undefined> {
     const kept = parse(await options.storage.get(KEY));
     return kept && new Session(new Api(options), options.storage, kept);
@@ -96,7 +96,7 @@ export class Session implements TokenSource {
     return alone(`messenger-sdk refresh ${this.#kept.deviceId}`, async () => {
       // Another tab may have been first.
       const kept = parse(await this.#storage.get(KEY));
-      if (kept?.deviceId !== this.#kept.deviceId) throw signedOut("This device signed out.");
+      if (kept?.deviceId !== this.#kept.deviceId) throw signedOut("This device was signed out.");
       this.#kept = kept;
       if (kept.accessToken !== refused && kept.expiresAt - Date.now() > MARGIN_S * 1000) return kept.accessToken;
       try {
@@ -112,7 +112,7 @@ export class Session implements TokenSource {
     });
   }
 
-  /** Signs this device out; the cluster deletes it, with its keys. */
+  /** Signs this device out. The server deletes the device and its keys. */
   async signOut(): Promise<void> {
     try {
       await new Api({ servers: this.#api.servers, tokens: this }).post("/v1/auth/logout");
@@ -140,7 +140,7 @@ function parse(text: string | undefined): Kept | undefined {
 }
 
 function signedOut(detail: string, cause?: unknown): MessengerError {
-  return new MessengerError("Nobody is signed in", { code: "signed_out", status: 401, detail, cause });
+  return new MessengerError("Not signed in", { code: "signed_out", status: 401, detail, cause });
 }
 
 function newDeviceId(): string {

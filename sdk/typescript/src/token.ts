@@ -1,15 +1,18 @@
 /** Where requests and connections take their token from. */
 
-/** Gives tokens. */
+/** Supplies access tokens. */
 export interface TokenSource {
-  /** A token that is good now; another one than `refused`, if there can be one. Rejects with `signed_out` when there is none. */
+  /** Returns a valid token, different from `refused` if possible. Rejects with `signed_out` if no token is available. */
   token(refused?: string): Promise<string>;
 }
 
 /** Tokens that end within so many seconds are not used any more. */
 export const MARGIN_S = 10;
 
-/** Asks a function for tokens, as one that gets them from your own server, and keeps each until it is refused or ends. */
+/**
+ * Creates a token source from a function, such as one that calls your backend. Each token is cached until it is rejected or about to
+ * expire.
+ */
 export function tokensOf(mint: (refused?: string) => string | Promise<string>): TokenSource {
   let current: Promise<string> | undefined;
   return {
@@ -24,14 +27,14 @@ export function tokensOf(mint: (refused?: string) => string | Promise<string>): 
   };
 }
 
-/** What a token says of its bearer and its end. */
+/** A token's user, device and expiry claims. */
 export interface Claims {
   readonly sub?: unknown;
   readonly did?: unknown;
   readonly exp?: unknown;
 }
 
-/** What a token says of itself, unchecked: only its issuer can tell whether that is true. */
+/** Decodes a token's claims without verifying its signature. */
 export function claimsOf(token: string): Claims {
   try {
     const part = (token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/");

@@ -27,7 +27,7 @@ void test("each error code is retryable as the cluster says", async () => {
   for (const [at, code] of codes.entries()) {
     const meaning = meanings[at] ?? "";
     const problem = problemOf(Number(meaning.slice(0, 3)), JSON.stringify({ code }));
-    assert.equal(problem.retryable, meaning.includes("; may be sent again"), `${code}: ${meaning}`);
+    assert.equal(problem.retryable, meaning.includes(". Can be retried."), `${code}: ${meaning}`);
   }
 });
 

@@ -1,5 +1,7 @@
 /** The scenarios, in Chromium. */
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { appendFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { chromium, type Browser } from "playwright-core";
 import type { Addresses } from "./place.js";
@@ -24,6 +26,11 @@ function findChromium(): string | undefined {
 
 const executablePath = findChromium();
 const skip = executablePath === undefined && "Chromium is not installed";
+if (skip) {
+  assert.notEqual(process.env["CI"], "true", `CI=true forbids skipping the tests in Chromium: ${skip}`);
+  const list = process.env["SKIPPED_LIST"];
+  if (list) appendFileSync(list, `SDK tests in Chromium: ${skip}\n`);
+}
 let browser: Browser;
 
 before(async () => {

@@ -139,7 +139,7 @@ void test("a server that misses its ping is asked for a sign of life, and left i
     await until("the next question", () => peer.of("auth").length === 3, 5_000);
     assert.equal(states.length, 2);
     await peerOf(server, 1);
-    assert.match(JSON.stringify(states), /the server fell silent/);
+    assert.match(JSON.stringify(states), /the server stopped responding/);
   });
 });
 

@@ -9,8 +9,6 @@ export interface Addresses {
   readonly folder: string;
   /** The nodes. */
   readonly servers: readonly string[];
-  /** Whether the encryption was compiled. */
-  readonly encrypts: boolean;
   /** The same, behind proxies; for each kind of test others. */
   readonly proxied: Readonly<Record<string, readonly string[]>>;
 }

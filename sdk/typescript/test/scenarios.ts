@@ -196,7 +196,6 @@ const replaced: Step = async (place) => {
 
 /** People whose messages are encrypted read them after a reload, too, and see one safety number. */
 const talkEncrypted: Step = async (place) => {
-  if (!place.encrypts) return DONE;
   const { servers, encryption } = place;
   const [anns, bens] = [name("ann"), name("ben")];
   const ann = await Messenger.register({ servers, encryption, storage: place.storage(anns) }, { username: anns, password: PASSWORD });
@@ -231,7 +230,6 @@ const readAgain: Step = async (place, { anns, bens, thread = "" }) => {
 
 /** A new device gets the messages of another one, which is given a wrong code first; it is closed before they have come. */
 const handOver: Step = async (place) => {
-  if (!place.encrypts) return DONE;
   const { servers, encryption } = place;
   const [anns, bens, news] = [name("ann"), name("ben"), name("new")];
   const ann = await Messenger.register({ servers, encryption, storage: place.storage(anns) }, { username: anns, password: PASSWORD });
@@ -310,7 +308,7 @@ const PHOTO = { name: "Ferien ☀️.jpg", type: "image/jpeg", width: 4000, heig
 
 /** A message with files, encrypted and not; a large one comes through though connections break. */
 const sendFiles: Step = async (place) => {
-  for (const encryption of [undefined, ...(place.encrypts ? [place.encryption] : [])]) {
+  for (const encryption of [undefined, place.encryption]) {
     const [anns, bens] = [name("ann"), name("ben")];
     const more = encryption ? { encryption } : {};
     const ann = await Messenger.register({ servers: place.proxied, storage: place.storage(anns), ...more }, { username: anns, password: PASSWORD });

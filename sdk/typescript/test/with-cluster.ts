@@ -1,7 +1,6 @@
 /** Starts a cluster, proxies before its nodes and a page server, runs the tests against them, and ends all of it. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer as createHttpServer } from "node:http";
 import { createServer, type AddressInfo } from "node:net";
@@ -105,9 +104,7 @@ async function test(servers: readonly string[], options: readonly string[]): Pro
     proxied[kind] = before.map(({ url }) => url);
   }
   const files = (await readdir(here)).filter((name) => name.endsWith(".test.mjs")).map((name) => join(here, name));
-  const encrypts = existsSync(join(here, "../dist/encryption/wasm/messenger_bg.wasm"));
-  if (!encrypts) console.log("passed over: encryption, which client/wasm/build compiles");
-  const given: Addresses = { page, folder, servers, encrypts, proxied };
+  const given: Addresses = { page, folder, servers, proxied };
   const runner = spawn(process.execPath, [...RUNNER, ...options, ...files], {
     stdio: "inherit",
     env: { ...process.env, SDK_TEST: JSON.stringify(given) },

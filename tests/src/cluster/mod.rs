@@ -55,7 +55,7 @@ impl Default for Size {
     }
 }
 
-/// That of the cluster whose data the first release left.
+/// The size of the clusters in `tests/released`.
 const RELEASED: Size = Size { nodes: 3, shards: 4 };
 
 /// Environment variables that every node is started with, each time.
@@ -112,17 +112,17 @@ impl Cluster {
         Self::launch(size, ports::free_base(size.nodes), &["--media", place], |_, _| environment)
     }
 
-    /// Starts the cluster that the first release left, from a copy of its data. One at a time: its ports are in its record.
+    /// Starts a cluster from a copy of the data that a release wrote. Run one at a time, because the data fixes the ports.
     ///
     /// # Panics
     /// When it does not come up.
     #[must_use]
-    pub fn released() -> Self {
+    pub fn released(release: &str) -> Self {
         wait::until("the released cluster's ports are free", READY_WITHIN, || {
             ports::are_free(ports::RELEASED, RELEASED.nodes).then_some(())
         });
         Self::launch(RELEASED, ports::RELEASED, &[], |directory, _| {
-            released::unpack(released::FIRST, "data", directory);
+            released::unpack(release, "data", directory);
             // Its owner is made known again, beside those whom tests know.
             std::fs::remove_file(directory.join("data/keys/operator")).expect("it had an owner");
             Environment::new()
@@ -161,7 +161,8 @@ impl Cluster {
         cluster
     }
 
-    /// The default cluster that tests of one file share while any of them runs, for those that harm no node.
+    /// The default cluster, which tests share for as long as one of them is running. Only for tests that stop no node, and that do
+    /// not count what other tests also write.
     #[must_use]
     pub fn shared() -> Arc<Self> {
         static SHARED: Mutex<Weak<Cluster>> = Mutex::new(Weak::new());

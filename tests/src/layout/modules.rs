@@ -1,166 +1,105 @@
-//! Allowed dependencies between the modules of `node`.
+//! Allowed dependencies between the modules of the node's layered crates.
 //!
-//! Owns: which of them each may name.
+//! Owns: which modules each module may import.
 //! Must not know: the rules between crates.
-//! Invariants: nobody names a module that stands further down; tests may name any.
+//! Invariants: a module imports only modules that are listed before it; tests may import any.
 
 use super::{Breach, Source, breach, code_of, is_test_file};
 
-/// The modules of `node`, lowest first, and which others each may name.
-pub const NODE: &[(&str, &[&str])] = &[
+/// The modules of a crate, lowest first, each with the modules that it may import.
+pub type Layers = &'static [(&'static str, &'static [&'static str])];
+
+/// The source directory and the layers of each crate that has layers.
+pub const LAYERS: [(&str, Layers); 3] = [("node/base/src/", BASE), ("node/service/src/", SERVICE), ("node/src/", NODE)];
+
+const BASE: Layers = &[
     ("files", &[]),
     ("variables", &[]),
-    ("objects", &["files", "variables"]),
     ("metric_names", &[]),
     ("readiness", &[]),
     ("config", &["files"]),
     ("tls", &["files", "config"]),
     ("auth", &["files"]),
-    ("revocations", &["auth"]),
     ("api", &["auth"]),
     ("operator_api", &["api"]),
-    ("pictures", &[]),
-    ("media", &["files", "objects", "metric_names", "config", "pictures"]),
-    ("backup", &["objects", "api", "operator_api", "media"]),
-    ("mail", &["files", "config"]),
-    ("push", &["files", "config"]),
     ("rpc", &["readiness"]),
     ("traces", &["metric_names", "config", "api"]),
-    ("audit", &["metric_names", "config", "auth", "api"]),
-    ("rates", &["metric_names", "config", "auth", "api"]),
-    ("bearers", &["config", "auth", "rates"]),
-    ("accounts", &["files", "config", "auth", "mail", "rpc"]),
-    ("service", &["config", "auth", "revocations", "rates", "accounts", "media", "pictures"]),
-    (
-        "gateway",
-        &[
-            "metric_names",
-            "readiness",
-            "config",
-            "tls",
-            "auth",
-            "revocations",
-            "api",
-            "operator_api",
-            "traces",
-            "audit",
-            "rates",
-            "bearers",
-            "accounts",
-            "media",
-            "push",
-            "service",
-        ],
-    ),
-    (
-        "realtime",
-        &[
-            "metric_names",
-            "config",
-            "auth",
-            "revocations",
-            "api",
-            "traces",
-            "audit",
-            "rates",
-            "bearers",
-            "service",
-            "gateway",
-        ],
-    ),
-    (
-        "admin",
-        &[
-            "readiness",
-            "operator_api",
-            "config",
-            "auth",
-            "api",
-            "backup",
-            "rpc",
-            "traces",
-            "audit",
-            "rates",
-            "revocations",
-            "accounts",
-            "service",
-            "gateway",
-        ],
-    ),
-    (
-        "boot",
-        &[
-            "metric_names",
-            "readiness",
-            "operator_api",
-            "config",
-            "tls",
-            "auth",
-            "api",
-            "backup",
-            "mail",
-            "push",
-            "media",
-            "rpc",
-            "traces",
-            "audit",
-            "rates",
-            "revocations",
-            "bearers",
-            "accounts",
-            "service",
-            "gateway",
-            "realtime",
-            "admin",
-        ],
-    ),
 ];
 
-/// A source of `node` names the modules it may, and no other.
+const SERVICE: Layers = &[
+    ("objects", &[]),
+    ("media::pictures", &[]),
+    ("media", &["objects", "media::pictures"]),
+    ("backup", &["objects", "media"]),
+    ("notify::mail", &[]),
+    ("notify::push", &[]),
+    ("audit", &[]),
+    ("access::revocations", &[]),
+    ("access::rates", &[]),
+    ("access::bearers", &["access::revocations", "access::rates"]),
+    ("access", &[]),
+    ("accounts", &["notify::mail"]),
+    ("notify::account_mail", &["notify::mail", "accounts"]),
+    ("notify::wake", &["notify::push", "notify::account_mail"]),
+    ("notify", &[]),
+    ("use_cases", &["media::pictures", "media", "access::revocations", "access::rates", "accounts"]),
+];
+
+const NODE: Layers = &[("control", &[]), ("jobs", &[]), ("boot", &["control", "jobs"])];
+
+/// A source imports only the modules that its layer allows.
 #[must_use]
 pub fn edges(source: &Source) -> Vec<Breach> {
-    let Some(inner) = source.path.strip_prefix("node/src/").filter(|_| source.is_rust()) else { return Vec::new() };
-    let own = inner.split('/').next().unwrap_or_default().trim_end_matches(".rs");
-    if is_test_file(&source.path) || matches!(own, "lib" | "main" | "testing") {
+    let found = LAYERS.iter().find_map(|(directory, layers)| Some((source.path.strip_prefix(directory)?, *layers)));
+    let Some((inner, layers)) = found.filter(|_| source.is_rust() && !is_test_file(&source.path)) else {
+        return Vec::new();
+    };
+    if inner == "lib.rs" {
         return Vec::new();
     }
-    let Some((_, allowed)) = NODE.iter().find(|(name, _)| *name == own) else {
-        return vec![breach(source, format!("{own} has no place among node's modules"))];
+    let path = inner.trim_end_matches(".rs").trim_end_matches("/mod").replace('/', "::");
+    let Some((own, allowed)) = layer_of(layers, &path) else {
+        return vec![breach(source, format!("{path} has no place among the crate's modules"))];
     };
     let code = code_of(&source.text);
-    let mut breaches: Vec<Breach> = NODE
-        .iter()
-        .map(|(name, _)| *name)
-        .filter(|name| *name != own && !allowed.contains(name) && names(&code, name))
+    let mut imported: Vec<&str> =
+        crate_paths(&code).iter().filter_map(|path| layer_of(layers, path)).map(|(name, _)| name).collect();
+    imported.sort_unstable();
+    imported.dedup();
+    let mut breaches: Vec<Breach> = imported
+        .into_iter()
+        .filter(|name| *name != own && !allowed.contains(name))
         .map(|name| breach(source, format!("{own} names {name}, and may not")))
         .collect();
-    // `super` of a module at the top is the crate, where every other module is in reach.
-    let depth = inner.split('/').count() - usize::from(inner.ends_with("/mod.rs"));
+    // A path that leaves the layer through `super` would escape the check above.
+    let depth = path.split("::").count() - own.split("::").count() + 1;
     if code.contains(&"super::".repeat(depth)) {
-        breaches.push(breach(source, "reaches the crate by `super`, where `crate` is to be said".to_owned()));
+        breaches.push(breach(source, "leaves its layer through `super`; use `crate`".to_owned()));
     }
     breaches
 }
 
-/// Whether some code names a module of its crate, also within a group: `use crate::{auth, config::Config}`.
-fn names(code: &str, module: &str) -> bool {
-    code.match_indices("crate::").any(|(at, root)| {
-        let rest = &code[at + root.len()..];
-        match rest.strip_prefix('{') {
-            Some(group) => heads(group).any(|head| head == module),
-            None => word(rest) == module,
-        }
-    })
+/// The innermost layer that contains a module path.
+fn layer_of(layers: Layers, path: &str) -> Option<(&'static str, &'static [&'static str])> {
+    let contains = |name: &str| path.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"));
+    layers.iter().copied().filter(|(name, _)| contains(name)).max_by_key(|(name, _)| name.len())
 }
 
-/// The word that something begins with.
-fn word(text: &str) -> &str {
-    let end = text.find(|c: char| !(c.is_alphanumeric() || c == '_')).unwrap_or(text.len());
-    &text[..end]
+/// Every path after `crate::`, with groups such as `crate::{auth, config::Config}` expanded.
+fn crate_paths(code: &str) -> Vec<String> {
+    code.match_indices("crate::").flat_map(|(at, root)| expand(&code[at + root.len()..])).collect()
 }
 
-/// What each path of a group begins with; `group` is what follows the brace that opens it.
-fn heads(group: &str) -> impl Iterator<Item = &str> {
+/// The paths of the use tree that `text` begins with.
+fn expand(text: &str) -> Vec<String> {
+    let end = text.find(|c: char| !(c.is_alphanumeric() || c == '_' || c == ':')).unwrap_or(text.len());
+    let (prefix, rest) = text.split_at(end);
+    let Some(group) = rest.strip_prefix('{') else { return vec![prefix.to_owned()] };
+    members(group).flat_map(expand).map(|path| format!("{prefix}{path}")).collect()
+}
+
+/// The members of a group; `group` is the text after its opening brace.
+fn members(group: &str) -> impl Iterator<Item = &str> {
     let mut depth = 1;
     let inner = group.find(move |c: char| {
         depth += i32::from(c == '{') - i32::from(c == '}');
@@ -171,5 +110,5 @@ fn heads(group: &str) -> impl Iterator<Item = &str> {
         depth += i32::from(c == '{') - i32::from(c == '}');
         c == ',' && depth == 0
     });
-    parts.map(|path| word(path.trim_start()))
+    parts.map(str::trim_start).filter(|member| !member.is_empty())
 }

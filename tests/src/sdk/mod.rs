@@ -5,10 +5,10 @@
 //! Invariants: the process ends with the value; where it can't be run, the test is told so.
 
 use crate::cluster::Cluster;
-use crate::wait;
+use crate::{missing, wait, workspace};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
 use tempfile::TempDir;
@@ -23,7 +23,7 @@ pub struct Sdk {
 
 /// Where the SDK's sources are.
 fn sources() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../sdk/typescript")
+    workspace::root().join("sdk/typescript")
 }
 
 impl Sdk {
@@ -35,12 +35,9 @@ impl Sdk {
     pub fn compile() -> Option<Self> {
         let (compiler, encryption) =
             (sources().join("node_modules/typescript/lib/tsc.js"), sources().join("src/encryption"));
-        let module = encryption.join("wasm/messenger_bg.wasm");
-        for (needed, brought) in [(&compiler, "npm ci in sdk/typescript"), (&module, "client/wasm/build")] {
-            if !needed.exists() {
-                eprintln!("passed over: {} is missing; {brought} brings it", needed.display());
-                return None;
-            }
+        if !compiler.exists() {
+            missing::skip("the TypeScript compiler is not installed (run .ci/npm sdk/typescript)");
+            return None;
         }
         let folder = tempfile::tempdir().expect("a temporary directory");
         let flags = ["--noCheck", "--target", "es2022", "--module", "esnext", "--moduleResolution", "bundler"];

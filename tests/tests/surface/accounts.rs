@@ -1,6 +1,6 @@
 //! Accounts: each of their rows and refusals.
 
-use crate::scene::Scene;
+use crate::surface::scene::Scene;
 use http::Method;
 use messenger_proto::accounts::{NameId, NameKind};
 use messenger_proto::ids::{ThreadId, UserId};
@@ -54,7 +54,7 @@ pub async fn all(scene: &Scene) {
     let _ = hers.delete(&format!("/v1/users/me/sessions/{named}")).await.expect(204);
     let _ = hers.get("/v1/users/me/keys").await.expect(200);
     let _ = hers.delete("/v1/users/me/keys/key-0").await.expect(204);
-    crate::apps::all(scene, &hers, (&ann, PASSWORD)).await;
+    crate::surface::apps::all(scene, &hers, (&ann, PASSWORD)).await;
     own(scene, &hers).await;
     providers(scene, &stranger, &hers).await;
     codes(scene, &stranger, &ann).await;
@@ -159,7 +159,7 @@ async fn moderation(scene: &Scene, ann: &str) {
     let (hers, his, thread) = scene.pair().await;
     let outsider = scene.phone(1, "eve");
     let report = json!({ "user_id": his.user, "reason": "spam" });
-    let _kept = crate::scene::post(&hers, "/v1/reports", &report).await.expect(202);
+    let _kept = crate::surface::scene::post(&hers, "/v1/reports", &report).await.expect(202);
     let admin = format!("http://{}", scene.cluster.admin_addr(1));
     let said = scene.cluster.messenger(&["user", "role", ann, "moderator", "--admin", &admin]);
     assert!(said.status.success(), "{}", String::from_utf8_lossy(&said.stderr));

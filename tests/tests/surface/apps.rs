@@ -1,6 +1,6 @@
 //! Apps of third parties: each row of OAuth 2.0, and of what users see of it.
 
-use crate::scene::Scene;
+use crate::surface::scene::Scene;
 use http::Method;
 use messenger_tests::device::{Device, text};
 use messenger_tests::http::{Answer, form};

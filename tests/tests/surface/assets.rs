@@ -1,6 +1,6 @@
 //! Photos and files, uploaded through one node and downloaded through another.
 
-use crate::scene::{Scene, online};
+use crate::surface::scene::{Scene, online};
 use bytes::Bytes;
 use http::Method;
 use messenger_tests::device::{Device, text};

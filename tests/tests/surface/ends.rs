@@ -1,6 +1,6 @@
 //! Refusals for want of capacity, of a majority, and by a node that shuts down.
 
-use crate::scene::{LEADS, Scene, online};
+use crate::surface::scene::{LEADS, Scene, online};
 use messenger_tests::cluster::process;
 use messenger_tests::http::Answer;
 use messenger_tests::wait::{PATIENCE, eventually};

@@ -1,6 +1,6 @@
 //! Frames in both directions, and close codes.
 
-use crate::scene::{EMOJI, Scene, online, saying};
+use crate::surface::scene::{EMOJI, Scene, online, saying};
 use messenger_tests::device::{Device, base64, number, text, text_of};
 use messenger_tests::ledger::{Item, Ledger};
 use messenger_tests::socket::{Next, Socket, handshake};

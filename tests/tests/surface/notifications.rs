@@ -1,6 +1,6 @@
 //! Notifications: each of their rows.
 
-use crate::scene::Scene;
+use crate::surface::scene::Scene;
 use serde_json::json;
 
 pub async fn all(scene: &Scene) {

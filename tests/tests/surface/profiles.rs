@@ -1,6 +1,6 @@
 //! Profiles and the search for people: each of their rows, frames and refusals.
 
-use crate::scene::{Scene, online};
+use crate::surface::scene::{Scene, online};
 use messenger_tests::device::{text, unique};
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! Errors that clients can cause, each in one of the ways that the contract names.
 
-use crate::scene::{EMOJI, LEADS, Scene, post, saying};
+use crate::surface::scene::{EMOJI, LEADS, Scene, post, saying};
 use bytes::Bytes;
 use futures_util::future::join_all;
 use http::Method;
@@ -275,7 +275,7 @@ pub async fn of_too_much(scene: &Scene) {
     fs::write(&path, with_one_report(&known)).expect("it can be written");
     process::signal(scene.cluster.pid(1).expect("the node runs"), Signal::SIGHUP);
     until("the limits are in force", PATIENCE, || {
-        fs::read_to_string(&log).expect("the node has a log").contains("are in force").then_some(())
+        fs::read_to_string(&log).expect("the node has a log").contains("SIGHUP: reloaded").then_some(())
     });
     let (hers, his, _) = scene.pair().await;
     let report = json!({"user_id": his.user, "reason": "other"});

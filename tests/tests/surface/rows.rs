@@ -1,6 +1,6 @@
 //! Routes, each used through one node and read back through the other.
 
-use crate::scene::{EMOJI, Scene, ids_of, post, saying};
+use crate::surface::scene::{EMOJI, Scene, ids_of, post, saying};
 use bytes::Bytes;
 use http::Method;
 use messenger_tests::device::{Device, base64, number, text, text_of};

@@ -1,6 +1,6 @@
 //! Checks that every described route must pass.
 
-use crate::scene::{EMOJI, Scene, ids_of, saying};
+use crate::surface::scene::{EMOJI, Scene, ids_of, saying};
 use bytes::Bytes;
 use http::Method;
 use messenger_proto::ids::MessageId;

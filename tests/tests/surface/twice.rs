@@ -1,6 +1,6 @@
 //! Repeated requests, first through one node and then through another.
 
-use crate::scene::{EMOJI, Scene, post, saying};
+use crate::surface::scene::{EMOJI, Scene, post, saying};
 use http::Method;
 use messenger_tests::device::{Device, base64, ids, text, unique};
 use messenger_tests::http::Answer;

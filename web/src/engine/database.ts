@@ -62,7 +62,7 @@ export function transact<N extends string, T>(
     const transaction = idb.transaction(stores, mode, { durability: "relaxed" });
     const request = act(Object.fromEntries(stores.map((name) => [name, transaction.objectStore(name)])) as Record<N, IDBObjectStore>);
     transaction.oncomplete = () => resolve(request === undefined ? (undefined as T) : request.result);
-    transaction.onabort = () => reject(transaction.error ?? new Error("the browser's store refused"));
+    transaction.onabort = () => reject(transaction.error ?? new Error("the browser storage transaction was aborted"));
   });
 }
 

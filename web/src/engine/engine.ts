@@ -243,7 +243,7 @@ export class Engine {
 
   thread(id: string): StoredThread {
     const thread = this.threads.get(id);
-    if (thread === undefined) throw Object.assign(new Error("no such conversation"), { code: "not_found" });
+    if (thread === undefined) throw Object.assign(new Error("conversation not found"), { code: "not_found" });
     return thread;
   }
 

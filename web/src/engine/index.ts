@@ -42,7 +42,7 @@ async function identityOf(account: string): Promise<Identity> {
     return { tokens: session, user: session.userId, device: session.deviceId, signOut: () => session.signOut() };
   }
   const token = await storage.get(TOKEN);
-  if (token === undefined) throw new CallError("token_expired", "nobody is signed in");
+  if (token === undefined) throw new CallError("token_expired", "not signed in");
   const { sub, did } = claimsOf(token);
   return { tokens: tokensOf(() => token), user: String(sub), device: String(did), signOut: () => storage.delete(TOKEN) };
 }

@@ -92,7 +92,7 @@ export function connect(device: string, start: Start, onChanges: (changes: Chang
     for (const [id, call] of waiting) {
       if (!call.taken || !ONCE.has(call.name)) continue;
       waiting.delete(id);
-      call.reject(new CallError("interrupted", "the tab that did this was closed"));
+      call.reject(new CallError("interrupted", "the tab handling this request was closed"));
     }
     return [...waiting];
   };

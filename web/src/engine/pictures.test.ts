@@ -13,7 +13,7 @@ vi.mock("../pixels", () => ({
   isClear: () => false,
   withImage: async (blob: Blob) => {
     const text = await blob.text();
-    if (text === "notes") throw new Error("it is no picture");
+    if (text === "notes") throw new Error("the file is not an image");
     return text;
   },
   dataUrl: (text: string) => Promise.resolve(`data:${text}`),

@@ -80,7 +80,7 @@ export class Pictures {
       signal: AbortSignal.timeout(WITHIN_MS),
     });
     if (answer.status === 404) return null;
-    if (answer.file === undefined) throw new Error("the picture did not come");
+    if (answer.file === undefined) throw new Error("the picture could not be downloaded");
     return this.keep(id, answer.file.size > BYTES_MAX ? NONE : await copyOf(answer.file).catch(() => NONE));
   }
 

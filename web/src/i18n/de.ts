@@ -79,7 +79,7 @@ export const de: Strings = {
     new_device: (name) => `${name} hat ein neues Gerät. Die Sicherheitsnummer hat sich geändert.`,
     new_keys: (name) => `Die Schlüssel von ${name} haben sich geändert: Ein Gerät hat neu begonnen, oder es gehört jemand anderem. Vergleicht die Sicherheitsnummer.`,
     resend_held: (name) => `${name} konnte Nachrichten von dir nicht lesen und hat neue Schlüssel. Vergleicht die Sicherheitsnummer, dann sende sie nochmal.`,
-    gone: (name) => `${name} hat ein Gerät entfernt.`, not_believed: (name) => `Ein Gerät von ${name} bekommt nichts: Seine Schlüssel sind nicht richtig unterschrieben.`, joined: (name) => `${name} hat jetzt ein Gerät und liest, was ab jetzt geschrieben wird.`,
+    gone: (name) => `${name} hat ein Gerät entfernt.`, not_believed: (name) => `Ein Gerät von ${name} bekommt nichts: Seine Schlüssel sind nicht richtig unterschrieben.`, joined: (name) => `${name} ist jetzt in der Unterhaltung und liest, was ab jetzt geschrieben wird.`,
   },
 
   settings: "Einstellungen", profile: "Profil", about: "Statusnachricht", aboutHint: "Ein paar Worte über dich", appearance: "Aussehen", theme: "Design", themes: { system: "Wie das System", light: "Hell", dark: "Dunkel" }, language: "Sprache",

@@ -9,23 +9,23 @@ type Again = "quota_exceeded" | "body_too_large" | "not_found" | "damaged" | "un
 const en = {
   // Choosing and sending
   photoOrVideo: "Photo or video", camera: "Camera", file: "File", toSend: "Files to send", removeFile: (name: string) => `Remove ${name}`, preparing: "Preparing…",
-  originals: "Send originals", originalsHint: "In full size, with the place and time of the picture if they are in it.", asIs: "Sent as it is, with all that is in it",
-  tooMany: (most: number) => `A message has at most ${most} files.`, unreadable: (name: string) => `${name} can’t be read.`, folder: (name: string) => `${name} is a folder. Choose the files in it.`, cancelSending: "Cancel sending", sending: "Sending",
-  takePhoto: "Take photo", noCamera: "The camera can’t be used. See whether this page may, in the browser’s settings.",
-  choosePicture: "Choose picture", removePicture: "Remove picture", noPicture: (name: string) => `${name} is no picture that this browser can open. Choose a JPEG or PNG.`,
+  originals: "Send originals", originalsHint: "Full size, including any location and time metadata.", asIs: "Sent unchanged, including metadata",
+  tooMany: (most: number) => `You can attach up to ${most} files to a message.`, unreadable: (name: string) => `Couldn’t read ${name}.`, folder: (name: string) => `${name} is a folder. Select the files inside it instead.`, cancelSending: "Cancel sending", sending: "Sending",
+  takePhoto: "Take photo", noCamera: "Can’t access your camera. Check this site’s permissions in your browser settings.",
+  choosePicture: "Choose picture", removePicture: "Remove picture", noPicture: (name: string) => `${name} isn’t an image this browser can open. Choose a JPEG or PNG.`,
   // Voice
-  noMicrophone: "The microphone can’t be used. See whether this page may, in the browser’s settings.", recording: "Recording", discardRecording: "Discard recording", stopRecording: "Stop and listen", slideToCancel: "Slide away to discard",
+  noMicrophone: "Can’t access your microphone. Check this site’s permissions in your browser settings.", recording: "Recording", discardRecording: "Discard recording", stopRecording: "Stop and listen", slideToCancel: "Slide to cancel",
   // In a message
   openPhoto: (at: number, of: number) => (of === 1 ? "Open photo" : `Open photo ${at} of ${of}`), openVideo: (at: number, of: number) => (of === 1 ? "Open video" : `Open video ${at} of ${of}`),
-  play: "Play", pause: "Pause", position: "Position", speed: (rate: string) => `Speed: ${rate}`, notThere: "Can’t be loaded now. Try again", show: "Show what this person sent",
+  play: "Play", pause: "Pause", position: "Position", speed: (rate: string) => `Speed: ${rate}`, notThere: "Couldn’t load. Try again", show: "Show media",
   // Viewer
-  viewer: "Photos and videos", previous: "Previous", next: "Next", zoomIn: "Zoom in", zoomOut: "Zoom out", photoBy: (name: string, when: string) => `Photo by ${name}, ${when}`, cantPlay: "This browser can’t play it. You can save it.",
+  viewer: "Photos and videos", previous: "Previous", next: "Next", zoomIn: "Zoom in", zoomOut: "Zoom out", photoBy: (name: string, when: string) => `Photo by ${name}, ${when}`, cantPlay: "This browser can’t play this file. You can download it instead.",
   /** What errors mean for a file; others are said as everywhere. */
   errors: {
-    storage_full: "This server has no room left for files.", storage_unavailable: "Files can’t be sent or opened right now. Try again in a moment.", range_not_satisfiable: "This file is not what it was. Open it again.",
-    checksum_mismatch: "The file was damaged on its way. Try again.", forbidden_file: "This server does not take this file.", asset_processing: "This file is being prepared. Try again in a moment.",
-    quota_exceeded: "You have no room left for files on this server.", body_too_large: "This file is too large for this server.", not_found: "This file is not there any more, or the server keeps none.",
-    damaged: "This file is not what was sent.", unreadable_file: "This file can’t be read any more. Choose it again.", insecure: "Files need an address that begins with https://.",
+    storage_full: "The server’s file storage is full.", storage_unavailable: "Files can’t be sent or opened right now. Try again in a moment.", range_not_satisfiable: "This file has changed. Open it again.",
+    checksum_mismatch: "The file was corrupted in transit. Try again.", forbidden_file: "This file isn’t allowed on this server.", asset_processing: "This file is still being processed. Try again in a moment.",
+    quota_exceeded: "You’ve reached your storage limit on this server.", body_too_large: "This file is too large for this server.", not_found: "This file is no longer available, or file sharing is turned off on this server.",
+    damaged: "This file is corrupted or has been modified.", unreadable_file: "This file can no longer be read. Select it again.", insecure: "File sharing requires a secure (HTTPS) connection.",
   } satisfies Record<FileError | Again, string>,
 };
 

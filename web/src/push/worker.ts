@@ -74,14 +74,14 @@ async function whose({ device_id }: MessagePush | ReadPush): Promise<WokenAccoun
 
 /** Rejects what takes too long. */
 function inTime<T>(work: Promise<T>): Promise<T> {
-  return Promise.race([work, new Promise<never>((_, reject) => setTimeout(() => reject(new Error("it took too long")), READ_MS))]);
+  return Promise.race([work, new Promise<never>((_, reject) => setTimeout(() => reject(new Error("timed out")), READ_MS))]);
 }
 
 /** Null for what devices settle among themselves. */
 async function decrypted({ user, device }: WokenAccount, message: MessagePush["message"]): Promise<KeptMessage | null> {
   const wasm = FILES.find((file) => /messenger_bg.*\.wasm$/.test(file));
   if (message === null || wasm === undefined) throw new Error("there is nothing to decrypt");
-  const file = caches.match(wasm, { ignoreVary: true }).then((kept) => kept ?? Promise.reject(new Error("the encryption is not in the cache")));
+  const file = caches.match(wasm, { ignoreVary: true }).then((kept) => kept ?? Promise.reject(new Error("the encryption module is not cached")));
   return inTime(peek({ userId: user, deviceId: device, message, wasm: file, most: STORE_MAX }));
 }
 

@@ -36,7 +36,7 @@ const timelines = new Map<string, Signal<Timeline>>();
 let link: Link | null = null;
 
 export function call<N extends CallName>(name: N, args: Args<N>): Promise<Result<N>> {
-  if (link === null) return Promise.reject(new CallError("unauthenticated", "no account"));
+  if (link === null) return Promise.reject(new CallError("unauthenticated", "no account is selected"));
   return link.call(name, args);
 }
 

@@ -5,11 +5,11 @@ import type { JSX } from "preact";
 import { t } from "../i18n";
 import { route } from "../state/route";
 import { account, threads } from "../state/store";
-import { Conversation } from "./conversation";
-import { Dialogs, Menu, Toast } from "./dialog";
-import { Door } from "./door";
-import { Logo } from "./logo";
-import { ThreadList } from "./thread-list";
+import { Conversation } from "./conversation/conversation";
+import { Dialogs, Menu, Toast } from "./shared/dialog";
+import { Door } from "./sign-in/door";
+import { Logo } from "./shared/logo";
+import { ThreadList } from "./chat-list/thread-list";
 
 export function App(): JSX.Element {
   const open = useComputed(() => (route.value.page === "thread" && threads.value.has(route.value.thread) ? route.value.thread : ""));

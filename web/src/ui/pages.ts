@@ -1,9 +1,9 @@
 // Dialogs that nobody needs to read and write messages.
 
-export { Details } from "./details";
-export { GetMessages } from "./get-messages";
-export { HandOver } from "./hand-over";
-export { MessageInfo } from "./message-info";
-export { NewChat } from "./new-chat";
-export { Settings } from "./settings";
-export { Verify } from "./verify";
+export { Details } from "./details/details";
+export { GetMessages } from "./restore/get-messages";
+export { HandOver } from "./restore/hand-over";
+export { MessageInfo } from "./conversation/message-info";
+export { NewChat } from "./chat-list/new-chat";
+export { Settings } from "./settings/settings";
+export { Verify } from "./details/verify";

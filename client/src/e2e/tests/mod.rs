@@ -63,27 +63,27 @@ fn an_envelope_counts_only_where_it_was_meant_to() {
 
     let mut moved = world.send(0, THREAD, "for this thread alone");
     moved.message.thread_id = ELSEWHERE;
-    unreadable(world.deliver(1, &moved), "it was written for another conversation");
+    unreadable(world.deliver(1, &moved), "the message was encrypted for another conversation");
 
     let mut renumbered = world.send(0, THREAD, "number one");
     renumbered.message.client_seq += 1;
-    unreadable(world.deliver(1, &renumbered), "it was written as another message");
+    unreadable(world.deliver(1, &renumbered), "the payload belongs to another message");
 
     let mut forged = world.send(0, THREAD, "by alice");
     forged.message.sender_id = user("carol");
-    unreadable(world.deliver(1, &forged), "this device has no key for it");
+    unreadable(world.deliver(1, &forged), "this device has no key for the message");
 
     let mut misdelivered = world.send(0, THREAD, "for carol's eyes");
     let carols = misdelivered.envelopes.iter().position(|e| e.user_id == user("carol")).unwrap();
     misdelivered.envelopes[carols].user_id = user("bob");
     misdelivered.envelopes.swap(0, carols);
-    unreadable(world.deliver(1, &misdelivered), "this device has no key for it");
+    unreadable(world.deliver(1, &misdelivered), "this device has no key for the message");
 
     let good = world.send(0, THREAD, "once");
     assert_eq!(world.deliver(1, &good).record.text, "once");
     let mut again = good.clone();
     again.message = replaced(&good.message, 999);
-    unreadable(world.deliver(1, &again), "it was read before");
+    unreadable(world.deliver(1, &again), "the message was already decrypted once");
 
     let mut broken = world.send(0, THREAD, "to be broken");
     let bytes = broken.envelopes[0].ciphertext.to_vec();
@@ -110,7 +110,10 @@ fn a_first_message_cannot_be_replayed_when_its_session_is_forgotten() {
     let mut again = first.clone();
     again.message.id = MessageId(999 << 64);
     let replayed = world.deliver(1, &again).record;
-    assert_eq!((replayed.kind, replayed.text.as_str()), (RecordKind::Unreadable, "it repeats an earlier message"));
+    assert_eq!(
+        (replayed.kind, replayed.text.as_str()),
+        (RecordKind::Unreadable, "the message is a replay of an earlier one")
+    );
 }
 
 #[test]
@@ -152,7 +155,7 @@ fn what_was_not_encrypted_or_not_for_this_device_is_kept_as_such() {
     let received = world.deliver(1, &plain);
     assert_eq!((received.record.kind, received.record.text.as_str()), (RecordKind::Plain, "hello"));
     let binary = world.plain("alice", "curl", THREAD, &[0xff]);
-    assert_eq!(world.deliver(1, &binary).record.text, "(1 bytes that are no text)");
+    assert_eq!(world.deliver(1, &binary).record.text, "(1 bytes of binary data)");
     let mut absent = world.send(0, THREAD, "x");
     absent.envelopes.clear();
     assert_eq!(world.deliver(1, &absent).record.kind, RecordKind::Absent);

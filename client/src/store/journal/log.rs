@@ -39,7 +39,7 @@ const GROWTH: u64 = if cfg!(test) { 512 } else { 256 << 10 };
 /// Bytes that are read at once on opening.
 const READ_AT_ONCE: u64 = if cfg!(test) { 100 } else { 256 << 10 };
 
-pub(super) const DAMAGED: StoreError = StoreError::Damaged("what was stored does not read any more");
+pub(super) const DAMAGED: StoreError = StoreError::Damaged("stored data is no longer readable");
 
 fn failed(error: io::Error) -> StoreError {
     StoreError::database(error)
@@ -120,7 +120,7 @@ impl Log {
             Some(header) => Self { file, length, header, end: header.start, is_broken: false },
             None if is_short && is_unborn(&head) => Self::create(file)?,
             None => {
-                return Err(StoreError::Database("its file is none of this program's, and is left as it is".into()));
+                return Err(StoreError::Database("the file has an unknown format and was not modified".into()));
             }
         };
         let mut window = Window::new(READ_AT_ONCE);
@@ -203,7 +203,7 @@ impl Log {
     /// Appends a record, whose first bytes are kept free for its frame. It is on disk when this comes back.
     pub(super) fn append(&mut self, record: &mut Vec<u8>) -> Result<(), StoreError> {
         if self.is_broken {
-            return Err(StoreError::Database("it could not be written before; open it again".into()));
+            return Err(StoreError::Database("an earlier write failed; reopen the store".into()));
         }
         fill_frame(record, self.header.mark);
         let end = self.end + record.len() as u64;
@@ -228,7 +228,7 @@ impl Log {
         fill_frame(record, copy.header.mark);
         let end = copy.end() + record.len() as u64;
         if end > copy.limit {
-            return Err(StoreError::Database("there is no room for a copy".into()));
+            return Err(StoreError::Database("not enough space to compact the log".into()));
         }
         self.grow(end)?;
         self.file.write(copy.end(), record).map_err(failed)?;

@@ -291,7 +291,7 @@ fn a_file_that_is_no_journal_is_left_as_it_is() {
     for image in [b"hello".to_vec(), b"msgstor2".to_vec(), vec![0; 20_000], long] {
         let disk = Disk::of(image.clone());
         let refused = Journal::open(disk.clone()).err().unwrap().to_string();
-        assert!(refused.contains("none of this program's"), "{refused}");
+        assert!(refused.contains("has an unknown format"), "{refused}");
         assert_eq!(disk.0.lock().unwrap().image, image);
     }
 }
@@ -391,7 +391,7 @@ fn what_failed_to_reach_the_disk_is_not_built_upon() {
     assert!(put(&journal, b"b", b"2").is_err());
     disk.0.lock().unwrap().left = None;
     let refused = put(&journal, b"c", b"3").err().unwrap().to_string();
-    assert!(refused.contains("open it again"), "{refused}");
+    assert!(refused.contains("reopen the store"), "{refused}");
     assert_eq!(journal.read().unwrap().get(TABLES[0], b"a").unwrap().as_deref(), Some(&b"1"[..]));
     drop(journal);
     put(&Journal::open(disk).unwrap(), b"c", b"3").unwrap();

@@ -100,7 +100,7 @@ async fn run(load: EtcdLoad, progress: Progress) -> Result<Run, String> {
         }
     }
     if channels.is_empty() {
-        return Err("name at least one endpoint".into());
+        return Err("specify at least one endpoint".into());
     }
     let putter = |name: String, channel: &Channel| Putter {
         client: Grpc::new(channel.clone()),
@@ -113,7 +113,7 @@ async fn run(load: EtcdLoad, progress: Progress) -> Result<Run, String> {
         let mut probe = putter(format!("probe-{number}"), channel);
         while let Err(status) = probe.put().await {
             if Instant::now() >= until {
-                return Err(format!("etcd does not take a put: {}", status.message()));
+                return Err(format!("etcd rejected a put: {}", status.message()));
             }
             sleep(Duration::from_millis(200)).await;
         }

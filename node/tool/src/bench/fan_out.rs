@@ -140,7 +140,7 @@ async fn run(config: FanOut, plan: Plan, progress: Progress) -> Result<FanOutRep
         Rest::new(RestConfig { deadline: LIMIT, ..RestConfig::new(servers, token) })
     };
     let Some((first, others)) = users.split_first() else {
-        return Err(ClientError::Protocol("a group has members".into()).into());
+        return Err(ClientError::Protocol("the group has no members".into()).into());
     };
     let thread =
         rest(0, first).create_thread(&NewThread::group(Some("fan-out".into()), others), &fresh_key()).await?.id;

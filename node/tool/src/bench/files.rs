@@ -13,9 +13,9 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use http::header::{CONTENT_TYPE, RANGE};
 use http::{HeaderName, HeaderValue, Method};
 use messenger_client::{Call, ClientError, Draft, NewThread, Rest, RestConfig, Servers, fresh_key};
-use messenger_node::media::Media;
 use messenger_proto::asset::{ASSET_PART, AssetId};
 use messenger_proto::ids::{ClientSeq, ThreadId};
+use messenger_service::media::Media;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -90,7 +90,8 @@ fn pieces(bytes: u64, size: u64) -> impl Iterator<Item = (u64, u64)> {
 async fn upload(rest: &Rest, piece: &Bytes, bytes: u64) -> Result<String, FleetError> {
     let length = HeaderName::from_static("upload-length");
     let begun = rest.call(Call::new(Method::POST, "/v1/media").header(length, bytes.into())).await?;
-    let path = begun.header("location").ok_or_else(|| protocol("an upload without a place"))?.to_owned();
+    let path =
+        begun.header("location").ok_or_else(|| protocol("the upload response has no Location header"))?.to_owned();
     let mut at = 0;
     while at < bytes {
         let body = piece.slice(..usize::try_from(PIECE.min(bytes - at)).unwrap_or_default());
@@ -106,7 +107,7 @@ async fn upload(rest: &Rest, piece: &Bytes, bytes: u64) -> Result<String, FleetE
             answer => answer?,
         };
         let offset = answer.header("upload-offset").and_then(|offset| offset.parse().ok());
-        at = offset.ok_or_else(|| protocol("an answer that does not say how much has arrived"))?;
+        at = offset.ok_or_else(|| protocol("the response has no valid Upload-Offset header"))?;
     }
     Ok(path.replace("/media/", "/assets/"))
 }
@@ -116,7 +117,7 @@ async fn download(rest: &Rest, path: &str, bytes: u64) -> Result<(), FleetError>
         let range = HeaderValue::from_str(&format!("bytes={from}-{}", to - 1)).map_err(protocol)?;
         let got = rest.call(Call::new(Method::GET, path).header(RANGE, range)).await?;
         if got.body.len() as u64 != to - from {
-            return Err(protocol("a part of a file has another length"));
+            return Err(protocol("a downloaded range has the wrong length"));
         }
     }
     Ok(())

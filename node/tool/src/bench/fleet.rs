@@ -22,7 +22,7 @@ pub enum FleetError {
     #[error(transparent)]
     Mint(#[from] MintError),
     /// The cluster did not do what the set-up asks.
-    #[error("setting up: {0}")]
+    #[error("setup failed: {0}")]
     Client(#[from] ClientError),
     /// A node is not ready in time.
     #[error("{server} is not ready: {reason}")]
@@ -33,7 +33,7 @@ pub enum FleetError {
         reason: String,
     },
     /// The load could not be run.
-    #[error("running the load: {0}")]
+    #[error("cannot run the load: {0}")]
     Io(#[from] std::io::Error),
 }
 
@@ -136,7 +136,7 @@ pub async fn wait_ready(servers: &Servers, limit: Duration) -> Result<(), FleetE
         loop {
             let reason = match rest.raw(at, &probe).await {
                 Ok(answer) if answer.is_success() => break,
-                Ok(answer) => format!("it answers {}", answer.status),
+                Ok(answer) => format!("it returned status {}", answer.status),
                 Err(error) => error.to_string(),
             };
             if Instant::now() >= until {

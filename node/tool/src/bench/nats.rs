@@ -79,7 +79,7 @@ impl Connection {
                     let number = words.next().and_then(|subject| subject.rsplit('.').next()?.parse().ok());
                     let length = words.next_back().and_then(|length| length.parse().ok());
                     let length: usize =
-                        length.filter(|length| *length <= ANSWER_MAX).ok_or(Error::other("odd answer"))?;
+                        length.filter(|length| *length <= ANSWER_MAX).ok_or(Error::other("invalid response"))?;
                     self.answer.resize(length + 2, 0);
                     self.stream.read_exact(&mut self.answer).await?;
                     // One that was given up may be answered late.
@@ -148,7 +148,7 @@ pub async fn publish(load: NatsLoad, progress: Progress) -> std::result::Result<
 }
 
 async fn run(load: NatsLoad, progress: Progress) -> std::result::Result<Run, String> {
-    let server = load.servers.first().ok_or("name at least one server")?;
+    let server = load.servers.first().ok_or("specify at least one server")?;
     let stream = format!("bench-{:08x}", rand::random::<u32>());
     let made = json!({"name": stream, "subjects": [format!("{stream}.>")], "storage": "file",
         "num_replicas": load.replicas, "retention": "limits", "discard": "old"});
@@ -163,9 +163,9 @@ async fn run(load: NatsLoad, progress: Progress) -> std::result::Result<Run, Str
                 error => Err(Error::other(error.to_string())),
             }
         };
-        match timeout(LIMIT, making).await.unwrap_or_else(|_| Err(Error::other("no answer"))) {
+        match timeout(LIMIT, making).await.unwrap_or_else(|_| Err(Error::other("timed out"))) {
             Ok(()) => break,
-            Err(error) if Instant::now() >= until => return Err(format!("NATS makes no stream: {error}")),
+            Err(error) if Instant::now() >= until => return Err(format!("cannot create the NATS stream: {error}")),
             Err(_) => sleep(Duration::from_millis(200)).await,
         }
     }

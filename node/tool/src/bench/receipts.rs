@@ -161,7 +161,7 @@ async fn run(config: Receipts, progress: Progress) -> Result<ReceiptReport, Flee
     let run = run_name();
     let users: Vec<UserId> = (0..config.members).map(|number| user(&run, "m", number)).collect();
     let (Some(sender), others) = (users.first(), users.get(1..).unwrap_or_default()) else {
-        return Err(ClientError::Protocol("a group has members".into()).into());
+        return Err(ClientError::Protocol("the group has no members".into()).into());
     };
     let token = config.key.clone().source(Grant::full(sender.clone(), device(1)));
     let rest = Rest::new(RestConfig { deadline: LIMIT, ..RestConfig::new(config.servers.clone(), token) });

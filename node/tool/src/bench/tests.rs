@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::dev_key::DevKey;
+use messenger_base::auth::{SigningKey, UserRule};
 use messenger_client::testing::{FakeCluster, Fault};
-use messenger_node::auth::{SigningKey, UserRule};
 use std::time::Duration;
 
 const PLAN: Plan = Plan { warmup: Duration::from_millis(50), measured: Duration::from_millis(300) };

@@ -101,7 +101,9 @@ async fn ask(e2e: E2eClient, mut asking: Box<Asking>, until: Instant, told: bool
         return Step::Offered { offering: Box::new(offering), until, answer: Ok(false) };
     }
     if matches!(answer, Ok(Asked::Code(_))) && matches!(e2e.is_refused(&asking).await, Ok(true)) {
-        return Step::Over(Ok("another code was entered on your other device; type /link on both to try again".into()));
+        return Step::Over(Ok(
+            "a different code was entered on your other device; type /link on both devices to try again".into(),
+        ));
     }
     Step::Asked { asking, until, told, answer }
 }
@@ -123,9 +125,10 @@ async fn restore(e2e: E2eClient, mut restore: Restore) -> Step {
     };
     match came {
         Ok(None) => Step::Idle,
-        Ok(Some(count)) => {
-            Step::Over(Ok(format!("{} messages came from the backup; /history shows them", restore.came + count)))
-        }
+        Ok(Some(count)) => Step::Over(Ok(format!(
+            "restored {} messages from the backup; use /history to see them",
+            restore.came + count
+        ))),
         Err(error) if error.passes() => {
             restore.came += before;
             Step::Cut(restore, error)
@@ -145,8 +148,8 @@ impl Conversation {
         self.back_up(async move {
             let said = |key| {
                 format!(
-                    "your messages are kept on the cluster, which can't read them. This recovery key opens them on a new device \
-                     (/restore); write it down and show it to nobody:\n  {key}"
+                    "your messages are backed up on the cluster, which cannot read them. Use this recovery key \
+                     to restore them on a new device (/restore). Write it down and keep it secret:\n  {key}"
                 )
             };
             Step::Over(e2e.begin_backup().await.map(said))
@@ -156,7 +159,7 @@ impl Conversation {
     /// Deletes the backup.
     pub(super) fn end_backup(&mut self) {
         let e2e = self.e2e.clone();
-        self.back_up(async move { Step::Over(e2e.end_backup().await.map(|()| "the backup is deleted".to_owned())) });
+        self.back_up(async move { Step::Over(e2e.end_backup().await.map(|()| "the backup was deleted".to_owned())) });
     }
 
     /// Reads the backup that a recovery key opens.
@@ -182,22 +185,22 @@ impl Conversation {
             };
             begun.await.unwrap_or_else(|error| Step::Over(Err(error)))
         });
-        self.notice("looking for your other device; type /link there, too, or open Settings in the web client");
+        self.notice("looking for your other device; type /link there too, or open Settings in the web client");
     }
 
     /// Hands all messages to the device whose code this is.
     pub(super) fn give(&mut self, code: String) {
         let Some(offering) = self.backup.offering.take() else {
-            self.notice("no device shows a code for this one; type /link on both first");
+            self.notice("no device is waiting for a code; type /link on both devices first");
             return;
         };
         let e2e = self.e2e.clone();
         self.back_up(async move {
             let said = |is_right| {
                 if is_right {
-                    "your other device gets your messages now"
+                    "transferring your messages to your other device"
                 } else {
-                    "that is not the code that the other device shows; type /link on both to try again"
+                    "the code does not match the one on the other device; type /link on both devices to try again"
                 }
             };
             Step::Over(e2e.give_key(offering, &code).await.map(|is_right| said(is_right).to_owned()))
@@ -213,7 +216,7 @@ impl Conversation {
             Step::Idle => {}
             Step::Cut(cut, error) => {
                 if !cut.told {
-                    self.notice(&format!("{error}; messages go on coming once that is over"));
+                    self.notice(&format!("{error}; the restore will resume automatically"));
                 }
                 self.back_up(restore(e2e, Restore { told: true, ..cut }));
             }
@@ -233,14 +236,14 @@ impl Conversation {
             }
             Step::Offered { offering, answer: Ok(true), .. } => {
                 self.backup.offering = Some(*offering);
-                self.notice("your other device shows a code now; enter it here: /link CODE");
+                self.notice("your other device is showing a code; enter it here: /link CODE");
             }
             Step::Offered { offering, until, answer } if now < until => match answer {
                 Err(error) if !error.passes() => self.notice(&error.to_string()),
                 _ => self.back_up(offer(e2e, offering, until)),
             },
             Step::Asked { .. } | Step::Offered { .. } => {
-                self.notice("the other device did not answer; /link begins anew");
+                self.notice("the other device did not respond; type /link to try again");
             }
         }
     }

@@ -11,21 +11,21 @@ use messenger_client::e2e::{E2eError, Record, RecordKind};
 use messenger_client::{Call, ClientError, ThreadPage};
 use messenger_proto::ids::UserId;
 
-const HELP: &str = "  /who           who is here, and who has read your last message
-  /verify        safety numbers: compare them with the other person's, in another way
-  /devices       everyone's devices
-  /resend        send again what somebody with new keys could not read, once you compared numbers
-  /send file     send a file, or several; what follows is said with them
-  /save [n] [to] save the file with this number, or the last one, here or elsewhere
-  /edit text     say something else in your last message
+const HELP: &str = "  /who           list the participants and who has read your last message
+  /verify        show safety numbers; compare them with the other person over another channel
+  /devices       list the participants' devices
+  /resend        resend messages to a device with new keys, after you have compared safety numbers
+  /send file     send one or more files; any text after them is the caption
+  /save [n] [to] save file n (default: the last) to a path (default: the current folder)
+  /edit text     replace the text of your last message
   /delete        delete your last message
-  /react emoji   put an emoji on the last message
+  /react emoji   react to the last message
   /history [n]   show the last n messages again
-  /threads       list your conversations, and requests of people you don't know
-  /backup        keep your messages on the cluster, which can't read them; /backup end deletes that
-  /restore key   get them on a new device, by the recovery key that /backup shows
-  /link          get them from another device of yours: type it on both
-  /quit          leave (also Ctrl-D)
+  /threads       list your conversations and message requests
+  /backup        keep an encrypted backup of your messages on the cluster; /backup end deletes it
+  /restore key   restore the backup on a new device, with the recovery key from /backup
+  /link          transfer messages from another of your devices; type it on both
+  /quit          exit (also Ctrl-D)
   //text         send a message that begins with /";
 
 /// Messages shown by `/history` when no number is given.
@@ -50,7 +50,7 @@ impl Conversation {
             }
             Line::Resend => self.resend()?,
             Line::Edit(_) | Line::Delete if !self.all_sent().await? => {
-                self.notice("your last message is not sent yet; try again once it is");
+                self.notice("your last message has not been sent yet; try again when it has");
             }
             Line::Send(text) => self.send_files(&text),
             Line::Save(text) => self.save_file(&text),
@@ -62,7 +62,7 @@ impl Conversation {
                         let done = self.rest.delete(record.id).await;
                         self.answer(done.map(|()| String::new()).map_err(E2eError::from));
                     }
-                    None => self.notice("there is no message of yours"),
+                    None => self.notice("you have not sent a message yet"),
                 }
             }
             Line::React(emoji) => match self.last(|_, _| true)? {
@@ -70,7 +70,7 @@ impl Conversation {
                     let done = self.rest.react(record.id, &emoji).await;
                     self.answer(done.map(|_| String::new()).map_err(E2eError::from));
                 }
-                None => self.notice("there is no message yet"),
+                None => self.notice("there are no messages yet"),
             },
             Line::History(count) => {
                 let count = count.unwrap_or(AGAIN);
@@ -111,7 +111,7 @@ impl Conversation {
 
     async fn edit(&mut self, text: &str) -> Result<(), ChatError> {
         let Some(record) = self.last(|record, me| record.sender == *me)? else {
-            self.notice("there is no message of yours");
+            self.notice("you have not sent a message yet");
             return Ok(());
         };
         let members: Vec<UserId> = self.thread.participants.iter().map(|member| member.user_id.clone()).collect();
@@ -182,9 +182,9 @@ impl Conversation {
             .map(|whose| format!("{}'s {}", self.view.names.of(&whose.user_id), whose.device_id))
             .collect();
         if names.is_empty() {
-            self.notice("nobody waits for you to agree to that");
+            self.notice("no messages are waiting to be resent");
         } else {
-            self.notice(&format!("sent again to {}", names.join(", ")));
+            self.notice(&format!("resent to {}", names.join(", ")));
             self.recover();
         }
         Ok(())

@@ -77,15 +77,14 @@ pub enum ChatError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// There is no such group, and nobody to create it with.
-    #[error("there is no group called {0:?}; name its members with --with to create it")]
+    #[error("there is no group named {0:?}; to create it, list its members with --with")]
     NoGroup(String),
     /// The connection ended for good.
     #[error("{0}")]
     Ended(EndReason),
     /// The device was deleted since its token was issued.
     #[error(
-        "this device, {0}, was deleted and signed out; start the chat again to sign in anew (with a new token, if \
-         you gave it one)"
+        "this device, {0}, was deleted and signed out; restart the chat to sign in again (with a new token, if needed)"
     )]
     Deleted(DeviceId),
 }
@@ -199,14 +198,14 @@ pub(super) async fn converse(config: ChatConfig, console: impl FnOnce(&str) -> C
     let mut console = console(view.names.of(&config.user));
     console.screen.show(&view.header(&opened.thread));
     if let Some(why) = &opened.offline {
-        console.screen.show(&view.notice(&format!("{why}; this is what this device has")));
+        console.screen.show(&view.notice(&format!("{why}; showing the messages stored on this device")));
     }
     for record in &past {
         console.screen.show(&view.kept_record(&key_store, record)?);
     }
     if !elsewhere.is_empty() {
         let count = elsewhere.len();
-        console.screen.show(&view.notice(&format!("{count} not yet sent elsewhere: they go when you chat there")));
+        console.screen.show(&view.notice(&format!("{count} unsent in other chats; open those to send them")));
     }
     let mut conversation = Conversation {
         transfers: Transfers::of(rest.clone()),
@@ -301,7 +300,7 @@ impl Conversation {
                 self.key_store.replays();
                 let is_again = std::mem::replace(&mut self.connected_before, true);
                 if is_again {
-                    self.notice(&format!("connected again, through {server}"));
+                    self.notice(&format!("reconnected through {server}"));
                 }
                 // A chat that began without a connection knows no names.
                 self.view.names.learn(&self.rest, self.thread.participants.iter().map(|member| &member.user_id)).await;
@@ -316,9 +315,9 @@ impl Conversation {
                 if self.broken {
                     // It was said, and the next try says no more.
                 } else if self.connected_before {
-                    self.notice(&format!("the connection was lost ({reason}); trying again"));
+                    self.notice(&format!("connection lost ({reason}); retrying"));
                 } else {
-                    self.notice(&format!("cannot connect ({reason}); trying again"));
+                    self.notice(&format!("cannot connect ({reason}); retrying"));
                     self.show_settled();
                 }
                 (self.broken, self.recovery.is_caught_up) = (true, false);
@@ -368,7 +367,7 @@ impl Conversation {
     async fn leave(mut self, reads_on: bool) -> Result<(), ChatError> {
         self.tell_typing(Typing::stopped);
         if self.broken && self.queue.is_moving() {
-            self.notice("sending what waits, for ten seconds at most; what is left goes next time");
+            self.notice("sending queued messages for up to ten seconds; the rest will be sent next time");
         }
         let begun = Instant::now();
         let (mut heard, mut connected) = (begun, true);
@@ -412,10 +411,10 @@ impl Conversation {
         }
         if reads_on && !self.recovery.is_caught_up {
             self.show_backlog().await?;
-            self.notice("no node has said that this is all: more may have come");
+            self.notice("sync did not finish: there may be more messages");
         }
         if self.transfers.is_busy() {
-            self.notice("a file was still on its way: it is neither sent nor saved");
+            self.notice("a file transfer was still in progress: the file was not sent or saved");
         }
         self.show_left();
         for id in std::mem::take(&mut self.unshown) {
@@ -432,7 +431,7 @@ impl Conversation {
         let error = ChatError::Ended(reason).on(self.key_store.device());
         if self.console.terminal {
             // The editor holds the terminal until it has a line.
-            self.notice(&format!("{error}; press Enter to leave"));
+            self.notice(&format!("{error}; press Enter to exit"));
             while !matches!(self.console.lines.recv().await, None | Some(_)) {}
         }
         Err(error)

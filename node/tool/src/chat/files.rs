@@ -84,9 +84,9 @@ impl Conversation {
 
     pub(super) fn send_files(&mut self, text: &str) {
         let transfer = match paths::files(text, home().as_deref(), Path::exists) {
-            Err(name) => return self.notice(&format!("there is no file called {name}")),
+            Err(name) => return self.notice(&format!("file not found: {name}")),
             Ok((files, _)) if files.len() > FILES_MAX => {
-                return self.notice(&format!("a message has at most {FILES_MAX} files"));
+                return self.notice(&format!("a message can have up to {FILES_MAX} files"));
             }
             Ok((files, caption)) => Transfer::Send { files, caption: caption.to_owned() },
         };
@@ -102,7 +102,7 @@ impl Conversation {
         };
         let Some(file) = self.view.file(number).cloned().map(Box::new) else {
             return self.notice(&number.map_or_else(
-                || "there is no file to be saved".to_owned(),
+                || "there is no file to save".to_owned(),
                 |number| format!("no file on screen has the number {number}"),
             ));
         };
@@ -119,15 +119,17 @@ impl Conversation {
             _ => (path, None),
         };
         if !folder.is_dir() {
-            return self
-                .notice(&format!("there is no folder {}; a name for the file needs its ending", folder.display()));
+            return self.notice(&format!(
+                "folder {} does not exist; to give a file name, include its extension",
+                folder.display()
+            ));
         }
         self.begin(Transfer::Save { file, folder, name });
     }
 
     fn begin(&mut self, transfer: Transfer) {
         if !self.transfers.push(transfer) {
-            self.notice("too many files wait; try again once some are done");
+            self.notice("too many file transfers are queued; try again when some have finished");
         }
     }
 

@@ -203,10 +203,10 @@ impl Conversation {
         if backlog.absent > 0 {
             let count = backlog.absent;
             let messages = if count == 1 { "message was" } else { "messages were" };
-            self.notice(&format!("{count} earlier {messages} not sent to this device: it cannot read them"));
+            self.notice(&format!("{count} earlier {messages} not sent to this device and cannot be read here"));
         }
         if backlog.skipped > 0 {
-            self.notice(&format!("{} more messages came; /history shows them", backlog.skipped));
+            self.notice(&format!("{} more messages arrived; use /history to see them", backlog.skipped));
         }
         self.show_replayed(&backlog.records);
         match backlog.records.back() {

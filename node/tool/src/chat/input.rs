@@ -80,7 +80,7 @@ impl Line {
             return Self::Nothing;
         }
         if text.len() > LINE_MAX {
-            return Self::Wrong(format!("a message holds {LINE_MAX} bytes at most"));
+            return Self::Wrong(format!("a message can be up to {LINE_MAX} bytes long"));
         }
         let Some(command) = text.strip_prefix('/') else { return Self::Message(text.to_owned()) };
         if command.starts_with('/') {
@@ -93,7 +93,7 @@ impl Line {
             let rest = rest.trim().to_owned();
             return match command {
                 "save" => Self::Save(rest),
-                _ if rest.is_empty() => Self::Wrong("/send takes a file, and a text if you like".into()),
+                _ if rest.is_empty() => Self::Wrong("/send requires a file, optionally followed by a caption".into()),
                 _ => Self::Send(rest),
             };
         }
@@ -112,22 +112,24 @@ impl Line {
             ("resend", None) => Self::Resend,
             ("delete", None) => Self::Delete,
             ("react", Some(emoji)) => Self::React(emoji.to_owned()),
-            ("react", None) => Self::Wrong("/react takes an emoji".into()),
-            ("send", None) => Self::Wrong("/send takes a file, and a text if you like".into()),
+            ("react", None) => Self::Wrong("/react requires an emoji".into()),
+            ("send", None) => Self::Wrong("/send requires a file, optionally followed by a caption".into()),
             ("save", None) => Self::Save(String::new()),
-            ("edit", None) => Self::Wrong("/edit takes the new text".into()),
+            ("edit", None) => Self::Wrong("/edit requires the new text".into()),
             ("threads", None) => Self::Threads,
             ("backup", None) => Self::Backup,
             ("backup", Some("end")) => Self::EndBackup,
-            ("restore", None) => Self::Wrong("/restore takes the recovery key that /backup shows".into()),
+            ("restore", None) => Self::Wrong("/restore requires the recovery key shown by /backup".into()),
             ("link", None) => Self::Link,
             ("quit" | "q" | "exit", None) => Self::Quit,
             ("history", None) => Self::History(None),
             ("history", Some(number)) => match number.parse() {
                 Ok(number @ 1..=1000) => Self::History(Some(number)),
-                _ => Self::Wrong("/history takes a number from 1 to 1000".into()),
+                _ => Self::Wrong("/history accepts a number from 1 to 1000".into()),
             },
-            (other, _) => Self::Wrong(format!("/{other} is no command; /help lists them (write // to send a /)")),
+            (other, _) => {
+                Self::Wrong(format!("unknown command /{other}; /help lists the commands (type // to send a /)"))
+            }
         }
     }
 }
@@ -138,7 +140,7 @@ fn dropped(text: &str, is_file: impl Fn(&Path) -> bool) -> Option<Line> {
     let text = text.trim();
     let is_there = |path: &Path| path.is_absolute() && is_file(path);
     let (_, caption) = text.starts_with(['/', '\'', '"']).then(|| paths::files(text, None, is_there).ok())??;
-    caption.is_empty().then(|| Line::Wrong(format!("that is a file here: /send {text} sends it")))
+    caption.is_empty().then(|| Line::Wrong(format!("that is a local file; to send it, type /send {text}")))
 }
 
 /// Whether a line that is being edited is something to be said, as far as it goes: a message, or what becomes of one.
@@ -254,7 +256,7 @@ mod tests {
     fn a_dropped_file_is_no_message() {
         let is_wrong = |text| dropped(text, |path| path == Path::new("/tmp/a b.png"));
         for text in ["/tmp/a b.png", "'/tmp/a b.png' ", "/tmp/a\\ b.png", "'/tmp/a b.png' '/tmp/a b.png'"] {
-            let hint = format!("that is a file here: /send {} sends it", text.trim());
+            let hint = format!("that is a local file; to send it, type /send {}", text.trim());
             assert_eq!(is_wrong(text), Some(Line::Wrong(hint)));
         }
         for text in

@@ -55,7 +55,8 @@ impl Conversation {
                 self.keys.retry.hurry();
                 if matches!(published, Published::New) {
                     self.notice(
-                        "the cluster had no keys of this device any more: it has new ones, and others are told",
+                        "the cluster no longer had this device's keys; it published new ones, and other users \
+                         are notified",
                     );
                 }
                 self.recover();
@@ -64,7 +65,7 @@ impl Conversation {
                 self.keys.are_published = false;
                 self.keys.retry.failed(Instant::now());
             }
-            Err(error) => self.notice(&format!("this device's keys could not be published: {error}")),
+            Err(error) => self.notice(&format!("cannot publish this device's keys: {error}")),
         }
     }
 }

@@ -24,7 +24,8 @@ impl View {
         if !requests.is_empty() {
             let me = self.names.of(&self.me);
             lines.push(self.notice(&format!(
-                "to open a request, /quit and run: messenger chat --as {me} --thread ID. Writing there lets it in"
+                "to open a request, /quit and run: messenger chat --as {me} --thread ID. Replying accepts the \
+                 request"
             )));
         }
         lines.join("\n")

@@ -60,7 +60,7 @@ pub(super) async fn open(rest: &Rest, key_store: &KeyStore, target: &Target) -> 
     let found = match timeout(SOON, &mut finding).await {
         Ok(found) => found,
         Err(_) => match key_store.remembered(&name)? {
-            Some(thread) => return Ok(Opened { thread, offline: Some("no node has answered yet".into()) }),
+            Some(thread) => return Ok(Opened { thread, offline: Some("no node has responded yet".into()) }),
             None => finding.await,
         },
     };

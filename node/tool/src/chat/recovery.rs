@@ -79,7 +79,7 @@ impl Conversation {
                 self.recovery.next = wait.map(|wait| Instant::now() + wait.max(SOONEST));
             }
             Err(error) if error.passes() => self.recovery.retry.failed(Instant::now()),
-            Err(error) => self.notice(&format!("what could not be read is not asked for: {error}")),
+            Err(error) => self.notice(&format!("cannot request a resend of unreadable messages: {error}")),
         }
         self.tell_read().await
     }
@@ -110,7 +110,7 @@ impl Conversation {
         let here = restored.iter().filter(|(_, after)| after.thread == self.thread.id).collect::<Vec<_>>();
         let skipped = here.len().saturating_sub(SHOWN_MAX);
         if skipped > 0 {
-            self.notice(&format!("{skipped} more messages can be read now; /history shows them"));
+            self.notice(&format!("{skipped} more messages are now readable; use /history to see them"));
         }
         let readable: Vec<_> = here.into_iter().skip(skipped).map(|(_, after)| after.clone()).collect();
         match &mut self.backlog {

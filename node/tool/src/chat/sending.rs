@@ -173,7 +173,7 @@ impl Conversation {
         for user in self.e2e.without_devices(&members) {
             if self.queue.without.insert(user.clone()) {
                 let user = self.view.names.of(&user);
-                let text = format!("{user} has no device yet, and cannot read what is written until there is one");
+                let text = format!("{user} has no device yet and cannot read messages sent before they add one");
                 self.notice(&text);
             }
         }
@@ -183,7 +183,9 @@ impl Conversation {
         self.queue.retry.failed(Instant::now());
         let nobody = matches!(error, E2eError::Nobody);
         if nobody && !self.queue.nobody {
-            self.notice("nobody else here has a device yet: what you write is sent, encrypted, once somebody has");
+            self.notice(
+                "no other participant has a device yet; your messages will be encrypted and sent when one does",
+            );
             self.show_waiting(true);
         }
         self.queue.nobody = nobody;

@@ -189,11 +189,11 @@ struct Looked {
 fn look(path: &Path) -> io::Result<Looked> {
     let about = path.metadata()?;
     if about.is_dir() {
-        return Err(io::Error::other("it is a folder; pack it into one file first"));
+        return Err(io::Error::other("it is a folder; archive it into one file first"));
     }
     // Of a pipe the reading may never end.
     if !about.is_file() {
-        return Err(io::Error::other("it is no file"));
+        return Err(io::Error::other("it is not a regular file"));
     }
     let file = File::open(path)?;
     let mut beginning = Vec::new();
@@ -232,7 +232,7 @@ async fn save(
     progress: &mut Progress,
 ) -> Result<PathBuf, TransferError> {
     if let Some(name) = name.filter(|name| folder.join(name).symlink_metadata().is_ok()) {
-        return Err(io::Error::new(ErrorKind::AlreadyExists, format!("{name} is there already")).into());
+        return Err(io::Error::new(ErrorKind::AlreadyExists, format!("{name} already exists")).into());
     }
     let partial = Partial(folder.join(format!(".messenger-{:016x}.part", rand::random::<u64>())));
     let into = File::create_new(&partial.0)?;
@@ -253,7 +253,7 @@ async fn save(
             Err(error) => return Err(error.into()),
         }
     }
-    Err(io::Error::new(ErrorKind::AlreadyExists, "too many files are called so").into())
+    Err(io::Error::new(ErrorKind::AlreadyExists, "too many files have this name").into())
 }
 
 /// What a file that somebody sent is called here.

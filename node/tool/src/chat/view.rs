@@ -98,7 +98,7 @@ fn content(record: &Record) -> String {
     match record.kind {
         RecordKind::Encrypted | RecordKind::Plain => printable(&record.text),
         RecordKind::Unreadable => format!("(cannot be decrypted: {})", printable(&record.text)),
-        RecordKind::Absent => "(nothing for this device)".into(),
+        RecordKind::Absent => "(not sent to this device)".into(),
         RecordKind::Deleted => "(deleted)".into(),
         RecordKind::Expired => "(disappeared)".into(),
     }
@@ -165,14 +165,14 @@ impl View {
     /// An own message that will not be in the thread, or perhaps not.
     #[must_use]
     pub fn unsent(&self, text: &str, perhaps: bool, why: &str) -> String {
-        let perhaps = if perhaps { "perhaps " } else { "" };
+        let perhaps = if perhaps { "possibly " } else { "" };
         self.notice(&format!("{perhaps}not sent: {}: {why}", quote(&printable(text))))
     }
 
     /// An own message that is sent another time.
     #[must_use]
     pub fn kept(&self, text: &str) -> String {
-        self.notice(&format!("kept, and sent when you chat again: {}", quote(&printable(text))))
+        self.notice(&format!("queued until you next open this chat: {}", quote(&printable(text))))
     }
 
     /// What stands above a conversation.
@@ -187,7 +187,7 @@ impl View {
             "{}\n{}\n{}",
             self.style.paint("1", &names),
             self.notice(&format!("thread {}", thread.id)),
-            self.notice("what you write is end-to-end encrypted; /verify to be sure with whom, /help for more")
+            self.notice("your messages are end-to-end encrypted; /verify checks identities, /help lists commands")
         )
     }
 
@@ -241,8 +241,8 @@ impl View {
     pub fn gone(&self, before: &Record, after: &Record) -> String {
         let (who, at) = (self.name_of(&after.sender), self.clock.minute(&before.created_at));
         self.notice(&match after.kind {
-            RecordKind::Expired => format!("a message of {who}, of {at}, has disappeared"),
-            _ => format!("{who} deleted the message of {at}"),
+            RecordKind::Expired => format!("the message from {who} at {at} has disappeared"),
+            _ => format!("{who} deleted the message sent at {at}"),
         })
     }
 
@@ -252,7 +252,7 @@ impl View {
         let (who, emoji, what) = (self.name_of(&reaction.by), printable(&reaction.emoji), quote(&content(record)));
         self.notice(&match reaction.op.as_str() {
             "added" => format!("{who}: {emoji} on {what}"),
-            _ => format!("{who} took {emoji} off {what}"),
+            _ => format!("{who} removed {emoji} from {what}"),
         })
     }
 
@@ -277,10 +277,10 @@ impl View {
         }
         let user = self.names.of(&there.user_id);
         let text = match (there.status.as_str(), &there.last_seen) {
-            ("online", _) => format!("{user} is here"),
+            ("online", _) => format!("{user} is online"),
             ("away", _) => format!("{user} is away"),
-            (_, Some(at)) => format!("{user} has gone, last seen {}", self.clock.minute(at)),
-            (_, None) => format!("{user} has gone"),
+            (_, Some(at)) => format!("{user} is offline, last seen {}", self.clock.minute(at)),
+            (_, None) => format!("{user} is offline"),
         };
         Some(self.notice(&text))
     }
@@ -295,19 +295,19 @@ impl View {
             }
             News::NewDevice(device) => {
                 let who = self.names.of(&device.user_id);
-                format!("{who} has a new device, {}; /verify shows the new number", device.device_id)
+                format!("{who} has a new device, {}; /verify shows the new safety number", device.device_id)
             }
             News::NewKeys(device) => format!(
-                "{} device {} has new keys: it began anew, or it is somebody else's; /verify shows the new number",
+                "{} device {} has new keys: it was reset, or is someone else's; /verify shows the new safety number",
                 whose(&device.user_id),
                 device.device_id
             ),
-            News::Gone(device) => format!("{} device {} is gone", whose(&device.user_id), device.device_id),
+            News::Gone(device) => format!("{} device {} was removed", whose(&device.user_id), device.device_id),
             News::NotBelieved(device, why) => {
-                format!("{} device {} is sent nothing: {why}", whose(&device.user_id), device.device_id)
+                format!("{} device {} will not receive messages: {why}", whose(&device.user_id), device.device_id)
             }
             News::Joined(user) => {
-                format!("{} is here now, and reads what is written from now on", self.names.of(user))
+                format!("{} is now a participant and can read new messages", self.names.of(user))
             }
         })
     }
@@ -315,15 +315,15 @@ impl View {
     /// Somebody's device could not read messages of this one.
     #[must_use]
     pub fn requested(&self, by: &UserId, count: usize, is_held: bool) -> String {
-        let who = if *by == self.me { "another device of yours".into() } else { self.names.of(by).to_owned() };
+        let who = if *by == self.me { "one of your devices".into() } else { self.names.of(by).to_owned() };
         let messages = if count == 1 { "a message".to_owned() } else { format!("{count} messages") };
         self.notice(&if is_held {
             format!(
-                "{who} could not read {messages} of yours, and has other keys than /verify showed you: compare the new \
-                 number, then /resend sends them again"
+                "{who} could not decrypt {messages} from you, and the keys have changed since you ran /verify: \
+                 compare the new safety number, then type /resend"
             )
         } else {
-            format!("{who} could not read {messages} of yours: sent again")
+            format!("{who} could not decrypt {messages} from you: resent")
         })
     }
 
@@ -331,8 +331,8 @@ impl View {
     #[must_use]
     pub fn readable_now(&self, count: usize) -> String {
         self.notice(&match count {
-            1 => "a message that could not be decrypted can be read now:".to_owned(),
-            _ => format!("{count} messages that could not be decrypted can be read now:"),
+            1 => "a previously unreadable message was decrypted:".to_owned(),
+            _ => format!("{count} previously unreadable messages were decrypted:"),
         })
     }
 
@@ -345,7 +345,7 @@ impl View {
         let devices = if devices == 1 { "1 device".to_owned() } else { format!("{devices} devices") };
         let groups: Vec<&str> = number.split(' ').collect();
         let rows: Vec<String> = groups.chunks(6).map(|row| format!("    {}", row.join(" "))).collect();
-        format!("  {name}, {devices}: {user} sees the same number if nobody sits between you\n{}", rows.join("\n"))
+        format!("  {name}, {devices}: {user} sees the same number unless the chat is intercepted\n{}", rows.join("\n"))
     }
 
     /// Somebody's devices.
@@ -361,9 +361,9 @@ impl View {
         for device in devices {
             let id = &device.device_id;
             let what = match known.iter().find(|(known, _)| known == id) {
-                _ if own == Some(id) => ", this one",
+                _ if own == Some(id) => ", this device",
                 Some(_) => "",
-                None => ", not met yet",
+                None => ", no messages exchanged yet",
             };
             let since =
                 self.clock.read(&device.updated_at).map_or(String::new(), |(date, _)| format!(", since {}", day(date)));
@@ -430,9 +430,9 @@ impl View {
             |time: &Option<String>| time.as_deref().map_or(String::new(), |t| format!(" at {}", self.clock.minute(t)));
         match recipient.state.as_str() {
             "READ" => format!("; ✓✓ read your last message{}", at(&recipient.read_at)),
-            "DELIVERED" => format!("; ✓ has your last message{}", at(&recipient.delivered_at)),
+            "DELIVERED" => format!("; ✓ received your last message{}", at(&recipient.delivered_at)),
             "FAILED" => "; ✗ your last message did not reach them".into(),
-            _ => "; · your last message is on its way".into(),
+            _ => "; · your last message is not delivered yet".into(),
         }
     }
 
@@ -517,7 +517,7 @@ mod tests {
         let view = view();
         assert_eq!(view.waiting("hi\nthere"), "  ... you: hi\n        there (waiting to be sent)");
         assert_eq!(view.unsent("hi", false, "no"), "-- not sent: “hi”: no");
-        assert_eq!(view.unsent("\x1b[2J", true, "who knows"), "-- perhaps not sent: “\u{fffd}[2J”: who knows");
+        assert_eq!(view.unsent("\x1b[2J", true, "who knows"), "-- possibly not sent: “\u{fffd}[2J”: who knows");
     }
 
     #[test]
@@ -542,7 +542,7 @@ mod tests {
         let mut shown = |kind, text: &str| view.record(&Record { kind, ..message(2, "bob", text) });
         assert_eq!(shown(RecordKind::Plain, "hi"), "10:30 bob: hi (not encrypted)");
         assert_eq!(shown(RecordKind::Unreadable, "no\x07 key"), "10:30 bob: (cannot be decrypted: no\u{fffd} key)");
-        assert_eq!(shown(RecordKind::Absent, ""), "10:30 bob: (nothing for this device)");
+        assert_eq!(shown(RecordKind::Absent, ""), "10:30 bob: (not sent to this device)");
         assert_eq!(shown(RecordKind::Deleted, ""), "10:30 bob: (deleted)");
         assert_eq!(shown(RecordKind::Expired, ""), "10:30 bob: (disappeared)");
         let reactions = vec![RecordReaction { emoji: "+".into(), by: user("alice") }];
@@ -558,8 +558,8 @@ mod tests {
         let plain = Record { kind: RecordKind::Plain, ..after.clone() };
         assert_eq!(view.edited(&before, &plain), "-- bob changed “helo” to “hello”, not encrypted");
         let gone = |kind| view.gone(&before, &Record { kind, ..after.clone() });
-        assert_eq!(gone(RecordKind::Deleted), "-- bob deleted the message of 10:30");
-        assert_eq!(gone(RecordKind::Expired), "-- a message of bob, of 10:30, has disappeared");
+        assert_eq!(gone(RecordKind::Deleted), "-- bob deleted the message sent at 10:30");
+        assert_eq!(gone(RecordKind::Expired), "-- the message from bob at 10:30 has disappeared");
         let reaction = |op: &str| ReactionFrame {
             thread_id: ThreadId([1; 16]),
             id: MessageId(1),
@@ -568,7 +568,7 @@ mod tests {
             op: op.into(),
         };
         assert_eq!(view.reaction(&after, &reaction("added")), "-- you: \u{fffd}+ on “hello”");
-        assert_eq!(view.reaction(&after, &reaction("removed")), "-- you took \u{fffd}+ off “hello”");
+        assert_eq!(view.reaction(&after, &reaction("removed")), "-- you removed \u{fffd}+ from “hello”");
     }
 
     #[test]
@@ -588,10 +588,10 @@ mod tests {
             last_seen: last_seen.map(str::to_owned),
         };
         assert_eq!(view.presence(&there("offline", None)), None, "nobody missed them");
-        assert_eq!(view.presence(&there("online", None)).as_deref(), Some("-- bob is here"));
+        assert_eq!(view.presence(&there("online", None)).as_deref(), Some("-- bob is online"));
         assert_eq!(view.presence(&there("online", None)), None);
         let at = Some("2030-01-01T10:31:00Z");
-        assert_eq!(view.presence(&there("offline", at)).as_deref(), Some("-- bob has gone, last seen 10:31"));
+        assert_eq!(view.presence(&there("offline", at)).as_deref(), Some("-- bob is offline, last seen 10:31"));
     }
 
     #[test]

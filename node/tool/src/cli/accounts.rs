@@ -8,8 +8,8 @@ use super::people::{self, PersonArgs};
 use super::{CliError, Output};
 use clap::{Args, ValueEnum};
 use http::Method;
+use messenger_base::operator_api::{AccountCode, AccountList, AccountRow, Invitation, UserDeleted};
 use messenger_client::Call;
-use messenger_node::operator_api::{AccountCode, AccountList, AccountRow, Invitation, UserDeleted};
 use serde_json::json;
 use serde_json::value::RawValue;
 use std::fmt::Write;
@@ -20,61 +20,57 @@ Examples:
   messenger user list
   messenger user list --output json | jq -r .username";
 
-pub(super) const CREATE_EXAMPLES: &str = "\
-Examples:
+pub(super) const CREATE_EXAMPLES: &str = "Examples:
   messenger user create ann --name 'Ann Smith' --email ann@example.com
   messenger user create root --role admin
   messenger user create helper --name Helper --bot
 
-It prints a code, by which the person chooses a password: `messenger login ann --code CODE`, or in an app.";
+Prints a one-time code that the user needs to set a password, in an app or with `messenger login ann --code CODE`.";
 
 pub(super) const ROLE_EXAMPLES: &str = "\
 Examples:
   messenger user role ann moderator
   messenger user role ann user";
 
-pub(super) const INVITE_EXAMPLES: &str = "\
-Examples:
+pub(super) const INVITE_EXAMPLES: &str = "Examples:
   messenger user invite
   messenger user invite --valid 1d
 
-Whoever has it can make one account: `messenger login ann --register --invitation INVITATION`, or in an app.";
+An invitation registers one account, in an app or with `messenger login ann --register --invitation INVITATION`.";
 
-pub(super) const RESET_EXAMPLES: &str = "\
-Examples:
+pub(super) const RESET_EXAMPLES: &str = "Examples:
   messenger user reset ann
   messenger user reset ann@example.com
 
-It prints a code, good for an hour, by which the person chooses another password: `messenger login ann --code CODE`.";
+Prints a code that is valid for one hour. The user sets a new password with `messenger login ann --code CODE`.";
 
-pub(super) const DELETE_EXAMPLES: &str = "\
-Examples:
+pub(super) const DELETE_EXAMPLES: &str = "Examples:
   messenger user delete ann
   messenger user delete ann@example.com --erase-messages
   messenger user delete --id 'auth0_5f7c8ec7'
 
-It can't be taken back. Messages are kept, without a name on them, unless --erase-messages is given.";
+Deletion cannot be undone. The user's messages are kept, without the user's name, unless --erase-messages is given.";
 
 /// Accounts asked for at a time.
 const PAGE: u32 = 200;
 
 #[derive(Debug, Args)]
 pub(super) struct ListArgs {
-    /// Print for people, or one JSON object a line
+    /// Output format; json prints one object per line
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
     admin: AdminArgs,
 }
 
-/// What somebody may do on the whole cluster.
+/// A cluster-wide role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Role {
-    /// What everybody may
+    /// No additional permissions
     User,
-    /// See reports, delete messages, suspend
+    /// Can view reports, delete messages and suspend users
     Moderator,
-    /// And give roles
+    /// Can moderate and assign roles
     Admin,
 }
 
@@ -90,18 +86,18 @@ impl Role {
 
 #[derive(Debug, Args)]
 pub(super) struct CreateArgs {
-    /// What others will call the account
+    /// Username of the new account
     username: String,
-    /// A name for others to read
+    /// Display name
     #[arg(long)]
     name: Option<String>,
-    /// Where codes go that reset a forgotten password
+    /// Email address for password reset codes
     #[arg(long)]
     email: Option<String>,
-    /// What it may do on the whole cluster
+    /// Cluster-wide role
     #[arg(long, value_enum, default_value = "user")]
     role: Role,
-    /// A program's, which has no password: `messenger key create` lets it in
+    /// Create a bot account, which has no password and authenticates with a key from `messenger key create`
     #[arg(long, conflicts_with_all = ["email", "role"])]
     bot: bool,
     #[command(flatten)]
@@ -110,9 +106,9 @@ pub(super) struct CreateArgs {
 
 #[derive(Debug, Args)]
 pub(super) struct RoleArgs {
-    /// A username, an email address or a user id
+    /// Username, email address or user id
     account: String,
-    /// What it may do from now on; tokens that are out say so within minutes
+    /// New role; the user's access tokens reflect it within minutes
     #[arg(value_enum)]
     role: Role,
     #[command(flatten)]
@@ -121,7 +117,7 @@ pub(super) struct RoleArgs {
 
 #[derive(Debug, Args)]
 pub(super) struct InviteArgs {
-    /// For how long: a number and its unit, one of s, m, h and d, as 12h or 7d
+    /// Validity period: a number with the unit s, m, h or d, such as 12h or 7d
     #[arg(long, default_value = "7d", value_parser = super::token::ttl)]
     valid: Duration,
     #[command(flatten)]
@@ -130,7 +126,7 @@ pub(super) struct InviteArgs {
 
 #[derive(Debug, Args)]
 pub(super) struct ResetArgs {
-    /// A username, an email address or a user id
+    /// Username, email address or user id
     account: String,
     #[command(flatten)]
     admin: AdminArgs,
@@ -140,7 +136,7 @@ pub(super) struct ResetArgs {
 pub(super) struct DeleteArgs {
     #[command(flatten)]
     person: PersonArgs,
-    /// Erase the user's messages as well
+    /// Also erase the user's messages
     #[arg(long)]
     erase_messages: bool,
     #[command(flatten)]
@@ -183,7 +179,7 @@ pub(super) async fn list(args: &ListArgs) -> Result<(), CliError> {
 
 fn table(rows: &[AccountRow]) -> String {
     if rows.is_empty() {
-        return "no accounts: `messenger user create NAME` makes one\n".into();
+        return "no accounts; create one with `messenger user create NAME`\n".into();
     }
     let width = |of: fn(&AccountRow) -> usize| rows.iter().map(of).max().unwrap_or(0);
     let name = |row: &AccountRow| row.username.clone().unwrap_or_default();
@@ -209,12 +205,12 @@ pub(super) async fn create(args: &CreateArgs) -> Result<(), CliError> {
     let made: AccountCode = admin.ask(&post("/admin/accounts".into(), &body)).await?.read()?;
     if *bot {
         outln!("{}", made.user_id);
-        eprintln!("made {username}; `messenger key create --user {username}` makes a key for it");
+        eprintln!("created {username}; create an API key for it with `messenger key create --user {username}`");
         return Ok(());
     }
     outln!("{}", made.code);
     eprintln!(
-        "made {username}, who is {} in threads; the code above is good for an hour, to choose a password with",
+        "created {username} with user id {}; the code above sets the password and is valid for one hour",
         made.user_id
     );
     Ok(())
@@ -224,7 +220,7 @@ pub(super) async fn role(args: &RoleArgs) -> Result<(), CliError> {
     let (person, login) = people::account(&args.admin, &args.account).await?;
     let call = post(path_of(&login, "role"), &json!({ "role": args.role.name() }));
     let row: AccountRow = args.admin.ask(&call).await?.read()?;
-    outln!("{person} is {} now", row.role);
+    outln!("{person} now has the role {}", row.role);
     Ok(())
 }
 
@@ -232,7 +228,7 @@ pub(super) async fn invite(args: &InviteArgs) -> Result<(), CliError> {
     let call = post("/admin/invitations".into(), &json!({ "seconds": args.valid.as_secs() }));
     let Invitation { invitation, expires_at } = args.admin.ask(&call).await?.read()?;
     outln!("{invitation}");
-    eprintln!("it makes one account, until {expires_at}");
+    eprintln!("the invitation is valid for one account and expires at {expires_at}");
     Ok(())
 }
 
@@ -240,7 +236,7 @@ pub(super) async fn reset(args: &ResetArgs) -> Result<(), CliError> {
     let (person, login) = people::account(&args.admin, &args.account).await?;
     let code: AccountCode = args.admin.ask(&post(path_of(&login, "reset"), &json!({}))).await?.read()?;
     outln!("{}", code.code);
-    eprintln!("it is for {person}, good for an hour, once; give it to nobody else");
+    eprintln!("the code is for {person} and can be used once within one hour; do not share it with anyone else");
     Ok(())
 }
 
@@ -248,9 +244,10 @@ pub(super) async fn delete(args: &DeleteArgs) -> Result<(), CliError> {
     let person = args.person.find_the_only(&args.admin).await?;
     let call = post(format!("/admin/users/{}/delete", person.id), &json!({ "erase_messages": args.erase_messages }));
     let _: UserDeleted = args.admin.ask(&call).await?.read()?;
-    outln!("{person} is deleted");
+    outln!("deleted {person}");
     eprintln!(
-        "it is signed out everywhere; its threads are told and its data erased within minutes (messenger jobs list)"
+        "the user is signed out on all devices; their threads are notified and their data is erased within \
+         minutes (see `messenger jobs list`)"
     );
     Ok(())
 }

@@ -7,35 +7,33 @@ use super::operators::{AdminArgs, Query};
 use super::{CliError, Output};
 use clap::{Args, Subcommand};
 use http::Method;
+use messenger_base::operator_api::{AppDeleted, AppList, AppMade, AppRequest, AppRow};
 use messenger_client::Call;
-use messenger_node::operator_api::{AppDeleted, AppList, AppMade, AppRequest, AppRow};
 use messenger_proto::app::AppId;
 use serde_json::value::RawValue;
 use std::fmt::Write;
 
-const CREATE_EXAMPLES: &str = "\
-Examples:
+const CREATE_EXAMPLES: &str = "Examples:
   messenger app create Calendar --redirect-uri https://calendar.example/chat --scopes chat.read,chat.write
   messenger app create 'Desktop client' --public --redirect-uri http://127.0.0.1/ --scopes chat.read
   messenger app create Weather --scopes chat.write
 
-It prints the client_id, and below it the client_secret, which is never shown again.";
+Prints the client_id and, on the next line, the client_secret. The secret is shown only once.";
 
 const LIST_EXAMPLES: &str = "\
 Examples:
   messenger app list
   messenger app list --output json | jq -r .client_id";
 
-const DELETE_EXAMPLES: &str = "\
-Examples:
+const DELETE_EXAMPLES: &str = "Examples:
   messenger app delete app-52be1788e8df268ab8e3310014473595
 
-Tokens that people's apps have run out within minutes, and they get no others.";
+Access tokens already issued to the app expire within minutes, and no new ones are issued.";
 
 /// Apps asked for at a time.
 const PAGE: u32 = 200;
 
-/// Register, list and delete apps of third parties (OAuth 2.0)
+/// Register, list and delete third-party apps (OAuth 2.0)
 #[derive(Debug, Args)]
 pub struct AppArgs {
     #[command(subcommand)]
@@ -57,15 +55,15 @@ enum AppCommand {
 
 #[derive(Debug, Args)]
 struct CreateArgs {
-    /// What people read who are asked to let it in
+    /// App name shown to users on the consent page
     name: String,
-    /// Where people are sent back to; several with commas. Of this machine any port is meant
+    /// Allowed redirect URIs, comma-separated; a loopback URI matches any port
     #[arg(long, value_name = "URI", value_delimiter = ',')]
     redirect_uri: Vec<String>,
-    /// What it may ask for: chat.read, chat.write
+    /// Scopes that the app can request: chat.read, chat.write
     #[arg(long, value_delimiter = ',', required = true)]
     scopes: Vec<String>,
-    /// It runs on people's devices or in a page, and can keep no secret
+    /// Register a public client, which runs on users' devices or in a browser and has no secret
     #[arg(long)]
     public: bool,
     #[command(flatten)]
@@ -74,7 +72,7 @@ struct CreateArgs {
 
 #[derive(Debug, Args)]
 struct ListArgs {
-    /// Print for people, or one JSON object a line
+    /// Output format; json prints one object per line
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -83,7 +81,7 @@ struct ListArgs {
 
 #[derive(Debug, Args)]
 struct DeleteArgs {
-    /// The app, as `messenger app list` names it
+    /// Client id, as shown by `messenger app list`
     client_id: AppId,
     #[command(flatten)]
     admin: AdminArgs,
@@ -100,7 +98,7 @@ pub async fn run(args: AppArgs) -> Result<(), CliError> {
         AppCommand::Delete(DeleteArgs { client_id, admin }) => {
             let call = Call::new(Method::POST, format!("/admin/apps/{client_id}/delete")).body("{}");
             let deleted: AppDeleted = admin.ask(&call).await?.read()?;
-            outln!("{} is deleted", deleted.client_id);
+            outln!("deleted {}", deleted.client_id);
             Ok(())
         }
     }
@@ -113,7 +111,7 @@ async fn create(CreateArgs { name, redirect_uri, scopes, public, admin }: Create
     outln!("{}", made.client_id);
     if let Some(secret) = made.client_secret {
         outln!("{}", secret.0);
-        eprintln!("the first line is the client_id, the second the client_secret, which is never shown again");
+        eprintln!("the first line is the client_id; the second is the client_secret, which is shown only once");
     }
     Ok(())
 }
@@ -144,16 +142,16 @@ async fn list(args: &ListArgs) -> Result<(), CliError> {
 
 fn table(rows: &[AppRow]) -> String {
     if rows.is_empty() {
-        return "no apps: `messenger app create` registers one\n".into();
+        return "no apps; register one with `messenger app create`\n".into();
     }
     let mut text = String::new();
     for row in rows {
         let kind = if row.confidential { "" } else { "  (public)" };
         let scopes = row.scopes.join(" ");
         // Writing to a String cannot fail.
-        let _ = writeln!(text, "{}  {}{kind}\n  may ask for {scopes}", row.client_id, row.name);
+        let _ = writeln!(text, "{}  {}{kind}\n  scopes: {scopes}", row.client_id, row.name);
         for uri in &row.redirect_uris {
-            let _ = writeln!(text, "  sends people to {uri}");
+            let _ = writeln!(text, "  redirect URI: {uri}");
         }
     }
     text
@@ -168,6 +166,9 @@ mod tests {
         let row = r#"{"client_id":"app-1","name":"Cal","redirect_uris":["https://cal.example/"],"scopes":["chat.read"],
             "confidential":false,"created_at":"2026-05-30T17:42:11.000Z"}"#;
         let text = table(&[serde_json::from_str(row).unwrap()]);
-        assert!(text.starts_with("app-1  Cal  (public)\n") && text.ends_with("to https://cal.example/\n"), "{text}");
+        assert!(
+            text.starts_with("app-1  Cal  (public)\n") && text.ends_with("redirect URI: https://cal.example/\n"),
+            "{text}"
+        );
     }
 }

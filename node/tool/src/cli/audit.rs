@@ -7,12 +7,12 @@ use super::operators::{AdminArgs, PARTIAL, Query, warn_of_silence, when};
 use super::people::{Usernames, filtered};
 use super::{CliError, Output};
 use clap::{Args, Subcommand};
+use messenger_base::operator_api::AuditRecords;
 use messenger_client::Call;
-use messenger_node::audit::record::{Chain, parse_chain};
-use messenger_node::audit::segment::Stream;
-use messenger_node::audit::verify::{Found, verify_with};
-use messenger_node::operator_api::AuditRecords;
 use messenger_proto::ids::{DeviceId, MessageId, ThreadId};
+use messenger_service::audit::record::{Chain, parse_chain};
+use messenger_service::audit::segment::Stream;
+use messenger_service::audit::verify::{Found, verify_with};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::fmt::Write;
@@ -33,7 +33,7 @@ Examples:
 /// Rows asked for at a time.
 const PAGE: u64 = 200;
 
-/// See who wrote what, when and from where; never what was said
+/// Query the audit log: who made each write, when and from where (never message content)
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{PARTIAL}"), args_conflicts_with_subcommands = true)]
 pub struct AuditArgs {
@@ -50,60 +50,60 @@ enum AuditCommand {
 
 #[derive(Debug, Args)]
 struct ListArgs {
-    /// From when on: a time, or how long ago, as 15m, 24h or 7d
+    /// Start time: a timestamp, or an age such as 15m, 24h or 7d
     #[arg(long, value_name = "TIME", value_parser = when)]
     since: Option<String>,
-    /// Until when, exclusive
+    /// End time (exclusive)
     #[arg(long, value_name = "TIME", value_parser = when)]
     until: Option<String>,
-    /// Who wrote, or was written about: a username, an email address or a user id
+    /// Filter by acting or target user: a username, email address or user id
     #[arg(long)]
     user: Option<String>,
-    /// By which device, or about which
+    /// Filter by acting or target device
     #[arg(long)]
     device: Option<DeviceId>,
-    /// In which thread
+    /// Filter by thread
     #[arg(long, value_name = "ID")]
     thread: Option<ThreadId>,
-    /// About which message
+    /// Filter by message
     #[arg(long, value_name = "ID")]
     message: Option<MessageId>,
-    /// From where
+    /// Filter by client IP address
     #[arg(long)]
     address: Option<std::net::IpAddr>,
-    /// With which HTTP status, as 403
+    /// Filter by HTTP status, such as 403
     #[arg(long, value_name = "STATUS", value_parser = http_status)]
     status: Option<u16>,
-    /// Under which trace id
+    /// Filter by trace id
     #[arg(long, value_name = "TRACE")]
     trace: Option<String>,
-    /// How many at most, oldest first; at least 1
+    /// Maximum number of results, oldest first; at least 1
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..))]
     limit: u64,
-    /// Print for people, or one JSON object a line
+    /// Output format; json prints one object per line
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
     admin: AdminArgs,
 }
 
-/// Check that a node's audit files are as they were written
+/// Verify that a node's audit files have not been modified
 #[derive(Debug, Args)]
 #[command(after_help = VERIFY_EXAMPLES)]
 struct VerifyArgs {
-    /// The node's data directory, or `audit` within it
+    /// The node's data directory, or its `audit` subdirectory
     dir: PathBuf,
-    /// An end that was noted elsewhere, as `ends` of GET /admin/audit tells it: that record must be there unchanged
+    /// A checkpoint saved earlier from `ends` of GET /admin/audit; that record must be present and unchanged
     #[arg(long, value_name = "LOG:N:CHAIN", value_parser = end)]
     end: Vec<(Stream, u64, Chain)>,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
 }
 
 fn http_status(text: &str) -> Result<u16, String> {
     let status = text.parse().ok().filter(|status| (100..=599).contains(status));
-    status.ok_or_else(|| "an HTTP status is expected: 100 to 599".to_owned())
+    status.ok_or_else(|| "expected an HTTP status from 100 to 599".to_owned())
 }
 
 fn end(text: &str) -> Result<(Stream, u64, Chain), String> {
@@ -113,7 +113,7 @@ fn end(text: &str) -> Result<(Stream, u64, Chain), String> {
     let read = || Some((stream?, n?.parse().ok()?, parse_chain(chain?)?));
     read()
         .filter(|_| parts.next().is_none())
-        .ok_or_else(|| format!("{text:?} is not like writes:4711:9f86…, or refused:…"))
+        .ok_or_else(|| format!("invalid checkpoint {text:?}: expected writes:4711:9f86… or refused:…"))
 }
 
 /// Runs the command.
@@ -168,7 +168,7 @@ async fn list(args: &ListArgs) -> Result<(), CliError> {
     silent.dedup();
     warn_of_silence("nodes", &silent);
     if cursor.is_some() {
-        eprintln!("messenger: there is more; see --limit");
+        eprintln!("messenger: more results are available; increase --limit");
     }
     Ok(())
 }
@@ -225,11 +225,11 @@ fn line(record: &Value, usernames: &Usernames) -> String {
 }
 
 fn check(args: &VerifyArgs) -> Result<(), CliError> {
-    let within = messenger_node::audit::directory(&args.dir);
+    let within = messenger_service::audit::directory(&args.dir);
     let dir = if within.is_dir() { within } else { args.dir.clone() };
     let found = verify_with(&dir, &args.end).map_err(|e| CliError::Failed(format!("{}: {e}", dir.display())))?;
     if found.logs.is_empty() {
-        return Err(CliError::Usage(format!("{} holds no audit log", dir.display())));
+        return Err(CliError::Usage(format!("no audit log found in {}", dir.display())));
     }
     match args.output {
         Output::Text => out!("{}", render(&found)),
@@ -238,7 +238,7 @@ fn check(args: &VerifyArgs) -> Result<(), CliError> {
     if found.problems.is_empty() {
         return Ok(());
     }
-    Err(CliError::CorruptData(format!("{} is not as it was written", dir.display())))
+    Err(CliError::CorruptData(format!("the audit log in {} failed verification", dir.display())))
 }
 
 fn render(found: &Found) -> String {
@@ -250,7 +250,7 @@ fn render(found: &Found) -> String {
             log.log, log.segments, log.first, log.last, log.log, log.last, log.chain
         );
     }
-    for (what, lines) in [("wrong", &found.problems), ("note", &found.remarks)] {
+    for (what, lines) in [("problem", &found.problems), ("note", &found.remarks)] {
         for line in lines {
             let _ = writeln!(text, "{what}: {line}");
         }

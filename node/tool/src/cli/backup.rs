@@ -13,44 +13,42 @@ pub use create::{Made, create};
 use super::operators::AdminArgs;
 use super::{CliError, Output, terminal};
 use clap::{Args, Subcommand};
-use messenger_node::api::time::Rfc3339;
-use messenger_node::backup::manifest::Manifest;
-use messenger_node::backup::{BackupStore, BackupStoreError, Verified, fresh_id, prune, verify};
-use messenger_node::media::Media;
+use messenger_base::api::time::Rfc3339;
 use messenger_proto::ids::{BackupId, Millis};
+use messenger_service::backup::manifest::Manifest;
+use messenger_service::backup::{BackupStore, BackupStoreError, Verified, fresh_id, prune, verify};
+use messenger_service::media::Media;
 use nix::sys::stat::{Mode, umask};
 use serde_json::json;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
-const CREATE_EXAMPLES: &str = "\
-Examples:
+const CREATE_EXAMPLES: &str = "Examples:
   messenger backup create /var/backups/messenger
   AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=… messenger backup create s3://bucket/messenger
   AWS_ENDPOINT=http://10.0.0.9:9000 messenger backup create s3://bucket/messenger
 
-The cluster goes on meanwhile. Only what changed since earlier backups is read and written. Run it where the admin_addr of every node
-can be reached. The backup holds the cluster's secret and who writes to whom: keep it as safe as the nodes' disks.";
+The cluster keeps serving requests during the backup. Only data that changed since earlier backups is read and
+written. Run the command on a host that can reach the admin_addr of every node. A backup contains the cluster's
+secret and message metadata (who writes to whom), so protect it like the nodes' disks.";
 
 const LIST_EXAMPLES: &str = "\
 Examples:
   messenger backup list /var/backups/messenger
   messenger backup list s3://bucket/messenger --output json";
 
-const VERIFY_EXAMPLES: &str = "\
-Examples:
+const VERIFY_EXAMPLES: &str = "Examples:
   messenger backup verify /var/backups/messenger
   messenger backup verify s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
   messenger backup verify /var/backups/messenger --media s3://chat-files/prod
 
-Reads all of a backup, the newest if none is named, and names what is damaged or missing.";
+Reads the entire backup (the newest by default) and lists damaged or missing data.";
 
-const PRUNE_EXAMPLES: &str = "\
-Examples:
+const PRUNE_EXAMPLES: &str = "Examples:
   messenger backup prune /var/backups/messenger --keep 14
 
-Also takes away what backups left behind that did not come to an end. Refused while one is being made.";
+Also deletes data left by incomplete backups. Fails while a backup is in progress.";
 
-/// Make backups of a cluster, and look after them
+/// Create, list, verify and prune backups
 #[derive(Debug, Args)]
 pub struct BackupArgs {
     #[command(subcommand)]
@@ -59,30 +57,30 @@ pub struct BackupArgs {
 
 #[derive(Debug, Subcommand)]
 enum BackupCommand {
-    /// Back up a cluster that runs
+    /// Back up a running cluster
     #[command(after_help = CREATE_EXAMPLES)]
     Create(CreateArgs),
-    /// Show the backups there are
+    /// List backups
     #[command(after_help = LIST_EXAMPLES)]
     List(ListArgs),
-    /// See whether a backup is whole
+    /// Verify the integrity of a backup
     #[command(after_help = VERIFY_EXAMPLES)]
     Verify(VerifyArgs),
-    /// Keep the newest backups, and let the others go
+    /// Delete all but the newest backups
     #[command(after_help = PRUNE_EXAMPLES)]
     Prune(PruneArgs),
 }
 
 const PLACE_HELP: &str =
-    "Where backups are kept: a directory, or s3://BUCKET/PREFIX with credentials from AWS_* in the environment";
+    "Backup location: a directory, or s3://BUCKET/PREFIX with credentials from the AWS_* environment variables";
 
-/// Where backups are kept.
+/// The backup location.
 #[derive(Debug, Clone, Args)]
 pub(super) struct PlaceArgs {
-    /// Where backups are kept
+    /// Backup location
     #[arg(value_name = "PLACE", env = "MESSENGER_BACKUPS", help = PLACE_HELP)]
     pub(super) place: String,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     pub(super) output: Output,
 }
@@ -91,7 +89,7 @@ pub(super) struct PlaceArgs {
 struct CreateArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// Read everything anew, and not only what changed since the last backup
+    /// Read all data, not only the changes since the last backup
     #[arg(long)]
     full: bool,
     #[command(flatten)]
@@ -108,10 +106,10 @@ struct ListArgs {
 struct VerifyArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// Which, if not the newest
+    /// Backup id [default: the newest backup]
     #[arg(long, value_name = "ID")]
     backup: Option<BackupId>,
-    /// Look for the photos and files of its messages, too: where nodes keep them (`media.place`)
+    /// Also check that the backup's photos and files exist in this media location (`media.place`)
     #[arg(long, value_name = "PLACE")]
     media: Option<String>,
 }
@@ -120,7 +118,7 @@ struct VerifyArgs {
 struct PruneArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// How many to keep
+    /// Number of backups to keep
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     keep: u32,
 }
@@ -156,7 +154,7 @@ pub async fn run(args: BackupArgs) -> Result<(), CliError> {
 async fn interrupted() -> CliError {
     // Only a system that has no signals fails here.
     let _ = tokio::signal::ctrl_c().await;
-    CliError::Failed("interrupted: the next backup goes on from here".into())
+    CliError::Failed("interrupted; the next backup resumes from this point".into())
 }
 
 async fn make(args: &CreateArgs) -> Result<(), CliError> {
@@ -172,7 +170,7 @@ async fn make(args: &CreateArgs) -> Result<(), CliError> {
             outln!("{row}");
         }
         Output::Text => {
-            outln!("{}, {} of it new, in {seconds:.1} s", line(&manifest), size(written));
+            outln!("{}, {} new, in {seconds:.1} s", line(&manifest), size(written));
         }
     }
     Ok(())
@@ -184,7 +182,7 @@ pub(super) async fn chosen(store: &BackupStore, backup: Option<BackupId>) -> Res
         Some(backup) => Some(backup),
         None => store.backups().await?.pop(),
     };
-    let none = || CliError::Usage(format!("there is no backup in {store}"));
+    let none = || CliError::Usage(format!("no backup found in {store}"));
     Ok(store.manifest(newest.ok_or_else(none)?).await?)
 }
 
@@ -228,26 +226,28 @@ async fn check(args: &VerifyArgs) -> Result<(), CliError> {
     }
     if !faults.is_empty() {
         return Err(CliError::CorruptData(format!(
-            "backup {} can't be restored: {} chunks are damaged or missing. Delete those that are damaged: the next backup writes \
-             anew what the cluster still has",
+            "backup {} cannot be restored: {} chunks are damaged or missing. Delete the damaged chunks; the next \
+             backup rewrites the data that the cluster still has",
             manifest.backup_id,
             faults.len()
         )));
     }
     if !missing_files.is_empty() {
         return Err(CliError::CorruptData(format!(
-            "backup {} can be restored, but {} of its {files} photos and files are missing: they were deleted since, or lost",
+            "backup {} can be restored, but {} of its {files} photos and files are missing: they were deleted \
+             after the backup, or lost",
             manifest.backup_id,
             missing_files.len()
         )));
     }
     if args.place.output == Output::Text {
-        outln!("{}: whole", line(&manifest));
+        outln!("{}: intact", line(&manifest));
         match media {
-            Some(_) => outln!("its {files} photos and files are there, {}", size(file_bytes)),
+            Some(_) => outln!("all {files} photos and files are present, {}", size(file_bytes)),
             None if files > 0 => {
                 outln!(
-                    "it needs {files} photos and files, {}, which are kept elsewhere: --media PLACE looks for them",
+                    "the backup references {files} photos and files, {}, which are stored separately; check them \
+                     with --media PLACE",
                     size(file_bytes)
                 );
             }
@@ -265,14 +265,14 @@ async fn let_go(args: &PruneArgs) -> Result<(), CliError> {
     match args.place.output {
         Output::Json => outln!("{}", json!({ "backups": backups, "chunks": pruned.chunks, "bytes": pruned.bytes })),
         Output::Text => {
-            outln!("{} backups went, with {} chunks, {}", backups.len(), pruned.chunks, size(pruned.bytes));
+            outln!("deleted {} backups and {} chunks, {}", backups.len(), pruned.chunks, size(pruned.bytes));
         }
     }
     Ok(())
 }
 
 fn sums(manifest: &Manifest) -> (u64, u64) {
-    let of = |sum: (u64, u64), shard: &messenger_node::backup::manifest::ShardEntry| {
+    let of = |sum: (u64, u64), shard: &messenger_service::backup::manifest::ShardEntry| {
         (sum.0 + shard.rows, sum.1 + shard.bytes)
     };
     manifest.shards.iter().fold((0, 0), of)

@@ -53,7 +53,7 @@ Examples:
   messenger bench etcd --clients 64 --output json >> runs.jsonl
   messenger bench compare runs.jsonl";
 
-/// Measure a running cluster
+/// Benchmark a running cluster
 #[derive(Debug, Args)]
 pub struct BenchArgs {
     #[command(subcommand)]
@@ -76,27 +76,27 @@ enum BenchCommand {
     Compare(CompareArgs),
 }
 
-/// How a load reaches the cluster.
+/// The transport used to send messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Transport {
     /// One keep-alive connection per client
     Rest,
-    /// One realtime socket per client
+    /// One realtime WebSocket per client
     Socket,
 }
 
 #[derive(Debug, Args)]
 struct Window {
-    /// How long to measure: a number of s, m or h
+    /// Measurement duration: a number with the unit s, m or h
     #[arg(long, default_value = "10s", value_parser = duration)]
     seconds: Duration,
-    /// How long to run before that
+    /// Warm-up duration before the measurement
     #[arg(long, default_value = "2s", value_parser = duration)]
     warmup: Duration,
-    /// How long to wait until every node is ready
+    /// Maximum time to wait for all nodes to be ready
     #[arg(long, default_value = "30s", value_parser = duration)]
     wait: Duration,
-    /// Print for people or, one object a line, for programs
+    /// Output format; json prints one object per line
     #[arg(long, value_enum, default_value_t)]
     output: Output,
 }
@@ -107,23 +107,23 @@ impl Window {
     }
 }
 
-/// Closed-loop senders: acked messages a second, and how long each takes
+/// Measure send throughput and latency with closed-loop senders
 #[derive(Debug, Args)]
 #[command(after_help = SEND_EXAMPLES)]
 pub struct SendArgs {
-    /// Senders, each waiting for its ack; a list with commas runs one after the other
+    /// Number of senders, each waiting for its ack; comma-separated values run in sequence
     #[arg(long, default_value = "64", value_delimiter = ',', value_parser = clients)]
     clients: Vec<usize>,
-    /// Threads they write to, spread over the shards [default: one per client]
+    /// Number of threads to send to, spread over the shards [default: one per client]
     #[arg(long)]
     threads: Option<usize>,
-    /// Bytes of a message
+    /// Message size in bytes
     #[arg(long, default_value_t = 256, value_parser = payload)]
     payload: usize,
-    /// How they send; a list with commas runs one after the other
+    /// Transport; comma-separated values run in sequence
     #[arg(long, value_enum, default_value = "rest", value_delimiter = ',')]
     transport: Vec<Transport>,
-    /// Messages that each sender has under way over its socket; one at a time by REST
+    /// Messages in flight per sender over a socket; REST always has one
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=256))]
     in_flight: u16,
     #[command(flatten)]
@@ -134,20 +134,20 @@ pub struct SendArgs {
     window: Window,
 }
 
-/// From the begin of a send until an online device has the message
+/// Measure latency from the start of a send to delivery on an online device
 #[derive(Debug, Args)]
 #[command(after_help = DELIVER_EXAMPLES)]
 pub struct DeliverArgs {
-    /// Messages a second in all
+    /// Total messages per second
     #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     rate: u32,
-    /// Sender and receiver pairs, each with its thread, on different nodes
+    /// Number of sender and receiver pairs; each pair has one thread and uses two different nodes
     #[arg(long, default_value = "64", value_parser = clients)]
     pairs: usize,
-    /// Bytes of a message, at least 8
+    /// Message size in bytes, at least 8
     #[arg(long, default_value_t = 256, value_parser = payload)]
     payload: usize,
-    /// How senders send
+    /// Transport used by senders
     #[arg(long, value_enum, default_value = "socket")]
     transport: Transport,
     #[command(flatten)]
@@ -158,20 +158,20 @@ pub struct DeliverArgs {
     window: Window,
 }
 
-/// Open sockets and hold them, so that their cost in the server can be read
+/// Hold idle sockets open to measure their cost on the server
 #[derive(Debug, Args)]
 #[command(after_help = IDLE_EXAMPLES)]
 pub struct IdleArgs {
-    /// How many
+    /// Number of sockets
     #[arg(long, default_value_t = 1000)]
     count: usize,
-    /// How long to hold them
+    /// How long to keep the sockets open
     #[arg(long, default_value = "10s", value_parser = duration)]
     seconds: Duration,
-    /// Server processes on this machine whose memory is read before and after
+    /// Ids of local server processes whose memory use is measured before and after
     #[arg(long, value_delimiter = ',')]
     pids: Vec<u32>,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -180,11 +180,11 @@ pub struct IdleArgs {
     data: DataArgs,
 }
 
-/// Put runs of `bench send`, `bench etcd` and `bench nats` side by side, as Markdown
+/// Compare results of `bench send`, `bench etcd` and `bench nats` in a Markdown table
 #[derive(Debug, Args)]
 #[command(after_help = COMPARE_EXAMPLES)]
 pub struct CompareArgs {
-    /// Their JSON lines [default: standard input]
+    /// File of results, one JSON object per line [default: standard input]
     file: Option<PathBuf>,
 }
 
@@ -319,10 +319,10 @@ async fn deliver(args: DeliverArgs) -> Result<(), CliError> {
 fn deliver_text(report: &DeliverReport) -> String {
     let latencies = report.latencies;
     format!(
-        "{} pairs over {}, {} messages/s asked for, {:.0} s\n\
+        "{} pairs over {}, target {} messages/s, {:.0} s\n\
          sent {}, received {}, missing {}, errors {:?}\n\
-         send began to device has it: p50 {:.2} ms, p95 {:.2} ms, p99 {:.2} ms, max {:.2} ms\n\
-         the generator itself was late by at most {:.2} ms (p99)\n",
+         send-to-delivery latency: p50 {:.2} ms, p95 {:.2} ms, p99 {:.2} ms, max {:.2} ms\n\
+         load generator lag: {:.2} ms (p99)\n",
         report.pairs,
         report.transport,
         report.rate,
@@ -346,7 +346,7 @@ async fn idle(args: IdleArgs) -> Result<(), CliError> {
     ready(&servers, Duration::from_secs(30)).await?;
     let spinner = spinner("opening sockets");
     let shown = spinner.clone();
-    let progress: Progress = Box::new(move |_, open| shown.set_message(format!("{open} sockets are open")));
+    let progress: Progress = Box::new(move |_, open| shown.set_message(format!("{open} sockets open")));
     let config = IdleSockets { servers, key, count: args.count, hold: args.seconds, pids: args.pids };
     let report = bench::idle_sockets(config, progress).await;
     spinner.finish_and_clear();
@@ -356,10 +356,10 @@ async fn idle(args: IdleArgs) -> Result<(), CliError> {
     }
     outln!("{} sockets open, {} lost, opened in {:.1} s", report.open, report.lost, report.opened_in_s);
     if let Some(bytes) = report.bytes_per_socket {
-        outln!("the servers' memory grew by {bytes:.0} bytes per socket");
+        outln!("server memory grew by {bytes:.0} bytes per socket");
     }
     if let Some(bytes) = report.bytes_per_further_socket {
-        outln!("for each of the second half, by {bytes:.0} bytes");
+        outln!("for the second half of the sockets: {bytes:.0} bytes per socket");
     }
     Ok(())
 }
@@ -368,13 +368,14 @@ fn compare(args: &CompareArgs) -> Result<(), CliError> {
     let mut text = String::new();
     match &args.file {
         Some(path) => {
-            text = messenger_node::files::text(path).map_err(|error| CliError::Failed(error.to_string()))?;
+            text = messenger_base::files::text(path).map_err(|error| CliError::Failed(error.to_string()))?;
         }
         None => drop(std::io::stdin().read_to_string(&mut text)?),
     }
     let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty());
     let runs = lines.map(|(number, line)| {
-        serde_json::from_str(line).map_err(|e| CliError::Failed(format!("line {} is no run: {e}", number + 1)))
+        serde_json::from_str(line)
+            .map_err(|e| CliError::Failed(format!("line {} is not a benchmark result: {e}", number + 1)))
     });
     let runs: Vec<SendReport> = runs.collect::<Result<_, _>>()?;
     out!("{}", bench::compare(&runs, &Machine::this()));

@@ -48,7 +48,7 @@ impl Landing {
                 }
             }
         };
-        let late = |_| CliError::TimedOut("nobody signed in within ten minutes".into());
+        let late = |_| CliError::TimedOut("the sign-in was not completed within ten minutes".into());
         timeout(SIGNED_IN_WITHIN, came).await.map_err(late)?
     }
 }
@@ -62,9 +62,9 @@ async fn answer(mut connection: TcpStream) -> std::io::Result<Option<Returned>> 
     }
     let returned = read(&String::from_utf8_lossy(&head));
     let (status, text) = match &returned {
-        Some(Returned::Code { .. }) => ("200 OK", "Go back to your terminal; you can close this window."),
-        Some(Returned::Refused(_)) => ("200 OK", "Nobody was signed in; you can close this window."),
-        None => ("404 Not Found", "There is nothing here."),
+        Some(Returned::Code { .. }) => ("200 OK", "You can close this window and return to your terminal."),
+        Some(Returned::Refused(_)) => ("200 OK", "Sign-in failed. You can close this window."),
+        None => ("404 Not Found", "Not found."),
     };
     let length = text.len();
     let answer = format!(

@@ -7,32 +7,31 @@
 
 use super::CliError;
 use clap::{Args, Subcommand};
+use messenger_base::auth::put;
+use messenger_base::files;
+use messenger_base::tls::{Authority, Issued, NodeNames, Validity};
 use messenger_client::Trust;
-use messenger_node::auth::put;
-use messenger_node::files;
-use messenger_node::tls::{Authority, Issued, NodeNames, Validity};
 use messenger_proto::ids::{ClusterId, NodeId};
 use std::path::{Path, PathBuf};
 
-const CA_EXAMPLES: &str = "\
-Examples:
+const CA_EXAMPLES: &str = "Examples:
   messenger cert ca --dir tls
   messenger cert ca --dir tls --days 730
 
-Keep ca.key off the nodes: they need ca.pem alone.";
+Do not copy ca.key to the nodes: they need only ca.pem.";
 
-const NODE_EXAMPLES: &str = "\
-Examples:
+const NODE_EXAMPLES: &str = "Examples:
   messenger cert node --dir tls --cluster 000102030405060708090a0b0c0d0e0f --node 1 --host 10.0.0.1
   messenger cert node --dir tls --cluster $ID --node 4 --host 10.0.0.4,chat.example.org --days 90
 
-Under [tls.client], [tls.admin] and [tls.peer], cert and key name the two files that this makes, and ca of [tls.peer] the
-authority's. Made again for the same node they take the old ones' place; SIGHUP has the node show them.";
+Set cert and key under [tls.client], [tls.admin] and [tls.peer] to the two generated files, and ca under [tls.peer]
+to the CA certificate. Running the command again for the same node replaces the files; send the node SIGHUP to load
+them.";
 
-/// Whom to believe over https.
+/// The certificate authorities to trust for HTTPS.
 #[derive(Debug, Clone, Args)]
 pub struct TrustArgs {
-    /// Over https: believe the authorities in this PEM file instead of the system's
+    /// For HTTPS, trust the CA certificates in this PEM file instead of the system's
     #[arg(long = "ca", value_name = "FILE", env = "MESSENGER_CA")]
     ca: Option<PathBuf>,
 }
@@ -63,7 +62,7 @@ impl TrustArgs {
     }
 }
 
-/// Make certificates for nodes, by an authority of one's own
+/// Issue node certificates from a private certificate authority (CA)
 #[derive(Debug, Args)]
 pub struct CertArgs {
     #[command(subcommand)]
@@ -72,42 +71,42 @@ pub struct CertArgs {
 
 #[derive(Debug, Subcommand)]
 enum CertCommand {
-    /// Make the authority: ca.pem and ca.key
+    /// Create the CA: ca.pem and ca.key
     #[command(after_help = CA_EXAMPLES)]
     Ca(CaArgs),
-    /// Make a node's certificate: node-N.pem and node-N.key
+    /// Issue a node certificate: node-N.pem and node-N.key
     #[command(after_help = NODE_EXAMPLES)]
     Node(NodeArgs),
 }
 
 #[derive(Debug, Args)]
 struct CaArgs {
-    /// Where to keep it
+    /// Output directory
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
-    /// What it calls itself
+    /// Name of the CA
     #[arg(long, default_value = "Messenger")]
     name: String,
-    /// For how many days it is good
+    /// Validity period in days
     #[arg(long, default_value_t = 3_650, value_parser = clap::value_parser!(u32).range(1..=36_500))]
     days: u32,
 }
 
 #[derive(Debug, Args)]
 struct NodeArgs {
-    /// Where the authority is kept, and the certificate goes
+    /// Directory that contains the CA; the certificate is written there too
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
-    /// The cluster's id: 32 hexadecimal digits
+    /// Cluster id: 32 hexadecimal digits
     #[arg(long, value_name = "ID")]
     cluster: ClusterId,
-    /// The node's id
+    /// Node id
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     node: u64,
-    /// Addresses and names by which clients and operators reach the node
+    /// IP addresses and host names that clients and operators use to reach the node
     #[arg(long = "host", value_name = "HOST", value_delimiter = ',')]
     hosts: Vec<String>,
-    /// For how many days it is good
+    /// Validity period in days
     #[arg(long, default_value_t = 365, value_parser = clap::value_parser!(u32).range(1..=36_500))]
     days: u32,
 }
@@ -135,7 +134,7 @@ fn authority(args: &CaArgs) -> Result<[PathBuf; 2], CliError> {
     std::fs::create_dir_all(&args.dir).map_err(|error| failed(&args.dir, error))?;
     let paths = [args.dir.join("ca.pem"), args.dir.join("ca.key")];
     if let Some(there) = paths.iter().find(|path| path.exists()) {
-        return Err(failed(there, "there is an authority already: what it vouched for would count for nothing"));
+        return Err(failed(there, "a CA already exists; replacing it would invalidate the certificates it issued"));
     }
     let issued = Authority::create(&args.name, Validity { days: args.days }).map_err(|e| failed(&args.dir, e))?;
     write(&paths, &issued)?;
@@ -145,7 +144,7 @@ fn authority(args: &CaArgs) -> Result<[PathBuf; 2], CliError> {
 fn node(args: &NodeArgs) -> Result<[PathBuf; 2], CliError> {
     let read = |name: &str| {
         files::text(&args.dir.join(name))
-            .map_err(|error| CliError::Failed(format!("{error}: make it with messenger cert ca")))
+            .map_err(|error| CliError::Failed(format!("{error}: create the CA with `messenger cert ca`")))
     };
     let authority = Authority::from_pem(&read("ca.pem")?, &read("ca.key")?).map_err(|e| failed(&args.dir, e))?;
     let names = NodeNames { cluster: args.cluster, node: NodeId(args.node), hosts: args.hosts.clone() };
@@ -164,8 +163,8 @@ fn write([certificate, key]: &[PathBuf; 2], issued: &Issued) -> Result<(), CliEr
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_node::config::CertifiedFiles;
-    use messenger_node::tls::Fresh;
+    use messenger_base::config::CertifiedFiles;
+    use messenger_base::tls::Fresh;
     use std::os::unix::fs::PermissionsExt;
 
     #[test]

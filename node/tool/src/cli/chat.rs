@@ -13,53 +13,54 @@ use messenger_proto::ids::{DeviceId, ThreadId, UserId};
 use std::time::Duration;
 use tokio::time::timeout;
 
-const EXAMPLES: &str = "\
-Examples:
+const EXAMPLES: &str = "Examples:
   messenger chat --as alice --with bob
   messenger chat --as bob --with alice --server http://127.0.0.1:7402,http://127.0.0.1:7403
   messenger chat --as alice --group Friends --with bob,carol
   messenger chat --with bob --token \"$TOKEN\" --server http://chat.example:7401
 
-What you write is end-to-end encrypted: only the devices of those in the conversation can read it, each by a key of its
-own. The cluster still sees who writes to whom, in which conversation, when, from which device and about how long, who
-has read it, titles of groups, reactions, and which messages were edited, deleted or between devices alone. /verify shows a
-number for each person: if they see the same, nobody sits between you. What others send without encryption is marked as such.
+Messages are end-to-end encrypted: only the participants' devices can read them, each with its own key. The cluster
+still sees metadata: senders, recipients, conversations, times, devices, approximate message sizes, read receipts,
+group titles, reactions, and which messages are edited, deleted or device-to-device control messages. /verify shows a
+safety number for each person; if that person sees the same number, the conversation is not being intercepted.
+Unencrypted messages from others are labelled.
 
-Keys, messages and what waits to be sent are kept in DATA/chat/USER/DEVICE, sealed with the key file beside them; who has
-both can read them. While you edit a line at a terminal, the others are told that you type, and nothing of what; --no-typing
-keeps it to yourself. One chat of a device runs at a time. Lines are read from standard input, which need not be a
-terminal: once a file or pipe has ended, the chat sends what it held, shows what this device missed, and ends. Colours come
-on a terminal alone, and not at all when NO_COLOR is set.";
+Keys, messages and unsent messages are stored in DATA/chat/USER/DEVICE, encrypted with the key file in the same
+directory; anyone who has both can read them. While you edit a line in a terminal, the other participants see a
+typing indicator, but not the text; --no-typing turns this off. Only one chat can run per device. Input is read from
+standard input, which can be a file or pipe: at the end of the input, the chat sends the queued messages, shows the
+messages that this device missed, and exits. Colours are used only on a terminal, and never when NO_COLOR is set.";
 
 /// Chat in the terminal
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct ChatArgs {
-    /// Who you are: an account that is signed in here (`messenger login`), or any user of a local cluster; with --token, whoever
-    /// that names
+    /// User to chat as: an account signed in with `messenger login`, or any user of a local cluster; with --token, the
+    /// token's user
     #[arg(long = "as", value_name = "USER", required_unless_present = "token")]
     user: Option<String>,
-    /// With whom: a username, or a user id; with --group, whom to invite if it is new: several, or a list with commas
+    /// Username or user id to chat with; with --group, the members to invite to a new group (repeatable or
+    /// comma-separated)
     #[arg(long, value_name = "USER", value_delimiter = ',', required_unless_present_any = ["group", "thread"])]
     with: Vec<String>,
-    /// The title of a group
+    /// Group title
     #[arg(long, value_name = "TITLE", conflicts_with = "thread")]
     group: Option<String>,
-    /// The id of a thread
+    /// Thread id
     #[arg(long, value_name = "ID", conflicts_with = "with")]
     thread: Option<ThreadId>,
     #[command(flatten)]
     server: ServerArgs,
-    /// A bearer token, instead of one signed with the local cluster's key
+    /// Bearer token to use instead of one signed with the local cluster's key
     #[arg(long, env = "MESSENGER_TOKEN", hide_env_values = true)]
     token: Option<String>,
-    /// The name of this device; one connection at a time
+    /// Device name; a device can have one connection at a time
     #[arg(long, default_value = "terminal")]
     device: DeviceId,
-    /// How many earlier messages to show
+    /// Number of earlier messages to show
     #[arg(long, value_name = "COUNT", default_value_t = 20, value_parser = clap::value_parser!(u16).range(0..=1000))]
     history: u16,
-    /// Don't tell the others that you type
+    /// Do not send typing indicators
     #[arg(long)]
     no_typing: bool,
     #[command(flatten)]
@@ -72,13 +73,13 @@ const SOON: Duration = Duration::from_secs(2);
 /// Who is called so: a username first.
 async fn somebody(rest: &Rest, name: &str, has_account: bool) -> Result<UserId, CliError> {
     if has_account {
-        return find(rest, name).await?.ok_or_else(|| CliError::Usage(format!("nobody here is called {name}")));
+        return find(rest, name).await?.ok_or_else(|| CliError::Usage(format!("user {name} not found")));
     }
     // Users of tokens from outside are there by being named, and what this device has is shown without any node.
     if let Ok(Ok(Some(user))) = timeout(SOON, called(rest, name)).await {
         return Ok(user);
     }
-    UserId::new(name).map_err(|_| CliError::Usage(format!("{name:?} is no username that is found, and no user id")))
+    UserId::new(name).map_err(|_| CliError::Usage(format!("{name:?} is neither a known username nor a valid user id")))
 }
 
 impl ChatArgs {
@@ -91,7 +92,7 @@ impl ChatArgs {
             (Some(id), ..) => Ok(Target::Thread(*id)),
             (None, Some(title), members) => Ok(Target::Group { title: title.clone(), members: members.to_vec() }),
             (None, None, [user]) => Ok(Target::With(user.clone())),
-            (None, None, _) => Err(CliError::Usage("for more than one other person, name a --group".into())),
+            (None, None, _) => Err(CliError::Usage("use --group to chat with more than one person".into())),
         }
     }
 }

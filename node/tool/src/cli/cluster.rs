@@ -12,60 +12,62 @@ use super::operators::{AdminArgs, Query};
 use super::{CliError, Output, moves};
 use clap::{Args, Subcommand};
 use http::Method;
+use messenger_base::operator_api::{Finalized, MovesChanged, NodeChanged, NodeStanding};
 use messenger_client::Call;
-use messenger_node::operator_api::{Finalized, MovesChanged, NodeChanged, NodeStanding};
-use messenger_proto::version::Version;
+use messenger_proto::version::{Version, Versions};
 use serde::de::DeserializeOwned;
 
-const REPLACE_EXAMPLES: &str = "\
-Examples:
+const REPLACE_EXAMPLES: &str = "Examples:
   messenger cluster replace 3
   messenger cluster replace 3 --with 6
   messenger cluster replace 3 --wait && messenger cluster remove 3
 
-What node 3 holds, dead or alive, is made anew on other nodes, node 6 if it is named and holds the least, as one that just
-joined does; --wait and `cluster status` say how much is left. Then it can be removed. A node that is silent for
-`cluster.replace_after_seconds` (600) is replaced without being asked for, and is one of the cluster again once it is back.";
+Rebuilds the replicas of node 3 on other nodes, whether node 3 is running or not. With --with 6, they go to node 6 if
+it has the fewest replicas, as a newly joined node does. --wait and `cluster status` show the progress. The node can
+then be removed.
 
-const DRAIN_EXAMPLES: &str = "\
-Examples:
+A node that is unresponsive for `cluster.replace_after_seconds` (600) is replaced automatically, and rejoins the
+cluster when it comes back.";
+
+const DRAIN_EXAMPLES: &str = "Examples:
   messenger cluster drain 4
   messenger cluster drain 4 --wait && messenger cluster remove 4
   messenger cluster drain 4 --wait --timeout 2h --output json
   messenger cluster drain 4 --undo
   messenger cluster drain 3 --fewer-replicas
 
-Its replicas and leaders move to the other nodes, and none comes to it. Then it can be removed. With --fewer-replicas, of three
-nodes two are left and of each shard ONE copy: a disk that breaks then takes messages with it for good. --wait returns once that is so:
-progress is on standard error, with --output json on standard output, one object per line. Neither Ctrl-C (status 130) nor
---timeout (13) ends the drain; the same command waits for it again. If the node that is asked goes away, others are asked.";
+Moves the node's replicas and leaderships to other nodes and assigns it no new ones. The node can then be removed.
+With --fewer-replicas, draining one of three nodes leaves ONE copy of each shard, so a disk failure loses messages
+permanently.
 
-const REMOVE_EXAMPLES: &str = "\
-Examples:
+--wait returns when the node can be removed. Progress goes to standard error or, with --output json, to standard
+output as one object per line. Neither Ctrl-C (status 130) nor --timeout (status 13) cancels the drain; run the same
+command to resume waiting. If the queried node becomes unreachable, the command queries the other nodes.";
+
+const REMOVE_EXAMPLES: &str = "Examples:
   messenger cluster remove 4
 
-A node is removed once it has drained and nothing counts on it; otherwise this says what does. A node that is gone
-for good is drained and removed like any other. Its id is not given again.";
+A node can be removed when it is drained and nothing depends on it; otherwise the command reports what blocks the
+removal. A permanently failed node is drained and removed like any other. Node ids are never reused.";
 
-const FINALIZE_EXAMPLES: &str = "\
-Examples:
+const FINALIZE_EXAMPLES: &str = "Examples:
   messenger cluster finalize
 
-After an upgrade of all nodes this puts in force what the new version brings to logs and data directories. Until then nodes can
-go back to the version before, and after it no more. While some node does not speak the new version, it says which, and changes
-nothing; `cluster status` shows what each speaks.";
+Run this after upgrading all nodes. It activates the new version of the log and data directory formats, and the
+features that depend on it. Nodes can be downgraded until then, but not afterwards. If any node does not support the
+new version, the command names that node and changes nothing; `cluster status` shows the versions that each node
+supports.";
 
-const PAUSE_EXAMPLES: &str = "\
-Examples:
+const PAUSE_EXAMPLES: &str = "Examples:
   messenger cluster pause
 
-Shards that are on the move arrive; no other begins to move.";
+Moves in progress finish; no new moves start.";
 
 const RESUME_EXAMPLES: &str = "\
 Examples:
   messenger cluster resume";
 
-/// Look after a cluster
+/// Manage the nodes and shards of a cluster
 #[derive(Debug, Args)]
 pub struct ClusterArgs {
     #[command(subcommand)]
@@ -75,38 +77,38 @@ pub struct ClusterArgs {
 #[derive(Debug, Subcommand)]
 enum ClusterCommand {
     Status(status::StatusArgs),
-    /// Have a node's replicas and leaders move away
+    /// Move all replicas and leaderships off a node
     #[command(after_help = DRAIN_EXAMPLES)]
     Drain(DrainArgs),
-    /// Have what a node holds made anew on others, be it dead or alive
+    /// Rebuild the replicas of a running or failed node on other nodes
     #[command(after_help = REPLACE_EXAMPLES)]
     Replace(ReplaceArgs),
-    /// Remove a node that has drained
+    /// Remove a drained node
     #[command(after_help = REMOVE_EXAMPLES)]
     Remove(RemoveArgs),
-    /// Put the next version in force, once every node speaks it
-    #[command(after_help = FINALIZE_EXAMPLES)]
+    /// Activate the next version once every node supports it
+    #[command(after_help = format!("{FINALIZE_EXAMPLES}{}", features(Versions::SPOKEN.newest)))]
     Finalize(ChangeArgs),
-    /// Let no shard begin to move
+    /// Pause shard moves
     #[command(after_help = PAUSE_EXAMPLES)]
     Pause(ChangeArgs),
-    /// Let shards move again
+    /// Resume shard moves
     #[command(after_help = RESUME_EXAMPLES)]
     Resume(ChangeArgs),
-    /// Plan all moves anew, cancelled ones too, and say which there are
+    /// Replan all shard moves, including cancelled ones, and list them
     #[command(after_help = moves::REBALANCE_EXAMPLES)]
     Rebalance(moves::RebalanceArgs),
-    /// Leave a shard that is on the move where it is
+    /// Cancel a shard move
     #[command(after_help = moves::CANCEL_EXAMPLES)]
     Cancel(moves::CancelArgs),
-    /// Have another replica lead a shard
+    /// Transfer a shard's leadership to another replica
     #[command(after_help = moves::TRANSFER_EXAMPLES)]
     Transfer(moves::TransferArgs),
 }
 
 #[derive(Debug, Args)]
 pub(super) struct ChangeArgs {
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -115,12 +117,13 @@ pub(super) struct ChangeArgs {
 
 #[derive(Debug, Args)]
 struct DrainArgs {
-    /// The node's id
+    /// Node id
     node: u64,
-    /// Also if shards have fewer replicas without it; on fewer than three nodes each has a single one, on one disk
+    /// Drain even if shards end up with fewer replicas; with fewer than three nodes, each shard has one replica on one
+    /// disk
     #[arg(long, conflicts_with = "undo")]
     fewer_replicas: bool,
-    /// Let it stay after all
+    /// Cancel the drain and keep the node
     #[arg(long, conflicts_with = "wait")]
     undo: bool,
     #[command(flatten)]
@@ -131,9 +134,9 @@ struct DrainArgs {
 
 #[derive(Debug, Args)]
 struct ReplaceArgs {
-    /// The node's id
+    /// Node id
     node: u64,
-    /// The node that takes its place
+    /// Id of the replacement node
     #[arg(long, value_name = "NODE")]
     with: Option<u64>,
     #[command(flatten)]
@@ -144,7 +147,7 @@ struct ReplaceArgs {
 
 #[derive(Debug, Args)]
 struct RemoveArgs {
-    /// The node's id
+    /// Node id
     node: u64,
     #[command(flatten)]
     change: ChangeArgs,
@@ -221,19 +224,23 @@ fn node_text(changed: &NodeChanged) -> String {
     let NodeChanged { node_id, state, shards } = changed;
     match state {
         NodeStanding::Draining => {
-            format!("node {node_id} drains; {shards} of its shards are still to move away: see `cluster status`")
+            format!("node {node_id} is draining; {shards} of its shards still have to move: see `cluster status`")
         }
         _ => format!("node {node_id} is {}", state.as_str()),
     }
 }
 
 fn finalized_text(Finalized { version }: &Finalized) -> String {
-    let brings = Version(*version).brings().map(|brings| format!(": {brings}")).unwrap_or_default();
-    format!("version {version} is in force{brings}")
+    format!("version {version} is active{}", features(Version(*version)))
+}
+
+/// A paragraph that lists what a version enables; empty for a version that this program does not know.
+fn features(version: Version) -> String {
+    version.brings().map(|list| format!("\n\nVersion {version} enables:\n{list}")).unwrap_or_default()
 }
 
 fn paused_text(changed: &MovesChanged) -> &'static str {
-    if changed.paused { "moves are paused" } else { "shards may move" }
+    if changed.paused { "moves are paused" } else { "moves are enabled" }
 }
 
 #[cfg(test)]
@@ -243,9 +250,16 @@ mod tests {
     #[test]
     fn what_was_changed_is_said() {
         let changed = |state, shards| node_text(&NodeChanged { node_id: 4, state, shards });
-        assert!(changed(NodeStanding::Draining, 7).contains("node 4 drains; 7 of its shards"));
+        assert!(changed(NodeStanding::Draining, 7).contains("node 4 is draining; 7 of its shards"));
         assert_eq!(changed(NodeStanding::Removed, 0), "node 4 is removed");
         assert_eq!(paused_text(&MovesChanged { paused: true }), "moves are paused");
-        assert_eq!(paused_text(&MovesChanged { paused: false }), "shards may move");
+        assert_eq!(paused_text(&MovesChanged { paused: false }), "moves are enabled");
+    }
+
+    #[test]
+    fn finalize_lists_the_features_of_a_known_version() {
+        let text = finalized_text(&Finalized { version: 7 });
+        assert!(text.starts_with("version 7 is active\n\nVersion 7 enables:\n  - accounts"), "{text}");
+        assert_eq!(finalized_text(&Finalized { version: 99 }), "version 99 is active");
     }
 }

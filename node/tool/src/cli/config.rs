@@ -6,31 +6,30 @@
 
 use super::exit::CliError;
 use clap::{Args, Subcommand};
-use messenger_node::accounts::Providers;
-use messenger_node::auth;
+use messenger_base::auth;
+use messenger_base::config::{Config, ConfigError, Overrides};
 use messenger_node::boot::{first_record, tls_problem};
-use messenger_node::config::{Config, ConfigError, Overrides};
-use messenger_node::mail::Post;
-use messenger_node::push::Services;
+use messenger_service::accounts::Providers;
+use messenger_service::notify::mail::Post;
+use messenger_service::notify::push::Services;
 use std::io::Write;
 use std::path::PathBuf;
 
-const CHECK_EXAMPLES: &str = "\
-Examples:
+const CHECK_EXAMPLES: &str = "Examples:
   messenger config check --config node.toml
   MESSENGER_HOST=messenger-0.messenger messenger config check --config node.toml
 
-Each problem has a line on standard error; with any, the exit status is 3. The files of keys and operators and those of [tls], [mail] and [push] are read as well.";
+Prints one line per problem to standard error and exits with status 3 if there are any. Also reads the keys file, the
+operators file and the files referenced under [tls], [mail] and [push].";
 
-const PRINT_EXAMPLES: &str = "\
-Examples:
+const PRINT_EXAMPLES: &str = "Examples:
   messenger config print --config node.toml
   messenger config print --config node.toml > all.toml && messenger serve --config all.toml
 
-Printed is what is in force after defaults, the file, MESSENGER_* variables and flags, as a file that says the same.
-Secrets are not in it: they stay in the files that it names.";
+Prints the effective configuration, after applying defaults, the file, MESSENGER_* variables and flags, as a valid
+configuration file. Secrets are not printed: they stay in the files that the configuration references.";
 
-/// Check a node's configuration, or show it
+/// Check or print a node's configuration
 #[derive(Debug, Args)]
 pub struct ConfigArgs {
     #[command(subcommand)]
@@ -39,10 +38,10 @@ pub struct ConfigArgs {
 
 #[derive(Debug, Subcommand)]
 enum ConfigCommand {
-    /// Say all that is wrong with a configuration
+    /// Report all problems in a configuration
     #[command(after_help = CHECK_EXAMPLES)]
     Check(FileArgs),
-    /// Print the configuration that is in force
+    /// Print the effective configuration
     #[command(after_help = PRINT_EXAMPLES)]
     Print(FileArgs),
 }
@@ -101,8 +100,8 @@ fn check(file: &FileArgs) -> Result<(), CliError> {
         eprintln!("{line}");
     }
     match found.len() {
-        0 => Ok(writeln!(std::io::stdout(), "{}: good", file.config.display())?),
-        1 => Err(CliError::Config("the configuration has a problem".into())),
+        0 => Ok(writeln!(std::io::stdout(), "{}: valid", file.config.display())?),
+        1 => Err(CliError::Config("the configuration has 1 problem".into())),
         some => Err(CliError::Config(format!("the configuration has {some} problems"))),
     }
 }

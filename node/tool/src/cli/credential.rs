@@ -8,10 +8,10 @@
 use super::CliError;
 use clap::Args;
 use http::HeaderValue;
+use messenger_base::auth::{Role, add_operator, dev_operator_paths};
+use messenger_base::files;
+use messenger_base::variables;
 use messenger_client::ServerUrl;
-use messenger_node::auth::{Role, add_operator, dev_operator_paths};
-use messenger_node::files;
-use messenger_node::variables;
 use messenger_proto::ids::UserId;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -19,25 +19,25 @@ use std::path::{Path, PathBuf};
 /// Holds a credential itself.
 pub(super) const VARIABLE: &str = "MESSENGER_CREDENTIAL";
 
-const EXAMPLES: &str = "\
-Examples:
+const EXAMPLES: &str = "Examples:
   messenger credential dana --role full --file operators.json
   messenger credential prometheus --role watch --file operators.json > prometheus.secret
   messenger credential new-nodes --role join --file operators.json > join.secret
 
-Printed is the credential, once; the file gets its hash. `auth.operators` of every node names a copy of the file, and SIGHUP has
-them read it again. An operator may have several: make a new one, have it used, then take the old one out of the file.";
+Prints the credential once and stores its hash in the file. Copy the file to the path in `auth.operators` on every
+node, and send the nodes SIGHUP to reload it. An operator can have several credentials. To rotate one, create a new
+credential, switch to it, then remove the old one from the file.";
 
-/// Make a credential for an operator, and add the operator to a file
+/// Create an operator credential and add it to the operators file
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct MakeArgs {
-    /// Who it is for, as the audit log will name them
+    /// Operator name, as recorded in the audit log
     name: UserId,
-    /// What they may do
+    /// Operator role
     #[arg(long, value_enum)]
     role: Role,
-    /// The file of operators; made if there is none
+    /// Operators file; created if missing
     #[arg(long, value_name = "FILE", env = "MESSENGER_OPERATORS", default_value = "operators.json")]
     file: PathBuf,
 }
@@ -52,10 +52,10 @@ pub fn run(args: &MakeArgs) -> Result<(), CliError> {
     Ok(())
 }
 
-/// What a command shows to listeners for operators.
+/// The credential sent to admin listeners.
 #[derive(Debug, Clone, Args)]
 pub struct CredentialArgs {
-    /// The file with your credential; `MESSENGER_CREDENTIAL` may hold it itself instead
+    /// File that contains your credential; alternatively, set `MESSENGER_CREDENTIAL` to the credential
     #[arg(long, value_name = "FILE", env = "MESSENGER_CREDENTIAL_FILE")]
     credential_file: Option<PathBuf>,
 }
@@ -100,7 +100,7 @@ fn read(path: &Path) -> Result<HeaderValue, CliError> {
 
 fn bearer(credential: &str, place: &str) -> Result<HeaderValue, CliError> {
     let value = HeaderValue::from_str(&format!("Bearer {credential}"));
-    let mut value = value.map_err(|_| CliError::Token(format!("{place} does not hold a credential")))?;
+    let mut value = value.map_err(|_| CliError::Token(format!("{place} does not contain a valid credential")))?;
     value.set_sensitive(true);
     Ok(value)
 }
@@ -108,7 +108,7 @@ fn bearer(credential: &str, place: &str) -> Result<HeaderValue, CliError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_node::auth::ensure_dev_operator;
+    use messenger_base::auth::ensure_dev_operator;
 
     #[test]
     fn a_local_cluster_s_credential_is_found_and_shown_to_this_machine_alone() {

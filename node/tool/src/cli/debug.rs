@@ -15,25 +15,27 @@ use super::{CliError, DataArgs};
 use archive::Bundle;
 use clap::{Args, Subcommand};
 use host::LocalNode;
-use messenger_node::api::time::Rfc3339;
+use messenger_base::api::time::Rfc3339;
 use messenger_proto::ids::Millis;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-const BUNDLE_EXAMPLES: &str = "\
-Examples:
+const BUNDLE_EXAMPLES: &str = "Examples:
   messenger debug bundle
   messenger debug bundle --file /tmp/messenger.tar.gz --config /etc/messenger/node.toml
   docker compose exec -T node-1 messenger debug bundle --file - > messenger.tar.gz
 
-An archive to attach to a report. Of the cluster: status, overview, planned moves and the metrics of each node that answers. Of this
-machine: each node's configuration as `config print` shows it, the end of its log, what its threads do, disk, memory and limits.
-Secrets are not in it, nor what users write; their names and ids are taken out of logs unless --with-ids is given. The addresses of
-nodes are in it. `manifest.json` lists what could not be had, and why. Run it on a node, as a user who may read its files.";
+Writes an archive to attach to a bug report. From the cluster it collects the status, overview, planned moves and the
+metrics of each reachable node. From this machine it collects each node's configuration (as shown by `config print`),
+the end of its log, its thread activity, and disk, memory and resource limits.
 
-/// Gather what is needed to find a fault
+The archive contains node addresses, but no secrets or message content. User names and ids are redacted from logs
+unless --with-ids is given. `manifest.json` lists what could not be collected, and why. Run the command on a node, as
+a user who can read the node's files.";
+
+/// Collect diagnostic information
 #[derive(Debug, Args)]
 pub struct DebugArgs {
     #[command(subcommand)]
@@ -42,24 +44,24 @@ pub struct DebugArgs {
 
 #[derive(Debug, Subcommand)]
 enum DebugCommand {
-    /// Write an archive to attach to a report: configuration, status, logs, metrics
+    /// Write an archive for a bug report: configuration, status, logs and metrics
     #[command(after_help = BUNDLE_EXAMPLES)]
     Bundle(BundleArgs),
 }
 
 #[derive(Debug, Args)]
 struct BundleArgs {
-    /// Where to write it; `-` for standard output [default: messenger-debug-TIME.tar.gz]
+    /// Output file; `-` for standard output [default: messenger-debug-TIME.tar.gz]
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
-    /// The configuration of a node on this machine; several with commas [default: /etc/messenger/node.toml and the local
+    /// Configuration files of nodes on this machine, comma-separated [default: /etc/messenger/node.toml and the local
     /// cluster's]
     #[arg(long, env = "MESSENGER_CONFIG", value_name = "FILE", value_delimiter = ',')]
     config: Vec<PathBuf>,
-    /// A log file of a node on this machine; several with commas [default: the journal and the local cluster's]
+    /// Log files of nodes on this machine, comma-separated [default: the journal and the local cluster's]
     #[arg(long, value_name = "FILE", value_delimiter = ',')]
     log: Vec<PathBuf>,
-    /// Leave the names and ids of users, devices and threads in
+    /// Do not redact the names and ids of users, devices and threads
     #[arg(long)]
     with_ids: bool,
     #[command(flatten)]
@@ -92,9 +94,9 @@ async fn bundle(args: &BundleArgs) -> Result<(), CliError> {
         logs::gather(&mut bundle, &log_files, journal, masked);
         bundle
     });
-    let bundle = gathered.await.map_err(|error| CliError::Failed(format!("the bundle was not gathered: {error}")))?;
+    let bundle = gathered.await.map_err(|error| CliError::Failed(format!("cannot collect the bundle: {error}")))?;
     for (part, why) in bundle.missing() {
-        eprintln!("messenger: without {part}: {why}");
+        eprintln!("messenger: skipped {part}: {why}");
     }
     let packed = bundle.pack()?;
     let file = args.file.clone().unwrap_or_else(|| format!("{name}.tar.gz").into());

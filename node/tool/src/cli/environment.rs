@@ -9,11 +9,12 @@ use clap::builder::{EnumValueParser, PathBufValueParser, StringValueParser, Type
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, Command};
+use messenger_base::config::LogFormat;
+use messenger_base::files;
+use messenger_base::variables;
+use messenger_base::variables::{UnknownVariable, unquoted};
 use messenger_client::ServerUrl;
 use messenger_node::boot::PARENT_ENV;
-use messenger_node::config::LogFormat;
-use messenger_node::files;
-use messenger_node::variables::{self, UnknownVariable, unquoted};
 use std::any::TypeId;
 use std::ffi::{OsStr, OsString};
 use std::net::IpAddr;
@@ -83,7 +84,7 @@ fn argument(arg: Arg) -> Arg {
         arg.value_parser(Unquoted(EnumValueParser::<LogFormat>::new())).ignore_case(true)
     } else {
         // Every command is made in a test.
-        unreachable!("{} is of a type that variables have no reader for", arg.get_id())
+        unreachable!("no environment variable parser for the type of {}", arg.get_id())
     }
 }
 

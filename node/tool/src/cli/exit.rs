@@ -10,23 +10,22 @@ use messenger_client::{ClientError, InvalidServer, Problem};
 use std::io::Write;
 
 /// Every status, with its meaning, for `--help`.
-pub const EXIT_STATUS: &str = "\
-Exit status:
-  0   done; for a node: drained after SIGTERM
-  1   failed while running
-  2   the command line is wrong
-  3   the configuration is wrong
-  4   an address can't be listened on
+pub const EXIT_STATUS: &str = "Exit status:
+  0   success; for a node: drained after SIGTERM
+  1   runtime failure
+  2   invalid command line
+  3   invalid configuration
+  4   cannot listen on an address
   5   the data directory belongs to another cluster or node, or is in use
-  6   the data directory is corrupt, or a backup is
-  7   storage failed
-  8   no node can be reached, or none is ready
-  9   the cluster refused
-  10  no signing key or token, or it is not accepted
-  11  a second signal ended the node before it had drained
-  12  another version of the program is needed, for the cluster or the data directory
-  13  --timeout was over first; what was begun goes on
-  130 Ctrl-C ended the wait; what was begun goes on";
+  6   the data directory or a backup is corrupt
+  7   storage failure
+  8   no node is reachable or ready
+  9   the cluster rejected the request
+  10  the signing key or token is missing or was rejected
+  11  a second signal stopped the node before it had drained
+  12  the cluster or the data directory requires a different version of this program
+  13  --timeout expired; the operation continues
+  130 Ctrl-C interrupted the wait; the operation continues";
 
 /// Why a command ended; the text says what happened and what to do, on one line.
 #[derive(Debug, thiserror::Error)]

@@ -13,16 +13,19 @@ use tokio::time::timeout;
 /// How long the node may take, if nothing else is said.
 const WITHIN_S: u64 = 3;
 
-/// Ask a node whether it is ready
+/// Check whether a node is ready
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  messenger health\n  messenger health --live --url http://127.0.0.1:7602\n\nThe exit status is 0 if it is, and 8 if it is not, or does not answer; then standard error says why."
-)]
+#[command(after_help = "Examples:
+  messenger health
+  messenger health --live --url http://127.0.0.1:7602
+
+Exits with status 0 if the node is ready. If it is not ready or does not respond, prints the reason to standard error
+and exits with status 8.")]
 pub struct HealthArgs {
-    /// The node's address for operators or for clients [default: the first that other commands ask]
+    /// Admin or client URL of the node [default: the first admin URL that other commands use]
     #[arg(long, value_name = "URL", env = "MESSENGER_HEALTH")]
     url: Option<ServerUrl>,
-    /// Whom other commands ask
+    /// Admin URLs that other commands use
     #[arg(
         long,
         hide = true,
@@ -34,10 +37,10 @@ pub struct HealthArgs {
     admin: Vec<ServerUrl>,
     #[command(flatten)]
     trust: TrustArgs,
-    /// Only whether it answers, ready or not
+    /// Check only that the node responds, even if it is not ready
     #[arg(long)]
     live: bool,
-    /// Seconds that it may take
+    /// Timeout in seconds
     #[arg(long, default_value_t = WITHIN_S, value_parser = clap::value_parser!(u64).range(1..=60))]
     timeout: u64,
 }
@@ -48,7 +51,7 @@ pub struct HealthArgs {
 /// [`CliError::Unreachable`] unless the node says yes.
 pub async fn run(args: HealthArgs) -> Result<(), CliError> {
     let asked = args.url.or_else(|| args.admin.into_iter().next());
-    let asked = asked.ok_or_else(|| CliError::Usage("name the node with --url".into()))?;
+    let asked = asked.ok_or_else(|| CliError::Usage("specify the node with --url".into()))?;
     let url = &asked.trusting(&args.trust.trust()?);
     let limit = Duration::from_secs(args.timeout);
     let call = Call::new(http::Method::GET, if args.live { "/livez" } else { "/readyz" });
@@ -56,8 +59,8 @@ pub async fn run(args: HealthArgs) -> Result<(), CliError> {
         let mut connection = Connection::open(url, limit).await?;
         connection.exchange(&call).await
     };
-    let silent = |why: String| CliError::Unreachable(format!("{url} does not answer: {why}"));
-    let answer = timeout(limit, exchange).await.map_err(|_| silent(format!("nothing within {} s", args.timeout)))?;
+    let silent = |why: String| CliError::Unreachable(format!("{url} is not responding: {why}"));
+    let answer = timeout(limit, exchange).await.map_err(|_| silent(format!("timed out after {} s", args.timeout)))?;
     let answer = answer.map_err(|error| silent(error.to_string()))?;
     if answer.is_success() {
         return Ok(());

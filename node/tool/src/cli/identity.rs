@@ -8,9 +8,9 @@ use super::sign_ins::{Resumed, resume};
 use super::{CliError, DataArgs};
 use crate::chat::called;
 use crate::dev_key::{DevKey, Grant, MintError};
+use messenger_base::auth::Scopes;
 use messenger_client::accounts::Session;
 use messenger_client::{Rest, RestConfig, Servers, TokenSource, bearer_of};
-use messenger_node::auth::Scopes;
 use messenger_proto::ids::{DeviceId, UserId};
 use std::time::Duration;
 use tokio::time::timeout;
@@ -53,33 +53,37 @@ impl Whose<'_> {
                 return Ok(Bearer { user, device, token: session.token(), session: Some(session) });
             }
             let key = DevKey::load(&self.data.data).map_err(|error| match error {
-                MintError::NoKey(_) => {
-                    CliError::Token(format!("{account} is not signed in here: messenger login {account}. Or {error}"))
-                }
+                MintError::NoKey(_) => CliError::Token(format!(
+                    "{account} is not signed in on this machine: run `messenger login {account}`. For a \
+                         local cluster: {error}"
+                )),
                 error => error.into(),
             })?;
             if is_account(servers, key, self.device, account).await? {
-                return Err(CliError::Token(format!("{account} is signed out: messenger login {account}")));
+                return Err(CliError::Token(format!("{account} is signed out: run `messenger login {account}`")));
             }
         }
         let user = self.name.map(UserId::new).transpose();
         let user =
-            user.map_err(|_| CliError::Usage("--as names no account that is signed in here, and no user id".into()))?;
+            user.map_err(|_| CliError::Usage("--as is neither a signed-in account nor a valid user id".into()))?;
         let (user, device, token) = self.without_account(user)?;
         Ok(Bearer { user, device, token, session: None })
     }
 
     fn without_account(&self, user: Option<UserId>) -> Result<(UserId, DeviceId, TokenSource), CliError> {
         if let Some(token) = self.token {
-            let bearer =
-                bearer_of(token).ok_or_else(|| CliError::Token("the token is no JWT with sub and did".into()))?;
+            let bearer = bearer_of(token)
+                .ok_or_else(|| CliError::Token("the token is not a JWT with sub and did claims".into()))?;
             if user.is_some_and(|user| user != bearer.0) {
-                let why = format!("the token of --token or MESSENGER_TOKEN is {}'s: leave out that, or --as", bearer.0);
+                let why = format!(
+                    "the token in --token or MESSENGER_TOKEN belongs to {}: omit either the token or --as",
+                    bearer.0
+                );
                 return Err(CliError::Usage(why));
             }
             return Ok((bearer.0, bearer.1, TokenSource::fixed(token)));
         }
-        let user = user.ok_or_else(|| CliError::Usage("say who you are with --as".into()))?;
+        let user = user.ok_or_else(|| CliError::Usage("specify a user with --as".into()))?;
         let key = DevKey::load(&self.data.data)?;
         let grant = Grant::full(user.clone(), self.device.clone());
         Ok((user, self.device.clone(), key.source(grant)))

@@ -7,8 +7,8 @@ use super::operators::{AdminArgs, Query, all_answered};
 use super::{CliError, Output};
 use clap::{Args, Subcommand};
 use http::Method;
+use messenger_base::operator_api::{DeadJobRow, DeadJobs, JobKindRow, Jobs, JobsAdded};
 use messenger_client::Call;
-use messenger_node::operator_api::{DeadJobRow, DeadJobs, JobKindRow, Jobs, JobsAdded};
 use messenger_proto::job::JobId;
 use messenger_proto::job::JobKind;
 use serde_json::value::RawValue;
@@ -39,18 +39,18 @@ Examples:
 const CHECK_EXAMPLES: &str = "\
 Examples:
   messenger jobs check
-  messenger jobs check --fail    # leaves a dead job in every shard: does the alert reach you?";
+  messenger jobs check --fail    # leaves a dead job in every shard: use it to test alerting";
 
 /// What the help says of commands that may miss some shards.
-const PARTIAL: &str = "\
-Where a shard does not answer, the rest is shown, standard error names the shard, and the exit status is 8.";
+const PARTIAL: &str = "If a shard does not respond, the command prints the remaining results,
+names the shard on standard error, and exits with status 8.";
 
 /// Dead jobs asked for at a time.
 const PAGE: u64 = 200;
 /// Between two looks at whether all have run.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
-/// See work that waits or failed, have it run again, or forget it
+/// Inspect, retry and drop background jobs
 #[derive(Debug, Args)]
 pub struct JobsArgs {
     #[command(subcommand)]
@@ -59,26 +59,26 @@ pub struct JobsArgs {
 
 #[derive(Debug, Subcommand)]
 enum JobsCommand {
-    /// Show how many jobs of each kind wait, are due or are dead
+    /// Show the number of waiting, due and dead jobs of each kind
     #[command(after_help = format!("{LIST_EXAMPLES}\n\n{PARTIAL}"))]
     List(ListArgs),
-    /// List jobs that failed for good, each with its last error
+    /// List permanently failed jobs with their last errors
     #[command(after_help = format!("{DEAD_EXAMPLES}\n\n{PARTIAL}"))]
     Dead(DeadArgs),
-    /// Have dead jobs run again
+    /// Retry dead jobs
     #[command(after_help = format!("{RETRY_EXAMPLES}\n\n{PARTIAL}"))]
     Retry(ChangeArgs),
-    /// Forget dead jobs
+    /// Delete dead jobs
     #[command(after_help = format!("{DROP_EXAMPLES}\n\n{PARTIAL}"))]
     Drop(ChangeArgs),
-    /// Have every shard run a job that does nothing
+    /// Run a no-op job on every shard to test the job queue
     #[command(after_help = CHECK_EXAMPLES)]
     Check(CheckArgs),
 }
 
 #[derive(Debug, Args)]
 struct ListArgs {
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -87,10 +87,10 @@ struct ListArgs {
 
 #[derive(Debug, Args)]
 struct DeadArgs {
-    /// Only of this kind
+    /// Filter by job kind
     #[arg(long)]
     kind: Option<JobKind>,
-    /// Print for people, or one JSON object a line
+    /// Output format; json prints one object per line
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -108,16 +108,16 @@ struct ChangeArgs {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct WhichArgs {
-    /// Which, by their ids
+    /// Job ids
     jobs: Vec<JobId>,
-    /// All dead ones of this kind
+    /// Select all dead jobs of this kind
     #[arg(long)]
     kind: Option<JobKind>,
 }
 
 #[derive(Debug, Args)]
 struct CheckArgs {
-    /// Have them fail, to see that alerts reach somebody; forget them with `messenger jobs drop --kind check`
+    /// Make the jobs fail, to test alerting; delete them afterwards with `messenger jobs drop --kind check`
     #[arg(long)]
     fail: bool,
     /// Seconds that they may take
@@ -187,7 +187,7 @@ async fn each_page(
 }
 
 fn read(job: &RawValue) -> Result<DeadJobRow, CliError> {
-    serde_json::from_str(job.get()).map_err(|e| CliError::Failed(format!("not a job: {e}")))
+    serde_json::from_str(job.get()).map_err(|e| CliError::Failed(format!("invalid job in the response: {e}")))
 }
 
 async fn dead(args: &DeadArgs) -> Result<(), CliError> {
@@ -212,7 +212,7 @@ fn line(job: &DeadJobRow) -> String {
     };
     let at = job.added_at.map_or_else(|| "-".to_owned(), |at| at.to_string());
     let error = job.error.as_deref().unwrap_or("-").escape_debug();
-    format!("{at}  {}  {:<12} of {subject}, run {} times: {error}", job.job_id, job.kind, job.failures)
+    format!("{at}  {}  {:<12} for {subject}, failed {} times: {error}", job.job_id, job.kind, job.failures)
 }
 
 async fn change(args: &ChangeArgs, what: &str) -> Result<(), CliError> {
@@ -235,7 +235,7 @@ async fn change(args: &ChangeArgs, what: &str) -> Result<(), CliError> {
     })
     .await?;
     if !found {
-        eprintln!("messenger: there are no dead jobs of the kind {kind}");
+        eprintln!("messenger: no dead jobs of kind {kind}");
     }
     Ok(())
 }
@@ -255,7 +255,7 @@ async fn check(args: &CheckArgs) -> Result<(), CliError> {
         }
         if begun.elapsed() >= Duration::from_secs(args.timeout) {
             all_answered("shards", &jobs.unanswered_shards)?;
-            return Err(CliError::Failed(format!("after {} s {waiting} jobs have not run", args.timeout)));
+            return Err(CliError::Failed(format!("timed out after {} s: {waiting} jobs have not run", args.timeout)));
         }
         sleep(LOOK_EVERY).await;
     }
@@ -271,7 +271,7 @@ mod tests {
             "error":"x\u001b[31m","later":1}"#;
         let text = line(&serde_json::from_str(told).unwrap());
         assert!(text.starts_with("2026-05-30T17:42:11.000Z  01  mail"), "{text}");
-        assert!(text.contains("of user ann, run 10 times: x") && !text.contains('\u{1b}'), "{text}");
+        assert!(text.contains("for user ann, failed 10 times: x") && !text.contains('\u{1b}'), "{text}");
     }
 
     #[test]

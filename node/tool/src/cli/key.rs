@@ -8,39 +8,38 @@ use super::people::{Usernames, somebody};
 use super::{CliError, Output};
 use clap::{Args, Subcommand};
 use http::Method;
+use messenger_base::auth::ApiKeyText;
+use messenger_base::operator_api::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRow};
 use messenger_client::Call;
-use messenger_node::auth::ApiKeyText;
-use messenger_node::operator_api::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRow};
 use messenger_proto::api_key::KeyScope;
 use messenger_proto::ids::UserId;
 use serde_json::value::RawValue;
 use std::fmt::Write;
 use std::time::Duration;
 
-const CREATE_EXAMPLES: &str = "\
-Examples:
+const CREATE_EXAMPLES: &str = "Examples:
   messenger key create --user helper --scopes chat.read,chat.write
   messenger key create --user helper --scopes chat.write --cidr 10.0.0.0/8 --expires 90d --name deploys
   messenger key create --id backend --scopes chat.read,chat.write,act
 
-It prints the key, which is stored nowhere and never shown again. With `act`, its bearer may do things for other users.";
+Prints the key once; it is not stored and cannot be shown again. The `act` scope allows acting on behalf of other
+users.";
 
 const LIST_EXAMPLES: &str = "\
 Examples:
   messenger key list
   messenger key list --output json | jq -r .device_id";
 
-const REVOKE_EXAMPLES: &str = "\
-Examples:
+const REVOKE_EXAMPLES: &str = "Examples:
   messenger key revoke key-52be1788e8df268a
   messenger key revoke mk_CgZoZWxwZXI…
 
-Every node refuses the key once the command has ended.";
+When the command returns, every node rejects the key.";
 
 /// Keys asked for at a time.
 const PAGE: u32 = 200;
 
-/// Make, list and revoke the API keys of bots and back ends
+/// Create, list and revoke API keys for bots and back ends
 #[derive(Debug, Args)]
 pub struct KeyArgs {
     #[command(subcommand)]
@@ -49,35 +48,36 @@ pub struct KeyArgs {
 
 #[derive(Debug, Subcommand)]
 enum KeyCommand {
-    /// Make a key, and print it once
+    /// Create a key and print it once
     #[command(after_help = CREATE_EXAMPLES)]
     Create(CreateArgs),
-    /// List keys, with when each was last used
+    /// List keys and when each was last used
     #[command(after_help = LIST_EXAMPLES)]
     List(ListArgs),
-    /// Take a key back; its sockets close
+    /// Revoke a key and close its sockets
     #[command(after_help = REVOKE_EXAMPLES)]
     Revoke(RevokeArgs),
 }
 
 #[derive(Debug, Args)]
 struct CreateArgs {
-    /// Who its bearer is: a username, an email address or a user id; in a cluster without accounts the user need not exist yet
+    /// Owner of the key: a username, email address or user id; in a cluster without accounts, the user need not exist
+    /// yet
     #[arg(long, required_unless_present = "id")]
     user: Option<String>,
-    /// A user id in its place, whatever others are called; the user need not exist yet
+    /// Specify the owner by user id, without a name lookup; the user need not exist yet
     #[arg(long, value_name = "USER_ID", conflicts_with = "user")]
     id: Option<UserId>,
-    /// What its bearer may do: chat.read, chat.write, act
+    /// Scopes of the key: chat.read, chat.write, act
     #[arg(long, value_delimiter = ',', required = true, value_parser = scope)]
     scopes: Vec<KeyScope>,
-    /// An address or a network from which it may be used, as 10.0.0.7 or 10.0.0.0/8; several with commas; anywhere without it
+    /// Addresses or networks allowed to use the key, comma-separated, such as 10.0.0.7 or 10.0.0.0/8 [default: any]
     #[arg(long, value_name = "NETWORK", value_delimiter = ',')]
     cidr: Vec<String>,
-    /// For how long: a number and its unit, one of s, m, h and d, as 90d; for ever without it
+    /// Lifetime: a number with the unit s, m, h or d, such as 90d [default: no expiry]
     #[arg(long, value_name = "TIME", value_parser = super::token::ttl)]
     expires: Option<Duration>,
-    /// What it is for
+    /// Label that describes the key's purpose
     #[arg(long)]
     name: Option<String>,
     #[command(flatten)]
@@ -86,7 +86,7 @@ struct CreateArgs {
 
 #[derive(Debug, Args)]
 struct ListArgs {
-    /// Print for people, or one JSON object a line
+    /// Output format; json prints one object per line
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -95,7 +95,7 @@ struct ListArgs {
 
 #[derive(Debug, Args)]
 struct RevokeArgs {
-    /// Its id, as `messenger key list` shows it, or the key itself
+    /// Key id as shown by `messenger key list`, or the key itself
     key: String,
     #[command(flatten)]
     admin: AdminArgs,
@@ -132,7 +132,7 @@ async fn create(args: CreateArgs) -> Result<(), CliError> {
     let body = serde_json::to_string(&request).map_err(|error| CliError::Failed(error.to_string()))?;
     let made: ApiKeyMade = admin.ask(&Call::new(Method::POST, "/admin/keys").body(body)).await?.read()?;
     outln!("{}", made.key.0);
-    eprintln!("{} of {whose}; the key above is never shown again", made.device_id);
+    eprintln!("created {} for {whose}; the key above is shown only once", made.device_id);
     Ok(())
 }
 
@@ -177,13 +177,13 @@ async fn list(args: &ListArgs) -> Result<(), CliError> {
 
 fn table(rows: &[ApiKeyRow], usernames: &Usernames) -> String {
     if rows.is_empty() {
-        return "no API keys: `messenger key create` makes one\n".into();
+        return "no API keys; create one with `messenger key create`\n".into();
     }
     let user_of = |row: &ApiKeyRow| usernames.beside(&row.user_id);
     let users = rows.iter().map(|row| user_of(row).chars().count()).max().unwrap_or(0).max(4);
-    let mut text = format!("{:20}  {:users$}  {:24}  {:24}  may\n", "key", "user", "last used", "expires");
+    let mut text = format!("{:20}  {:users$}  {:24}  {:24}  scopes\n", "key", "user", "last used", "expires");
     for row in rows {
-        let time = |at: Option<messenger_node::api::time::Rfc3339>, none: &str| {
+        let time = |at: Option<messenger_base::api::time::Rfc3339>, none: &str| {
             at.map_or_else(|| none.to_owned(), |at| at.to_string())
         };
         let (last_use, expires) = (time(row.last_used_at, "never"), time(row.expires_at, "never"));
@@ -201,10 +201,10 @@ async fn revoke(RevokeArgs { key, admin }: &RevokeArgs) -> Result<(), CliError> 
         Some(text) => Some((text.user.to_string(), text.device.to_string())),
         None => all(admin).await?.into_iter().find(|row| row.device_id == *key).map(|row| (row.user_id, row.device_id)),
     };
-    let none = || CliError::Usage("there is no such API key: see `messenger key list`".into());
+    let none = || CliError::Usage("API key not found: see `messenger key list`".into());
     let (user, device) = named.ok_or_else(none)?;
     admin.ask(&Call::new(Method::POST, format!("/admin/keys/{user}/{device}/revoke")).body("{}")).await?;
-    outln!("{device} of {user} is revoked");
+    outln!("revoked {device} of {user}");
     Ok(())
 }
 

@@ -16,32 +16,32 @@ use tokio::io::{AsyncBufReadExt, BufReader, stdin};
 /// Of the handshake.
 const LIMIT: Duration = Duration::from_secs(10);
 
-const EXAMPLES: &str = "\
-Examples:
+const EXAMPLES: &str = "Examples:
   messenger listen --as bob
   messenger listen --as bob --device tablet --server http://127.0.0.1:7403 | jq .
   echo '{\"t\":\"subscribe\",\"request_id\":1,\"thread_ids\":[]}' | messenger listen --as bob
 
-Frames are shown as they come, one a line; /v1/asyncapi.json says what is in them. Pings are answered, and nothing else is:
-what is not acknowledged is shown again the next time. Lines of standard input are sent as they are, for example
-{\"t\":\"client_ack\",\"frame_seq\":3}. Ctrl-C ends it; so does the node, and then the close code is told.";
+Prints frames as they arrive, one per line; /v1/asyncapi.json describes them. The command replies to pings but does
+not acknowledge frames, so unacknowledged frames are shown again on the next run. Lines from standard input are sent
+unchanged, for example {\"t\":\"client_ack\",\"frame_seq\":3}. Press Ctrl-C to exit. If the node closes the
+connection, the command prints the close code and exits.";
 
-/// Show the realtime frames of a device as they come, for those who write clients
+/// Print a device's realtime frames as they arrive, for client development
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct ListenArgs {
-    /// Whose device: an account that signed in with `messenger login`, or a user of the local cluster; with --token, whoever that
-    /// names
+    /// User to connect as: an account signed in with `messenger login`, or a user of the local cluster; with --token,
+    /// the token's user
     #[arg(long = "as", value_name = "USER", required_unless_present = "token")]
     user: Option<String>,
-    /// The name of the device, unless an account signed in; one connection at a time
+    /// Device name, ignored for a signed-in account; a device can have one connection at a time
     #[arg(long, default_value = "listener")]
     device: DeviceId,
-    /// A message that the device has: each thread is replayed from its place, or from what the device last acknowledged there
-    /// if that is earlier, so that nothing is skipped
+    /// Last message that the device has; each thread is replayed from that point, or from the device's last
+    /// acknowledgement if that is earlier, so nothing is skipped
     #[arg(long, value_name = "ID")]
     last_seen: Option<MessageId>,
-    /// A bearer token, instead of one signed with the local cluster's key
+    /// Bearer token to use instead of one signed with the local cluster's key
     #[arg(long, env = "MESSENGER_TOKEN", hide_env_values = true)]
     token: Option<String>,
     #[command(flatten)]
@@ -65,7 +65,7 @@ async fn connect(servers: &Servers, mut settings: SocketConfig) -> Result<Socket
             outcome => return outcome,
         }
     }
-    Err(CliError::Usage("name at least one server".to_owned()))
+    Err(CliError::Usage("specify at least one server".to_owned()))
 }
 
 /// Listens.
@@ -84,7 +84,7 @@ pub async fn run(args: ListenArgs) -> Result<(), CliError> {
     let (mut lines, mut typing) = (BufReader::new(stdin()).lines(), true);
     // One for all rounds: what comes between two of them is not lost.
     let mut interrupt = std::pin::pin!(tokio::signal::ctrl_c());
-    let ended = |reason: CloseReason| CliError::Refused(format!("the connection is over: {reason}"));
+    let ended = |reason: CloseReason| CliError::Refused(format!("the connection ended: {reason}"));
     loop {
         tokio::select! {
             text = socket.next_text() => {

@@ -9,9 +9,9 @@ use super::sign_ins::{forget, keep, resume};
 use super::{CliError, DataArgs, ServerArgs};
 use clap::Args;
 use http::Method;
+use messenger_base::config::is_provider_id;
 use messenger_client::accounts::{Accounts, Credentials, ProviderCode, Registration, SignedIn, User};
 use messenger_client::{Call, Rest, RestConfig, TokenSource};
-use messenger_node::config::is_provider_id;
 use messenger_proto::ids::DeviceId;
 use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
 use serde_json::json;
@@ -22,43 +22,43 @@ const LOGIN_EXAMPLES: &str = "\
 Examples:
   messenger login ann --register
   messenger login ann
-  messenger login ann --code 7K3D-0QXA-9MZT    # chooses a new password first
+  messenger login ann --code 7K3D-0QXA-9MZT    # sets a new password first
   messenger login --provider google            # in a browser
   messenger login ann --server https://chat.example < password-file
   messenger chat --as ann --with ben
 
-The password is asked for at the terminal, or read from standard input. The sign-in is kept in DATA/logins.";
+Prompts for the password, or reads it from standard input. The session is stored in DATA/logins.";
 
 const LOGOUT_EXAMPLES: &str = "\
 Examples:
   messenger logout ann";
 
-/// Sign in with an account, or make one
+/// Sign in to an account, or register one
 #[derive(Debug, Args)]
 #[command(after_help = LOGIN_EXAMPLES)]
 pub struct LoginArgs {
-    /// The username or email address
+    /// Username or email address
     #[arg(required_unless_present = "provider")]
     account: Option<String>,
-    /// Sign in in a browser, by one of the cluster's providers
+    /// Sign in through a browser with one of the cluster's identity providers
     #[arg(long, value_name = "ID", value_parser = provider_id, conflicts_with_all = ["account", "register", "code"])]
     provider: Option<String>,
-    /// Make the account
+    /// Register a new account
     #[arg(long, conflicts_with = "code")]
     register: bool,
-    /// What `messenger user invite` gave, where accounts take one
+    /// Invitation from `messenger user invite`, if the cluster requires one
     #[arg(long, conflicts_with = "code")]
     invitation: Option<String>,
-    /// Where codes go that reset a forgotten password
+    /// Email address for password reset codes
     #[arg(long, requires = "register")]
     email: Option<String>,
-    /// A name for others to read
+    /// Display name
     #[arg(long, requires = "register")]
     name: Option<String>,
-    /// A code that came by mail or from an operator: choose a new password with it
+    /// Set a new password with a code received by email or from an operator
     #[arg(long)]
     code: Option<String>,
-    /// The name of this device
+    /// Device name
     #[arg(long, default_value = "terminal")]
     device: DeviceId,
     #[command(flatten)]
@@ -67,11 +67,11 @@ pub struct LoginArgs {
     data: DataArgs,
 }
 
-/// Sign out, which deletes this device
+/// Sign out and delete this device
 #[derive(Debug, Args)]
 #[command(after_help = LOGOUT_EXAMPLES)]
 pub struct LogoutArgs {
-    /// The username
+    /// Username
     account: String,
     #[command(flatten)]
     server: ServerArgs,
@@ -80,7 +80,11 @@ pub struct LogoutArgs {
 }
 
 fn provider_id(typed: &str) -> Result<String, &'static str> {
-    if is_provider_id(typed) { Ok(typed.to_owned()) } else { Err("a provider's id has 1 to 32 of a-z 0-9 - _") }
+    if is_provider_id(typed) {
+        Ok(typed.to_owned())
+    } else {
+        Err("a provider id must be 1 to 32 characters of a-z 0-9 - _")
+    }
 }
 
 /// Asks without showing what is typed, or reads the first line of what is piped in.
@@ -104,7 +108,7 @@ fn ask_password(what: &str) -> Result<String, CliError> {
     }
     read?;
     match line.trim_end_matches(['\r', '\n']) {
-        "" => Err(CliError::Usage("there is no password".into())),
+        "" => Err(CliError::Usage("no password was given".into())),
         password => Ok(password.to_owned()),
     }
 }
@@ -112,8 +116,8 @@ fn ask_password(what: &str) -> Result<String, CliError> {
 /// A password that is chosen: at a terminal twice, as nobody sees what was typed.
 fn choose_password() -> Result<String, CliError> {
     let password = ask_password("new password (8 characters or more)")?;
-    if std::io::stdin().is_terminal() && ask_password("the same again")? != password {
-        return Err(CliError::Usage("the two differ".into()));
+    if std::io::stdin().is_terminal() && ask_password("repeat the password")? != password {
+        return Err(CliError::Usage("the passwords do not match".into()));
     }
     Ok(password)
 }
@@ -132,7 +136,7 @@ pub async fn run(args: LoginArgs) -> Result<(), CliError> {
         return welcome(&args.data.data, &account, signed_in);
     }
     if args.invitation.is_some() && !args.register {
-        return Err(CliError::Usage("an invitation makes an account: add --register, or --provider".into()));
+        return Err(CliError::Usage("--invitation requires --register or --provider".into()));
     }
     let account = args.account.unwrap_or_default();
     let (username, password) = (
@@ -163,13 +167,13 @@ async fn in_browser(
 ) -> Result<SignedIn, CliError> {
     let landing = Landing::open().await?;
     let started = accounts.start_at(provider, &landing.uri()?).await?;
-    outln!("Open this in a browser on this machine, and sign in:\n\n{}\n", started.authorization_url);
+    outln!("To sign in, open this URL in a browser on this machine:\n\n{}\n", started.authorization_url);
     match landing.returned().await? {
         Returned::Code { code, state } => {
             let code = ProviderCode { code, state, session: started.session, invitation, device_id };
             Ok(accounts.login_by(provider, &code).await?)
         }
-        Returned::Refused(error) => Err(CliError::Refused(format!("the provider signed nobody in: {error}"))),
+        Returned::Refused(error) => Err(CliError::Refused(format!("the provider rejected the sign-in: {error}"))),
     }
 }
 
@@ -177,7 +181,7 @@ fn welcome(data: &Path, account: &str, signed_in: SignedIn) -> Result<(), CliErr
     keep(data, account, &signed_in)?;
     let User { user_id, username, .. } = signed_in.user;
     let username = username.unwrap_or_else(|| account.to_owned());
-    outln!("signed in as {username}, who is {user_id} in threads. Now: messenger chat --as {username} --with SOMEBODY");
+    outln!("signed in as {username} (user id {user_id}). To chat, run: messenger chat --as {username} --with USER");
     Ok(())
 }
 
@@ -192,7 +196,7 @@ pub async fn logout(args: LogoutArgs) -> Result<(), CliError> {
             let rest = Rest::new(RestConfig::new(servers, resumed.session.token()));
             rest.call(Call::new(Method::POST, "/v1/auth/logout")).await?;
         }
-        Ok(None) => return Err(CliError::Usage(format!("{} is not signed in here", args.account))),
+        Ok(None) => return Err(CliError::Usage(format!("{} is not signed in on this machine", args.account))),
         // It was ended elsewhere, and what is kept of it is good for nothing.
         Err(CliError::Token(_)) => {}
         Err(error) => return Err(error),

@@ -5,19 +5,18 @@
 
 use super::CliError;
 use clap::{Args, Subcommand};
-use messenger_node::config::{Config, Overrides};
-use messenger_node::mail::{MailError, Order, Post};
+use messenger_base::config::{Config, Overrides};
 use messenger_proto::mail::MailKind;
+use messenger_service::notify::mail::{MailError, Order, Post};
 use std::path::PathBuf;
 
-const TEST_EXAMPLES: &str = "\
-Examples:
+const TEST_EXAMPLES: &str = "Examples:
   messenger mail test dana@example.org --config node.toml
   messenger mail test dana@example.org --config node.toml --kind reset_password
 
-The mail is sent from here, by [mail] of the configuration, with a code that is good for nothing. No node is asked.";
+Sends the email from this machine with the [mail] settings and a dummy code. No node is contacted.";
 
-/// Try how mail is sent
+/// Test the email settings
 #[derive(Debug, Args)]
 pub struct MailArgs {
     #[command(subcommand)]
@@ -26,16 +25,16 @@ pub struct MailArgs {
 
 #[derive(Debug, Subcommand)]
 enum MailCommand {
-    /// Send a mail as a node would
+    /// Send a test email the way a node would
     #[command(after_help = TEST_EXAMPLES)]
     Test(TestArgs),
 }
 
 #[derive(Debug, Args)]
 struct TestArgs {
-    /// Where it goes
+    /// Recipient address
     address: String,
-    /// Which of the mails
+    /// Kind of email
     #[arg(long, value_parser = kind, default_value = MailKind::VerifyEmail.as_str())]
     kind: MailKind,
     /// The node's configuration file
@@ -45,7 +44,7 @@ struct TestArgs {
 
 fn kind(text: &str) -> Result<MailKind, String> {
     let known = || MailKind::ALL.iter().map(|kind| kind.as_str()).collect::<Vec<_>>().join(", ");
-    MailKind::parse(text).ok_or_else(|| format!("there are {}", known()))
+    MailKind::parse(text).ok_or_else(|| format!("expected one of {}", known()))
 }
 
 /// Runs the command.
@@ -57,14 +56,14 @@ pub async fn run(args: MailArgs) -> Result<(), CliError> {
     let wrong = |why: String| CliError::Config(format!("{}: {why}", config.display()));
     let read = Config::load(&config, &Overrides::default()).map_err(|error| CliError::Config(error.to_string()))?;
     let post = Post::configured(read.mail.as_ref()).map_err(wrong)?;
-    let post = post.ok_or_else(|| wrong("there is no [mail]".into()))?;
+    let post = post.ok_or_else(|| wrong("the configuration has no [mail] section".into()))?;
     let order = Order { kind, id: rand::random(), address: &address, name: "test", code: "0000-TEST", minutes: 60 };
     match post.send(&order).await {
         Ok(()) => outln!("sent"),
         Err(error @ (MailError::Undeliverable(_) | MailError::Refused(_))) => {
             return Err(CliError::Refused(error.to_string()));
         }
-        Err(error) => return Err(CliError::Failed(format!("the mail was not sent: {error}"))),
+        Err(error) => return Err(CliError::Failed(format!("cannot send the email: {error}"))),
     }
     Ok(())
 }

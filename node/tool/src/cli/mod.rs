@@ -55,15 +55,15 @@ pub use exit::CliError;
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use exit::EXIT_STATUS;
+use messenger_base::variables::UnknownVariable;
 use messenger_client::{ServerUrl, Servers};
-use messenger_node::variables::UnknownVariable;
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 /// A self-hosted messenger backend: a cluster of identical nodes that store, order and deliver messages.
 #[derive(Debug, Parser)]
-#[command(name = "messenger", version)]
+#[command(name = "messenger", version = concat!(env!("CARGO_PKG_VERSION"), " (", env!("BUILD_COMMIT"), ")"))]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -100,20 +100,20 @@ enum Command {
     Man(shell::ManArgs),
 }
 
-/// For whom to print.
+/// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum Output {
-    /// People.
+    /// Human-readable text
     #[default]
     Text,
-    /// Programs.
+    /// Machine-readable JSON
     Json,
 }
 
-/// Which nodes to talk to.
+/// The nodes to connect to.
 #[derive(Debug, Clone, Args)]
 pub struct ServerArgs {
-    /// Base URL of a node; several, or a list with commas, to fail over between them
+    /// Base URL of a node; repeatable or comma-separated, for failover
     #[arg(
         long = "server",
         value_name = "URL",
@@ -138,10 +138,10 @@ impl ServerArgs {
     }
 }
 
-/// Where a local cluster keeps its data.
+/// The data directory of a local cluster.
 #[derive(Debug, Clone, Args)]
 pub struct DataArgs {
-    /// The local cluster's data directory, which holds its keys
+    /// Data directory of the local cluster, which contains its keys
     #[arg(long, value_name = "DIR", env = "MESSENGER_HOME", default_value = ".messenger")]
     pub data: PathBuf,
 }
@@ -153,7 +153,7 @@ fn print(text: std::fmt::Arguments<'_>) -> bool {
         Ok(()) => true,
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => false,
         Err(error) => {
-            eprintln!("messenger: cannot print: {error}");
+            eprintln!("messenger: cannot write to standard output: {error}");
             std::process::exit(1);
         }
     }

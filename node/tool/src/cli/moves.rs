@@ -7,33 +7,31 @@ use super::CliError;
 use super::cluster::ChangeArgs;
 use clap::Args;
 use http::Method;
-use messenger_node::operator_api::{MoveRow, MovesPlan, MovesRow, PlannedMove, ShardChanged};
+use messenger_base::operator_api::{MoveRow, MovesPlan, MovesRow, PlannedMove, ShardChanged};
 use std::fmt::Write;
 
-pub(super) const REBALANCE_EXAMPLES: &str = "\
-Examples:
+pub(super) const REBALANCE_EXAMPLES: &str = "Examples:
   messenger cluster rebalance --dry-run
   messenger cluster rebalance
 
-Moves are planned by themselves whenever nodes come or go; this has those planned again that were cancelled. With
---dry-run nothing changes.";
+Moves are planned automatically when nodes join or leave. This command also replans cancelled moves. --dry-run
+changes nothing.";
 
-pub(super) const CANCEL_EXAMPLES: &str = "\
-Examples:
+pub(super) const CANCEL_EXAMPLES: &str = "Examples:
   messenger cluster cancel 12
 
-The shard stays on the nodes it is on until `cluster rebalance`, or until one of them goes. One that is about to arrive
-can't be held back.";
+The shard stays on its current nodes until `cluster rebalance` runs or one of those nodes leaves. A move that is
+almost complete cannot be cancelled.";
 
-pub(super) const TRANSFER_EXAMPLES: &str = "\
-Examples:
+pub(super) const TRANSFER_EXAMPLES: &str = "Examples:
   messenger cluster transfer 12 3
 
-Node 3 needs a replica of shard 12. If it leads its share already, one of its shards is led by the other node in exchange.";
+Node 3 must have a replica of shard 12. If it already leads its share of shards, the previous leader takes over one
+of them in exchange.";
 
 #[derive(Debug, Args)]
 pub(super) struct RebalanceArgs {
-    /// Only say what would move
+    /// Only show the planned moves
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -42,7 +40,7 @@ pub(super) struct RebalanceArgs {
 
 #[derive(Debug, Args)]
 pub(super) struct CancelArgs {
-    /// The shard
+    /// Shard id
     shard: u32,
     #[command(flatten)]
     change: ChangeArgs,
@@ -50,9 +48,9 @@ pub(super) struct CancelArgs {
 
 #[derive(Debug, Args)]
 pub(super) struct TransferArgs {
-    /// The shard
+    /// Shard id
     shard: u32,
-    /// The node that is to lead it
+    /// Id of the node that becomes the leader
     node: u64,
     #[command(flatten)]
     change: ChangeArgs,
@@ -70,7 +68,8 @@ pub(super) async fn cancel(args: &CancelArgs) -> Result<(), CliError> {
 }
 
 pub(super) async fn transfer(args: &TransferArgs) -> Result<(), CliError> {
-    let text = |_: &ShardChanged| format!("node {} takes over shard {}: see `cluster status`", args.node, args.shard);
+    let text =
+        |_: &ShardChanged| format!("node {} is taking over shard {}: see `cluster status`", args.node, args.shard);
     let path = format!("/admin/shards/{}/transfer?to={}", args.shard, args.node);
     args.change.ask(Method::POST, &path, text).await
 }
@@ -92,7 +91,7 @@ fn plan_text(plan: &MovesPlan) -> String {
     let lines: String = plan.moves.iter().map(line).collect();
     let paused = if plan.paused { "; moves are paused" } else { "" };
     match plan.moves.len() {
-        0 => format!("all replicas are where they should be{paused}"),
+        0 => format!("no replicas need to move{paused}"),
         1 => format!("{lines}1 shard to move{paused}"),
         some => format!("{lines}{some} shards to move{paused}"),
     }
@@ -103,18 +102,18 @@ pub(super) fn text(moves: &MovesRow) -> String {
     let paused = if moves.paused { " (paused)" } else { "" };
     let MovesRow { in_flight, unknown, to_move, waits_for, .. } = moves;
     let under_way = in_flight.saturating_sub(*unknown);
-    let mut text = format!("moves{paused}: {under_way} shards under way, {to_move} replicas still to move\n");
+    let mut text = format!("moves{paused}: {under_way} shards in progress, {to_move} replicas still to move\n");
     // Writing to a String cannot fail.
     if *unknown > 0 {
-        let _ = writeln!(text, "  not known of {unknown} shards: no leader answers for them");
+        let _ = writeln!(text, "  status unknown for {unknown} shards: no leader responded");
     }
     if !waits_for.is_empty() {
-        let _ = writeln!(text, "  they wait for nodes that do not answer: {}", listed(waits_for));
+        let _ = writeln!(text, "  waiting for unresponsive nodes: {}", listed(waits_for));
     }
     moves.shards.iter().for_each(|row| text.push_str(&row_text(row)));
     if !moves.not_spread.is_empty() {
         let shards = listed(&moves.not_spread);
-        let _ = writeln!(text, "in fewer zones than they could be: shards {shards}");
+        let _ = writeln!(text, "not spread over all available zones: shards {shards}");
     }
     text
 }
@@ -137,7 +136,7 @@ fn row_text(row: &MoveRow) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_node::operator_api::{MoveState, MoveStep};
+    use messenger_base::operator_api::{MoveState, MoveStep};
 
     #[test]
     fn moves_are_told_with_what_is_left() {
@@ -160,8 +159,8 @@ mod tests {
             not_spread: vec![7, 9],
         };
         let text = text(&moves);
-        let whole = "moves (paused): 1 shards under way, 5 replicas still to move\n  not known of 2 shards: no leader answers \
-                     for them\n  they wait for nodes that do not answer: 6\n";
+        let whole = "moves (paused): 1 shards in progress, 5 replicas still to move\n  status unknown for 2 shards: \
+                     no leader responded\n  waiting for unresponsive nodes: 6\n";
         assert!(text.starts_with(whole), "{text}");
         let told = "shard     3: from 1 to 4, 5, catches up, 3 MiB left, 900 entries behind, about 12 s\n";
         assert!(text.contains(told) && text.ends_with("shards 7, 9\n"), "{text}");
@@ -173,6 +172,6 @@ mod tests {
         let text = plan_text(&MovesPlan { paused: false, moves: vec![planned] });
         assert_eq!(text, "shard     2: nodes 1, 2 -> 1, 3 (under way)\n1 shard to move");
         let none = plan_text(&MovesPlan { paused: true, moves: vec![] });
-        assert_eq!(none, "all replicas are where they should be; moves are paused");
+        assert_eq!(none, "no replicas need to move; moves are paused");
     }
 }

@@ -10,9 +10,10 @@ use super::{CliError, DataArgs};
 use bytes::Bytes;
 use clap::Args;
 use http::{HeaderName, HeaderValue};
+use messenger_base::api::time;
+use messenger_base::api::time::Rfc3339;
+use messenger_base::operator_api::{ClusterStatus, NO_ROUTE, NodeStanding};
 use messenger_client::{Answer, Call, Connection, Download, Problem, ServerUrl, TransportError};
-use messenger_node::api::time::{self, Rfc3339};
-use messenger_node::operator_api::{ClusterStatus, NO_ROUTE, NodeStanding};
 use messenger_proto::ids::Millis;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
@@ -22,18 +23,18 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::timeout;
 
 /// What the help says of commands that add up what several nodes or shards know.
-pub const PARTIAL: &str = "\
-Where a node or a shard does not answer, the rest is shown, standard error says whose part is missing, and the exit status is 0.";
+pub const PARTIAL: &str = "If a node or shard does not respond, the command prints the remaining results,
+names the node or shard on standard error, and exits with status 0.";
 
 /// Bytes that are read of a refusal.
 const PROBLEM_MAX: usize = 64 << 10;
 /// Of one admin listener.
 const LIMIT: Duration = Duration::from_secs(8);
 
-/// Which admin listeners to talk to.
+/// The admin listeners to connect to.
 #[derive(Debug, Clone, Args)]
 pub struct AdminArgs {
-    /// Admin URL of a node; several, or a list with commas, of which the first that answers is asked
+    /// Admin URL of a node; repeatable or comma-separated, and the first node that responds is used
     #[arg(
         long,
         value_name = "URL",
@@ -48,7 +49,7 @@ pub struct AdminArgs {
     credential: CredentialArgs,
     #[command(flatten)]
     data: DataArgs,
-    /// Who you are, for the audit log of nodes that know no operators by their credentials
+    /// Operator name for the audit log, on nodes that have no operator credentials configured
     #[arg(long, value_name = "NAME", env = "USER", default_value = "operator")]
     operator: String,
 }
@@ -145,16 +146,16 @@ impl AdminArgs {
 }
 
 fn silent(admin: &ServerUrl, reason: &dyn std::fmt::Display) -> CliError {
-    CliError::Unreachable(format!("{admin} does not answer: {reason}"))
+    CliError::Unreachable(format!("{admin} is not responding: {reason}"))
 }
 
 /// All that were asked, each with why it gave no answer.
 fn none_answers(silent: &[String]) -> CliError {
     if silent.is_empty() {
-        return CliError::Usage("name at least one admin URL".into());
+        return CliError::Usage("specify at least one admin URL".into());
     }
     CliError::Unreachable(format!(
-        "{}: start a local cluster first (`messenger dev`), or name the admin_addr of a node that runs with --admin",
+        "{}: start a local cluster first (`messenger dev`), or pass the admin_addr of a running node with --admin",
         silent.join("; ")
     ))
 }
@@ -166,7 +167,7 @@ async fn ask(admin: &ServerUrl, call: &Call) -> Result<Said, CliError> {
     };
     let unreachable = |reason: String| silent(admin, &reason);
     let answer: Answer = match timeout(LIMIT, exchange).await {
-        Err(_) => return Err(unreachable(format!("nothing within {} s", LIMIT.as_secs()))),
+        Err(_) => return Err(unreachable(format!("timed out after {} s", LIMIT.as_secs()))),
         Ok(Err(TransportError::NotSent(reason) | TransportError::Lost(reason))) => return Err(unreachable(reason)),
         Ok(Ok(answer)) => answer,
     };
@@ -186,13 +187,13 @@ fn refused(admin: &ServerUrl, status: u16, body: &Bytes) -> CliError {
     }
     let text = format!("{admin}: {problem}");
     if status == http::StatusCode::UNAUTHORIZED.as_u16() {
-        return CliError::Token(format!("{text}: name the file with your credential with --credential-file"));
+        return CliError::Token(format!("{text}: specify your credential file with --credential-file"));
     }
     if is_no_answer(&problem) { CliError::Unreachable(text) } else { CliError::Refused(text) }
 }
 
 fn other(admin: &ServerUrl, error: &serde_json::Error) -> CliError {
-    CliError::Failed(format!("{admin} answers something else: {error}"))
+    CliError::Failed(format!("{admin} returned an unexpected response: {error}"))
 }
 
 /// What a node said: shown to programs as it came, read for people.
@@ -268,8 +269,8 @@ fn lay_out(json: &str) -> String {
 /// What answers and knows no such route is most likely a node's address for clients.
 fn not_for_operators(admin: &ServerUrl) -> CliError {
     CliError::Usage(format!(
-        "{admin} answers, but not to operators: name a node's admin_addr with --admin, not its client_addr (a cluster of \
-         `messenger dev` has them 200 ports above, from http://127.0.0.1:7601)"
+        "{admin} is not an admin listener: pass a node's admin_addr with --admin, not its client_addr (with \
+         `messenger dev`, admin ports are 200 higher, starting at http://127.0.0.1:7601)"
     ))
 }
 
@@ -286,7 +287,11 @@ pub fn when(text: &str) -> Result<String, String> {
         }
         None => time::parse(text),
     };
-    let complaint = || format!("{text:?} is neither a time, as 2026-05-30T17:42:11Z, nor how long ago, as 15m or 24h");
+    let complaint = || {
+        format!(
+            "invalid time {text:?}: expected a timestamp such as 2026-05-30T17:42:11Z, or an age such as 15m or 24h"
+        )
+    };
     at.map(|at| Rfc3339(at).to_string()).ok_or_else(complaint)
 }
 
@@ -346,7 +351,7 @@ pub fn all_answered(what: &str, silent: &[u64]) -> Result<(), CliError> {
 
 fn silence(what: &str, ids: &[u64]) -> String {
     let ids: Vec<_> = ids.iter().map(ToString::to_string).collect();
-    format!("{what} {} did not answer: what they have is missing", ids.join(", "))
+    format!("{what} {} did not respond: the results are incomplete", ids.join(", "))
 }
 
 #[cfg(test)]

@@ -9,21 +9,21 @@ use super::CliError;
 use super::operators::{AdminArgs, Query};
 use clap::Args;
 use http::Method;
+use messenger_base::operator_api::{People, PersonRow};
 use messenger_client::Call;
-use messenger_node::operator_api::{People, PersonRow};
 use messenger_proto::ids::UserId;
 use std::collections::{BTreeSet, HashMap};
 
 /// Users whose names are asked for at once at most.
 const ASKED_MAX: usize = 100;
 
-/// Whom a command is about.
+/// The user that a command applies to.
 #[derive(Debug, Args)]
 pub struct PersonArgs {
-    /// A username, an email address or a user id
+    /// Username, email address or user id
     #[arg(value_name = "USER", required_unless_present = "id")]
     user: Option<String>,
-    /// A user id in its place, whatever others are called; also of somebody whom the cluster does not know yet
+    /// Specify the user by id, without a name lookup; the cluster need not know the user yet
     #[arg(long, value_name = "USER_ID", conflicts_with = "user")]
     id: Option<UserId>,
 }
@@ -64,7 +64,7 @@ impl PersonArgs {
         if let (None, Some(name)) = (&self.id, &self.user)
             && let [one, other, ..] = &candidates(admin, name).await?.people[..]
         {
-            let why = format!("{name} may be {one} or {other}: say --id {} or --id {}", one.id, other.id);
+            let why = format!("{name} matches both {one} and {other}: use --id {} or --id {}", one.id, other.id);
             return Err(CliError::Usage(why));
         }
         self.find(admin).await
@@ -120,11 +120,11 @@ pub async fn somebody(admin: &AdminArgs, name: &str) -> Result<Person, CliError>
     let Candidates { people, id } = candidates(admin, name).await?;
     let mut people = people.into_iter();
     let Some(person) = people.next() else {
-        let yet = id.map(|id| format!(", and no user with that id (for somebody who is yet to come: --id {id})"));
+        let yet = id.map(|id| format!(", and no user with that id (for a user who does not exist yet, use --id {id})"));
         return Err(CliError::Usage(format!("there is no account {name}{}", yet.unwrap_or_default())));
     };
     if let Some(other) = people.next() {
-        eprintln!("messenger: {name} is the id of the user who is meant; for {other} say --id {}", other.id);
+        eprintln!("messenger: {name} was interpreted as a user id; for {other}, use --id {}", other.id);
     }
     Ok(person)
 }
@@ -151,7 +151,7 @@ pub async fn filtered(admin: &AdminArgs, name: Option<&String>) -> Result<Option
         return Ok(Some(person.id));
     }
     let id = id.ok_or_else(|| CliError::Usage(format!("there is no account {name}")))?;
-    eprintln!("messenger: there is no account {name}; shown is what there is of a user with that id");
+    eprintln!("messenger: there is no account {name}; showing results for that user id");
     Ok(Some(id))
 }
 

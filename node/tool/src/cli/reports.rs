@@ -7,8 +7,8 @@ use super::operators::{AdminArgs, PARTIAL, Query, warn_of_silence, when};
 use super::people::{Usernames, filtered};
 use super::{CliError, Output};
 use clap::{Args, ValueEnum};
+use messenger_base::operator_api::{ReportRow, Reports, SenderRow, Senders};
 use messenger_client::Call;
-use messenger_node::operator_api::{ReportRow, Reports, SenderRow, Senders};
 use serde_json::value::RawValue;
 
 const EXAMPLES: &str = "\
@@ -17,10 +17,13 @@ Examples:
   messenger reports --since 2026-05-30T00:00:00Z --output json";
 
 /// What the columns of the table of senders are.
-const COLUMNS: &str = "\
-Columns, of the last hour: sends, messages sent; peak/min, messages a minute, on average over the busiest ten minutes (the
-clock's, as from 17:40 to 17:50); recipients, members that they went to, added up; largest, the most members that one went to;
-threads, threads made; refused, writes that were refused.";
+const COLUMNS: &str = "Columns (all cover the last hour):
+  sends       messages sent
+  peak/min    average messages per minute in the busiest ten-minute clock interval, such as 17:40 to 17:50
+  recipients  total recipients of those messages
+  largest     most recipients of a single message
+  threads     threads created
+  refused     rejected writes";
 
 const SENDERS_EXAMPLES: &str = "\
 Examples:
@@ -31,36 +34,36 @@ Examples:
 /// Rows asked for at a time.
 const PAGE: u64 = 200;
 
-/// See what users reported
+/// List abuse reports from users
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{PARTIAL}"))]
 pub struct ReportsArgs {
-    /// From when on: a time, or how long ago, as 15m, 24h or 7d
+    /// Start time: a timestamp, or an age such as 15m, 24h or 7d
     #[arg(long, value_name = "TIME", value_parser = when)]
     since: Option<String>,
-    /// Until when, exclusive
+    /// End time (exclusive)
     #[arg(long, value_name = "TIME", value_parser = when)]
     until: Option<String>,
-    /// How many at most, oldest first; at least 1
+    /// Maximum number of results, oldest first; at least 1
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..))]
     limit: u64,
-    /// Print for people, or one JSON object a line
+    /// Output format; json prints one object per line
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
     admin: AdminArgs,
 }
 
-/// What senders are compared by.
+/// The sort key for senders.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum By {
-    /// Messages.
+    /// Messages sent
     Sends,
-    /// Members that messages went to.
+    /// Total recipients
     Recipients,
-    /// Threads made.
+    /// Threads created
     NewThreads,
-    /// Writes that were refused.
+    /// Rejected writes
     Refused,
 }
 
@@ -75,20 +78,20 @@ impl By {
     }
 }
 
-/// See who sent the most within the last hour, and to how many
+/// Show the top senders of the last hour and their recipient counts
 #[derive(Debug, Args)]
 #[command(after_help = format!("{COLUMNS}\n\n{SENDERS_EXAMPLES}\n\n{PARTIAL}"))]
 pub struct SendersArgs {
-    /// What they are compared by
+    /// Sort key
     #[arg(long, value_enum, default_value_t = By::Sends)]
     by: By,
-    /// Only this user: a username, an email address or a user id
+    /// Show only this user: a username, email address or user id
     #[arg(long)]
     user: Option<String>,
-    /// How many at most: 1 to 200
+    /// Maximum number of results, 1 to 200
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=200))]
     limit: u32,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -128,13 +131,13 @@ pub async fn run(args: ReportsArgs) -> Result<(), CliError> {
         }
     }
     if cursor.is_some() {
-        eprintln!("messenger: there is more; see --limit");
+        eprintln!("messenger: more results are available; increase --limit");
     }
     Ok(())
 }
 
 fn read(report: &RawValue) -> Result<ReportRow, CliError> {
-    serde_json::from_str(report.get()).map_err(|e| CliError::Failed(format!("not a report: {e}")))
+    serde_json::from_str(report.get()).map_err(|e| CliError::Failed(format!("invalid report in the response: {e}")))
 }
 
 /// Who is in a report.
@@ -214,7 +217,7 @@ fn table(senders: &[SenderRow], usernames: &Usernames) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_node::operator_api::FanOut;
+    use messenger_base::operator_api::FanOut;
 
     #[test]
     fn columns_line_up_however_long_a_name_is() {

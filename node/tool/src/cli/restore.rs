@@ -12,25 +12,25 @@ use bytes::Bytes;
 use clap::Args;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use http::{HeaderValue, Method, header};
+use messenger_base::operator_api::{RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
 use messenger_client::Call;
-use messenger_node::backup::manifest::{Manifest, ShardEntry};
-use messenger_node::backup::{BackupStore, parts};
-use messenger_node::operator_api::{RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
 use messenger_proto::ids::BackupId;
 use messenger_proto::restore::{Rows, Whole, chain};
 use messenger_proto::wire::Wire;
+use messenger_service::backup::manifest::{Manifest, ShardEntry};
+use messenger_service::backup::{BackupStore, parts};
 use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-const EXAMPLES: &str = "\
-Examples:
+const EXAMPLES: &str = "Examples:
   messenger restore /var/backups/messenger --admin http://10.0.0.1:7601
   messenger restore s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
 
-The cluster must be a new one, of any number of nodes, whose first node has `restore = true` under [cluster]. It serves nobody
-until all is there. Run the same command again if it was cut off. See docs/restore.md.";
+The target must be a new cluster, of any size, whose first node has `restore = true` under [cluster]. It does not
+serve clients until the restore is complete. If the command is interrupted, run it again to resume. See
+docs/restore.md.";
 
 /// Shards that take rows at once.
 const SHARDS: usize = 4;
@@ -41,13 +41,13 @@ const AGREE_WITHIN: Duration = Duration::from_hours(1);
 /// Between two tries.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Have a new cluster take a backup in
+/// Restore a backup into a new cluster
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct RestoreArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// Which, if not the newest
+    /// Backup id [default: the newest backup]
     #[arg(long, value_name = "ID")]
     backup: Option<BackupId>,
     #[command(flatten)]
@@ -119,7 +119,7 @@ pub async fn take_in(store: &BackupStore, backup: Option<BackupId>, admin: &Admi
 /// There may be newer ones by the time that a restore which was cut off goes on.
 async fn begun_with(admin: &AdminArgs) -> Result<Option<BackupId>, CliError> {
     let known: RestoreKnown = insist(admin, &Call::new(Method::GET, "/admin/restore"), PATIENCE).await?;
-    let unread = |_| CliError::Failed("the cluster names a backup that can't be".into());
+    let unread = |_| CliError::Failed("the cluster returned an invalid backup id".into());
     known.backup_id.map(|backup| backup.parse().map_err(unread)).transpose()
 }
 
@@ -133,7 +133,10 @@ async fn of_one_cluster(store: &BackupStore) -> Result<(), CliError> {
     if clusters.len() < 2 {
         return Ok(());
     }
-    Err(CliError::Usage(format!("{store} has backups of {} clusters: say which one with --backup", clusters.len())))
+    Err(CliError::Usage(format!(
+        "{store} contains backups of {} clusters: select a backup with --backup",
+        clusters.len()
+    )))
 }
 
 fn of(manifest: &Manifest) -> Query {
@@ -146,7 +149,7 @@ async fn insist<T: DeserializeOwned>(admin: &AdminArgs, call: &Call, patience: D
     loop {
         match admin.ask(call).await {
             Err(CliError::Unreachable(why)) if begun.elapsed() > patience => {
-                return Err(CliError::Unreachable(format!("{why}; run the same command again to go on")));
+                return Err(CliError::Unreachable(format!("{why}; run the same command again to resume")));
             }
             Err(CliError::Unreachable(_)) => sleep(PAUSE).await,
             said => return said?.read(),
@@ -189,7 +192,7 @@ async fn shard(
         let mut end = u64::MAX;
         if entry.digest.is_none() {
             let unread =
-                |error| CliError::CorruptData(format!("shard {}: its rows can't be read: {error}", entry.shard));
+                |error| CliError::CorruptData(format!("shard {}: cannot decode its rows: {error}", entry.shard));
             let Rows { rows } = Rows::decode_from(part.rows.clone()).map_err(unread)?;
             whole.digest = rows.iter().fold(whole.digest, |digest, row| chain(digest, &row.key, &row.value));
             end = part.after + rows.len() as u64;

@@ -6,26 +6,26 @@
 
 use super::CliError;
 use clap::Args;
-use messenger_node::auth::make_missing_secrets;
+use messenger_base::auth::make_missing_secrets;
 use std::path::PathBuf;
 
-const EXAMPLES: &str = "\
-Examples:
+const EXAMPLES: &str = "Examples:
   messenger secrets --keys /etc/messenger/keys.json
   messenger secrets --keys keys.json --operators operators.json
 
-Each file that these name as a `secret_file` is made with 32 random bytes if it is missing, for its owner alone; the credential of an
-operator with the role watch may be read by the file's group as well. Files that are there stay as they are, also when several run
-this at once. All nodes of a cluster need the same secrets: make them once, and copy them.";
+Creates each missing `secret_file` that these files reference, with 32 random bytes, readable only by its owner. The
+credential of an operator with the watch role is also readable by the file's group. Existing files are never changed,
+even if several instances run concurrently. All nodes of a cluster need the same secrets: create them once and copy
+them.";
 
-/// Make the secrets that a new cluster lacks
+/// Generate the missing secrets for a new cluster
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct SecretsArgs {
-    /// The file of keys that nodes believe (`auth.keys`)
+    /// File of token keys that nodes trust (`auth.keys`)
     #[arg(long, env = "MESSENGER_KEYS", value_name = "FILE")]
     keys: PathBuf,
-    /// The file of operators (`auth.operators`)
+    /// Operators file (`auth.operators`)
     #[arg(long, env = "MESSENGER_OPERATORS", value_name = "FILE")]
     operators: Option<PathBuf>,
 }
@@ -37,8 +37,8 @@ pub struct SecretsArgs {
 pub fn run(args: &SecretsArgs) -> Result<(), CliError> {
     let all = make_missing_secrets(&args.keys, args.operators.as_deref());
     for secret in all.map_err(|error| CliError::Config(error.to_string()))? {
-        outln!("{} {}", secret.path.display(), if secret.made { "was made" } else { "is there" });
+        outln!("{} {}", secret.path.display(), if secret.made { "was created" } else { "already exists" });
     }
-    outln!("for a token, where these files are: messenger token alice --keys {}", args.keys.display());
+    outln!("to get a token, run this on a host with these files: messenger token alice --keys {}", args.keys.display());
     Ok(())
 }

@@ -9,28 +9,46 @@ use super::credential::CredentialArgs;
 use super::exit::CliError;
 use super::operators::AdminArgs;
 use indicatif::ProgressBar;
+use messenger_base::config::{Config, Overrides};
+use messenger_base::variables::UnknownVariable;
 use messenger_client::ServerUrl;
+use messenger_gateway::Pages;
 use messenger_node::boot::{self, BootError, Join, Joining, MakeBackup};
-use messenger_node::config::{Config, Overrides};
-use messenger_node::gateway::Pages;
-use messenger_node::variables::UnknownVariable;
 use messenger_proto::version::Versions;
 use nix::sys::stat::{Mode, umask};
 use std::path::PathBuf;
 
-/// Runs one node until SIGTERM drains it.
+/// Run one node; SIGTERM drains and stops it
 #[derive(Debug, clap::Args)]
-#[command(
-    after_help = "Examples:\n  messenger serve --config node.toml\n  MESSENGER_LOG=debug messenger serve --config node.toml\n  messenger serve --config new.toml --join http://10.0.0.1:7601\n\nA configuration without cluster.nodes is one of a node that joins a cluster: it names the cluster's id and, under [node],\nzone, client_addr, peer_addr, admin_addr and data_dir; the cluster gives it its id. --join is needed for the first start\nonly, and counts for nothing later; so is the credential (`messenger credential NAME --role join`) that --credential-file names.\n\nNodes may share one file: --host (MESSENGER_HOST) says which of cluster.nodes this one is, by the host of its peer_addr, or\nthat it joins under ports 7401, 7501 and 7601 of that host. The first of the list makes the cluster.\n`messenger config check` says all that is wrong with a configuration, `config print` what is in force.\n\nFlags win over MESSENGER_* variables, which win over the file; a variable that is empty is not set.\nSIGTERM or Ctrl-C drains the node, which ends with 0; a second one ends it at once, with 11.\nSIGHUP reads the file again and puts its [limits], [rate_limits], [proxies], [web], allowed_origins, the keys of tokens,\noperators and certificates in force; if anything is wrong, nothing changes. The log names changed settings that need a restart.\nUnder systemd (Type=notify) it says when it is ready, when it stops, and feeds the watchdog."
-)]
+#[command(after_help = "Examples:
+  messenger serve --config node.toml
+  MESSENGER_LOG=debug messenger serve --config node.toml
+  messenger serve --config new.toml --join http://10.0.0.1:7601
+
+A configuration without cluster.nodes describes a node that joins an existing cluster. It sets the cluster id and,
+under [node], zone, client_addr, peer_addr, admin_addr and data_dir; the cluster assigns the node id. --join and the
+credential in --credential-file (`messenger credential NAME --role join`) are required on the first start and ignored
+afterwards.
+
+Nodes can share one file: --host (MESSENGER_HOST) selects the entry of cluster.nodes whose peer_addr has that host. A
+node that is not listed joins with ports 7401, 7501 and 7601 on that host. The first listed node bootstraps the
+cluster. `messenger config check` reports all problems in a configuration, and `config print` prints the effective
+configuration.
+
+Flags override MESSENGER_* variables, which override the file. An empty variable is treated as unset.
+
+SIGTERM or Ctrl-C drains the node, which then exits with status 0; a second signal stops it immediately, with status
+11. SIGHUP reloads the file and applies [limits], [rate_limits], [proxies], [web], allowed_origins, token keys,
+operators and certificates; if anything is invalid, nothing changes. The log lists changed settings that require a
+restart. Under systemd (Type=notify), the node reports readiness and shutdown, and sends watchdog notifications.")]
 pub struct ServeArgs {
-    /// The node's configuration file.
+    /// The node's configuration file
     #[arg(long, env = "MESSENGER_CONFIG", value_name = "FILE")]
     config: PathBuf,
-    /// Join a running cluster: the admin URL of any of its nodes; several, or a list with commas, to ask in turn
+    /// Join a running cluster through the admin URL of any of its nodes; repeatable or comma-separated, tried in order
     #[arg(long, env = "MESSENGER_JOIN", value_name = "URL", value_delimiter = ',')]
     join: Vec<ServerUrl>,
-    /// Speak one version more, which brings nothing: for tests of what happens when there is a next one
+    /// Support one additional version that has no features, for upgrade tests
     #[arg(long, hide = true)]
     rehearse_next_version: bool,
     #[command(flatten)]

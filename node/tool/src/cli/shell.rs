@@ -10,24 +10,24 @@ use clap_mangen::Man;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-/// Print what a shell needs to complete commands and flags
+/// Print a shell completion script
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  messenger completions bash > /etc/bash_completion.d/messenger\n  messenger completions zsh > ~/.zfunc/_messenger\n  messenger completions fish > ~/.config/fish/completions/messenger.fish"
 )]
 pub struct CompletionsArgs {
-    /// Which shell
+    /// Target shell
     #[arg(value_enum)]
     shell: Shell,
 }
 
-/// Write manual pages, one for each command
+/// Generate a manual page for each command
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  messenger man --dir /usr/local/share/man/man1\n  messenger man --dir man && man -l man/messenger-cluster-status.1"
 )]
 pub struct ManArgs {
-    /// Where to; made if it is not there
+    /// Output directory; created if missing
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
 }

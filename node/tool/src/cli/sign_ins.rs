@@ -60,7 +60,8 @@ fn lock(path: &Path, account: &str) -> Result<std::fs::File, CliError> {
     let lock = std::fs::File::options().create(true).append(true).mode(0o600).open(path.with_extension("lock"))?;
     lock.try_lock().map_err(|error| match error {
         TryLockError::WouldBlock => CliError::WrongData(format!(
-            "another messenger command uses the sign-in of {account}: end it first, or sign in with another --data"
+            "another messenger command is using the session of {account}: stop it first, or sign in with another \
+             --data directory"
         )),
         TryLockError::Error(error) => error.into(),
     })?;

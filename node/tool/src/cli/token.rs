@@ -6,7 +6,7 @@
 use super::{CliError, DataArgs};
 use crate::dev_key::{DevKey, Grant};
 use clap::Args;
-use messenger_node::auth::Scopes;
+use messenger_base::auth::Scopes;
 use messenger_proto::ids::DeviceId;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -20,23 +20,24 @@ Examples:
   messenger token 'auth0|5f7c8ec7' --keys /etc/messenger/keys.json
   curl -H \"Authorization: Bearer $(messenger token alice)\" http://127.0.0.1:7401/v1/threads";
 
-/// Print a bearer token for a user of the local cluster, or of one whose secret is at hand
+/// Print a bearer token for a user of the local cluster, or of a cluster whose signing secret you have
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct TokenArgs {
-    /// Whom the token speaks for: a user id or, where the file of keys maps subjects, the subject; `messenger user id` says who that is
+    /// The token's user id, or its subject if the keys file maps subjects; `messenger user id` shows the resulting user
+    /// id
     #[arg(value_name = "USER")]
     subject: String,
-    /// The user's device
+    /// Device id
     #[arg(long, default_value = "cli")]
     device: DeviceId,
-    /// What it allows, separated by spaces
+    /// Scopes, separated by spaces
     #[arg(long, default_value = "chat.read chat.write", value_parser = scope)]
     scope: Scopes,
-    /// How long it lasts: a number and its unit, one of s, m, h and d, as 90s, 15m, 24h or 7d
+    /// Lifetime: a number with the unit s, m, h or d, such as 90s, 15m, 24h or 7d
     #[arg(long, default_value = "24h", value_parser = ttl)]
     ttl: Duration,
-    /// The file of keys that nodes believe (`auth.keys`), whose first secret signs the token
+    /// File of token keys that nodes trust (`auth.keys`); its first secret signs the token
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
     #[command(flatten)]
@@ -54,14 +55,14 @@ fn scope(text: &str) -> Result<Scopes, String> {
 /// Reads `90s`, `15m`, `24h` or `7d`. A bare number is refused: who writes it may mean any unit.
 pub(super) fn ttl(text: &str) -> Result<Duration, String> {
     if text.ends_with(|last: char| last.is_ascii_digit()) {
-        return Err(format!("{text:?} has no unit: write 90s, 15m, 24h or 7d"));
+        return Err(format!("{text:?} has no unit: use a value such as 90s, 15m, 24h or 7d"));
     }
     duration(text)
 }
 
 /// Reads `90`, `90s`, `15m`, `24h` or `7d`; a bare number counts seconds, for flags that are named so.
 pub(super) fn duration(text: &str) -> Result<Duration, String> {
-    let invalid = || format!("{text:?} is no duration: write 90s, 15m, 24h or 7d");
+    let invalid = || format!("{text:?} is not a valid duration: use a value such as 90s, 15m, 24h or 7d");
     let digits = text.trim_end_matches(['s', 'm', 'h', 'd']);
     let unit = match &text[digits.len()..] {
         "" | "s" => 1,
@@ -88,7 +89,10 @@ pub fn run(args: &TokenArgs) -> Result<(), CliError> {
         None => DevKey::load(&args.data.data)?,
     };
     let user = key.user_of(&args.subject).map_err(|_| {
-        CliError::Usage(format!("{:?} is no user id: 1-64 of A-Z a-z 0-9 _ . ~ - and not me", args.subject))
+        CliError::Usage(format!(
+            "{:?} is not a valid user id: use 1-64 characters of A-Z a-z 0-9 _ . ~ - (`me` is reserved)",
+            args.subject
+        ))
     })?;
     let grant = Grant { user, device: args.device.clone(), scopes: args.scope, lifetime: args.ttl };
     outln!("{}", key.mint_as(&args.subject, &grant)?);

@@ -10,9 +10,9 @@ use super::{CliError, Output, accounts};
 use clap::{Args, Subcommand};
 use http::Method;
 use indicatif::HumanBytes;
+use messenger_base::auth::{SubjectForm, load_users};
+use messenger_base::operator_api::{SuspendedDevice, UserState};
 use messenger_client::Call;
-use messenger_node::auth::{SubjectForm, load_users};
-use messenger_node::operator_api::{SuspendedDevice, UserState};
 use messenger_proto::ids::DeviceId;
 use std::fmt::Write;
 use std::path::PathBuf;
@@ -22,7 +22,7 @@ Examples:
   messenger user suspend mallory
   messenger user suspend mallory@example.com
   messenger user suspend mallory --device phone --operator dana
-  messenger user suspend --id 'auth0_5f7c8ec7'    # before that user ever came";
+  messenger user suspend --id 'auth0_5f7c8ec7'    # the user need not exist yet";
 
 const UNSUSPEND_EXAMPLES: &str = "\
 Examples:
@@ -40,7 +40,7 @@ Examples:
   messenger user id alice@example.com --subject escaped
   messenger user suspend $(messenger user id 'auth0|5f7c8ec7' --subject escaped)";
 
-/// Make, list and change accounts; suspend users and devices, and lift that
+/// Manage accounts, and suspend or unsuspend users and devices
 #[derive(Debug, Args)]
 pub struct UserArgs {
     #[command(subcommand)]
@@ -49,46 +49,46 @@ pub struct UserArgs {
 
 #[derive(Debug, Subcommand)]
 enum UserCommand {
-    /// Close a user's sockets and refuse its requests, on all nodes, until it is lifted
+    /// Suspend a user: close their sockets and reject their requests on all nodes
     #[command(after_help = SUSPEND_EXAMPLES)]
     Suspend(SwitchArgs),
-    /// Let a user in again; devices that were suspended by themselves stay so
+    /// Lift a user's suspension; individually suspended devices stay suspended
     #[command(after_help = UNSUSPEND_EXAMPLES)]
     Unsuspend(SwitchArgs),
-    /// Show what of a user is suspended, since when, and how much room its files take
+    /// Show a user's suspensions and file storage use
     #[command(after_help = SHOW_EXAMPLES)]
     Show(ShowArgs),
-    /// List the accounts of the cluster's own
+    /// List the cluster's built-in accounts
     #[command(after_help = accounts::LIST_EXAMPLES)]
     List(accounts::ListArgs),
-    /// Make an account, and print a code by which the person chooses a password
+    /// Create an account and print a code for setting its password
     #[command(after_help = accounts::CREATE_EXAMPLES)]
     Create(accounts::CreateArgs),
-    /// Say what somebody may do on the whole cluster
+    /// Set a user's cluster-wide role
     #[command(after_help = accounts::ROLE_EXAMPLES)]
     Role(accounts::RoleArgs),
-    /// Print an invitation, which makes one account
+    /// Print an invitation to register one account
     #[command(after_help = accounts::INVITE_EXAMPLES)]
     Invite(accounts::InviteArgs),
-    /// Print a code by which somebody chooses another password
+    /// Print a password reset code
     #[command(after_help = accounts::RESET_EXAMPLES)]
     Reset(accounts::ResetArgs),
-    /// Delete somebody for good: out of all threads, names free for others
+    /// Permanently delete a user, remove them from all threads and release their names
     #[command(after_help = accounts::DELETE_EXAMPLES)]
     Delete(accounts::DeleteArgs),
-    /// Print the user id that a login server's subject becomes; asks no node
+    /// Print the user id that a login server's subject maps to, without contacting a node
     #[command(after_help = ID_EXAMPLES)]
     Id(IdArgs),
 }
 
 #[derive(Debug, Args)]
 struct IdArgs {
-    /// What tokens name the user by: their `sub`, or the claim that `user_claim` in the file of keys names
+    /// The token's subject: its `sub` claim, or the claim set by `user_claim` in the keys file
     subject: String,
-    /// The file of keys that nodes believe (`auth.keys`), which says how subjects become user ids
+    /// File of token keys that nodes trust (`auth.keys`), which defines how subjects map to user ids
     #[arg(long, value_name = "FILE", required_unless_present = "form")]
     keys: Option<PathBuf>,
-    /// How they do, where that file is not at hand: its `subject`
+    /// Subject mapping to use when the keys file is not available: the value of its `subject` field
     #[arg(long = "subject", value_enum, conflicts_with = "keys", value_name = "FORM")]
     form: Option<SubjectForm>,
 }
@@ -97,10 +97,10 @@ struct IdArgs {
 struct SwitchArgs {
     #[command(flatten)]
     person: PersonArgs,
-    /// Only this device of the user
+    /// Apply only to this device of the user
     #[arg(long)]
     device: Option<DeviceId>,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -111,7 +111,7 @@ struct SwitchArgs {
 struct ShowArgs {
     #[command(flatten)]
     person: PersonArgs,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -147,7 +147,10 @@ fn id(args: &IdArgs) -> Result<(), CliError> {
         None => args.form.unwrap_or_default(),
     };
     let user = form.user(&args.subject).map_err(|_| {
-        CliError::Usage(format!("{:?} is no user id, and the subjects of tokens are not mapped to any", args.subject))
+        CliError::Usage(format!(
+            "{:?} is not a valid user id, and token subjects are not mapped to user ids",
+            args.subject
+        ))
     })?;
     outln!("{user}");
     Ok(())
@@ -170,18 +173,18 @@ fn show(said: &Said, person: &Person, output: Output) -> Result<(), CliError> {
 
 fn render(state: &UserState, user: &str) -> String {
     let mut text = match state.since {
-        Some(since) => format!("{user} is suspended since {since}\n"),
+        Some(since) => format!("{user} has been suspended since {since}\n"),
         None => format!("{user} is not suspended\n"),
     };
     if !state.known {
-        let _ = writeln!(text, "  the cluster knows no thread and no device of {user}: is that the name?");
+        let _ = writeln!(text, "  the cluster has no threads or devices for {user}; check the name");
     }
     for SuspendedDevice { device_id, since } in &state.devices {
         // Writing to a String cannot fail.
-        let _ = writeln!(text, "  device {device_id} is suspended since {since}");
+        let _ = writeln!(text, "  device {device_id} has been suspended since {since}");
     }
     if let (Some(bytes @ 1..), Some(most)) = (state.files_bytes, state.files_bytes_max) {
-        let _ = writeln!(text, "  photos and files take {} of {}", HumanBytes(bytes), HumanBytes(most));
+        let _ = writeln!(text, "  photos and files use {} of {}", HumanBytes(bytes), HumanBytes(most));
     }
     text
 }
@@ -197,7 +200,7 @@ mod tests {
         let state: UserState = serde_json::from_str(told).unwrap();
         assert_eq!(
             render(&state, "eve"),
-            "eve is not suspended\n  device phone is suspended since 2026-05-30T17:42:11.000Z\n"
+            "eve is not suspended\n  device phone has been suspended since 2026-05-30T17:42:11.000Z\n"
         );
         let since = Some(state.devices[0].since);
         let slip = UserState {
@@ -210,7 +213,7 @@ mod tests {
             files_bytes_max: None,
         };
         let slip = render(&slip, "eev");
-        assert!(slip.starts_with("eev is suspended since 2026-05-30T17:42:11.000Z\n"), "{slip}");
-        assert!(slip.contains("no thread and no device"), "{slip}");
+        assert!(slip.starts_with("eev has been suspended since 2026-05-30T17:42:11.000Z\n"), "{slip}");
+        assert!(slip.contains("no threads or devices"), "{slip}");
     }
 }

@@ -9,7 +9,7 @@ use super::Host;
 use crate::group::balance::{self, Leader};
 use crate::group::fitness::{Fitness, Troubles};
 use crate::group::replica::Replica;
-use crate::machine;
+
 use crate::types::GroupId;
 use messenger_proto::ids::{Millis, NodeId};
 use messenger_proto::job::{JobCounts, JobKind};
@@ -66,7 +66,7 @@ impl Host {
     pub fn job_counts(&self) -> (Millis, Vec<JobCounts>) {
         let now = self.inner.parts.clock.agreed();
         let led = self.replicas().into_iter().filter(Replica::leads);
-        let counts = led.flat_map(|replica| match machine::job_counts(&replica.reader().view(), now) {
+        let counts = led.flat_map(|replica| match messenger_machine::job_counts(&replica.reader().view(), now) {
             Ok(counts) => counts,
             Err(error) => {
                 replica.reader().fail("counting jobs", &error.to_string());
@@ -101,7 +101,7 @@ impl Host {
             let leader = Leader { node, yielding, occupied: is_sending || replica.members().0.joint };
             let preferred = preferred(&record, &replica);
             if let Some(to) = balance::successor(leader, &replica.voters(), preferred, ready) {
-                tracing::info!(group = %replica.group(), %to, "handing over leadership");
+                tracing::info!(group = %replica.group(), %to, "transferring leadership");
                 self.moving().insert(replica.group(), Instant::now());
                 replica.transfer(to).await;
                 moved += 1;

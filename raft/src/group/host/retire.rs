@@ -50,13 +50,13 @@ impl Host {
         match self.inner.parts.store.destroy_group(group).await {
             Ok(()) => {}
             Err(StoreError::Misuse(why)) => {
-                tracing::warn!(%shard, why, "a replica does not end yet");
+                tracing::warn!(%shard, why, "cannot remove the replica yet");
                 self.start_shard(shard).await?;
                 return Ok(false);
             }
             Err(error) => return Err(error.into()),
         }
-        tracing::info!(%shard, "a replica ends here: its group does without it");
+        tracing::info!(%shard, "removed a replica that its group no longer needs");
         self.reclaim(vec![group]);
         Ok(true)
     }
@@ -104,7 +104,7 @@ impl Host {
                     match blocking::run(move || store.reclaim(group)).await {
                         Ok(Ok(())) => {}
                         Ok(Err(StoreError::Unfinished(why))) => {
-                            tracing::warn!(%group, why, "the disk of a replica that is gone can't be given back yet");
+                            tracing::warn!(%group, why, "cannot reclaim the disk space of a removed replica yet");
                             left.insert(group);
                         }
                         // It has stopped the node, and the next start tries again.

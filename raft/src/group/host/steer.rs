@@ -72,7 +72,7 @@ fn next(this: NodeId, record: &ClusterState, replica: &Replica) -> Option<Step> 
 
 async fn take(record: &ClusterState, replica: Replica, step: Step) {
     let group = replica.group();
-    tracing::info!(%group, ?step, "changing who belongs to the group");
+    tracing::info!(%group, ?step, "changing group membership");
     let raft = replica.raft();
     replica.wake();
     let taken = async {
@@ -89,8 +89,8 @@ async fn take(record: &ClusterState, replica: Replica, step: Step) {
     match timeout(STEP_WITHIN, taken).await {
         Ok(Ok(())) => {}
         // As when another one is under way, or leadership just went: the next look sees.
-        Ok(Err(why)) => tracing::info!(%group, why, "the group did not change"),
-        Err(_) => tracing::warn!(%group, "changing who belongs to the group takes long"),
+        Ok(Err(why)) => tracing::info!(%group, why, "group membership change failed"),
+        Err(_) => tracing::warn!(%group, "group membership change is slow"),
     }
 }
 
@@ -99,7 +99,7 @@ fn ids(nodes: &BTreeSet<NodeId>) -> BTreeSet<u64> {
 }
 
 async fn learn(record: &ClusterState, raft: &proposer::Raft<StateMachine>, node: NodeId) -> Result<(), String> {
-    let Some(info) = record.node(node) else { return Err(format!("node {node} is not in the record")) };
+    let Some(info) = record.node(node) else { return Err(format!("node {node} is not in the cluster metadata")) };
     let added = raft.add_learner(node.0, BasicNode::new(&info.peer_addr), false).await;
     added.map(drop).map_err(|error| error.to_string())
 }

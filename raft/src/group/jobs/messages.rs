@@ -10,11 +10,11 @@
 use super::queue::{Look, PAUSE_FAILED, Queue};
 use crate::group::outcome::Proposed;
 use crate::group::proposer::Proposer;
-use crate::machine;
-use crate::machine::tables::TableError;
+
 use crate::store::GroupReader;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
+use messenger_machine::tables::TableError;
 use messenger_proto::expiry::{DueMessage, ExpireMessages};
 use messenger_proto::ids::Millis;
 use messenger_proto::request::CommandHeader;
@@ -38,7 +38,7 @@ impl Queue for Messages<'_> {
         if !under_way.is_empty() {
             return Ok(Look { due: Vec::new(), next: None });
         }
-        let mut first = machine::due_messages(&self.reader.view(), BATCH)?;
+        let mut first = messenger_machine::due_messages(&self.reader.view(), BATCH)?;
         let later = first.split_off(first.partition_point(|message| message.at <= now));
         let next = later.first().map(|message| message.at);
         Ok(Look { due: if first.is_empty() { Vec::new() } else { vec![first] }, next })
@@ -57,7 +57,7 @@ impl Messages<'_> {
             Ok(Proposed::Applied(Ok(_))) => {
                 // By the shard's time, which a clock that is wrong may have left behind, it was too early.
                 let is_there = |left: Vec<DueMessage>| left.first() == first.as_ref();
-                let in_vain = machine::due_messages(&self.reader.view(), 1).is_ok_and(is_there);
+                let in_vain = messenger_machine::due_messages(&self.reader.view(), 1).is_ok_and(is_there);
                 if in_vain { PAUSE_FAILED } else { PAUSE }
             }
             // A leader that takes nothing for a moment may stay one, and nobody would wake it.

@@ -5,12 +5,12 @@
 //! Invariants: nothing is under way twice; while nothing is due it sleeps until the first row is, or until it is woken.
 
 use super::Means;
-use crate::machine::tables::TableError;
 use crate::store::GroupReader;
 use crate::types::Vote;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
+use messenger_machine::tables::TableError;
 use messenger_proto::ids::Millis;
 use std::future::pending;
 use std::time::Duration;
@@ -81,7 +81,7 @@ pub(super) async fn work_off<Q: Queue, L: Fn() -> Option<Vote>>(
                     next.map(|next| Instant::now() + sleep(next))
                 }
                 Err(error) => {
-                    reader.fail("reading what is due", &error.to_string());
+                    reader.fail("reading due jobs", &error.to_string());
                     Some(Instant::now() + SLEEP_MAX)
                 }
             }

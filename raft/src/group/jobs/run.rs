@@ -11,12 +11,12 @@ use crate::clock::HybridClock;
 use crate::group::outcome::Proposed;
 use crate::group::proposer::Proposer;
 use crate::group::reads::{ReadGate, Readable};
-use crate::machine;
-use crate::machine::tables::TableError;
+
 use crate::metric_names::{JOB_RUNS, JOBS_RUNNING, KIND, OUTCOME};
 use crate::store::GroupReader;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
+use messenger_machine::tables::TableError;
 use messenger_proto::ids::Millis;
 use messenger_proto::job::{Job, JobAgain, JobDead, JobDone, JobKind, JobOutcome, JobPlace, SettleJob};
 use messenger_proto::request::CommandHeader;
@@ -47,7 +47,7 @@ impl Queue for KindQueue<'_> {
             return Ok(Look { due, next });
         }
         // What is under way is still among them: as many as may run are enough to find all that can begin.
-        for (place, _) in machine::first_jobs(&self.reader.view(), &self.kind.name, most)? {
+        for (place, _) in messenger_machine::first_jobs(&self.reader.view(), &self.kind.name, most)? {
             if place.due > now {
                 next = Some(place.due);
                 break;
@@ -85,7 +85,7 @@ impl KindQueue<'_> {
         if self.gate.pass().await != Readable::Yes {
             return PAUSE_FAILED;
         }
-        let job = match machine::job_at(&self.reader.view(), &place) {
+        let job = match messenger_machine::job_at(&self.reader.view(), &place) {
             Ok(Some(job)) => job,
             Ok(None) => return Duration::ZERO,
             Err(error) => {
@@ -107,9 +107,9 @@ impl KindQueue<'_> {
         let deadline = self.kind.policy.deadline;
         match timeout(deadline, run).await {
             Ok(Ok(result)) => Some(result),
-            Ok(Err(error)) if error.is_panic() => Some(Err(Failure::new("it panicked; the node's log says where"))),
+            Ok(Err(error)) if error.is_panic() => Some(Err(Failure::new("the job panicked; see the node's log"))),
             Ok(Err(_)) => None,
-            Err(_) => Some(Err(Failure::new(format_args!("it took longer than {deadline:?}")))),
+            Err(_) => Some(Err(Failure::new(format_args!("timed out after {deadline:?}")))),
         }
     }
 
@@ -124,12 +124,12 @@ impl KindQueue<'_> {
         let (error, pause) = failure.judge(&self.kind.policy, failures, rand::random());
         if let Some(pause) = pause {
             count("failed");
-            tracing::debug!(%kind, job = %id, %error, ?pause, "a job failed, and is tried again");
+            tracing::debug!(%kind, job = %id, %error, ?pause, "a job failed and will be retried");
             let due = Millis(self.clock.agreed().0.saturating_add(pause.as_millis() as u64));
             return JobOutcome::Again(JobAgain { due, error });
         }
         count("dead");
-        tracing::warn!(%kind, job = %id, %error, "a job failed for good; see `messenger jobs dead`");
+        tracing::warn!(%kind, job = %id, %error, "a job failed permanently; see `messenger jobs dead`");
         JobOutcome::Dead(JobDead { error })
     }
 

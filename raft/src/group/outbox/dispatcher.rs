@@ -9,7 +9,7 @@ use super::backoff::{Backoffs, PAUSE_MAX, PAUSE_MIN, Target, Turn, at, patience}
 use super::{CrossShard, NotArrived, Outbox};
 use crate::group::outcome::Proposed;
 use crate::group::proposer::Proposer;
-use crate::machine;
+
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
@@ -141,7 +141,7 @@ impl<'a> Dispatcher<'a> {
 
     /// For [`Bug::OutboxDropped`]: whatever another leader has left is under way for good.
     fn take_for_delivered(&mut self) {
-        let rows = machine::outbox_scan(&self.outbox.reader.view(), None, BATCH).unwrap_or_default();
+        let rows = messenger_machine::outbox_scan(&self.outbox.reader.view(), None, BATCH).unwrap_or_default();
         self.under_way.extend(rows.iter().map(|(key, _)| name(key)));
     }
 
@@ -217,7 +217,7 @@ impl<'a> Dispatcher<'a> {
             return;
         }
         let begun = Instant::now();
-        match machine::outbox_scan(&self.outbox.reader.view(), pass.after.take(), BATCH) {
+        match messenger_machine::outbox_scan(&self.outbox.reader.view(), pass.after.take(), BATCH) {
             Ok(rows) => {
                 pass.all_read = rows.len() < BATCH;
                 pass.after = rows.last().map(|(key, _)| key.clone());
@@ -262,7 +262,8 @@ impl<'a> Dispatcher<'a> {
             }
             Err(error) => {
                 if error.is_strange() {
-                    tracing::warn!(thread = %key.thread, user = %key.user, %error, "an outbox row is refused, and tried again");
+                    tracing::warn!(thread = %key.thread, user = %key.user, %error, "an outbox row was rejected and \
+                        will be retried");
                 } else {
                     tracing::debug!(thread = %key.thread, user = %key.user, %error, "outbox row not delivered yet");
                 }

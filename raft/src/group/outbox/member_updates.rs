@@ -12,9 +12,9 @@ use super::{CrossShard, NotArrived, Outbox};
 use crate::blocking;
 use crate::group::outcome::Proposed;
 use crate::group::proposer::Proposer;
-use crate::machine;
-use crate::machine::tables::TableError;
+
 use futures_util::stream::{self, FuturesUnordered, StreamExt};
+use messenger_machine::tables::TableError;
 use messenger_proto::command::{Command, Op, Retention};
 use messenger_proto::ids::{CommandId, ThreadId, UserId};
 use messenger_proto::member_snapshot::{MemberSnapshot, MemberSnapshotDelivered};
@@ -221,7 +221,7 @@ impl<'a> MemberUpdates<'a> {
             return;
         }
         let begun = Instant::now();
-        match machine::member_snapshots_due(&self.outbox.reader.view(), pass.after.take(), PAGE) {
+        match messenger_machine::member_snapshots_due(&self.outbox.reader.view(), pass.after.take(), PAGE) {
             Ok(users) => {
                 pass.all_read = users.len() < PAGE;
                 pass.after = users.last().map(|(user, _)| user.clone());
@@ -244,7 +244,7 @@ impl<'a> MemberUpdates<'a> {
         let reader = self.outbox.reader.clone();
         let read = move || {
             let view = reader.view();
-            Ok((machine::member_snapshot_of(&view, &user)?, machine::threads_told(&view, &user)?))
+            Ok((messenger_machine::member_snapshot_of(&view, &user)?, messenger_machine::threads_told(&view, &user)?))
         };
         blocking::run(read).await.unwrap_or_else(|error| Err(TableError(error.to_string())))
     }
@@ -284,9 +284,9 @@ impl<'a> MemberUpdates<'a> {
                 continue;
             };
             if error.is_strange() {
-                tracing::warn!(%user, %error, "threads refuse to be told of a user, and are told again");
+                tracing::warn!(%user, %error, "threads rejected a member update; retrying");
             } else {
-                tracing::debug!(%user, %error, "threads were not told of a user yet");
+                tracing::debug!(%user, %error, "member update not delivered to threads yet");
             }
             self.backoffs.failed(target, probe, Instant::now());
             shards.insert(target);

@@ -30,7 +30,7 @@ impl Replica {
         if self.is_whole()
             && let Err(error) = self.0.raft.trigger().elect(true).await
         {
-            tracing::warn!(group = %self.0.group, %error, "no election could be started");
+            tracing::warn!(group = %self.0.group, %error, "cannot start an election");
         }
     }
 }

@@ -54,10 +54,10 @@ impl Replica {
         }
         let proposed = tokio::select! {
             proposed = timeout_at(deadline, proposing) => proposed,
-            () = self.0.stall.stuck() => return Err(Lost("the disk of the shard's leader does not answer".into())),
+            () = self.0.stall.stuck() => return Err(Lost("the disk of the shard's leader is stalled".into())),
         };
         Ok(Err(match proposed {
-            Err(_) => return Err(Lost("the deadline passed before it was applied".into())),
+            Err(_) => return Err(Lost("the command timed out before it was applied".into())),
             Ok(Err(lost)) => return Err(lost),
             Ok(Ok(Proposed::Applied(result))) => return Ok(Ok(result)),
             Ok(Ok(Proposed::NotLeader(leader))) => ShardOutcome::Redirect(Redirect { leader }),
@@ -78,7 +78,7 @@ impl Replica {
                 .await
                 .is_err()
         {
-            let detail = "it is stored, but not all members' thread lists show it yet";
+            let detail = "the change is stored, but not yet visible in every member's thread list";
             return Err(Refusal::new(ErrorCode::OutcomeUnknown, detail));
         }
         Ok(reply)
@@ -86,6 +86,6 @@ impl Replica {
 }
 
 fn short_of_disk() -> Refusal {
-    let detail = "nothing can be written: the disk of the shard's leader is almost full, and no other node can lead";
+    let detail = "writes are rejected: the disk of the shard's leader is almost full, and no other node can take over";
     Refusal::new(ErrorCode::Overloaded, detail)
 }

@@ -92,7 +92,7 @@ impl Rows {
         let mut rest = &self.0[..];
         while !rest.is_empty() {
             let row = take(&mut rest).and_then(|key| Some((key, take(&mut rest)?)));
-            let (key, value) = row.ok_or(SnapshotError::Damaged("a row is cut"))?;
+            let (key, value) = row.ok_or(SnapshotError::Damaged("a row is truncated"))?;
             visit(key, value)?;
         }
         Ok(())
@@ -125,7 +125,8 @@ pub(super) fn encode(frame: &Frame, number: u32) -> Bytes {
 /// Reads [`encode`]; `number` is the one that must come next.
 pub(super) fn decode(bytes: &Bytes, number: u32) -> Result<Frame, SnapshotError> {
     let damaged = SnapshotError::Damaged;
-    let body = bytes.len().checked_sub(CHECKSUM).filter(|body| *body >= PREFIX).ok_or(damaged("a frame is cut"))?;
+    let body =
+        bytes.len().checked_sub(CHECKSUM).filter(|body| *body >= PREFIX).ok_or(damaged("a frame is truncated"))?;
     if bytes[body..] != xxh3_64(&bytes[..body]).to_be_bytes() {
         return Err(damaged("a frame's checksum is wrong"));
     }
@@ -145,8 +146,8 @@ pub(super) fn decode(bytes: &Bytes, number: u32) -> Result<Frame, SnapshotError>
         }
         ROWS => Ok(Frame::Rows(Rows(payload))),
         END => {
-            let (rows, hash) = payload.split_first_chunk::<8>().ok_or(damaged("the end is cut"))?;
-            let hash = hash.try_into().map_err(|_| damaged("the end is cut"))?;
+            let (rows, hash) = payload.split_first_chunk::<8>().ok_or(damaged("the end frame is truncated"))?;
+            let hash = hash.try_into().map_err(|_| damaged("the end frame is truncated"))?;
             Ok(Frame::End(End { rows: u64::from_be_bytes(*rows), hash: u64::from_be_bytes(hash) }))
         }
         _ => Err(damaged("a frame's kind is unknown")),

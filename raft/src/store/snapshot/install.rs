@@ -46,10 +46,10 @@ pub(in crate::store) async fn install(
         }
     };
     if received.meta() != meta {
-        return Err(StoreError::Misuse("the snapshot covers something else than was announced".into()));
+        return Err(StoreError::Misuse("the snapshot does not match its announced metadata".into()));
     }
     let Some(at) = meta.last_log_id else {
-        return Err(StoreError::Misuse("the snapshot covers nothing".into()));
+        return Err(StoreError::Misuse("the snapshot covers no log entries".into()));
     };
     let ReceivedSnapshot { header, generation, files, workplace, permit: _one_at_a_time } = received;
     let group = log.group.id;
@@ -63,7 +63,7 @@ pub(in crate::store) async fn install(
             engine
                 .db()
                 .ingest_external_file_cf_opts(engine.family(keys::STATE), &options, files)
-                .map_err(|error| engine.fatal.raise("taking in a snapshot", error.as_ref()))?;
+                .map_err(|error| engine.fatal.raise("installing a snapshot", error.as_ref()))?;
         }
         drop(workplace);
         store.engine.reach(Moment::RowsIngested)

@@ -10,12 +10,13 @@ use super::frame::Header;
 use super::room::{self, Room};
 use super::sequence::Sequence;
 use crate::blocking;
-use crate::machine::rows::{key::Key, watermark::WatermarkKey};
 use crate::snapshot::SnapshotError;
 use crate::store::group::Group;
 use crate::store::keys::{self, Generation};
 use crate::store::{Inner, SnapshotMeta, StoreOptions};
 use bytes::Bytes;
+use messenger_machine::rows::key::Key;
+use messenger_machine::rows::watermark::WatermarkKey;
 use messenger_proto::bug_injection::{self, Bug};
 use rocksdb::{Options, SstFileWriter};
 use std::fs;
@@ -37,7 +38,8 @@ impl Drop for Workplace {
         if let Err(error) = fs::remove_dir_all(&self.0)
             && error.kind() != std::io::ErrorKind::NotFound
         {
-            tracing::warn!(path = %self.0.display(), %error, "files of a snapshot stay until the next start");
+            tracing::warn!(path = %self.0.display(), %error, "failed to delete snapshot files; they remain until the \
+                next start");
         }
     }
 }
@@ -69,7 +71,7 @@ pub struct SnapshotSink {
     permit: OwnedSemaphorePermit,
 }
 
-const ENDED: SnapshotError = SnapshotError::Damaged("it went on after it had failed");
+const ENDED: SnapshotError = SnapshotError::Damaged("the transfer continued after a failure");
 
 struct Written {
     header: Header,

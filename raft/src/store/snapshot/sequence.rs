@@ -57,13 +57,13 @@ impl Sequence {
     /// The header, if all of it came.
     pub(super) fn finish(self) -> Result<Header, SnapshotError> {
         let (Some(header), Some(end)) = (self.header, self.end) else {
-            return Err(SnapshotError::Damaged("it has no end"));
+            return Err(SnapshotError::Damaged("the end frame is missing"));
         };
         if end.rows != self.rows || end.hash != self.hash.finish() {
-            return Err(SnapshotError::Damaged("its rows are not those that were read"));
+            return Err(SnapshotError::Damaged("its row count or checksum does not match"));
         }
         if header.meta.last_log_id.is_none() {
-            return Err(SnapshotError::Damaged("it covers nothing"));
+            return Err(SnapshotError::Damaged("it covers no log entries"));
         }
         Ok(header)
     }

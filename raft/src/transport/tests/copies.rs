@@ -40,7 +40,7 @@ async fn an_old_copy_is_never_linked_and_is_told_so() {
                 one.list(2, &two.addr);
             }
             let why = timeout_at(soon(), two.links.supplanted()).await.expect("it is told");
-            assert!(why.contains("old copy of its data directory") && why.contains("start number 3"), "{why}");
+            assert!(why.contains("old copy of its data directory") && why.contains("its run 3"), "{why}");
             assert_eq!(log.condemned.lock().unwrap().as_ref(), Some(&why));
             assert!(one.links.connected().is_empty() && two.links.connected().is_empty());
         }

@@ -6,7 +6,7 @@ import { encryptionOf } from "./methods.js";
 import { EncryptionError, type Encryption, type EncryptionFailure, type EncryptionOptions } from "./types.js";
 
 export interface BrowserEncryptionOptions extends EncryptionOptions {
-  /** Starts `encryption/worker.js`, for bundlers that don't find it by themselves. */
+  /** Starts `encryption/worker.js`. Set it if your bundler does not resolve the worker automatically. */
   readonly startWorker?: () => Worker;
 }
 
@@ -15,7 +15,7 @@ interface Waiting {
   readonly reject: (error: EncryptionError) => void;
 }
 
-/** Opens the encryption of a device. Refuses with `in_use` while another tab has it. */
+/** Opens a device's encryption. Rejects with `in_use` while another tab has it open. */
 export function openEncryption(options: BrowserEncryptionOptions): Promise<Encryption> {
   const { userId, deviceId, call, onNews, storage = "persistent" } = options;
   const worker = options.startWorker?.() ?? new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
@@ -52,7 +52,7 @@ export function openEncryption(options: BrowserEncryptionOptions): Promise<Encry
       },
     };
     worker.onerror = (event) => {
-      const message = event.message || "the encryption's worker did not start";
+      const message = event.message || "the encryption worker failed to start";
       end({ code: "closed", message, retryable: false });
     };
     worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
@@ -81,7 +81,7 @@ export function openEncryption(options: BrowserEncryptionOptions): Promise<Encry
           onNews?.(data.news);
           break;
         case "closed":
-          end({ code: "closed", message: "the encryption was closed", retryable: false });
+          end({ code: "closed", message: "the encryption module is closed", retryable: false });
           break;
       }
     };
@@ -89,7 +89,7 @@ export function openEncryption(options: BrowserEncryptionOptions): Promise<Encry
   });
 }
 
-/** Deletes the keys and messages of a device from this browser, as when its user signs out. It must be closed. */
+/** Deletes a device's keys and messages from this browser, for example on sign-out. Close its encryption first. */
 export function forgetEncryption(userId: string, deviceId: string): Promise<void> {
   return forgetKeptDevice(userId, deviceId);
 }

@@ -48,7 +48,7 @@ export function errorOf(thrown: unknown): EncryptionError {
   return new EncryptionError({ code: "store", message, retryable: false });
 }
 
-const CLOSED = { code: "closed", message: "the encryption was closed", retryable: false };
+const CLOSED = { code: "closed", message: "the encryption module is closed", retryable: false };
 
 /** Opens a device over a module that is loaded. The disk is closed with it, and if it can't be opened. */
 export function openDevice(module: Pick<WasmModule, "Device">, options: DeviceOptions): OpenDevice {
@@ -86,7 +86,7 @@ export function openDevice(module: Pick<WasmModule, "Device">, options: DeviceOp
     } catch (thrown) {
       // After a trap nothing in the memory can be relied on; what is on the disk can.
       if (thrown instanceof WebAssembly.RuntimeError) {
-        closed = new EncryptionError({ ...CLOSED, message: `the encryption broke off: ${thrown.message}` });
+        closed = new EncryptionError({ ...CLOSED, message: `the encryption module crashed: ${thrown.message}` });
         stop(closed);
       }
       throw errorOf(thrown);

@@ -16,7 +16,7 @@ export function memoryDisk(content?: Uint8Array<ArrayBuffer>): Disk {
   let bytes = content ?? new Uint8Array(1 << 20);
   let size = content?.length ?? 0;
   const within = (end: number): void => {
-    if (end > size) throw new Error("beyond the end of the store");
+    if (end > size) throw new Error("offset is past the end of the store");
   };
   return {
     size: () => size,

@@ -66,7 +66,7 @@ async function keyOf(name: string, isNew: boolean): Promise<Uint8Array> {
     return new Uint8Array(key);
   }
   if (!isNew) {
-    const message = "the key of what this browser keeps is lost; forget the device to begin with new keys";
+    const message = "the key for this browser's store is missing; remove the device's local data to start with new keys";
     throw new EncryptionError({ code: "store", message, retryable: false });
   }
   const key = crypto.getRandomValues(new Uint8Array(32));
@@ -81,10 +81,10 @@ function diskOf(handle: SyncAccessHandle): Disk {
   return {
     size: () => handle.getSize(),
     read(at, into) {
-      if (handle.read(into, { at }) !== into.length) throw new Error("the store ends too soon");
+      if (handle.read(into, { at }) !== into.length) throw new Error("unexpected end of the store");
     },
     write(at, bytes) {
-      if (handle.write(bytes, { at }) !== bytes.length) throw new Error("there is no room for the store");
+      if (handle.write(bytes, { at }) !== bytes.length) throw new Error("not enough space to write the store");
     },
     resize: (size) => { handle.truncate(size); },
     flush: () => { handle.flush(); },
@@ -134,7 +134,7 @@ export async function copyKeptDevice(userId: string, deviceId: string, most: num
   const name = nameOf(userId, deviceId);
   const file = await (await (await folder()).getFileHandle(name)).getFile();
   if (file.size === 0 || file.size > most) {
-    throw new EncryptionError({ code: "store", message: `a store of ${String(file.size)} bytes is not copied`, retryable: false });
+    throw new EncryptionError({ code: "store", message: `cannot copy a store of ${String(file.size)} bytes`, retryable: false });
   }
   const content = new Uint8Array(await file.arrayBuffer());
   return { disk: memoryDisk(content), key: await keyOf(name, false) };

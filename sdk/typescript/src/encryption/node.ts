@@ -9,7 +9,10 @@ import { encryptionOf } from "./methods.js";
 import { EncryptionError, type Encryption, type EncryptionOptions } from "./types.js";
 
 export interface NodeEncryptionOptions extends Omit<EncryptionOptions, "storage"> {
-  /** For this device alone. Who can read it can read everything. Without one, all is in memory and gone with the process. */
+  /**
+   * A directory dedicated to this device. Anyone who can read it can read all keys and messages. If omitted, everything is kept in memory
+   * and lost when the process exits.
+   */
   readonly directory?: string;
 }
 
@@ -66,7 +69,7 @@ const open = new Set<string>();
 function own(directory: string): () => void {
   const file = path.join(directory, OWNER);
   const inUse = (): EncryptionError =>
-    new EncryptionError({ code: "in_use", message: `${directory} is in use by another process, which ${file} names`, retryable: true });
+    new EncryptionError({ code: "in_use", message: `${directory} is in use by another process (see the pid in ${file})`, retryable: true });
   if (open.has(directory)) throw inUse();
   const mine = `${file}.${String(process.pid)}`;
   fs.writeFileSync(mine, String(process.pid), { mode: 0o600 });
@@ -111,7 +114,7 @@ function fileDisk(file: string, onClose: () => void): Disk {
     read(at, into) {
       for (let done = 0; done < into.length; ) {
         const read = fs.readSync(descriptor, into, done, into.length - done, at + done);
-        if (read === 0) throw new Error(`${file} ends too soon`);
+        if (read === 0) throw new Error(`unexpected end of file in ${file}`);
         done += read;
       }
     },
@@ -135,7 +138,7 @@ function keyOf(directory: string): Uint8Array {
   const known = readIfThere(file);
   if (known?.length === 32) return known;
   if (known || fs.existsSync(path.join(directory, STORE))) {
-    const message = `${file} does not open what is stored beside it; move the folder away to begin with new keys`;
+    const message = `${file} is missing or invalid, so the store cannot be decrypted; move the directory away to start with new keys`;
     throw new EncryptionError({ code: "store", message, retryable: false });
   }
   const key = randomBytes(32);
@@ -151,7 +154,7 @@ async function load(): Promise<typeof import("./wasm/messenger.js")> {
   return module;
 }
 
-/** Opens the encryption of a device. */
+/** Opens a device's encryption. */
 export async function openEncryption(options: NodeEncryptionOptions): Promise<Encryption> {
   const { userId, deviceId, call, onNews = () => undefined } = options;
   loading ??= load();

@@ -25,7 +25,7 @@ export interface PeekOptions {
 /** The message as the device will keep it; `null` if devices settle something with it that people are not shown. */
 export async function peek({ userId, deviceId, message, wasm, most }: PeekOptions): Promise<KeptMessage | null> {
   const [copy] = await Promise.all([copyKeptDevice(userId, deviceId, most), init({ module_or_path: wasm })]);
-  const call = (): Promise<never> => Promise.reject(new Error("a copy asks the cluster for nothing"));
+  const call = (): Promise<never> => Promise.reject(new Error("a copy of a device cannot send requests"));
   const device = encryptionOf(openDevice({ Device }, { userId, deviceId, ...copy, call, onNews: () => undefined }), false);
   try {
     const { messages } = await device.takeMessages([message]);

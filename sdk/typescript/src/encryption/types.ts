@@ -1,125 +1,125 @@
 /**
- * End-to-end encryption of one device: its keys, what it has read, and what it is about to send.
+ * End-to-end encryption for one device: its keys, its message history and its send queue.
  *
- * Plain data goes in and comes out, so that the implementation may run in a worker. What it answers is on disk: a message that
- * {@link Encryption.take} has taken may be acknowledged, and one that {@link Encryption.queue} has taken is not lost.
+ * Arguments and results are plain data, so the implementation can run in a worker. Changes are on disk when a method resolves: a message
+ * can be acknowledged after {@link Encryption.take}, and cannot be lost after {@link Encryption.queue}.
  */
 
-/** A call to the cluster that encryption needs made. */
+/** An HTTP request that the encryption layer needs to send. */
 export interface ClusterCall {
   readonly method: "GET" | "POST" | "PUT" | "PATCH";
   /** Path and query, as in `/v1/users/ann/devices`. */
   readonly path: string;
-  /** For the header `Idempotency-Key`; the same at every try. */
+  /** The `Idempotency-Key` header. It is the same for every attempt. */
   readonly idempotencyKey?: string;
-  /** JSON, to be sent byte by byte as it is. */
+  /** A JSON body that must be sent byte for byte, unchanged. */
   readonly body?: string;
 }
 
-/** What the cluster answered, refusals too. */
+/** The server's response, with any status. */
 export interface ClusterAnswer {
   readonly status: number;
   readonly body: string;
 }
 
 /**
- * Makes a call, with the user's token, at any server, and again under the same key where that helps. Answers whatever the final
- * status; rejects only where there is no answer.
+ * Sends a request with the user's token to any server, retrying with the same idempotency key where appropriate. Resolves with the final
+ * response regardless of its status, and rejects only if there is no response.
  */
 export type CallCluster = (call: ClusterCall) => Promise<ClusterAnswer>;
 
-/** What is known of a message. */
+/** The state of a message's content. */
 export type MessageKind =
-  /** It was encrypted, and `text` is what it says. */
+  /** The message was end-to-end encrypted. `text` is the decrypted content. */
   | "encrypted"
-  /** It was sent for everyone on its way to read. */
+  /** The message was sent without end-to-end encryption. */
   | "plain"
-  /** It can't be read (yet); `text` says why. It is asked for again by {@link Encryption.recover}. */
+  /** The message cannot be decrypted yet, and `text` gives the reason. {@link Encryption.recover} requests a resend. */
   | "unreadable"
-  /** There was nothing in it for this device, as of a message from before it. */
+  /** The message has no content for this device, for example because it predates the device. */
   | "absent"
   | "deleted"
   | "expired";
 
-/** A file of a message, as its sender describes it. */
+/** An attachment, as described by its sender. */
 export interface MessageFile {
-  /** As the cluster names it: `asset-…`. */
+  /** The asset id: `asset-…`. */
   readonly id: string;
-  /** What opens it: base64 of 32 bytes. Missing: it is not encrypted. */
+  /** The decryption key: 32 bytes in base64. Absent if the file is not encrypted. */
   readonly key?: string;
-  /** In bytes, opened. */
+  /** The plaintext size in bytes. */
   readonly size: number;
-  /** As `image/jpeg`; not to be trusted. */
+  /** The media type, such as `image/jpeg`. It is set by the sender and must not be trusted. */
   readonly type: string;
   readonly name?: string;
-  /** In pixels, as it is shown. */
+  /** The display width in pixels. */
   readonly width?: number;
   readonly height?: number;
-  /** Of voice and video. */
+  /** The duration of audio or video. */
   readonly durationMs?: number;
-  /** It was recorded for the message. */
+  /** Whether the file is a recorded voice message. */
   readonly voice?: boolean;
-  /** Base64 of up to 64 bytes: loudness, 0 to 255 each. */
+  /** Up to 64 amplitude samples, one byte each, in base64. */
   readonly waveform?: string;
-  /** Base64 of a picture of some 20 pixels, to be shown blurred until the real one is there. */
+  /** A base64 image of about 20 pixels, shown blurred while the full image loads. */
   readonly preview?: string;
-  /** A smaller picture of it, which is a file of its own. */
+  /** A thumbnail, stored as a separate file. */
   readonly thumbnail?: Pick<MessageFile, "id" | "key" | "size" | "type">;
 }
 
-/** A message as this device keeps it. */
+/** A message as stored on this device. */
 export interface KeptMessage {
   readonly id: string;
   readonly threadId: string;
-  /** Its number among the thread's events. */
+  /** The message's sequence number among the thread's events. */
   readonly seq: number;
   readonly senderId: string;
   readonly senderDeviceId: string;
-  /** The sending device's own number for it. */
+  /** The sequence number assigned by the sending device. */
   readonly clientSeq: number;
   /** RFC 3339. */
   readonly createdAt: string;
-  /** RFC 3339; missing where it was never edited. */
+  /** RFC 3339. Absent if the message was never edited. */
   readonly editedAt?: string;
-  /** The message it answers. */
+  /** The id of the message that this one replies to. */
   readonly replyTo?: string;
   readonly kind: MessageKind;
-  /** With files their caption, which may be empty. */
+  /** The message text. For a message with attachments this is the caption, which may be empty. */
   readonly text: string;
   readonly files?: readonly MessageFile[];
   readonly reactions: readonly { readonly emoji: string; readonly by: string }[];
-  /** It came in a replay and is opened by {@link Encryption.caughtUp}. */
+  /** Whether decryption is deferred: the message arrived in a replay and is decrypted when the `caught_up` frame is processed. */
   readonly waits: boolean;
 }
 
-/** What came of something that was taken. */
+/** The result of processing a frame or a list of messages. */
 export interface Taken {
-  /** Messages that are new or say something else now, as they are kept. */
+  /** New or changed messages, as stored. */
   readonly messages: readonly KeptMessage[];
-  /** Ids of messages that turned out to be between devices alone: they are to be shown no more. */
+  /** Ids of messages that turned out to be device-to-device control messages. Stop displaying them. */
   readonly removed: readonly string[];
-  /** Something is to be asked for or sent again: call {@link Encryption.recover} soon. */
+  /** Whether a resend must be requested or performed. If true, call {@link Encryption.recover} soon. */
   readonly recover: boolean;
 }
 
-/** What people should hear about devices. */
+/** A device or key change that should be shown to the user. */
 export type DeviceNews =
-  /** A user whose devices were known has another one. */
+  /** A known user added a device. */
   | { readonly type: "new_device"; readonly userId: string; readonly deviceId: string }
-  /** A device has other keys than before. */
+  /** A device's keys changed. */
   | { readonly type: "new_keys"; readonly userId: string; readonly deviceId: string }
   | { readonly type: "gone"; readonly userId: string; readonly deviceId: string }
-  /** What a device published is not believed, and it is not written to. */
+  /** A device's published keys failed verification. No messages are sent to it. */
   | { readonly type: "not_believed"; readonly userId: string; readonly deviceId: string; readonly reason: string }
-  /** Somebody is written to who was not in the conversation before. */
+  /** A new member joined the conversation, and messages are now also encrypted for them. */
   | { readonly type: "joined"; readonly userId: string }
   /**
-   * A device asks for messages again, with keys that were not part of the safety number this person was shown. It gets them after
-   * {@link Encryption.agreeToResend}.
+   * A device requested a resend, but its keys were not part of the safety number shown to the user. The messages are held until
+   * {@link Encryption.agreeToResend} is called.
    */
   | { readonly type: "resend_held"; readonly userId: string; readonly deviceId: string; readonly count: number };
 
-/** A message that waits to be sent. */
+/** A message in the send queue. */
 export interface QueuedMessage {
   readonly clientSeq: number;
   readonly threadId: string;
@@ -128,59 +128,59 @@ export interface QueuedMessage {
   readonly files?: readonly MessageFile[];
 }
 
-/** What a message has beside its text. */
+/** The optional parts of a message. */
 export interface QueueOptions {
-  /** The id of the message that this one answers. */
+  /** The id of the message to reply to. */
   readonly replyTo?: string;
-  /** They are uploaded already, 16 at most. */
+  /** Up to 16 files that are already uploaded. */
   readonly files?: readonly MessageFile[];
 }
 
-/** How far a new device is that asked the user's other devices for their messages. */
+/** The state of a new device's request for message history from the user's other devices. */
 export type KeyRequest =
   | { readonly state: "waiting" }
-  /** To be entered on the other device. */
+  /** The user must enter `code` on the other device. */
   | { readonly state: "code"; readonly code: string }
-  /** Another code was entered there, which ends this request: {@link Encryption.askForKey} begins the next one. */
+  /** A wrong code was entered, which ends this request. Call {@link Encryption.askForKey} to start a new one. */
   | { readonly state: "refused" }
-  /** So many messages were restored. */
+  /** The transfer is complete. `messages` is the number of restored messages. */
   | { readonly state: "restored"; readonly messages: number };
 
-/** How far a device is that was offered this one's messages. */
+/** The state of the device to which this device offered its message history. */
 export type KeyOffer =
   | { readonly state: "waiting" }
-  /** It shows its code, for {@link Encryption.giveKey}. */
+  /** The other device is displaying the code to pass to {@link Encryption.giveKey}. */
   | { readonly state: "shown" }
-  /** It asks anew, or no more: {@link Encryption.offerKey} answers the new request, if there is one. */
+  /** The other device restarted or cancelled its request. Call {@link Encryption.offerKey} to respond to a new request. */
   | { readonly state: "withdrawn" };
 
-/** What there is of this user's backup. */
+/** The state of the user's backup. */
 export type BackupState =
   | { readonly state: "none" }
-  /** This device adds to it. */
+  /** This device writes to the backup. */
   | { readonly state: "own"; readonly recoveryKey: string }
-  /** This device has its key, and not yet all of its messages: {@link Encryption.resumeRestore} gets the rest. */
+  /** This device has the backup key but not all messages yet. {@link Encryption.resumeRestore} fetches the rest. */
   | { readonly state: "restoring" }
-  /** Another device began it, perhaps in place of this one's, which can't open it. */
+  /** Another device created the backup, possibly replacing this device's backup. This device cannot decrypt it. */
   | { readonly state: "other" };
 
-/** By what two people tell that nobody stands between them: both see the same digits. */
+/** A number that two users compare to rule out a man-in-the-middle attack. Both must see the same digits. */
 export interface SafetyNumber {
-  /** 60 digits in twelve groups; missing while the other has no device. */
+  /** 60 digits in twelve groups. Absent while the other user has no device. */
   readonly digits?: string;
-  /** How many devices of the other are part of it. */
+  /** The number of the other user's devices that the safety number covers. */
   readonly devices: number;
 }
 
-/** Why encryption did not do something. */
+/** Why an encryption operation failed. */
 export interface EncryptionFailure {
   /**
-   * Of a refusal the cluster's error code; else `nobody` (nobody else has a device yet), `changing` (devices change at every try),
-   * `too_long`, `unreachable`, `in_use` (another tab or process has the store), `store` or `closed`.
+   * The server's error code if it rejected a request. Otherwise `nobody` (no recipient has a device yet), `changing` (the device list
+   * changed on every attempt), `too_long`, `unreachable`, `in_use` (another tab or process has the store open), `store` or `closed`.
    */
   readonly code: string;
   readonly message: string;
-  /** The same may succeed later. */
+  /** Whether a retry may succeed. */
   readonly retryable: boolean;
 }
 
@@ -197,119 +197,125 @@ export class EncryptionError extends Error implements EncryptionFailure {
   }
 }
 
-/** Where the keys and messages of a device are. */
+/** Options for opening a device's encryption. */
 export interface EncryptionOptions {
   readonly userId: string;
   readonly deviceId: string;
   readonly call: CallCluster;
   readonly onNews?: (news: DeviceNews) => void;
-  /** `persistent` unless it is said otherwise: of a browser that has no place for it, `memory` is what is left. */
+  /** Default: `persistent`. Falls back to `memory` in browsers that do not support persistent storage. */
   readonly storage?: "persistent" | "memory";
 }
 
 /**
- * A device's end-to-end encryption. One place at a time has it open.
+ * A device's end-to-end encryption. Only one tab or process can have it open at a time.
  *
- * When a connection stands: {@link connected}, and {@link publish} if this is the first. Each frame of the realtime connection goes
- * to {@link take} before it is acknowledged. What is sent goes to {@link queue}, then {@link deliver}, one at a time in that order.
+ * After each connect, call {@link connected}; after the first, also call {@link publish}. Pass every realtime frame to {@link take}
+ * before acknowledging it. To send messages, call {@link queue} and then {@link deliver}, one message at a time in queue order.
  */
 export interface Encryption {
-  /** Whether what it keeps is there after a restart. */
+  /** Whether keys and messages survive a restart. */
   readonly isPersistent: boolean;
 
-  /** Publishes this device's keys, and one-time keys where some are missing. Also for the frame `prekeys_low`. */
+  /** Publishes this device's keys and replenishes its one-time keys. Also call it on a `prekeys_low` frame. */
   publish(): Promise<void>;
-  /** After a reconnect: publishes keys if the cluster has none of this device any more; whether it had to. */
+  /** Republishes this device's keys if the server no longer has them, and returns whether it did. Call it after a reconnect. */
   publishIfGone(): Promise<boolean>;
 
-  /** A connection was made: what comes until `caught_up` is what was missed, and whose devices changed was not heard. */
+  /** Signals a new connection: frames until `caught_up` are a replay, and device changes may have been missed. */
   connected(): Promise<void>;
-  /**
-   * Takes a frame of the realtime connection as it came: `msg`, `edit`, `del`, `reaction`, `device`, `caught_up`. Others change
-   * nothing.
-   */
+  /** Processes an unmodified realtime frame: `msg`, `edit`, `del`, `reaction`, `device` or `caught_up`. Other frames are ignored. */
   take(frame: object): Promise<Taken>;
-  /** Takes messages as REST has them, as those that fill a `gap` or a page of history. */
+  /** Processes messages from the REST API, such as those that fill a `gap` or a page of history. */
   takeMessages(messages: readonly object[]): Promise<Taken>;
-  /** Asks for what could not be read and sends again what others ask for; in how many milliseconds to call it again, if at all. */
+  /**
+   * Requests resends of undecryptable messages and serves other devices' resend requests. Returns the number of milliseconds until it
+   * should be called again, or `null` if no further call is needed.
+   */
   recover(): Promise<number | null>;
 
-  /** Takes a message to be sent; its `clientSeq`. */
+  /** Queues a message and returns its `clientSeq`. */
   queue(threadId: string, text: string, options?: QueueOptions): Promise<number>;
-  /** What waits, of every thread, in the order it was taken. */
+  /** Returns the queued messages of all threads, in queue order. */
   waiting(): Promise<QueuedMessage[]>;
   /**
-   * Sends a queued message to all devices of these users; the message once it is committed, or `null` if it does not wait any more.
-   * After an error it goes on waiting, and the next call sends the same bytes again.
+   * Sends a queued message to all devices of the given users. Returns the committed message, or `null` if it is no longer queued. After
+   * an error the message stays queued, and the next call resends the same bytes.
    */
   deliver(clientSeq: number, memberIds: readonly string[]): Promise<KeptMessage | null>;
-  /** A queued message is not to be sent any more. One that was tried may have arrived all the same. */
+  /** Removes a message from the queue. If a send was already attempted, the message may still have been delivered. */
   giveUp(clientSeq: number): Promise<void>;
-  /** Has a message of this device's say something else. */
+  /** Edits a message sent from this device. */
   edit(threadId: string, messageId: string, text: string, memberIds: readonly string[]): Promise<KeptMessage | null>;
 
-  /** Messages of a thread on this device, oldest first: the newest `count`, or the last ones before a message. */
+  /** Returns a thread's locally stored messages, oldest first: the latest `count`, or the last `count` before `beforeId`. */
   history(threadId: string, count: number, beforeId?: string): Promise<KeptMessage[]>;
-  /** The newest message of each thread on this device. */
+  /** Returns the latest locally stored message of each thread. */
   latest(): Promise<KeptMessage[]>;
-  /** Messages on this device that contain a text, whatever its case; newest first. */
+  /** Searches locally stored messages for `text`, ignoring case. Returns the newest first. */
   search(text: string, count: number, threadId?: string): Promise<KeptMessage[]>;
   /**
-   * How far a thread counts as read when everything up to a message was shown: no further than before the first one that may still
-   * come. `null`: nothing of it.
+   * Returns the read marker to report once all messages up to `shownTo` have been displayed. The marker stops before the first message
+   * that may still be recovered. Returns `null` if no message counts as read.
    */
   readUpTo(threadId: string, shownTo: string): Promise<string | null>;
 
-  /** The number to compare with a user, after asking for its present devices. From then on, other keys of that user are told of. */
+  /** Fetches a user's current devices and returns the safety number. Later changes to that user's keys are reported. */
   safetyNumber(userId: string): Promise<SafetyNumber>;
-  /** The person agrees that devices with other keys get again what they asked for (`resend_held`). */
+  /** Confirms that the user agrees to resend messages to devices whose keys changed (`resend_held`). */
   agreeToResend(): Promise<void>;
 
   /**
-   * What opens the backup that this device adds to, if it does: seven groups of four letters and digits, for the person to keep.
-   * Another device may have ended that one or begun another: {@link backupState} asks the cluster.
+   * Returns the recovery key of the backup that this device writes to, or `null`. The key is seven groups of four letters and digits,
+   * which the user should save. Another device may have deleted or replaced the backup; {@link backupState} checks with the server.
    */
   recoveryKey(): Promise<string | null>;
-  /** What there is of the backup now. */
+  /** Fetches the current state of the backup. */
   backupState(): Promise<BackupState>;
   /**
-   * Begins a backup of all messages on the cluster, which only its recovery key opens; that key. `backup_exists`: another device
-   * began one, which is to be restored first, or ended.
+   * Creates an encrypted backup of all messages on the server and returns the recovery key, which is required to decrypt it. Rejects with
+   * `backup_exists` if another device has created a backup; restore or delete that one first.
    */
   beginBackup(): Promise<string>;
-  /** Sends some of what the backup lacks; whether there may be more. To be called now and then; without a backup it does nothing. */
+  /**
+   * Uploads a batch of messages that are not backed up yet, and returns whether there may be more. Call it periodically. Does nothing if
+   * there is no backup.
+   */
   backUp(): Promise<boolean>;
   /**
-   * Reads the messages of the backup that this device lacks, and goes on with it; how many. `wrong_recovery_key`. What broke off goes
-   * on with {@link resumeRestore}.
+   * Restores the messages that this device is missing and returns their number. The device then writes to this backup. Rejects with
+   * `wrong_recovery_key` if the key is incorrect. Use {@link resumeRestore} to continue an interrupted restore.
    */
   restoreBackup(recoveryKey: string): Promise<number>;
   /**
-   * Goes on with a restore that broke off, whatever began it; how many more messages came, `null` where none did. To be called when the
-   * device is connected: it may have been closed meanwhile.
+   * Resumes an interrupted restore, however it was started. Returns the number of additional messages, or `null` if there was nothing to
+   * resume. Call it after connecting, because the device may have been closed during a restore.
    */
   resumeRestore(): Promise<number | null>;
-  /** Deletes the backup, whoever began it. */
+  /** Deletes the backup, regardless of which device created it. */
   endBackup(): Promise<void>;
 
-  /** On a new device: asks the user's other devices for their messages. Then call {@link asked} every second. */
+  /** On a new device, requests the message history from the user's other devices. Then poll {@link asked} every second. */
   askForKey(): Promise<void>;
   /**
-   * How far that is. With an error that is not retryable it is over; after another one, call it again: once the right code was entered,
-   * what broke off goes on.
+   * Returns the state of the request. A non-retryable error ends the request. After a retryable error, call it again: once the correct
+   * code has been entered, an interrupted transfer resumes.
    */
   asked(): Promise<KeyRequest>;
-  /** Devices of this user that ask so. */
+  /** Returns the ids of the user's devices that are requesting message history. */
   askingDevices(): Promise<string[]>;
-  /** Answers one of them, which shows a code then. Call {@link offered} every second, and {@link giveKey} with what is entered. */
+  /**
+   * Responds to a requesting device, which then displays a code. Poll {@link offered} every second, and pass the code that the user
+   * enters to {@link giveKey}.
+   */
   offerKey(deviceId: string): Promise<void>;
-  /** How far that is. With an error that is not retryable somebody may stand between the two. */
+  /** Returns the state of the offer. A non-retryable error may indicate a man-in-the-middle attack. */
   offered(): Promise<KeyOffer>;
-  /** Whether the other device shows its code: {@link offered} says more. */
+  /** Returns whether the other device is displaying its code. {@link offered} returns the full state. */
   isShown(): Promise<boolean>;
-  /** Hands over all messages if this is the code; whether it was. A wrong one ends it. */
+  /** Transfers all messages if the code is correct, and returns whether it was. A wrong code ends the offer. */
   giveKey(code: string): Promise<boolean>;
 
-  /** Lets go of the store. */
+  /** Closes the store and releases its lock. */
   close(): Promise<void>;
 }

@@ -47,7 +47,7 @@ async function open(userId: string, deviceId: string, wanted: boolean): Promise<
 
 async function run(id: number, method: string, args: readonly unknown[]): Promise<void> {
   try {
-    if (!device) throw new Error("it is not open");
+    if (!device) throw new Error("the encryption module is not open");
     scope.postMessage({ type: "result", id, result: await (await device).call(method, args) });
   } catch (thrown) {
     scope.postMessage({ type: "failure", id, failure: failureOf(thrown) });

@@ -12,8 +12,8 @@ const bytesOf = (value: object): number => new TextEncoder().encode(JSON.stringi
 
 export function attachmentOf({ durationMs, ...file }: MessageFile): Attachment {
   if (file.key !== undefined || file.thumbnail?.key !== undefined) {
-    const detail = "it was encrypted: upload it by the client that sends the message";
-    throw new MessengerError("The file's key would be there for all to read", { code: "encrypted_file", detail });
+    const detail = "the message would expose the file's key; upload the file with the client that sends the message";
+    throw new MessengerError("Cannot attach an encrypted file to an unencrypted message", { code: "encrypted_file", detail });
   }
   let attachment: Attachment = { ...file, ...(durationMs === undefined ? {} : { duration_ms: durationMs }) };
   for (const spared of SPARED) {

@@ -6,12 +6,12 @@ import { MessengerError } from "../errors.js";
 import { problemOf } from "../problem.js";
 import { CHUNK, FileCipher, sealedSize } from "./sealed.js";
 
-/** What a download needs to know of a file or of its thumbnail. */
+/** The properties needed to download a file or thumbnail. */
 export type StoredFile = Pick<MessageFile, "id" | "key" | "size" | "type">;
 
 export interface DownloadOptions {
   readonly signal?: AbortSignal;
-  /** Told now and then; `of` is the size that the sender says it has. */
+  /** Called periodically with the progress in bytes. `of` is the size declared by the sender. */
   readonly onProgress?: (received: number, of: number) => void;
 }
 
@@ -24,13 +24,13 @@ const SILENCE = 8_000;
 /** Types that a browser shows and runs nothing of. Senders choose the type, and a page may be one. */
 const SHOWN = /^(?:image\/(?:png|jpeg|gif|webp|avif|bmp)|(?:audio|video)\/[\w.+-]+)(?:;|$)/i;
 
-/** The type that a file may have in a page. */
+/** Returns `type` if a page can safely display it, and `application/octet-stream` otherwise. */
 export function safeType(type: string): string {
   return SHOWN.test(type) ? type : "application/octet-stream";
 }
 
 function broke(detail: string, cause?: unknown): MessengerError {
-  return new MessengerError("The download broke off", { code: "unreachable", retryable: true, detail, cause });
+  return new MessengerError("The download was interrupted", { code: "unreachable", retryable: true, detail, cause });
 }
 
 type Reader = ReadableStreamDefaultReader<Uint8Array>;
@@ -45,7 +45,7 @@ function next(reader: Reader, signal: AbortSignal | undefined): ReturnType<Reade
     const abort = (): void => {
       end(signal?.reason as Error);
     };
-    const timer = setTimeout(end, SILENCE, broke(`nothing came for ${String(SILENCE / 1000)} s`));
+    const timer = setTimeout(end, SILENCE, broke(`no data received for ${String(SILENCE / 1000)} s`));
     signal?.addEventListener("abort", abort, { once: true });
     const over = (): void => {
       clearTimeout(timer);
@@ -55,7 +55,7 @@ function next(reader: Reader, signal: AbortSignal | undefined): ReturnType<Reade
   });
 }
 
-/** The bytes that the cluster has of a file, from one on. Where they break off, another node goes on. */
+/** Streams a file's stored bytes, without decrypting them, from `from` up to `to`. An interrupted download resumes on another node. */
 export function storedBytes(api: Api, id: string, from = 0, to = Infinity, signal?: AbortSignal): ReadableStream<Uint8Array> {
   const path = `/v1/assets/${encodeURIComponent(id)}`;
   const backoff = new Backoff(USUAL_PAUSE, api.servers.count);
@@ -71,7 +71,7 @@ export function storedBytes(api: Api, id: string, from = 0, to = Infinity, signa
     const answer = await api.answer({ method: "GET", path, headers: isWhole ? {} : range, isStream: true, signal });
     if (answer.status >= 300) throw problemOf(answer.status, answer.body, answer.retryAfter);
     const found = answer.headers.get("ETag");
-    if ((!isWhole && answer.status !== 206) || (tag !== null && tag !== found)) throw broke("another file is there now");
+    if ((!isWhole && answer.status !== 206) || (tag !== null && tag !== found)) throw broke("the file changed on the server");
     tag = found;
     const length = answer.headers.get("Content-Length");
     if (end === Infinity && length !== null) end = at + Number(length);
@@ -98,14 +98,14 @@ export function storedBytes(api: Api, id: string, from = 0, to = Infinity, signa
             return;
           }
         } catch (error) {
-          if (signal?.aborted) throw new MessengerError("The download was given up", { code: "aborted", cause: signal.reason });
+          if (signal?.aborted) throw new MessengerError("The download was aborted", { code: "aborted", cause: signal.reason });
           // What `open` could not get was tried everywhere.
           if (reader === undefined) throw error;
           problem = error;
         }
         reader = undefined;
         fruitless += 1;
-        if (fruitless > FRUITLESS_MAX) throw broke(`${String(at)} bytes came`, problem);
+        if (fruitless > FRUITLESS_MAX) throw broke(`${String(at)} bytes received`, problem);
         api.servers.moveOn(server);
         await sleep(backoff.next(), signal).catch(() => undefined);
       }
@@ -116,10 +116,10 @@ export function storedBytes(api: Api, id: string, from = 0, to = Infinity, signa
   });
 }
 
-/** Reads what is stored of a file, from one place to another; all of it where no end is given. */
+/** Reads a file's stored bytes from `from` up to `to`, or to the end if `to` is omitted. */
 export type ReadStored = (from?: number, to?: number) => ReadableStream<Uint8Array>;
 
-/** A file's bytes from one place to another, opened as they come. Nothing but the chunks that have them is read. */
+/** Streams and decrypts a byte range of a file. Only the chunks that contain the range are read. */
 export async function openStored(
   read: ReadStored,
   { key, size }: Pick<StoredFile, "key" | "size">,
@@ -134,7 +134,7 @@ export async function openStored(
   return chunks.pipeThrough(cipher.opening(first, end)).pipeThrough(between(from - first * CHUNK, to - first * CHUNK));
 }
 
-/** The same of a file that the cluster has. */
+/** Streams and decrypts a file, or a byte range of it, from the server. */
 export function fileStream(
   api: Api,
   file: StoredFile,
@@ -155,7 +155,7 @@ function between(from: number, to: number): TransformStream<Uint8Array, Uint8Arr
   });
 }
 
-/** All that a stream brings. Browsers have large blobs on disk. */
+/** Collects a stream into a `Blob`. Browsers keep large blobs on disk. */
 export async function blobOf(stream: ReadableStream<Uint8Array>, type: string, onBytes?: (count: number) => void): Promise<Blob> {
   const GATHERED = 4 * 1024 * 1024;
   const parts: Blob[] = [];
@@ -181,7 +181,7 @@ export async function blobOf(stream: ReadableStream<Uint8Array>, type: string, o
   return new Blob(parts, { type });
 }
 
-/** A file of a message, or its thumbnail. */
+/** Downloads an attachment or its thumbnail. */
 export async function downloadFile(api: Api, file: StoredFile, { signal, onProgress }: DownloadOptions = {}): Promise<Blob> {
   const stream = await fileStream(api, file, signal === undefined ? {} : { signal });
   return blobOf(stream, safeType(file.type), (count) => onProgress?.(count, file.size));

@@ -10,31 +10,31 @@ import { upload, type About, type Source } from "./upload.js";
 /** Between tries while no server answers, in milliseconds. */
 const PAUSE: Pause = { first: 200, ceiling: 15_000 };
 
-/** A file that is to be sent. */
+/** A file to upload and attach to a message. */
 export interface FileToSend {
   readonly data: Blob;
-  /** That of `data`, if it is a `File`. */
+  /** Defaults to the name of `data` if it is a `File`. */
   readonly name?: string;
-  /** That of `data`. */
+  /** Defaults to the type of `data`. */
   readonly type?: string;
-  /** In pixels, as it is shown. */
+  /** The display width in pixels. */
   readonly width?: number;
   readonly height?: number;
   readonly durationMs?: number;
   readonly voice?: boolean;
-  /** Loudness, 0 to 255 each, 64 at most. */
+  /** Up to 64 amplitude samples, each from 0 to 255. */
   readonly waveform?: readonly number[];
-  /** Base64 of a picture of some 20 pixels, 1,024 bytes at most. */
+  /** A base64 image of about 20 pixels, up to 1,024 bytes. */
   readonly preview?: string;
-  /** A smaller picture of it: JPEG or WebP of at most 640 pixels a side. */
+  /** A JPEG or WebP thumbnail, up to 640 pixels per side. */
   readonly thumbnail?: Blob;
 }
 
-/** How far the upload of one blob is: plain data, to be kept for going on after a restart. */
+/** The upload state of one blob. It is plain data that can be saved to resume the upload after a restart. */
 export interface PartState {
   readonly id?: string;
   readonly key?: string;
-  /** Tells whether it is the same file. */
+  /** A fingerprint that detects whether the file has changed. */
   readonly print: string;
   readonly isDone: boolean;
 }
@@ -46,11 +46,11 @@ export interface UploadState {
 
 export interface UploadOptions {
   readonly signal?: AbortSignal;
-  /** Told now and then, in bytes of the file. */
+  /** Called periodically with the progress in bytes of the file. */
   readonly onProgress?: (sent: number, of: number) => void;
-  /** Goes on with an upload of the same file, as after a restart. */
+  /** Resumes an earlier upload of the same file, for example after a restart. */
   readonly state?: UploadState;
-  /** Is given what to keep for that; the upload waits for it. */
+  /** Receives the state to save for resuming. The upload waits for this callback to finish. */
   readonly onState?: (state: UploadState) => void | Promise<void>;
 }
 
@@ -73,7 +73,7 @@ async function readable<T>(reading: Promise<T>): Promise<T> {
     return await reading;
   } catch (cause) {
     if (!(cause instanceof DOMException)) throw cause;
-    throw new MessengerError("The file can't be read", { code: "unreadable_file", detail: cause.message, cause });
+    throw new MessengerError("Cannot read the file", { code: "unreadable_file", detail: cause.message, cause });
   }
 }
 
@@ -112,7 +112,7 @@ async function uploadPart(api: Api, part: Part): Promise<{ readonly id: string; 
   return { id, ...key };
 }
 
-/** Uploads a file; what messages say of it. Ends when no server answers: after an error that is retryable, go on by `state`. */
+/** Uploads a file and returns its attachment descriptor. Rejects if no server responds. After a retryable error, pass `state` to resume. */
 export async function uploadFile(api: Api, file: FileToSend, isEncrypted: boolean, options: UploadOptions = {}): Promise<MessageFile> {
   const { signal, onProgress, onState } = options;
   const { data, thumbnail: picture } = file;
@@ -156,7 +156,7 @@ function passes(error: unknown): boolean {
   return error instanceof MessengerError && error.retryable && error.code !== "storage_full";
 }
 
-/** The files of a client: `messenger.files`. */
+/** A client's file transfers, available as `messenger.files`. */
 export class Files {
   readonly #api: Api;
   readonly #isEncrypted: boolean;
@@ -168,7 +168,7 @@ export class Files {
     this.#isEncrypted = isEncrypted;
   }
 
-  /** Uploads a file, however long the network is away; what it answers can be sent, within a day. */
+  /** Uploads a file, retrying through network outages. The result must be attached to a message within a day. */
   async upload(file: FileToSend, options: UploadOptions = {}): Promise<MessageFile> {
     const closing = this.#closing.signal;
     const signal = options.signal ? AbortSignal.any([options.signal, closing]) : closing;
@@ -188,12 +188,12 @@ export class Files {
     }
   }
 
-  /** A file of a message, or its `thumbnail`. */
+  /** Downloads an attachment or its `thumbnail`. */
   download(file: StoredFile, options?: DownloadOptions): Promise<Blob> {
     return downloadFile(this.#api, file, options);
   }
 
-  /** The same as it comes, or a range of it: for files that are to be stored, or of which a part is wanted. */
+  /** Streams a file or a byte range of it. Use it to write a file to storage or to read only a part. */
   stream(
     file: StoredFile,
     range?: { readonly from?: number; readonly to?: number; readonly signal?: AbortSignal },
@@ -201,12 +201,12 @@ export class Files {
     return fileStream(this.#api, file, range);
   }
 
-  /** Tries at once what waits for its next try. */
+  /** Immediately retries uploads that are waiting for their next attempt. */
   wake(): void {
     for (const pause of this.#pauses) pause.abort();
   }
 
-  /** Gives up what is being uploaded. */
+  /** Aborts all uploads in progress. */
   close(): void {
     this.#closing.abort();
     this.#closing = new AbortController();

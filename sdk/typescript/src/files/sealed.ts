@@ -9,7 +9,7 @@ const KEY_LENGTH = 32;
 /** Chunks that are encrypted at once. */
 const AT_ONCE = 64;
 
-/** Bytes in memory, as WebCrypto and `fetch` take them. */
+/** In-memory bytes, in the form that WebCrypto and `fetch` accept. */
 export type Bytes = Uint8Array<ArrayBuffer>;
 
 function chunksOf(size: number): number {
@@ -29,7 +29,7 @@ export function fromBase64(text: string): Bytes {
   return Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
 }
 
-/** A key for one file, and for no other: the same chunk of two files must not be encrypted alike. */
+/** Generates a key for a single file. Never reuse it: chunks at the same position in two files would share a nonce. */
 export function freshFileKey(): string {
   return toBase64(crypto.getRandomValues(new Uint8Array(KEY_LENGTH)));
 }
@@ -43,13 +43,13 @@ function nonceOf(chunk: number, isLast: boolean): Bytes {
 }
 
 function damaged(detail: string): MessengerError {
-  return new MessengerError("The file can't be opened", { code: "damaged", detail });
+  return new MessengerError("Cannot decrypt the file", { code: "damaged", detail });
 }
 
-/** What a file is encrypted with. */
+/** Encrypts and decrypts one file. */
 export class FileCipher {
   readonly #key: CryptoKey;
-  /** Bytes of the file, opened. */
+  /** The plaintext size in bytes. */
   readonly size: number;
   readonly #chunks: number;
 
@@ -62,16 +62,16 @@ export class FileCipher {
   static async of(key: string, size: number): Promise<FileCipher> {
     // Browsers have it only on pages that came over HTTPS, or from the same machine.
     if (typeof (crypto.subtle as SubtleCrypto | undefined) === "undefined") {
-      throw new MessengerError("Files can't be encrypted here", { code: "insecure", detail: "open the page over HTTPS" });
+      throw new MessengerError("File encryption is unavailable", { code: "insecure", detail: "open the page over HTTPS" });
     }
-    if (!Number.isSafeInteger(size) || size < 0 || chunksOf(size) > 2 ** 32) throw damaged("its size is none");
+    if (!Number.isSafeInteger(size) || size < 0 || chunksOf(size) > 2 ** 32) throw damaged("invalid size");
     let bytes: Bytes;
     try {
       bytes = fromBase64(key);
     } catch {
-      throw damaged("its key is none");
+      throw damaged("invalid key");
     }
-    if (bytes.length !== KEY_LENGTH) throw damaged("its key is none");
+    if (bytes.length !== KEY_LENGTH) throw damaged("invalid key");
     return new FileCipher(await crypto.subtle.importKey("raw", bytes, "AES-GCM", false, ["encrypt", "decrypt"]), size);
   }
 
@@ -79,7 +79,7 @@ export class FileCipher {
     return sealedSize(this.size);
   }
 
-  /** The bytes from one place to another of the encrypted file. */
+  /** Returns a byte range of the encrypted file. */
   async seal(file: Blob, from: number, to: number): Promise<Bytes> {
     const first = Math.floor(from / SEALED_CHUNK);
     const end = Math.min(Math.ceil(to / SEALED_CHUNK), this.#chunks);
@@ -99,7 +99,7 @@ export class FileCipher {
     return sealed.subarray(from - first * SEALED_CHUNK, to - first * SEALED_CHUNK);
   }
 
-  /** All of the encrypted file. A large one is on disk where the platform has such blobs. */
+  /** Encrypts the whole file. A large result is kept on disk if the platform supports disk-backed blobs. */
   async sealAll(file: Blob): Promise<Blob> {
     const parts: Blob[] = [];
     const step = SEALED_CHUNK * AT_ONCE;
@@ -109,12 +109,15 @@ export class FileCipher {
     return new Blob(parts);
   }
 
-  /** Where a chunk begins in the encrypted file. */
+  /** Returns the offset of a chunk in the encrypted file. */
   placeOf(chunk: number): number {
     return chunk * SEALED_CHUNK;
   }
 
-  /** Opens the encrypted file as it comes, or some of its chunks. What was cut, changed or swapped is refused where that shows. */
+  /**
+   * Returns a stream that decrypts the file, or a range of its chunks. The stream fails when it reaches truncated, modified or reordered
+   * data.
+   */
   opening(first = 0, end = this.#chunks): TransformStream<Uint8Array, Bytes> {
     let number = first;
     let waiting = new Uint8Array(this.#lengthOf(first));
@@ -122,7 +125,7 @@ export class FileCipher {
     return new TransformStream<Uint8Array, Bytes>({
       transform: async (bytes, controller) => {
         for (let at = 0; at < bytes.length; ) {
-          if (number >= end) throw damaged("it is longer than it should be");
+          if (number >= end) throw damaged("the file is longer than expected");
           const part = bytes.subarray(at, at + waiting.length - filled);
           waiting.set(part, filled);
           filled += part.length;
@@ -135,7 +138,7 @@ export class FileCipher {
         }
       },
       flush: () => {
-        if (number < end) throw damaged("it ends too soon");
+        if (number < end) throw damaged("the file is truncated");
       },
     });
   }
@@ -150,7 +153,7 @@ export class FileCipher {
     try {
       return new Uint8Array(await crypto.subtle.decrypt({ name: "AES-GCM", iv }, this.#key, sealed));
     } catch {
-      throw damaged("it is not what was sent");
+      throw damaged("the file is corrupted or the key is wrong");
     }
   }
 }

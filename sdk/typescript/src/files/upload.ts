@@ -19,14 +19,14 @@ const PIECE_EXTRA_MS = 5_000;
 /** Times that nothing more may have come in a row. */
 const FRUITLESS_MAX = 5;
 
-/** What is uploaded. */
+/** The data to upload. */
 export interface Source {
   readonly size: number;
-  /** The bytes from one place to another; the same at every call. */
+  /** Returns a byte range. Repeated calls must return the same bytes. */
   bytes(from: number, to: number): Promise<Blob | Bytes>;
 }
 
-/** What the cluster is told of a file. */
+/** File metadata that is sent to the server. */
 export interface About {
   readonly encrypted?: boolean;
   readonly file_name?: string | undefined;
@@ -40,9 +40,9 @@ export interface About {
 export interface Progress {
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((sent: number) => void) | undefined;
-  /** An upload that broke off, to go on with. */
+  /** The id of an interrupted upload to resume. */
   readonly id?: string | undefined;
-  /** The upload has an id, by which it can go on. */
+  /** Called with the upload's id, which can be used to resume it. */
   readonly onBegin?: ((id: string) => void | Promise<void>) | undefined;
 }
 
@@ -50,7 +50,7 @@ const TUS = { "Tus-Resumable": "1.0.0" };
 const MORE = { ...TUS, "Content-Type": "application/offset+octet-stream" };
 const isGone = (status: number): boolean => status === 404 || status === 410;
 
-/** Uploads a file; its id. After an error that is retryable, call it again with the id that `onBegin` was told. */
+/** Uploads a file and returns its id. After a retryable error, call it again with the id that was passed to `onBegin`. */
 export async function upload(api: Api, source: Source, about: About, progress: Progress = {}): Promise<string> {
   const { id, onBegin } = progress;
   if (id === undefined && source.size <= ONE_REQUEST) return uploadAtOnce(api, source, about, progress);
@@ -89,7 +89,7 @@ async function begin(api: Api, source: Source, about: About, signal: AbortSignal
   const headers = { ...TUS, "Upload-Length": String(source.size), "Upload-Metadata": metadataOf(about) };
   const { headers: said } = expect(await api.answer({ method: "POST", path: "/v1/media", headers, signal }));
   const id = said.get("Location")?.split("/").at(-1);
-  if (!id) throw new MessengerError("The answer was not understood", { code: "protocol", detail: "an upload has no Location" });
+  if (!id) throw new MessengerError("Invalid response", { code: "protocol", detail: "missing Location header" });
   return id;
 }
 
@@ -106,7 +106,7 @@ async function offsetOf(api: Api, id: string, signal: AbortSignal | undefined): 
 function offsetIn({ headers }: RawAnswer): number {
   const offset = Number(headers.get("Upload-Offset") ?? NaN);
   if (Number.isSafeInteger(offset)) return offset;
-  throw new MessengerError("The answer was not understood", { code: "protocol", detail: "an upload has no Upload-Offset" });
+  throw new MessengerError("Invalid response", { code: "protocol", detail: "missing or invalid Upload-Offset header" });
 }
 
 async function goOn(api: Api, id: string, source: Source, came: number, { signal, onProgress }: Progress): Promise<string> {
@@ -133,11 +133,11 @@ async function goOn(api: Api, id: string, source: Source, came: number, { signal
 }
 
 function gone(): MessengerError {
-  return new MessengerError("The upload is no more", { code: "not_found", status: 404, retryable: true, detail: "it begins anew" });
+  return new MessengerError("The upload no longer exists", { code: "not_found", status: 404, retryable: true, detail: "a retry restarts it" });
 }
 
 function stuck(): MessengerError {
-  return new MessengerError("The upload does not go on", { code: "unavailable", retryable: true, detail: "the cluster keeps nothing of it" });
+  return new MessengerError("The upload stalled", { code: "unavailable", retryable: true, detail: "the server stored no new data" });
 }
 
 function expect(answer: RawAnswer): RawAnswer {
@@ -145,7 +145,7 @@ function expect(answer: RawAnswer): RawAnswer {
   throw problemOf(answer.status, answer.body, answer.retryAfter);
 }
 
-/** Deletes what there is of a file that no message names. */
+/** Deletes a partial or complete upload that no message references. */
 export async function giveUpUpload(api: Api, id: string): Promise<void> {
   const answer = await api.answer({ method: "DELETE", path: pathOf(id), headers: TUS });
   if (answer.status >= 300 && !isGone(answer.status)) throw problemOf(answer.status, answer.body, answer.retryAfter);

@@ -8,7 +8,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Where apps of third parties find the rest (RFC 8414) */
+        /** Retrieve OAuth server metadata */
         get: operations["oauthMetadata"];
         put?: never;
         post?: never;
@@ -25,7 +25,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** This document as a page */
+        /** View the API reference */
         get: operations["docs"];
         put?: never;
         post?: never;
@@ -42,7 +42,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Whether the process answers */
+        /** Check liveness */
         get: operations["livez"];
         put?: never;
         post?: never;
@@ -60,14 +60,14 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Asks a person to let an app in
-         * @description For browsers, with the parameters of RFC 6749, section 4.1.1, and of RFC 7636 with `S256`.
+         * Show the OAuth consent page
+         * @description For browsers. Takes the parameters of RFC 6749, section 4.1.1, and of RFC 7636 (PKCE) with `S256`.
          */
         get: operations["oauthAuthorize"];
         put?: never;
         /**
-         * What the person says to that
-         * @description The form of the page.
+         * Submit the OAuth consent form
+         * @description For browsers. Receives the user's decision from the consent page.
          */
         post: operations["oauthDecide"];
         delete?: never;
@@ -86,8 +86,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Ends what a token of an app's is for (RFC 7009)
-         * @description A form with the `token`.
+         * Revoke an OAuth token
+         * @description Takes a form with the `token` to revoke (RFC 7009), and ends the session that the token belongs to.
          */
         post: operations["oauthRevoke"];
         delete?: never;
@@ -104,8 +104,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Has the person sign in by another provider, to decide then
-         * @description For browsers: a link of the page, with the provider as `with` before the parameters of the page.
+         * Start a provider sign-in for OAuth consent
+         * @description For browsers; linked from the consent page. The query is the provider id as `with`, followed by the parameters of the consent page.
          */
         get: operations["oauthSignIn"];
         put?: never;
@@ -124,8 +124,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Where the provider sends the person back to
-         * @description For browsers, which bring the cookie that they got on the way there.
+         * Complete a provider sign-in for OAuth consent
+         * @description The identity provider redirects the browser here. Requires the cookie that was set when the sign-in started.
          */
         get: operations["oauthSignedIn"];
         put?: never;
@@ -146,8 +146,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Gives an app tokens
-         * @description A form as RFC 6749 has it, with the `grant_type` `authorization_code`, `refresh_token` or `client_credentials`.
+         * Issue OAuth tokens
+         * @description Takes a form as defined in RFC 6749. `grant_type` is `authorization_code`, `refresh_token` or `client_credentials`.
          */
         post: operations["oauthToken"];
         delete?: never;
@@ -163,7 +163,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Whether the node takes requests */
+        /** Check readiness */
         get: operations["readyz"];
         put?: never;
         post?: never;
@@ -183,8 +183,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Uploads a file that messages can name
-         * @description The body is the file, up to 16 MiB, with its `Content-Type`; or a form (`multipart/form-data`) with the part `file`, in which the parameters may come as parts, too. A message names it among its `attachments`, by its `id`. A file that no message names is deleted after a day, any other with the last message that names it. Clients encrypt files of encrypted messages, and say so. Of pictures and videos that the cluster can read, metadata such as where they were taken is removed, and a smaller picture made; what takes longer than a few seconds is told by an `asset` frame.
+         * Upload a file
+         * @description The body is either the file itself (up to 16 MiB) with its `Content-Type`, or a `multipart/form-data` form with a `file` part. In a form, the parameters can also be sent as parts before `file`. To attach the file to a message, list its `id` in `attachments`. A file that no message references is deleted after a day; otherwise it is deleted with the last message that references it. For encrypted messages, clients encrypt the file and set `encrypted`. For unencrypted images and videos, the cluster removes metadata such as the location and creates a thumbnail. If that takes more than a few seconds, an `asset` frame reports the result.
          */
         post: operations["uploadAsset"];
         delete?: never;
@@ -201,13 +201,13 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Downloads a file
-         * @description For who uploaded it; for members of a thread while a message there names it, or it is the picture of the group; for everybody while it is that of a profile. A `Range` of bytes is answered with 206, and `If-Range` is honoured. It never changes.
+         * Download a file
+         * @description The uploader can always download a file. Participants of a thread can download it while a message in the thread references it or while it is the group picture. Any user can download it while it is a profile picture. A byte `Range` request returns 206, and `If-Range` is supported. Files are immutable.
          */
         get: operations["downloadAsset"];
         put?: never;
         post?: never;
-        /** Deletes a file that no message, group or profile shows */
+        /** Delete an unused file */
         delete: operations["deleteAsset"];
         options?: never;
         head?: never;
@@ -221,7 +221,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** The frames of the realtime connection */
+        /** Retrieve the AsyncAPI document */
         get: operations["asyncapi"];
         put?: never;
         post?: never;
@@ -238,12 +238,12 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Where one's mail goes */
+        /** Retrieve your email address */
         get: operations["getEmail"];
         put?: never;
         /**
-         * Changes where one's mail goes
-         * @description A code that verifies the address is mailed there. A verified address counts until the new one is verified, too. The same address again has its code mailed again.
+         * Change your email address
+         * @description Sends a verification code to the new address. A verified address stays in use until the new one is verified. Submitting the same address again resends the code.
          */
         post: operations["changeEmail"];
         delete?: never;
@@ -261,7 +261,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Verifies one's address by the code that was mailed there */
+        /** Verify your email address */
         post: operations["verifyEmail"];
         delete?: never;
         options?: never;
@@ -279,8 +279,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Signs in by a password
-         * @description Whoever was signed in on the device before is so no longer.
+         * Sign in with a password
+         * @description Replaces any earlier session on the same device.
          */
         post: operations["login"];
         delete?: never;
@@ -299,8 +299,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Signs this device out
-         * @description The device is deleted: its tokens, keys and sockets end.
+         * Sign out
+         * @description Deletes the device: its tokens are revoked, its keys are deleted and its connections are closed.
          */
         post: operations["logout"];
         delete?: never;
@@ -319,8 +319,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Signs in by a provider, and makes an account for somebody new
-         * @description With `code`, `state` and `session`; or, in an app, with an `id_token` of the platform's and the `nonce` that it was made for. An ID token is good on one device alone.
+         * Sign in with an identity provider
+         * @description Creates an account if the user is new. Send `code`, `state` and `session` or, from a native app, the platform's `id_token` and the `nonce` that it was issued for. An ID token is valid for one device only.
          */
         post: operations["signInByProvider"];
         delete?: never;
@@ -339,8 +339,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Begins a sign-in by a provider
-         * @description Open `authorization_url` in a browser and keep `session`. The provider sends the browser to the redirect URI with `code` and `state`.
+         * Start a sign-in with an identity provider
+         * @description Open `authorization_url` in a browser and store `session`. The provider redirects the browser to the redirect URI with `code` and `state`.
          */
         post: operations["startProviderSignIn"];
         delete?: never;
@@ -359,8 +359,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Changes one's password
-         * @description All other devices are signed out.
+         * Change your password
+         * @description Signs out all your other devices.
          */
         post: operations["changePassword"];
         delete?: never;
@@ -379,8 +379,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Has a code mailed to set a new password with
-         * @description The answer is the same whether or not there is such an account.
+         * Request a password reset code
+         * @description Sends the code by email. The response is the same whether or not the account exists.
          */
         post: operations["forgotPassword"];
         delete?: never;
@@ -399,8 +399,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Sets a new password by a code
-         * @description All devices are signed out.
+         * Reset a password
+         * @description Sets a new password using a reset code, and signs out all devices.
          */
         post: operations["resetPassword"];
         delete?: never;
@@ -416,7 +416,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Lists the providers that one can sign in by */
+        /** List identity providers */
         get: operations["listProviders"];
         put?: never;
         post?: never;
@@ -436,8 +436,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Gets the next access token
-         * @description A refresh token is good once. One that is used again after 30 seconds signs the device out, as somebody else may have it; until then the answer is the same, as the first one may have been lost.
+         * Refresh an access token
+         * @description A refresh token can be used once. Reusing it within 30 seconds returns the same response, in case the first response was lost. Reusing it later signs the device out, because the token may have been stolen.
          */
         post: operations["refreshToken"];
         delete?: never;
@@ -456,8 +456,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Makes an account, and signs in
-         * @description Whether anybody may, or an invitation is needed, is up to the cluster.
+         * Create an account
+         * @description Creates an account and signs in. The cluster's configuration determines whether registration is open or requires an invitation.
          */
         post: operations["register"];
         delete?: never;
@@ -476,8 +476,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Asks for all that the cluster has of oneself
-         * @description Within an hour the answer is the same task.
+         * Create a data export
+         * @description Exports all data that the cluster stores about you. Repeating the request within an hour returns the same task.
          */
         post: operations["beginExport"];
         delete?: never;
@@ -494,8 +494,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Downloads an export
-         * @description A JSON object a line (`application/x-ndjson`), with one member that says what it is: `export`, `user`, `account`, `session`, `device`, `settings`, `block`, `api_key`, `thread`, `person` or `message`, as the routes for each have it. Messages follow their thread, oldest first, and names of people there; what clients encrypted is as it was stored, other messages have a `text` to read. The last line has `end`: where that is missing, the download broke off, and can be asked for again.
+         * Download a data export
+         * @description Returns one JSON object per line (`application/x-ndjson`). Each object has a single field that names its type: `export`, `user`, `account`, `session`, `device`, `settings`, `block`, `api_key`, `thread`, `person` or `message`, with fields as in the corresponding routes. Each thread is followed by the names of its participants and by its messages, oldest first. Encrypted content is exported as stored; other messages have a readable `text` field. The last line is an `end` object. If it is missing, the download was interrupted and can be retried.
          */
         get: operations["downloadExport"];
         put?: never;
@@ -516,8 +516,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Begins a resumable upload
-         * @description Version 1.0 of the tus protocol (https://tus.io), which has client libraries for most languages. Use it for files over 16 MiB, and over bad networks. `Location` says where the bytes go; any node takes them. Once all have come, the file is one like those of `POST /v1/assets`, under the id at the end of `Location`.
+         * Create a resumable upload
+         * @description Implements version 1.0 of the tus protocol (https://tus.io), which has client libraries for most languages. Use it for files over 16 MiB and on unreliable networks. Send the bytes to the path in `Location`, on any node. A completed upload is the same as a file uploaded with `POST /v1/assets`; its id is the last segment of `Location`.
          */
         post: operations["createUpload"];
         delete?: never;
@@ -534,19 +534,19 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Says how far an upload has come
-         * @description In the headers `Upload-Offset` and `Upload-Length`; made for `HEAD`.
+         * Retrieve the progress of an upload
+         * @description Returns the progress in the `Upload-Offset` and `Upload-Length` headers. Intended for use with `HEAD`.
          */
         get: operations["getUpload"];
         put?: never;
         post?: never;
-        /** Ends an upload, and deletes what has come */
+        /** Cancel an upload */
         delete: operations["endUpload"];
         options?: never;
         head?: never;
         /**
-         * Uploads more of a file
-         * @description `Upload-Offset` says how far it has come then. If the connection breaks, ask by `HEAD` how much has arrived, and go on from there.
+         * Continue an upload
+         * @description The `Upload-Offset` response header contains the new offset. If the connection is lost, get the current offset with `HEAD` and resume from there.
          */
         patch: operations["continueUpload"];
         trace?: never;
@@ -558,20 +558,20 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Reads a message */
+        /** Retrieve a message */
         get: operations["getMessage"];
         put?: never;
         post?: never;
         /**
-         * Takes away what a message says
-         * @description For its sender, within 15 minutes, and for admins of the group at any time. Its place and its recipients stay; again is 204.
+         * Delete a message
+         * @description The sender can delete a message within 15 minutes of sending it, and group admins at any time. The content is removed, but the message keeps its position in the thread and its recipients. Deleting it again returns 204.
          */
         delete: operations["deleteMessage"];
         options?: never;
         head?: never;
         /**
-         * Changes what a message says
-         * @description For its sender, within 15 minutes.
+         * Edit a message
+         * @description Only the sender can edit a message, within 15 minutes of sending it.
          */
         patch: operations["editMessage"];
         trace?: never;
@@ -585,7 +585,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Puts an emoji on a message */
+        /** Add a reaction */
         post: operations["addReaction"];
         delete?: never;
         options?: never;
@@ -603,7 +603,7 @@ export interface paths {
         get?: never;
         put?: never;
         post?: never;
-        /** Takes one's emoji off a message */
+        /** Remove a reaction */
         delete: operations["removeReaction"];
         options?: never;
         head?: never;
@@ -618,8 +618,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * How far a message got with whom
-         * @description Those who took part when it was sent, less its sender.
+         * List a message's recipients
+         * @description Returns the delivery state for each user who was a participant when the message was sent, except the sender.
          */
         get: operations["listRecipients"];
         put?: never;
@@ -641,8 +641,8 @@ export interface paths {
         put?: never;
         post?: never;
         /**
-         * Takes away what a message says, in whatever thread it is
-         * @description Its place stays; devices hear of it by `del` with the reason `moderator`. Again is 204.
+         * Delete a message as a moderator
+         * @description Removes the content of a message in any thread. The message keeps its position, and devices receive a `del` frame with the reason `moderator`. Deleting it again returns 204.
          */
         delete: operations["moderateMessage"];
         options?: never;
@@ -657,7 +657,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Lists what was reported, the oldest first */
+        /** List reports */
         get: operations["listReports"];
         put?: never;
         post?: never;
@@ -676,12 +676,12 @@ export interface paths {
         };
         get?: never;
         /**
-         * Suspends a user
-         * @description Its sockets are closed and its requests refused, on all nodes, until that is lifted. Nobody suspends an admin, and moderators no moderator.
+         * Suspend a user
+         * @description Closes the user's connections and rejects their requests on all nodes until the suspension is lifted. Admins cannot be suspended, and moderators cannot suspend other moderators.
          */
         put: operations["suspendUser"];
         post?: never;
-        /** Lets a user in again */
+        /** Unsuspend a user */
         delete: operations["unsuspendUser"];
         options?: never;
         head?: never;
@@ -698,8 +698,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Has this device woken when a message comes and it has no connection
-         * @description Apps of Apple's and Google's systems give the `device_token` that the system gave them, browsers and UnifiedPush the `subscription`. Call it at every start: tokens change. It ends with the device.
+         * Register a device for push notifications
+         * @description The calling device is notified when a message arrives while it is not connected. iOS and Android apps send the `device_token` issued by the operating system; browsers and UnifiedPush clients send a `subscription`. Call this at every app start, because tokens change. The registration is deleted with the device.
          */
         post: operations["registerForNotifications"];
         delete?: never;
@@ -718,7 +718,7 @@ export interface paths {
         get?: never;
         put?: never;
         post?: never;
-        /** Has one of one's devices woken no more */
+        /** Unregister a device from push notifications */
         delete: operations["endNotifications"];
         options?: never;
         head?: never;
@@ -733,13 +733,13 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * What one wants to be woken for
-         * @description Single threads are muted by `PATCH /v1/threads/{thread_id}/me`.
+         * Retrieve your notification preferences
+         * @description To mute a single thread, use `PATCH /v1/threads/{thread_id}/me`.
          */
         get: operations["getNotificationPreferences"];
         /**
-         * Changes what one wants to be woken for
-         * @description The same for all of one's devices. In `quiet_hours` notifications come without a sound.
+         * Update your notification preferences
+         * @description The preferences apply to all your devices. During `quiet_hours`, notifications are silent.
          */
         put: operations["setNotificationPreferences"];
         post?: never;
@@ -757,8 +757,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * The key that browsers subscribe with
-         * @description For `applicationServerKey` of `pushManager.subscribe()`: the same at every node, and for ever.
+         * Retrieve the Web Push public key
+         * @description Pass the key as `applicationServerKey` to `pushManager.subscribe()`. It is the same on every node and never changes.
          */
         get: operations["getNotificationWebKey"];
         put?: never;
@@ -776,7 +776,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** This document */
+        /** Retrieve the OpenAPI document */
         get: operations["openapi"];
         put?: never;
         post?: never;
@@ -794,8 +794,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Opens a WebSocket
-         * @description Authenticated by the header, by the subprotocols `messenger.v1, bearer.<token>`, or by a first frame `{"t":"auth","token":…}` within 5 seconds.
+         * Open a realtime connection
+         * @description Opens a WebSocket. Authenticate with the `Authorization` header, with the subprotocols `messenger.v1, bearer.<token>`, or by sending `{"t":"auth","token":…}` as the first frame within 5 seconds.
          */
         get: operations["connect"];
         put?: never;
@@ -816,8 +816,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Reports a message, a thread or a user to the operators
-         * @description Of what one can see: a message or a thread one takes part in, a user one shares a thread with. The operators are told who sent it, when and where, and nothing of what it says but what the note repeats. Kept for 90 days, the last 100 of a user.
+         * Report a message, thread or user
+         * @description You can report a thread that you participate in, a message in such a thread, or a user who shares a thread with you. Operators see who sent the message, when, and in which thread. They do not see its content, unless the note quotes it. Reports are kept for 90 days, up to the latest 100 per user.
          */
         post: operations["report"];
         delete?: never;
@@ -833,7 +833,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** How far a task is */
+        /** Retrieve a task */
         get: operations["getTask"];
         put?: never;
         post?: never;
@@ -851,14 +851,14 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Lists the threads one takes part in
-         * @description Latest activity first, as of when the list was begun.
+         * List your threads
+         * @description Threads are sorted by latest activity, newest first, as of the request for the first page.
          */
         get: operations["listThreads"];
         put?: never;
         /**
-         * Makes a thread
-         * @description The creator takes part, named or not. A pair has one thread: making it again answers 200 with the one there is. Where strangers are asked first, it is a request for those whom the creator shares no thread with. A key that made a group stays that group's: with another body it is 422 `idempotency_key_reused`, however late.
+         * Create a thread
+         * @description The creator is always a participant, whether listed or not. Two users have only one one-to-one thread: creating it again returns 200 with the existing thread. If message requests are enabled, the thread is a request for each user who shares no thread with the creator. An `Idempotency-Key` that created a group never expires: reusing it with a different body returns 422 `idempotency_key_reused`.
          */
         post: operations["createThread"];
         delete?: never;
@@ -874,7 +874,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Reads a thread */
+        /** Retrieve a thread */
         get: operations["getThread"];
         put?: never;
         post?: never;
@@ -882,8 +882,8 @@ export interface paths {
         options?: never;
         head?: never;
         /**
-         * Changes what a group is called, and its picture
-         * @description For admins of the group. What is left out stays as it is; null takes it away.
+         * Update a group
+         * @description Only group admins can change the title, description and picture. Omitted fields are unchanged, and null clears a field.
          */
         patch: operations["updateThread"];
         trace?: never;
@@ -902,8 +902,8 @@ export interface paths {
         options?: never;
         head?: never;
         /**
-         * Changes one's own settings of a thread
-         * @description The same on all of one's devices, and told to nobody else. What is left out stays as it is. An archived thread comes back with the next message, unless that comes while it is muted. Hiding a 1:1 takes it off the list until there is a new message, and everything that was said in it out of one's own sight, for good. A request is accepted or declined by its `state`, and accepted by writing in it; who declines a group leaves it.
+         * Update your thread settings
+         * @description The settings apply to all your devices and are not visible to other users. Omitted fields are unchanged. A new message unarchives a thread, unless the thread is muted. Hiding a one-to-one thread removes it from your list until the next message, and permanently hides its existing messages from you. Set `state` to accept or decline a message request; sending a message also accepts it. Declining a group request leaves the group.
          */
         patch: operations["updateThreadSettings"];
         trace?: never;
@@ -916,14 +916,14 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Reads a thread's messages
-         * @description Newest first; with `since` oldest first, and with `changed_since` in the order of their latest changes. At most one of `before`, `since` and `changed_since`.
+         * List messages
+         * @description Returns a thread's messages, newest first. With `since`, they are returned oldest first; with `changed_since`, in order of their latest change. Specify at most one of `before`, `since` and `changed_since`.
          */
         get: operations["listMessages"];
         put?: never;
         /**
-         * Sends a message
-         * @description `client_seq` is the device's own number of the message in the thread. Sent again under another key it answers 409 `duplicate_client_seq`, a problem that carries the message's members as well. But where the message FAILED for somebody less than 24 hours ago, the same body under a new key sends it to them again: 202 with the same message, its `id` and `seq` as they were. They find it by `changed_since` and on resume, not by `since`. With `envelopes` each device is shown its own alone; if they are not for the devices that the participants have, it answers 409 `device_mismatch`, and nothing is done: key and `client_seq` may be used again, with another body.
+         * Send a message
+         * @description `client_seq` is the device's own sequence number for the message in the thread. Reusing it with a different `Idempotency-Key` returns 409 `duplicate_client_seq`, and the error includes the fields of the existing message. The exception is a message that FAILED for a recipient less than 24 hours ago: the same body with a new key resends it to those recipients and returns 202 with the same message, `id` and `seq`. Recipients get the resent message through `changed_since` and on reconnect, but not through `since`. With `envelopes`, each device receives only its own envelope. If the envelopes do not match the participants' devices, the request returns 409 `device_mismatch` and has no effect; the key and `client_seq` can be reused with a different body.
          */
         post: operations["sendMessage"];
         delete?: never;
@@ -942,8 +942,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Adds users to a group
-         * @description For admins of the group. Who takes part already stays as it is.
+         * Add participants to a group
+         * @description Only group admins can add participants. Users who are already participants are unchanged.
          */
         post: operations["addParticipants"];
         delete?: never;
@@ -963,8 +963,8 @@ export interface paths {
         put?: never;
         post?: never;
         /**
-         * Removes a user from a group, or leaves it
-         * @description Admins remove others; anyone may leave, under one's own id (`me` is not a user's id). When the last admin goes, whoever has been there longest becomes one. Of a user who is gone already it is 204 as well.
+         * Remove a participant or leave a group
+         * @description Admins can remove other participants. Any participant can leave by passing their own user id (`me` is not accepted). When the last admin leaves, the longest-standing participant becomes admin. Removing a user who has already left also returns 204.
          */
         delete: operations["removeParticipant"];
         options?: never;
@@ -979,12 +979,12 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Lists a thread's pinned messages */
+        /** List pinned messages */
         get: operations["listPins"];
         put?: never;
         /**
-         * Pins a message
-         * @description Any participant may; at most three messages of a thread.
+         * Pin a message
+         * @description Any participant can pin a message. A thread can have up to three pinned messages.
          */
         post: operations["addPin"];
         delete?: never;
@@ -1003,7 +1003,7 @@ export interface paths {
         get?: never;
         put?: never;
         post?: never;
-        /** Unpins a message */
+        /** Unpin a message */
         delete: operations["removePin"];
         options?: never;
         head?: never;
@@ -1020,8 +1020,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Marks a thread as read up to a message
-         * @description Never moves back. What was not delivered is by that.
+         * Mark a thread as read
+         * @description Marks all messages up to the given one as read, and therefore also as delivered. The read position never moves backward.
          */
         post: operations["markRead"];
         delete?: never;
@@ -1038,8 +1038,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Several users by their ids
-         * @description In the order asked, without those who never signed in.
+         * Retrieve multiple users
+         * @description Returns the users in the order requested. Users who have never signed in are omitted.
          */
         get: operations["listUsers"];
         put?: never;
@@ -1058,8 +1058,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * A user
-         * @description Users whose tokens come from outside have a profile from their first request on, filled from the token's standard claims.
+         * Retrieve a user
+         * @description For a user whose tokens come from an external issuer, the profile is created on their first request from the token's standard claims.
          */
         get: operations["getUser"];
         put?: never;
@@ -1077,7 +1077,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Lists a user's devices that have connected or published keys */
+        /** List a user's devices */
         get: operations["listDevices"];
         put?: never;
         post?: never;
@@ -1095,8 +1095,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Takes a key of each of a user's devices
-         * @description Uses up one one-time key of each kind and device; each is handed out once. With an `Idempotency-Key` a repeat gets the same ones.
+         * Claim a user's prekeys
+         * @description Consumes one one-time prekey of each kind for each of the user's devices. Each key is returned only once. A retry with the same `Idempotency-Key` returns the same keys.
          */
         get: operations["takeKeys"];
         put?: never;
@@ -1115,8 +1115,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Whether a user is there
-         * @description For those who share a thread with the user, unless either of them hides.
+         * Retrieve a user's presence
+         * @description Available to users who share a thread with the user, unless either of them hides their presence.
          */
         get: operations["getPresence"];
         put?: never;
@@ -1134,20 +1134,20 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Oneself */
+        /** Retrieve your profile */
         get: operations["getMe"];
         put?: never;
         post?: never;
         /**
-         * Deletes oneself, for good
-         * @description Tokens, keys and sockets end at once on every node, and the profile is gone. Then, within moments or minutes, one is taken out of all threads, and one's names are free for others. The user id is nobody's again: a token for it is refused with `account_deleted`, which is also what a repeat is answered.
+         * Delete your account
+         * @description Deletion is permanent. Your tokens and keys are revoked and your connections closed immediately on every node, and your profile is deleted. Within moments or minutes, you are removed from all threads, and your username and email address become available to others. The user id is never reused: requests with a token for it, including a retry of this request, fail with `account_deleted`.
          */
         delete: operations["deleteMe"];
         options?: never;
         head?: never;
         /**
-         * Changes one's profile
-         * @description What is left out stays, null takes it away. Those who share a thread are told by a `user` frame. Of whom one blocks, nobody sees the status message.
+         * Update your profile
+         * @description Omitted fields are unchanged, and null clears a field. Users who share a thread with you receive a `user` frame. Users that you have blocked cannot see your status message.
          */
         patch: operations["updateMe"];
         trace?: never;
@@ -1159,7 +1159,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Lists the apps that one let in */
+        /** List authorized apps */
         get: operations["listApps"];
         put?: never;
         post?: never;
@@ -1180,8 +1180,8 @@ export interface paths {
         put?: never;
         post?: never;
         /**
-         * Lets an app do nothing more
-         * @description Its tokens and sockets end.
+         * Revoke an app's access
+         * @description Revokes the app's tokens and closes its connections.
          */
         delete: operations["removeApp"];
         options?: never;
@@ -1196,7 +1196,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Whom one keeps away */
+        /** List blocked users */
         get: operations["listBlocks"];
         put?: never;
         post?: never;
@@ -1215,14 +1215,14 @@ export interface paths {
         };
         get?: never;
         /**
-         * Keeps another user away
-         * @description In force for everything that is accepted after the answer: a message fails for oneself, and neither it nor an edit, a reaction, a title or a new group of the user's is ever shown; the group is, once somebody else writes in it. Neither is shown the other's typing and presence. Anybody may be kept away; again is 204.
+         * Block a user
+         * @description Applies to everything that is accepted after the response. The blocked user's messages fail for you, and you never see their messages, edits, reactions or title changes. You see a group that they create only after another participant writes in it. Neither of you sees the other's typing indicator or presence. Any user can be blocked, and blocking a user again returns 204.
          */
         put: operations["block"];
         post?: never;
         /**
-         * Keeps a user away no longer
-         * @description Messages that failed stay so until their sender sends them again, and what else was hidden stays hidden.
+         * Unblock a user
+         * @description Messages that failed stay failed until their sender resends them. Anything else that was hidden stays hidden.
          */
         delete: operations["unblock"];
         options?: never;
@@ -1237,11 +1237,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Who may bring one into new threads */
+        /** Retrieve your contact setting */
         get: operations["getContacts"];
         /**
-         * Changes who may bring one into new threads
-         * @description `known` are those with whom one shares a thread that one accepted. Others are refused with `contact_refused`. Threads that one is in go on.
+         * Update your contact setting
+         * @description Controls who can add you to new threads. With `known`, only users who share a thread that you have accepted can add you. Requests from other users fail with `contact_refused`. Existing threads are not affected.
          */
         put: operations["setContacts"];
         post?: never;
@@ -1259,14 +1259,14 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Lists what one's devices keep for each other
-         * @description In order of their names. Clients encrypt the values.
+         * List your private data
+         * @description Returns the entries that your devices share with each other, sorted by name. Clients encrypt the values.
          */
         get: operations["listData"];
         put?: never;
         /**
-         * Changes what one's devices keep for each other
-         * @description All of these entries, or none. Without a value an entry is deleted. With `only_new` the answer is `conflict` if one of them is there.
+         * Update your private data
+         * @description Applies all changes atomically. An entry without a value is deleted. With `only_new`, the request fails with `conflict` if any of the entries already exists.
          */
         post: operations["changeData"];
         delete?: never;
@@ -1286,8 +1286,8 @@ export interface paths {
         put?: never;
         post?: never;
         /**
-         * Deletes one of one's devices
-         * @description Its keys are gone; the tokens it has by now and its sockets end (401 `device_revoked`, 4401). A token whose `iat` is later brings it back; `iat` may have fractions of a second.
+         * Delete a device
+         * @description Deletes the keys of one of your devices, revokes its existing tokens (401 `device_revoked`) and closes its connections (4401). A token with a later `iat` restores the device; `iat` may include fractional seconds.
          */
         delete: operations["deleteDevice"];
         options?: never;
@@ -1302,11 +1302,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** How many keys a device has in store */
+        /** Count a device's prekeys */
         get: operations["countKeys"];
         /**
-         * Publishes the asking device's keys
-         * @description Identity, signed and last-resort keys replace; one-time keys are added by `key_id`. A `key_id` that was handed out is passed over for ever.
+         * Publish prekeys
+         * @description Publishes the keys of the calling device. The identity key, signed prekey and last-resort keys replace the existing ones. One-time prekeys are added by `key_id`. A `key_id` that has already been claimed is always ignored.
          */
         put: operations["publishKeys"];
         post?: never;
@@ -1323,7 +1323,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Lists the providers that one can sign in by oneself */
+        /** List your linked identity providers */
         get: operations["listIdentities"];
         put?: never;
         post?: never;
@@ -1343,13 +1343,13 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Links one's account to a provider
-         * @description What the provider says is the same as for signing in by it.
+         * Link an identity provider
+         * @description Takes the same proof of identity as signing in with the provider.
          */
         post: operations["linkIdentity"];
         /**
-         * Unlinks one's account from a provider
-         * @description Devices that are signed in stay so. Who has neither a password nor another provider must set a password first.
+         * Unlink an identity provider
+         * @description Signed-in devices stay signed in. If your account has no password and no other provider, set a password first.
          */
         delete: operations["unlinkIdentity"];
         options?: never;
@@ -1365,8 +1365,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Lists one's API keys
-         * @description Operators make them, for programs.
+         * List your API keys
+         * @description Operators create API keys for use by programs.
          */
         get: operations["listApiKeys"];
         put?: never;
@@ -1388,8 +1388,8 @@ export interface paths {
         put?: never;
         post?: never;
         /**
-         * Revokes one of one's API keys
-         * @description Its sockets close.
+         * Revoke an API key
+         * @description Also closes the connections that use the key.
          */
         delete: operations["revokeApiKey"];
         options?: never;
@@ -1404,11 +1404,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** What one shows of oneself */
+        /** Retrieve your privacy settings */
         get: operations["getPrivacy"];
         /**
-         * Changes what one shows of oneself
-         * @description Who hides its presence is shown nobody's. `search` stays as it is where it is left out.
+         * Update your privacy settings
+         * @description If you hide your presence, you cannot see the presence of other users. If `search` is omitted, it is unchanged.
          */
         put: operations["setPrivacy"];
         post?: never;
@@ -1425,7 +1425,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Lists the devices on which one is signed in */
+        /** List your sessions */
         get: operations["listSessions"];
         put?: never;
         post?: never;
@@ -1446,8 +1446,8 @@ export interface paths {
         put?: never;
         post?: never;
         /**
-         * Signs one of one's devices out
-         * @description The device is deleted: its tokens, keys and sockets end.
+         * Sign out a device
+         * @description Deletes the device: its tokens are revoked, its keys are deleted and its connections are closed.
          */
         delete: operations["endSession"];
         options?: never;
@@ -1463,8 +1463,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Finds people by the beginnings of their names
-         * @description Of usernames and of display, first and last names. Capitals and accents make no difference; of several words each has to begin one. Who chose not to be found is not, and nobody finds whoever blocks them.
+         * Search for users
+         * @description Matches prefixes of usernames and of display, first and last names, ignoring case and accents. If the query has several words, each must be a prefix of a word in these names. Users who opted out of search, and users who have blocked you, are not returned.
          */
         get: operations["searchUsers"];
         put?: never;
@@ -1482,35 +1482,35 @@ export interface components {
         /** @description An API key, without its secret. */
         ApiKey: {
             created_at: components["schemas"]["Time"];
-            /** @description The device that the key is. */
+            /** @description The device id of the key. Each key acts as a separate device. */
             device_id: components["schemas"]["DeviceId"];
             expires_at: components["schemas"]["Time"] | null;
-            /** @description When it was last used, to within minutes. */
+            /** @description When the key was last used, accurate to a few minutes. */
             last_used_at: components["schemas"]["Time"] | null;
             name: string | null;
-            /** @description Where it may be used from; anywhere, if there are none. */
+            /** @description The networks from which the key can be used. Empty means any network. */
             networks: string[];
             scopes: string[];
         };
-        /** @description One's API keys. */
+        /** @description Your API keys. */
         ApiKeys: {
             keys: components["schemas"]["ApiKey"][];
         };
-        /** @description An app that one let in. */
+        /** @description An app that you have authorized. */
         App: {
             client_id: string;
-            /** @description When it was let in first. */
+            /** @description When the app was first authorized. */
             created_at: components["schemas"]["Time"];
-            /** @description When it last got an access token. */
+            /** @description When the app last obtained an access token. */
             last_used_at: components["schemas"]["Time"];
             name: string | null;
             scopes: string[];
         };
-        /** @description Apps that one let in. */
+        /** @description The apps that you have authorized. */
         Apps: {
             apps: components["schemas"]["App"][];
         };
-        /** @description A file that messages can name. */
+        /** @description An uploaded file that can be attached to messages. */
         Asset: {
             created_at: components["schemas"]["Time"];
             dimensions: {
@@ -1520,28 +1520,28 @@ export interface components {
                 width: number;
             } | null;
             duration_ms: number | null;
-            /** @description Clients alone can read it. */
+            /** @description Whether the file was encrypted by the client, so that the cluster cannot read it. */
             encrypted: boolean;
             file_name: string | null;
             /**
              * Format: int64
-             * @description In bytes.
+             * @description The size in bytes.
              */
             file_size: number;
-            /** @description Its media type, as `image/jpeg`; `application/octet-stream` of an encrypted file. */
+            /** @description The media type, such as `image/jpeg`. Always `application/octet-stream` for an encrypted file. */
             file_type: string;
             id: string;
             /**
-             * @description Of a picture or video that the cluster can read. While `processing`, metadata such as where it was taken is removed, and nobody but who uploaded it can download it; an `asset` frame tells the end. `failed`: there is no smaller picture.
+             * @description Applies to unencrypted images and videos. While the status is `processing`, the cluster removes metadata such as the location, and only the uploader can download the file. An `asset` frame reports when processing ends. `failed` means that there is no thumbnail.
              * @enum {string}
              */
             processing_status: "ready" | "processing" | "failed";
             sha256: string | null;
             thumbnail_url: string | null;
-            /** @description Where it is downloaded. */
+            /** @description The download URL. */
             url: string;
         };
-        /** @description A file of one's own that the cluster can read was looked into: it can be had by others now, and has its dimensions and a smaller picture, or `failed`. */
+        /** @description Processing of an unencrypted file that you uploaded has finished. Other users can now download it. It has its dimensions and a thumbnail, or its status is `failed`. */
         AssetFrame: {
             created_at: components["schemas"]["Time"];
             dimensions: {
@@ -1551,24 +1551,24 @@ export interface components {
                 width: number;
             } | null;
             duration_ms: number | null;
-            /** @description Clients alone can read it. */
+            /** @description Whether the file was encrypted by the client, so that the cluster cannot read it. */
             encrypted: boolean;
             file_name: string | null;
             /**
              * Format: int64
-             * @description In bytes.
+             * @description The size in bytes.
              */
             file_size: number;
-            /** @description Its media type, as `image/jpeg`; `application/octet-stream` of an encrypted file. */
+            /** @description The media type, such as `image/jpeg`. Always `application/octet-stream` for an encrypted file. */
             file_type: string;
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             id: string;
             /**
-             * @description Of a picture or video that the cluster can read. While `processing`, metadata such as where it was taken is removed, and nobody but who uploaded it can download it; an `asset` frame tells the end. `failed`: there is no smaller picture.
+             * @description Applies to unencrypted images and videos. While the status is `processing`, the cluster removes metadata such as the location, and only the uploader can download the file. An `asset` frame reports when processing ends. `failed` means that there is no thumbnail.
              * @enum {string}
              */
             processing_status: "ready" | "processing" | "failed";
@@ -1576,40 +1576,40 @@ export interface components {
             /** @enum {string} */
             t: "asset";
             thumbnail_url: string | null;
-            /** @description Where it is downloaded. */
+            /** @description The download URL. */
             url: string;
         };
-        /** @description As its sender wrote it; at most 1,024 bytes of JSON. */
+        /** @description An attachment, as provided by the sender. Up to 1,024 bytes of JSON. */
         Attachment: {
             id: string;
         } & {
             [key: string]: unknown;
         };
-        /** @description The connection goes on with the token of an `auth` frame, until that one's end. */
+        /** @description The token in an `auth` frame was accepted. The connection stays open until that token expires. */
         AuthenticatedFrame: {
             expires_at: components["schemas"]["Time"];
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             request_id: unknown | null;
             /** @enum {string} */
             t: "authenticated";
         };
-        /** @description A token: as the first frame where no header could carry it, and later a fresh one of the same user and device, so that the connection outlives the one before. That is answered by `authenticated` or `error`; a token that is refused changes nothing. */
+        /** @description Authenticates the connection. Send it as the first frame if the token cannot be sent in a header. Send it again with a new token for the same user and device to keep the connection open after the old token expires. The node then replies with `authenticated` or `error`; a rejected token has no effect. */
         AuthFrame: {
-            /** @description The client's name for the frame, a string or a number; at most 128 bytes of JSON. */
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
             request_id?: unknown;
             /** @enum {string} */
             t: "auth";
             token: string;
         };
-        /** @description Whom a user keeps away. */
+        /** @description The users that you have blocked. */
         Blocks: {
             blocks: components["schemas"]["UserId"][];
         };
-        /** @description What a conversation with a device begins with. */
+        /** @description The keys needed to start an encrypted session with a device. */
         Bundle: {
             device_id: components["schemas"]["DeviceId"];
             identity_key: string;
@@ -1618,68 +1618,68 @@ export interface components {
             registration_id: components["schemas"]["RegistrationId"];
             signed_prekey: components["schemas"]["SignedKey"];
         };
-        /** @description A bundle for each device that has one. */
+        /** @description A prekey bundle for each device that has one. */
         Bundles: {
             devices: components["schemas"]["Bundle"][];
             exhausted: components["schemas"]["DeviceId"][];
             user_id: components["schemas"]["UserId"];
         };
-        /** @description What was missed is complete; what follows is live. */
+        /** @description The replay of missed events is complete. The frames that follow are live. */
         CaughtUpFrame: {
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             /** @enum {string} */
             t: "caught_up";
         };
-        /** @description Standard base64 with padding, of 1 to 65,536 bytes that the cluster does not read. */
+        /** @description 1 to 65,536 bytes in standard base64 with padding. Opaque to the cluster. */
         Ciphertext: string;
-        /** @description The device has this frame and all before it. */
+        /** @description Acknowledges that the device has stored this frame and all earlier frames. */
         ClientAckFrame: {
             /** Format: int64 */
             frame_seq: number;
-            /** @description The client's name for the frame, a string or a number; at most 128 bytes of JSON. */
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
             request_id?: unknown;
             /** @enum {string} */
             t: "client_ack";
         };
-        /** @description What a client sends. */
+        /** @description A frame sent by a client. */
         ClientFrame: components["schemas"]["AuthFrame"] | components["schemas"]["ClientAckFrame"] | components["schemas"]["PongFrame"] | components["schemas"]["SendFrame"] | components["schemas"]["ReadMarkFrame"] | components["schemas"]["DeliveredMarkFrame"] | components["schemas"]["TypingStateFrame"] | components["schemas"]["PresenceStateFrame"] | components["schemas"]["SubscribeFrame"];
         /**
          * Format: int64
-         * @description The device's own number of the message in its thread; may skip. One that was used stays used, also when a device of that id is deleted and comes back: go on from there, or take another id.
+         * @description The device's own sequence number for the message in its thread. Gaps are allowed. A number cannot be reused, even after the device is deleted and restored with the same id: continue from the last number, or use a new device id.
          */
         ClientSeq: number;
-        /** @description A code that was mailed. */
+        /** @description A verification code received by email. */
         CodeTyped: {
-            /** @description At most 1024 bytes of UTF-8. */
+            /** @description Up to 1024 bytes of UTF-8. */
             code: string;
         };
-        /** @description A conflict. With the code `duplicate_client_seq` it carries the message's members as well, with `device_mismatch` how the envelopes differ from the devices there are. */
+        /** @description A conflict error. With the code `duplicate_client_seq`, it includes the fields of the existing message. With `device_mismatch`, it lists how the envelopes differ from the participants' current devices. */
         ConflictProblem: {
             attachments?: components["schemas"]["Attachment"][];
-            /** @description What it says to this device; null where that is nothing: it was deleted, or was sent in `envelopes` of which none is for this device, as on the device that sent it, or was changed after this user had left the thread. */
+            /** @description The content for this device. Null if the message was deleted, if it was sent with `envelopes` and none is for this device (as on the sending device), or if it was edited after this user left the thread. */
             ciphertext?: components["schemas"]["Ciphertext"] | null;
             client_seq?: components["schemas"]["ClientSeq"];
             code: components["schemas"]["ErrorCode"];
             content_type?: components["schemas"]["ContentType"];
             created_at?: components["schemas"]["Time"];
-            /** @description It says nothing any more. */
+            /** @description Whether the content of the message was deleted. */
             deleted?: boolean;
-            /** @description What exactly, in words. */
+            /** @description A human-readable explanation of this occurrence. */
             detail: string;
             edited_at?: components["schemas"]["Time"] | null;
             envelope_type?: components["schemas"]["EnvelopeType"];
             errors: components["schemas"]["FieldError"][];
             expires_at?: components["schemas"]["Time"] | null;
-            /** @description Envelopes for what is no device of a participant, or for the one that sends. */
+            /** @description Devices that have an envelope but do not belong to a participant, or that are the sending device. */
             extra_devices?: components["schemas"]["DeviceName"][];
             id?: components["schemas"]["MessageId"];
-            /** @description The path; of a frame, that of its connection. */
+            /** @description The request path. In a frame, the path of the connection. */
             instance: string;
-            /** @description Devices without an envelope. */
+            /** @description Devices that have no envelope. */
             missing_devices?: components["schemas"]["DeviceName"][];
             reactions?: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
@@ -1688,31 +1688,31 @@ export interface components {
             sender_id?: components["schemas"]["UserId"];
             /**
              * Format: int64
-             * @description Its number among the thread's events.
+             * @description The sequence number of an event in its thread.
              */
             seq?: number;
-            /** @description Devices that have another registration. */
+            /** @description Devices whose registration id differs from the one in the envelope. */
             stale_devices?: components["schemas"]["DeviceName"][];
             /** Format: int32 */
             status: number;
             thread_id?: components["schemas"]["ThreadId"];
             timestamp: components["schemas"]["Time"];
-            /** @description The same for every occurrence of the code. */
+            /** @description A short summary that is the same for every error with this code. */
             title: string;
-            /** @description Also in `X-Request-Id`: the operator finds the request by it. */
+            /** @description Identifies the request in the operator's logs. Also returned in `X-Request-Id`. */
             trace_id: string;
             type: string;
         };
-        /** @description Who may open a thread with one, or take one into a group. */
+        /** @description Who can start a thread with you or add you to a group. */
         Contacts: {
             /** @enum {string} */
             from: "everyone" | "known" | "nobody";
         };
         /** @enum {string} */
         ContentType: "text" | "image_ref" | "video_ref" | "audio_ref" | "file_ref";
-        /** @description Who somebody is, by a password. */
+        /** @description The credentials for signing in with a password. */
         Credentials: {
-            /** @description One is made up if there is none. A device that was signed in before keeps its id. */
+            /** @description Generated if omitted. A device that has signed in before keeps its id. */
             device_id?: components["schemas"]["DeviceId"] | null;
             device_type?: string | null;
             email?: string | null;
@@ -1721,39 +1721,39 @@ export interface components {
             platform?: string | null;
             username?: string | null;
         };
-        /** @description Where the next page begins; null after the last. */
+        /** @description The cursor for the next page, or null on the last page. */
         Cursor: string | null;
-        /** @description What an entry is from now on. */
+        /** @description The new value of an entry. */
         DataChange: {
             name: string;
             value?: string | null;
         };
-        /** @description Entries to be changed. */
+        /** @description The entries to change. */
         DataChanges: {
             entries: components["schemas"]["DataChange"][];
             only_new?: boolean | null;
         };
-        /** @description What devices keep under a name. */
+        /** @description A named value that your devices share. */
         DataEntry: {
             name: string;
             value: string;
         };
-        /** @description Entries in order of their names. */
+        /** @description A page of entries, sorted by name. */
         DataPage: {
             entries: components["schemas"]["DataEntry"][];
             next_cursor: components["schemas"]["Cursor"];
         };
-        /** @description How somebody leaves. */
+        /** @description The options for deleting an account. */
         Deletion: {
             messages?: ("keep" | "erase") | null;
             password?: string | null;
         };
-        /** @description A message says nothing any more. */
+        /** @description A message was deleted. */
         DelFrame: {
             at: components["schemas"]["Time"];
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             id: components["schemas"]["MessageId"];
@@ -1761,20 +1761,20 @@ export interface components {
             reason: "sender" | "expired" | "moderator";
             /**
              * Format: int64
-             * @description Its number among the thread's events.
+             * @description The sequence number of an event in its thread.
              */
             seq: number;
             /** @enum {string} */
             t: "del";
             thread_id: components["schemas"]["ThreadId"];
         };
-        /** @description Your messages up to `id` reached someone. */
+        /** @description Your messages up to `id` were delivered to a recipient. */
         DeliveredFrame: {
             at: components["schemas"]["Time"];
             by: components["schemas"]["UserId"];
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             id: components["schemas"]["MessageId"];
@@ -1782,9 +1782,9 @@ export interface components {
             t: "delivered";
             thread_id: components["schemas"]["ThreadId"];
         };
-        /** @description The device has the messages up to one that came by other ways. */
+        /** @description Marks messages as delivered up to one that the device received outside this connection. */
         DeliveredMarkFrame: {
-            /** @description The client's name for the frame, a string or a number; at most 128 bytes of JSON. */
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
             request_id?: unknown;
             /** @enum {string} */
             t: "delivered";
@@ -1794,25 +1794,25 @@ export interface components {
         /** @description A device that has connected or published keys. */
         Device: {
             device_id: components["schemas"]["DeviceId"];
-            /** @description Without keys, `registration_id` is 0, and `updated_at` says when it connected first. */
+            /** @description Whether the device has published keys. If not, `registration_id` is 0 and `updated_at` is the time of its first connection. */
             has_keys: boolean;
             registration_id: components["schemas"]["RegistrationId"];
             updated_at: components["schemas"]["Time"];
         };
-        /** @description A member's list of devices changed. */
+        /** @description A participant's device list changed. */
         DeviceFrame: {
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             /** @enum {string} */
             t: "device";
             user_id: components["schemas"]["UserId"];
         };
-        /** @description A device of a user; opaque. */
+        /** @description An opaque id of one of a user's devices. */
         DeviceId: string;
-        /** @description A device of a user. */
+        /** @description Identifies one device of a user. */
         DeviceName: {
             device_id: components["schemas"]["DeviceId"];
             user_id: components["schemas"]["UserId"];
@@ -1828,40 +1828,40 @@ export interface components {
         } & {
             [key: string]: unknown;
         };
-        /** @description A message says something else. */
+        /** @description A message was edited. */
         EditFrame: {
             ciphertext: components["schemas"]["Ciphertext"] | null;
             edited_at: components["schemas"]["Time"];
             envelope_type?: components["schemas"]["EnvelopeType"];
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             id: components["schemas"]["MessageId"];
             /**
              * Format: int64
-             * @description Its number among the thread's events.
+             * @description The sequence number of an event in its thread.
              */
             seq: number;
             /** @enum {string} */
             t: "edit";
             thread_id: components["schemas"]["ThreadId"];
         };
-        /** @description Where somebody's mail goes. */
+        /** @description The email address of an account. */
         EmailAddress: {
             email: string | null;
             next_email: string | null;
             verified: boolean;
         };
-        /** @description A new address. */
+        /** @description A new email address. */
         EmailChange: {
             email: string;
             password?: string | null;
         };
-        /** @description 1 to 64 bytes of UTF-8. What is put on has to be one emoji; older reactions may be any text. */
+        /** @description 1 to 64 bytes of UTF-8. A new reaction must be one emoji; older ones may be any text. */
         Emoji: string;
-        /** @description What one device is sent. */
+        /** @description The ciphertext for one device. */
         Envelope: {
             ciphertext: components["schemas"]["Ciphertext"];
             device_id: components["schemas"]["DeviceId"];
@@ -1869,40 +1869,40 @@ export interface components {
             type?: components["schemas"]["EnvelopeType"] | null;
             user_id: components["schemas"]["UserId"];
         };
-        /** @description One for each device of every participant, but for the one that sends. At most 1 MiB in all, decoded, as far as the body has room. */
+        /** @description One envelope for each device of every participant, except the sending device. Up to 1 MiB in total after decoding, subject to the request body limit. */
         Envelopes: components["schemas"]["Envelope"][];
-        /** @description The sender's name for the kind of ciphertext, a string of at most 32 bytes or a whole number; opaque, but for `control`: a message whose envelopes are all of that type is for devices alone, and does not count as unread. */
+        /** @description A sender-defined ciphertext type: a string of up to 32 bytes, or an integer. Opaque to the cluster, except for `control`: a message whose envelopes all have that type is intended only for devices and does not count as unread. */
         EnvelopeType: unknown;
         /** @enum {string} */
         ErrorCode: "invalid_request" | "invalid_cursor" | "unauthenticated" | "token_expired" | "missing_scope" | "forbidden" | "not_a_member" | "not_found" | "method_not_allowed" | "not_a_group" | "thread_full" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required" | "body_too_large" | "ciphertext_too_large" | "unsupported_media_type" | "upgrade_required" | "rate_limited" | "overloaded" | "unavailable" | "outcome_unknown" | "internal" | "headers_too_large" | "conflict" | "change_window_closed" | "message_deleted" | "too_many_reactions" | "too_many_pins" | "prekeys_exhausted" | "key_conflict" | "too_many_devices" | "stale_registration" | "too_many_prekeys" | "device_revoked" | "device_mismatch" | "presence_hidden" | "too_many_blocks" | "suspended" | "username_taken" | "email_taken" | "wrong_credentials" | "registration_closed" | "invalid_invitation" | "invalid_refresh_token" | "invalid_code" | "not_a_pair" | "contact_refused" | "account_deleted" | "user_deleted" | "invalid_sign_in" | "provider_unavailable" | "identity_taken" | "last_sign_in" | "quota_exceeded" | "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "asset_processing" | "checksum_mismatch" | "forbidden_file" | "precondition_failed";
-        /** @description What the client asked for is not done; a `duplicate_client_seq` carries the message, a `device_mismatch` what differs; after that the same `idempotency_key` and `client_seq` may be used with other envelopes. */
+        /** @description A client frame failed. A `duplicate_client_seq` error includes the existing message. A `device_mismatch` error lists the differences, and the same `idempotency_key` and `client_seq` can then be reused with corrected envelopes. */
         ErrorFrame: {
             attachments?: components["schemas"]["Attachment"][];
-            /** @description What it says to this device; null where that is nothing: it was deleted, or was sent in `envelopes` of which none is for this device, as on the device that sent it, or was changed after this user had left the thread. */
+            /** @description The content for this device. Null if the message was deleted, if it was sent with `envelopes` and none is for this device (as on the sending device), or if it was edited after this user left the thread. */
             ciphertext?: components["schemas"]["Ciphertext"] | null;
             client_seq?: components["schemas"]["ClientSeq"];
             code: components["schemas"]["ErrorCode"];
             content_type?: components["schemas"]["ContentType"];
             created_at?: components["schemas"]["Time"];
-            /** @description It says nothing any more. */
+            /** @description Whether the content of the message was deleted. */
             deleted?: boolean;
-            /** @description What exactly, in words. */
+            /** @description A human-readable explanation of this occurrence. */
             detail: string;
             edited_at?: components["schemas"]["Time"] | null;
             envelope_type?: components["schemas"]["EnvelopeType"];
             errors: components["schemas"]["FieldError"][];
             expires_at?: components["schemas"]["Time"] | null;
-            /** @description Envelopes for what is no device of a participant, or for the one that sends. */
+            /** @description Devices that have an envelope but do not belong to a participant, or that are the sending device. */
             extra_devices?: components["schemas"]["DeviceName"][];
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             id?: components["schemas"]["MessageId"];
-            /** @description The path; of a frame, that of its connection. */
+            /** @description The request path. In a frame, the path of the connection. */
             instance: string;
-            /** @description Devices without an envelope. */
+            /** @description Devices that have no envelope. */
             missing_devices?: components["schemas"]["DeviceName"][];
             reactions?: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
@@ -1912,10 +1912,10 @@ export interface components {
             sender_id?: components["schemas"]["UserId"];
             /**
              * Format: int64
-             * @description Its number among the thread's events.
+             * @description The sequence number of an event in its thread.
              */
             seq?: number;
-            /** @description Devices that have another registration. */
+            /** @description Devices whose registration id differs from the one in the envelope. */
             stale_devices?: components["schemas"]["DeviceName"][];
             /** Format: int32 */
             status: number;
@@ -1923,24 +1923,24 @@ export interface components {
             t: "error";
             thread_id?: components["schemas"]["ThreadId"];
             timestamp: components["schemas"]["Time"];
-            /** @description The same for every occurrence of the code. */
+            /** @description A short summary that is the same for every error with this code. */
             title: string;
-            /** @description Also in `X-Request-Id`: the operator finds the request by it. */
+            /** @description Identifies the request in the operator's logs. Also returned in `X-Request-Id`. */
             trace_id: string;
             type: string;
         };
-        /** @description A bad field. */
+        /** @description An invalid field. */
         FieldError: {
-            /** @description Its path, or a parameter's or a header's name. */
+            /** @description The path of the field, or the name of a query parameter or header. */
             field: string;
             message: string;
         };
-        /** @description Whose password is forgotten. */
+        /** @description The account whose password is to be reset. */
         Forgotten: {
             email?: string | null;
             username?: string | null;
         };
-        /** @description Too much was missed in a thread; the newest follows, the rest is `?changed_since=after_seq`. */
+        /** @description The device missed too many events in a thread to replay them all. The newest events follow. Fetch the rest by listing the thread's messages with `changed_since` set to `after_seq`. */
         GapFrame: {
             after_id: components["schemas"]["MessageId"] | null;
             /** Format: int64 */
@@ -1948,7 +1948,7 @@ export interface components {
             before_id: components["schemas"]["MessageId"];
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             /** @enum {string} */
@@ -1961,7 +1961,7 @@ export interface components {
             device_id: components["schemas"]["DeviceId"];
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             /** Format: int32 */
@@ -1971,34 +1971,34 @@ export interface components {
             t: "hello";
             user_id: components["schemas"]["UserId"];
         };
-        /** @description The providers that one can sign in by. */
+        /** @description The identity providers linked to your account. */
         Identities: {
             identities: components["schemas"]["LinkedProvider"][];
         };
-        /** @description One report: of a message, a thread or a user, which has the members that go with it. */
+        /** @description A report of a message, a thread or a user. Only the fields that apply to its subject are present. */
         KeptReport: {
-            /** @description When it was filed. */
+            /** @description When the report was filed. */
             at: components["schemas"]["Time"] | null;
             message_id?: string | null;
             note: string | null;
-            /** @description Why. */
+            /** @description The reason for the report. */
             reason: string;
-            /** @description Its id. */
+            /** @description The report id. */
             report_id: string;
-            /** @description By whom. */
+            /** @description The user who filed the report. */
             reporter: string;
-            /** @description By which device. */
+            /** @description The device from which the report was filed. */
             reporter_device: string;
             sender_device_id?: string | null;
             sender_id?: string | null;
-            /** @description When. */
+            /** @description When the message was sent. */
             sent_at?: components["schemas"]["Time"] | null;
             seq?: number | null;
             thread_created_by?: string | null;
             thread_id?: string | null;
             user_id?: string | null;
         };
-        /** @description What was reported; some may be missing while a part of the cluster does not answer. */
+        /** @description A page of reports. Some reports may be missing while part of the cluster is unavailable. */
         KeptReports: {
             next_cursor: components["schemas"]["Cursor"];
             reports: components["schemas"]["KeptReport"][];
@@ -2008,7 +2008,7 @@ export interface components {
             key_id: components["schemas"]["KeyId"];
             public_key: string;
         };
-        /** @description One-time keys in store. */
+        /** @description The number of one-time prekeys available. */
         KeyCounts: {
             /** Format: int32 */
             one_time: number;
@@ -2018,29 +2018,29 @@ export interface components {
         };
         /** Format: int64 */
         KeyId: number;
-        /** @description A provider that one can sign in by. */
+        /** @description An identity provider linked to your account. */
         LinkedProvider: {
-            /** @description Its issuer URL. */
+            /** @description The issuer URL of the provider. */
             issuer: string;
             provider: string | null;
         };
-        /** @description One's own settings of a thread, when another of one's devices changed them. A message that brings back an archived or hidden thread is no change of them. */
+        /** @description Another of your devices changed your settings for a thread. Not sent when a new message restores an archived or hidden thread. */
         MeFrame: {
-            /** @description Put away until there is a new message. */
+            /** @description Whether the thread is archived. A new message unarchives it, unless the thread is muted. */
             archived: boolean;
             at: components["schemas"]["Time"];
             favourite: boolean;
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
-            /** @description Off the list until there is a new message. */
+            /** @description Whether the thread is hidden from the thread list until the next message. */
             hidden: boolean;
-            /** @description No notifications until then, which may be over. */
+            /** @description Notifications are muted until this time, which may be in the past. */
             muted_until: components["schemas"]["Time"] | null;
             /**
-             * @description `requested`: a stranger brought one into it. Until one accepts it, nobody there is told what one has received or read, nor whether one is there.
+             * @description `requested` means that a user you do not know added you to the thread. Until you accept the request, the other participants do not see your delivery receipts, read receipts or presence.
              * @enum {string}
              */
             state: "accepted" | "requested" | "declined";
@@ -2051,12 +2051,12 @@ export interface components {
         /** @description A message. */
         Message: {
             attachments: components["schemas"]["Attachment"][];
-            /** @description What it says to this device; null where that is nothing: it was deleted, or was sent in `envelopes` of which none is for this device, as on the device that sent it, or was changed after this user had left the thread. */
+            /** @description The content for this device. Null if the message was deleted, if it was sent with `envelopes` and none is for this device (as on the sending device), or if it was edited after this user left the thread. */
             ciphertext: components["schemas"]["Ciphertext"] | null;
             client_seq: components["schemas"]["ClientSeq"];
             content_type: components["schemas"]["ContentType"];
             created_at: components["schemas"]["Time"];
-            /** @description It says nothing any more. */
+            /** @description Whether the content of the message was deleted. */
             deleted: boolean;
             edited_at: components["schemas"]["Time"] | null;
             envelope_type?: components["schemas"]["EnvelopeType"];
@@ -2069,62 +2069,62 @@ export interface components {
             sender_id: components["schemas"]["UserId"];
             /**
              * Format: int64
-             * @description Its number among the thread's events.
+             * @description The sequence number of an event in its thread.
              */
             seq: number;
             thread_id: components["schemas"]["ThreadId"];
         };
-        /** @description What a message says instead. */
+        /** @description The new content of a message. */
         MessageChange: {
             ciphertext?: components["schemas"]["Ciphertext"] | null;
             envelopes?: components["schemas"]["Envelopes"] | null;
         };
-        /** @description A message, as a ULID; increases along its thread. */
+        /** @description A message id (a ULID). Ids increase within a thread. */
         MessageId: string;
         /** @description A page of messages. */
         MessagePage: {
             messages: components["schemas"]["Message"][];
             next_cursor: components["schemas"]["Cursor"];
         };
-        /** @description A conflict. With the code `device_mismatch` it says how the envelopes differ from the devices there are. */
+        /** @description A conflict error. With the code `device_mismatch`, it lists how the envelopes differ from the participants' current devices. */
         MismatchProblem: {
             code: components["schemas"]["ErrorCode"];
-            /** @description What exactly, in words. */
+            /** @description A human-readable explanation of this occurrence. */
             detail: string;
             errors: components["schemas"]["FieldError"][];
-            /** @description Envelopes for what is no device of a participant, or for the one that sends. */
+            /** @description Devices that have an envelope but do not belong to a participant, or that are the sending device. */
             extra_devices?: components["schemas"]["DeviceName"][];
-            /** @description The path; of a frame, that of its connection. */
+            /** @description The request path. In a frame, the path of the connection. */
             instance: string;
-            /** @description Devices without an envelope. */
+            /** @description Devices that have no envelope. */
             missing_devices?: components["schemas"]["DeviceName"][];
-            /** @description Devices that have another registration. */
+            /** @description Devices whose registration id differs from the one in the envelope. */
             stale_devices?: components["schemas"]["DeviceName"][];
             /** Format: int32 */
             status: number;
             timestamp: components["schemas"]["Time"];
-            /** @description The same for every occurrence of the code. */
+            /** @description A short summary that is the same for every error with this code. */
             title: string;
-            /** @description Also in `X-Request-Id`: the operator finds the request by it. */
+            /** @description Identifies the request in the operator's logs. Also returned in `X-Request-Id`. */
             trace_id: string;
             type: string;
         };
-        /** @description A message. One's own come as well, to every device of the sender, also to the one that sent it, where `msg` may come before `sent`: they are one message, by its `id`. */
+        /** @description A message. Your own messages are delivered to all your devices, including the sending device. There, `msg` may arrive before `sent`; match the two by `id`. */
         MsgFrame: {
             attachments: components["schemas"]["Attachment"][];
-            /** @description What it says to this device; null where that is nothing: it was deleted, or was sent in `envelopes` of which none is for this device, as on the device that sent it, or was changed after this user had left the thread. */
+            /** @description The content for this device. Null if the message was deleted, if it was sent with `envelopes` and none is for this device (as on the sending device), or if it was edited after this user left the thread. */
             ciphertext: components["schemas"]["Ciphertext"] | null;
             client_seq: components["schemas"]["ClientSeq"];
             content_type: components["schemas"]["ContentType"];
             created_at: components["schemas"]["Time"];
-            /** @description It says nothing any more. */
+            /** @description Whether the content of the message was deleted. */
             deleted: boolean;
             edited_at: components["schemas"]["Time"] | null;
             envelope_type?: components["schemas"]["EnvelopeType"];
             expires_at: components["schemas"]["Time"] | null;
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             id: components["schemas"]["MessageId"];
@@ -2135,14 +2135,14 @@ export interface components {
             sender_id: components["schemas"]["UserId"];
             /**
              * Format: int64
-             * @description Its number among the thread's events.
+             * @description The sequence number of an event in its thread.
              */
             seq: number;
             /** @enum {string} */
             t: "msg";
             thread_id: components["schemas"]["ThreadId"];
         };
-        /** @description A device's keys; opaque to the cluster. */
+        /** @description The keys of a device. Opaque to the cluster. */
         NewKeys: {
             identity_key: string;
             last_resort?: components["schemas"]["Key"] | null;
@@ -2152,7 +2152,7 @@ export interface components {
             registration_id: components["schemas"]["RegistrationId"];
             signed_prekey: components["schemas"]["SignedKey"];
         };
-        /** @description A message to be sent. */
+        /** @description The message to send. */
         NewMessage: {
             attachment_id?: string | null;
             attachments?: components["schemas"]["Attachment"][] | null;
@@ -2164,25 +2164,25 @@ export interface components {
             reply_to_msg_id?: components["schemas"]["MessageId"] | null;
             ttl_seconds?: number | null;
         };
-        /** @description What one wants to be woken for from now on. */
+        /** @description Your new notification preferences. */
         NewNotificationPreferences: {
-            /** @description `false`: for nothing. */
+            /** @description `false` disables all notifications. */
             all: boolean;
-            /** @description For messages of one-to-one threads. */
+            /** @description Whether to notify you of messages in one-to-one threads. */
             direct: boolean;
-            /** @description For messages of groups. */
+            /** @description Whether to notify you of messages in groups. */
             groups: boolean;
             quiet_hours?: components["schemas"]["QuietHours"] | null;
         };
-        /** @description Users to be added. */
+        /** @description The users to add. */
         NewParticipants: {
             user_ids: components["schemas"]["UserId"][];
         };
-        /** @description A message to be pinned. */
+        /** @description The message to pin. */
         NewPin: {
             message_id: components["schemas"]["MessageId"];
         };
-        /** @description What changes of one's profile; what is left out stays. */
+        /** @description Changes to your profile. Omitted fields are unchanged. */
         NewProfile: {
             display_name?: string | null;
             first_name?: string | null;
@@ -2191,11 +2191,11 @@ export interface components {
             status_message?: string | null;
             username?: string | null;
         };
-        /** @description An emoji to be put on a message. */
+        /** @description The reaction to add to a message. */
         NewReaction: {
             emoji: components["schemas"]["Emoji"];
         };
-        /** @description What is reported: exactly one of a message, a thread and a user. */
+        /** @description A new report. Specify exactly one of a message, a thread and a user. */
         NewReport: {
             message_id?: components["schemas"]["MessageId"] | null;
             note?: string | null;
@@ -2204,44 +2204,44 @@ export interface components {
             thread_id?: components["schemas"]["ThreadId"] | null;
             user_id?: components["schemas"]["UserId"] | null;
         };
-        /** @description A thread to be made. */
+        /** @description The thread to create. */
         NewThread: {
             description?: string | null;
-            /** @description At most 250 with the creator; for a 1_TO_1 the other one. */
+            /** @description Up to 250, including the creator. For a 1_TO_1, the other user. */
             participants: components["schemas"]["UserId"][];
             title?: string | null;
             /** @enum {string} */
             type: "1_TO_1" | "GROUP";
         };
-        /** @description Where a device is reached. */
+        /** @description The push address of a device. */
         NotificationDevice: {
             app_version?: string | null;
             device_token?: string | null;
             /** @enum {string} */
             platform: "ios" | "android" | "web" | "unifiedpush";
-            /** @description Of `web` and `unifiedpush`. */
+            /** @description For `web` and `unifiedpush`. */
             subscription?: components["schemas"]["PushSubscription"] | null;
         };
-        /** @description What one wants to be woken for. */
+        /** @description Your notification preferences. */
         NotificationPreferences: {
             all: boolean;
             direct: boolean;
             groups: boolean;
             quiet_hours: components["schemas"]["QuietHours"] | null;
         };
-        /** @description The cluster's key. */
+        /** @description The cluster's Web Push public key. */
         NotificationWebKey: {
-            /** @description In base64 as URLs have it. */
+            /** @description The key, encoded as base64url. */
             key: string;
         };
-        /** @description Why an app is refused. */
+        /** @description An OAuth 2.0 error response. */
         OAuthError: {
-            /** @description As `invalid_grant`. */
+            /** @description The error code, such as `invalid_grant`. */
             error: string;
-            /** @description What exactly, in words. */
+            /** @description A human-readable explanation. */
             error_description: string;
         };
-        /** @description The metadata of an authorization server. */
+        /** @description OAuth 2.0 authorization server metadata (RFC 8414). */
         OAuthMetadata: {
             authorization_endpoint: string;
             authorization_response_iss_parameter_supported: boolean;
@@ -2256,57 +2256,57 @@ export interface components {
             token_endpoint: string;
             token_endpoint_auth_methods_supported: string[];
         };
-        /** @description Tokens of an app (RFC 6749, section 5.1). */
+        /** @description The tokens issued to an app (RFC 6749, section 5.1). */
         OAuthTokens: {
             access_token: string;
             /**
              * Format: int64
-             * @description Seconds for which the access token is good.
+             * @description The lifetime of the access token, in seconds.
              */
             expires_in: number;
             refresh_token?: string | null;
             scope: string;
-            /** @description `Bearer`. */
+            /** @description Always `Bearer`. */
             token_type: string;
         };
-        /** @description A one-time key, or the last resort that stands in. */
+        /** @description A one-time prekey, or the last-resort key if none is left. */
         OfferedKey: {
             key_id: components["schemas"]["KeyId"];
-            /** @description Others are given it, too. */
+            /** @description Whether this is the last-resort key, which other callers also receive. */
             last_resort: boolean;
             public_key: string;
         };
-        /** @description A post-quantum key, or the last resort that stands in. */
+        /** @description A one-time post-quantum prekey, or the last-resort key if none is left. */
         OfferedPqKey: {
             key_id: components["schemas"]["KeyId"];
-            /** @description Others are given it, too. */
+            /** @description Whether this is the last-resort key, which other callers also receive. */
             last_resort: boolean;
             public_key: string;
             signature: string;
         };
-        /** @description What a user has made of a thread for itself. */
+        /** @description Your personal settings for a thread. */
         OwnThreadSettings: {
-            /** @description Put away until there is a new message. */
+            /** @description Whether the thread is archived. A new message unarchives it, unless the thread is muted. */
             archived: boolean;
             favourite: boolean;
-            /** @description Off the list until there is a new message. */
+            /** @description Whether the thread is hidden from the thread list until the next message. */
             hidden: boolean;
-            /** @description No notifications until then, which may be over. */
+            /** @description Notifications are muted until this time, which may be in the past. */
             muted_until: components["schemas"]["Time"] | null;
             /**
-             * @description `requested`: a stranger brought one into it. Until one accepts it, nobody there is told what one has received or read, nor whether one is there.
+             * @description `requested` means that a user you do not know added you to the thread. Until you accept the request, the other participants do not see your delivery receipts, read receipts or presence.
              * @enum {string}
              */
             state: "accepted" | "requested" | "declined";
         };
-        /** @description Who takes part. */
+        /** @description A participant in a thread. */
         Participant: {
             joined_at: components["schemas"]["Time"];
             /** @enum {string} */
             role: "admin" | "member";
             user_id: components["schemas"]["UserId"];
         };
-        /** @description A new password, by the current one. */
+        /** @description The current password and the new password. */
         PasswordChange: {
             /** Format: password */
             current_password: string;
@@ -2319,39 +2319,39 @@ export interface components {
             by: components["schemas"]["UserId"];
             message_id: components["schemas"]["MessageId"];
         };
-        /** @description Asks for a `pong`. */
+        /** @description A keepalive. The client must reply with `pong`. */
         PingFrame: {
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             /** @enum {string} */
             t: "ping";
         };
-        /** @description The pins of a thread, in the order in which they were made. */
+        /** @description The pins of a thread, in the order in which they were added. */
         Pins: {
             pins: components["schemas"]["Pin"][];
         };
-        /** @description Answers a `ping`. */
+        /** @description The reply to a `ping`. */
         PongFrame: {
-            /** @description The client's name for the frame, a string or a number; at most 128 bytes of JSON. */
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
             request_id?: unknown;
             /** @enum {string} */
             t: "pong";
         };
-        /** @description A post-quantum public key, signed. */
+        /** @description A signed post-quantum public key. */
         PqKey: {
             key_id: components["schemas"]["KeyId"];
             public_key: string;
             signature: string;
         };
-        /** @description The device has few one-time keys left of some kind. */
+        /** @description The device is running out of one-time prekeys of at least one kind. */
         PrekeysLowFrame: {
             device_id: components["schemas"]["DeviceId"];
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             /** Format: int32 */
@@ -2359,17 +2359,17 @@ export interface components {
             /** @enum {string} */
             t: "prekeys_low";
         };
-        /** @description How a user is. */
+        /** @description The presence of a user. */
         Presence: {
             last_seen: components["schemas"]["Time"] | null;
             /** @enum {string} */
             status: "online" | "away" | "offline";
         };
-        /** @description How a user is. */
+        /** @description The presence of a user. */
         PresenceFrame: {
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             last_seen: components["schemas"]["Time"] | null;
@@ -2379,53 +2379,53 @@ export interface components {
             t: "presence";
             user_id: components["schemas"]["UserId"];
         };
-        /** @description Whether the device is away. */
+        /** @description Reports whether the device is online or away. */
         PresenceStateFrame: {
-            /** @description The client's name for the frame, a string or a number; at most 128 bytes of JSON. */
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
             request_id?: unknown;
             /** @enum {string} */
             status: "online" | "away";
             /** @enum {string} */
             t: "presence";
         };
-        /** @description Who is shown one's presence, and who finds one by name. */
+        /** @description Who can see your presence, and who can find you by name. */
         Privacy: {
             /** @enum {string} */
             presence: "everyone" | "nobody";
             /** @enum {string} */
             search: "everyone" | "nobody";
         };
-        /** @description Who is shown one's presence, and who finds one by name. */
+        /** @description Who can see your presence, and who can find you by name. */
         PrivacyChange: {
             /** @enum {string} */
             presence: "everyone" | "nobody";
             search?: ("everyone" | "nobody") | null;
         };
-        /** @description Why a request was not carried out (RFC 9457). */
+        /** @description An error response (RFC 9457). */
         Problem: {
             code: components["schemas"]["ErrorCode"];
-            /** @description What exactly, in words. */
+            /** @description A human-readable explanation of this occurrence. */
             detail: string;
             errors: components["schemas"]["FieldError"][];
-            /** @description The path; of a frame, that of its connection. */
+            /** @description The request path. In a frame, the path of the connection. */
             instance: string;
             /** Format: int32 */
             status: number;
             timestamp: components["schemas"]["Time"];
-            /** @description The same for every occurrence of the code. */
+            /** @description A short summary that is the same for every error with this code. */
             title: string;
-            /** @description Also in `X-Request-Id`: the operator finds the request by it. */
+            /** @description Identifies the request in the operator's logs. Also returned in `X-Request-Id`. */
             trace_id: string;
             type: string;
         };
-        /** @description A provider that one can sign in by. */
+        /** @description An identity provider that users can sign in with. */
         Provider: {
-            /** @description What people call it. */
+            /** @description The display name. */
             name: string;
-            /** @description What it is called in paths. */
+            /** @description The provider id used in paths. */
             provider: string;
         };
-        /** @description A provider's word. */
+        /** @description Proof of identity from a provider. */
         ProviderProof: {
             code?: string | null;
             id_token?: string | null;
@@ -2433,33 +2433,33 @@ export interface components {
             session?: string | null;
             state?: string | null;
         };
-        /** @description The providers that one can sign in by. */
+        /** @description The identity providers that users can sign in with. */
         Providers: {
             providers: components["schemas"]["Provider"][];
-            /** @description Who may make an account: `open`, `invitation` or `closed`; `null` where there are no accounts. */
+            /** @description Who can create an account: `open`, `invitation` or `closed`. `null` if built-in accounts are disabled. */
             registration: components["schemas"]["RegistrationPolicy"] | null;
         };
-        /** @description Somebody who signed in by a provider. */
+        /** @description The result of signing in with an identity provider. */
         ProviderSignedIn: {
-            /** @description The bearer token of every other request. */
+            /** @description The bearer token for all other requests. */
             access_token: string;
-            /** @description The device that is signed in: the token's `did`. */
+            /** @description The signed-in device. Matches the token's `did` claim. */
             device_id: components["schemas"]["DeviceId"];
             /**
              * Format: int64
-             * @description Seconds for which the access token is good.
+             * @description The lifetime of the access token, in seconds.
              */
             expires_in: number;
-            /** @description Whether the account was made just now. */
+            /** @description Whether this sign-in created the account. */
             is_new_user: boolean;
-            /** @description Gets the next one, once. */
+            /** @description A single-use token for obtaining the next access token. */
             refresh_token: string;
             user: components["schemas"]["User"];
         };
-        /** @description Who somebody is, by a provider's word. */
+        /** @description The credentials for signing in with an identity provider. */
         ProviderSignIn: {
             code?: string | null;
-            /** @description One is made up if there is none. */
+            /** @description Generated if omitted. */
             device_id?: components["schemas"]["DeviceId"] | null;
             device_type?: string | null;
             id_token?: string | null;
@@ -2469,44 +2469,44 @@ export interface components {
             session?: string | null;
             state?: string | null;
         };
-        /** @description Where to come back to. */
+        /** @description The parameters for starting a sign-in with a provider. */
         ProviderStart: {
-            /** @description One that the cluster's operator lists. */
+            /** @description Must be one of the redirect URIs configured by the operator. */
             redirect_uri: string;
         };
-        /** @description A subscription, as `PushSubscription.toJSON()` gives it. */
+        /** @description A push subscription, as returned by `PushSubscription.toJSON()`. */
         PushSubscription: {
-            /** @description An `https` URL of a push service. */
+            /** @description The `https` URL of a push service. */
             endpoint: string;
-            /** @description Not looked at: who does not know a subscription any more says so. */
+            /** @description Ignored. The push service reports when a subscription has expired. */
             expirationTime?: unknown;
             keys: components["schemas"]["PushSubscriptionKeys"];
         };
-        /** @description What notifications are encrypted for. */
+        /** @description The keys used to encrypt notifications. */
         PushSubscriptionKeys: {
             auth: string;
             p256dh: string;
         };
-        /** @description Some hours of every day; over midnight if they end before they begin. */
+        /** @description A daily time range. It spans midnight if `to` is earlier than `from`. */
         QuietHours: {
             from: string;
-            /** @description As `Europe/Berlin`. */
+            /** @description For example, `Europe/Berlin`. */
             time_zone: string;
             to: string;
         };
-        /** @description Who put an emoji on a message. */
+        /** @description An emoji and the users who reacted to the message with it. */
         Reaction: {
             by: components["schemas"]["UserId"][];
             emoji: components["schemas"]["Emoji"];
         };
-        /** @description An emoji was put on a message or taken off. */
+        /** @description A reaction was added to or removed from a message. */
         ReactionFrame: {
             at: components["schemas"]["Time"];
             by: components["schemas"]["UserId"];
             emoji: components["schemas"]["Emoji"];
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             id: components["schemas"]["MessageId"];
@@ -2514,20 +2514,20 @@ export interface components {
             op: "added" | "removed";
             /**
              * Format: int64
-             * @description Its number among the thread's events.
+             * @description The sequence number of an event in its thread.
              */
             seq: number;
             /** @enum {string} */
             t: "reaction";
             thread_id: components["schemas"]["ThreadId"];
         };
-        /** @description Someone read up to a message. A user's reads are told to all others and to the user's other devices. */
+        /** @description A user read a thread up to a message. Sent to all other participants and to the user's other devices. */
         ReadFrame: {
             at: components["schemas"]["Time"];
             by: components["schemas"]["UserId"];
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             /** @enum {string} */
@@ -2535,13 +2535,13 @@ export interface components {
             thread_id: components["schemas"]["ThreadId"];
             up_to: components["schemas"]["MessageId"];
         };
-        /** @description How far one has read. */
+        /** @description The new read position. */
         ReadMark: {
             up_to_msg_id: components["schemas"]["MessageId"];
         };
-        /** @description The user has read up to a message. */
+        /** @description Marks a thread as read up to a message. */
         ReadMarkFrame: {
-            /** @description The client's name for the frame, a string or a number; at most 128 bytes of JSON. */
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
             request_id?: unknown;
             /** @enum {string} */
             t: "read";
@@ -2555,7 +2555,7 @@ export interface components {
         } & {
             [key: string]: unknown;
         };
-        /** @description How far a message got; for its sender only. */
+        /** @description The delivery and read counts of a message. Visible only to the sender. */
         Receipts: {
             /** Format: int32 */
             delivered: number;
@@ -2564,7 +2564,7 @@ export interface components {
             /** Format: int32 */
             read: number;
         };
-        /** @description How far a message got with one recipient. */
+        /** @description The delivery state of a message for one recipient. */
         Recipient: {
             delivered_at: components["schemas"]["Time"] | null;
             read_at: components["schemas"]["Time"] | null;
@@ -2572,23 +2572,23 @@ export interface components {
             /** @enum {string} */
             state: "SENT" | "DELIVERED" | "READ" | "FAILED";
         };
-        /** @description Every recipient of a message. */
+        /** @description All recipients of a message. */
         Recipients: {
             recipients: components["schemas"]["Recipient"][];
         };
-        /** @description A refresh token that is used. */
+        /** @description The refresh token to exchange. */
         Refreshing: {
-            /** @description At most 1024 bytes of UTF-8. */
+            /** @description Up to 1024 bytes of UTF-8. */
             refresh_token: string;
         };
-        /** @description That a device is woken from now on. */
+        /** @description Confirms that a device is registered for push notifications. */
         RegisteredForNotifications: {
             device_id: components["schemas"]["DeviceId"];
             registered_at: components["schemas"]["Time"];
         };
-        /** @description Somebody new. */
+        /** @description The details of a new account. */
         Registration: {
-            /** @description One is made up if there is none. */
+            /** @description Generated if omitted. */
             device_id?: components["schemas"]["DeviceId"] | null;
             device_type?: string | null;
             display_name?: string | null;
@@ -2599,29 +2599,29 @@ export interface components {
             /** Format: password */
             password: string;
             platform?: string | null;
-            /** @description 2 to 32 letters and digits of any script, and `.`, `_`, `-`; unique whatever its capitals. */
+            /** @description 2 to 32 characters: letters and digits of any script, `.`, `_` and `-`. Must be unique, ignoring case. */
             username: string;
         };
         /** Format: int64 */
         RegistrationId: number;
-        /** @description Who may make an account. */
+        /** @description Who can create an account. */
         RegistrationPolicy: "open" | "invitation" | "closed";
-        /** @description A report that is kept. */
+        /** @description A stored report. */
         Report: {
             report_id: components["schemas"]["ReportId"];
         };
-        /** @description A report, as a ULID. */
+        /** @description A report id (a ULID). */
         ReportId: string;
-        /** @description A new password, by a code. */
+        /** @description A reset code and the new password. */
         Resetting: {
-            /** @description At most 1024 bytes of UTF-8. */
+            /** @description Up to 1024 bytes of UTF-8. */
             code: string;
             email?: string | null;
             /** Format: password */
             new_password: string;
             username?: string | null;
         };
-        /** @description A message to be sent: as good as the POST; answered by `sent` or `error`. */
+        /** @description Sends a message, like `POST /v1/threads/{thread_id}/messages`. The node replies with `sent` or `error`. */
         SendFrame: {
             allow_mismatch?: boolean | null;
             attachment_id?: string | null;
@@ -2633,35 +2633,35 @@ export interface components {
             idempotency_key?: string | null;
             notify?: ("silent" | "normal" | "urgent") | null;
             reply_to_msg_id?: components["schemas"]["MessageId"] | null;
-            /** @description The client's name for the frame, a string or a number; at most 128 bytes of JSON. */
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
             request_id?: unknown;
             /** @enum {string} */
             t: "send";
             thread_id: components["schemas"]["ThreadId"];
             ttl_seconds?: number | null;
         };
-        /** @description The client's message is stored; its `msg` may have come before. */
+        /** @description The message from a `send` frame was stored. Its `msg` frame may already have arrived. */
         SentFrame: {
             attachments: components["schemas"]["Attachment"][];
-            /** @description What it says to this device; null where that is nothing: it was deleted, or was sent in `envelopes` of which none is for this device, as on the device that sent it, or was changed after this user had left the thread. */
+            /** @description The content for this device. Null if the message was deleted, if it was sent with `envelopes` and none is for this device (as on the sending device), or if it was edited after this user left the thread. */
             ciphertext: components["schemas"]["Ciphertext"] | null;
             client_seq: components["schemas"]["ClientSeq"];
             content_type: components["schemas"]["ContentType"];
             created_at: components["schemas"]["Time"];
-            /** @description It says nothing any more. */
+            /** @description Whether the content of the message was deleted. */
             deleted: boolean;
             edited_at: components["schemas"]["Time"] | null;
             envelope_type?: components["schemas"]["EnvelopeType"];
             expires_at: components["schemas"]["Time"] | null;
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             id: components["schemas"]["MessageId"];
             reactions: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
-            /** @description There, and true, if the message was sent before. */
+            /** @description Present and true if the message had already been sent. */
             replayed?: boolean;
             reply_to_msg_id: components["schemas"]["MessageId"] | null;
             request_id: unknown | null;
@@ -2669,31 +2669,31 @@ export interface components {
             sender_id: components["schemas"]["UserId"];
             /**
              * Format: int64
-             * @description Its number among the thread's events.
+             * @description The sequence number of an event in its thread.
              */
             seq: number;
             /** @enum {string} */
             t: "sent";
             thread_id: components["schemas"]["ThreadId"];
         };
-        /** @description What a node sends. */
+        /** @description A frame sent by a node. */
         ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
-        /** @description A device on which one is signed in. */
+        /** @description A device on which you are signed in. */
         Session: {
             created_at: components["schemas"]["Time"];
-            /** @description Whether it is the one that asks. */
+            /** @description Whether this is the device that made the request. */
             current: boolean;
             device_id: components["schemas"]["DeviceId"];
             device_type: string | null;
-            /** @description When it last got an access token. */
+            /** @description When the device last obtained an access token. */
             last_used_at: components["schemas"]["Time"];
             platform: string | null;
         };
-        /** @description The devices on which one is signed in. */
+        /** @description The devices on which you are signed in. */
         Sessions: {
             sessions: components["schemas"]["Session"][];
         };
-        /** @description One's own settings of a thread; what is left out stays. */
+        /** @description Changes to your settings for a thread. Omitted fields are unchanged. */
         SettingsChange: {
             archived?: boolean | null;
             favourite?: boolean | null;
@@ -2701,44 +2701,44 @@ export interface components {
             muted_until?: string | null;
             state?: ("accepted" | "declined") | null;
         };
-        /** @description Somebody who signed in, or goes on. */
+        /** @description The result of a sign-in or a token refresh. */
         SignedIn: {
-            /** @description The bearer token of every other request. */
+            /** @description The bearer token for all other requests. */
             access_token: string;
-            /** @description The device that is signed in: the token's `did`. */
+            /** @description The signed-in device. Matches the token's `did` claim. */
             device_id: components["schemas"]["DeviceId"];
             /**
              * Format: int64
-             * @description Seconds for which the access token is good.
+             * @description The lifetime of the access token, in seconds.
              */
             expires_in: number;
-            /** @description Gets the next one, once. */
+            /** @description A single-use token for obtaining the next access token. */
             refresh_token: string;
             user: components["schemas"]["User"];
         };
-        /** @description A public key, signed. */
+        /** @description A signed public key. */
         SignedKey: {
             key_id: components["schemas"]["KeyId"];
             public_key: string;
             signature: string;
         };
-        /** @description A sign-in that is under way. */
+        /** @description A sign-in in progress. */
         Started: {
-            /** @description To be opened in a browser. */
+            /** @description The URL to open in a browser. */
             authorization_url: string;
-            /** @description To be kept by the client, and handed back with the code. */
+            /** @description An opaque value that the client stores and sends back with the code. */
             session: string;
         };
-        /** @description How the node is. */
+        /** @description The status of the node. */
         Status: {
             /** @enum {string} */
             status: "alive" | "ready";
         };
-        /** @description The threads that the device hears from now on. */
+        /** @description The threads for which the device receives live frames from now on. */
         SubscribedFrame: {
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             request_id: unknown | null;
@@ -2746,23 +2746,23 @@ export interface components {
             t: "subscribed";
             thread_ids: components["schemas"]["ThreadId"][];
         };
-        /** @description Narrows live frames to these threads, in place of those of the `subscribe` before; what was missed at the start is replayed of all. To widen, send a longer list: a thread that comes back goes on where the device stopped hearing it. All threads are heard again on a new connection, until it says `subscribe`. */
+        /** @description Limits live frames to these threads, replacing any earlier `subscribe`. The initial replay still covers all threads. To add threads, send a longer list; a thread that is added back resumes where the device stopped receiving it. A new connection receives all threads until it sends `subscribe`. */
         SubscribeFrame: {
-            /** @description The client's name for the frame, a string or a number; at most 128 bytes of JSON. */
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
             request_id?: unknown;
             /** @enum {string} */
             t: "subscribe";
             thread_ids: components["schemas"]["ThreadId"][];
         };
-        /** @description Work that the cluster does for somebody. */
+        /** @description A background task that the cluster runs for a user. */
         Task: {
             created_at: components["schemas"]["Time"];
-            /** @description It is forgotten then. */
+            /** @description When the task is deleted. */
             expires_at: components["schemas"]["Time"];
             id: components["schemas"]["TaskId"];
-            /** @description As `export`. */
+            /** @description For example, `export`. */
             kind: string;
-            /** @description Threads that were counted, of those there are once that is known. */
+            /** @description The number of threads counted so far, and the total once it is known. */
             progress: {
                 /** Format: int32 */
                 done: number;
@@ -2772,9 +2772,9 @@ export interface components {
             state: "running" | "ready";
             url: string | null;
         };
-        /** @description A task, as a ULID. */
+        /** @description A task id (a ULID). */
         TaskId: string;
-        /** @description A thread, as one who takes part sees it. */
+        /** @description A thread, as seen by a participant. */
         Thread: {
             created_at: components["schemas"]["Time"];
             created_by: components["schemas"]["UserId"];
@@ -2783,34 +2783,34 @@ export interface components {
             last_msg_id: components["schemas"]["MessageId"] | null;
             /**
              * Format: int64
-             * @description The number of its last event.
+             * @description The sequence number of the latest event in the thread.
              */
             last_seq: number;
-            /** @description The viewer's own settings. */
+            /** @description Your personal settings for the thread. */
             me: components["schemas"]["OwnThreadSettings"];
             participants: components["schemas"]["Participant"][];
             picture: string | null;
-            /** @description Nothing yet. */
+            /** @description Reserved. Currently empty. */
             settings: Record<string, never>;
             title: string | null;
             /** @enum {string} */
             type: "1_TO_1" | "GROUP";
             updated_at: components["schemas"]["Time"];
         };
-        /** @description What a group is called, and its picture; what is left out stays. */
+        /** @description Changes to a group's title, description and picture. Omitted fields are unchanged. */
         ThreadChange: {
             description?: string | null;
             picture?: string | null;
             title?: string | null;
         };
-        /** @description Something of a thread changed; what comes with it depends on `op`. `created`: `thread`. `participant_added`: `participant`, and for who was added `thread`, as `GET` gives it. `participant_removed`: `user_id`, and `promoted`, who became admin by that, or null. `updated`: `title`, `description`, `picture`, those that changed. `pinned`, `unpinned`: `message_id`. */
+        /** @description A thread changed. The other fields depend on `op`. `created` has `thread`. `participant_added` has `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id` and `promoted` (the user who became admin as a result, or null). `updated` has whichever of `title`, `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. */
         ThreadFrame: {
             at: components["schemas"]["Time"];
             by: components["schemas"]["UserId"];
             description?: string | null;
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             message_id?: components["schemas"]["MessageId"];
@@ -2821,7 +2821,7 @@ export interface components {
             promoted?: components["schemas"]["UserId"] | null;
             /**
              * Format: int64
-             * @description Its number among the thread's events.
+             * @description The sequence number of an event in its thread.
              */
             seq: number;
             /** @enum {string} */
@@ -2833,7 +2833,7 @@ export interface components {
         };
         /**
          * Format: uuid
-         * @description A thread.
+         * @description A thread id.
          */
         ThreadId: string;
         /** @description A page of threads. */
@@ -2841,7 +2841,7 @@ export interface components {
             next_cursor: components["schemas"]["Cursor"];
             threads: components["schemas"]["ThreadSummary"][];
         };
-        /** @description A thread in the list. */
+        /** @description An entry in the thread list. */
         ThreadSummary: {
             created_at: components["schemas"]["Time"];
             created_by: components["schemas"]["UserId"];
@@ -2852,14 +2852,14 @@ export interface components {
             last_read_msg_id: components["schemas"]["MessageId"] | null;
             /**
              * Format: int64
-             * @description The number of its last event.
+             * @description The sequence number of the latest event in the thread.
              */
             last_seq: number;
-            /** @description The viewer's own settings. */
+            /** @description Your personal settings for the thread. */
             me: components["schemas"]["OwnThreadSettings"];
             participants: components["schemas"]["Participant"][];
             picture: string | null;
-            /** @description Nothing yet. */
+            /** @description Reserved. Currently empty. */
             settings: Record<string, never>;
             title: string | null;
             /** @enum {string} */
@@ -2870,14 +2870,14 @@ export interface components {
         };
         /**
          * Format: date-time
-         * @description UTC, with milliseconds.
+         * @description A timestamp in UTC, with milliseconds.
          */
         Time: string;
-        /** @description Someone types, or stopped. A message of theirs ends it as well. */
+        /** @description A user started or stopped typing. A message from that user also ends the typing indicator. */
         TypingFrame: {
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             /** @enum {string} */
@@ -2885,27 +2885,27 @@ export interface components {
             thread_id: components["schemas"]["ThreadId"];
             /**
              * Format: int32
-             * @description Shown for so long unless it comes again; 0: stopped.
+             * @description How long to show the indicator, in seconds, unless another frame renews it. 0 means that the user stopped typing.
              */
             ttl_s: number;
             user_id: components["schemas"]["UserId"];
         };
-        /** @description The user types, or stopped; passed on at most every 3 seconds. */
+        /** @description Reports that the user started or stopped typing. Forwarded at most once every 3 seconds. */
         TypingStateFrame: {
-            /** @description The client's name for the frame, a string or a number; at most 128 bytes of JSON. */
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
             request_id?: unknown;
             stop?: boolean | null;
             /** @enum {string} */
             t: "typing";
             thread_id: components["schemas"]["ThreadId"];
         };
-        /** @description A user; what is not known, or not shown to the viewer, is null. */
+        /** @description A user. Fields that are unknown or not visible to you are null. */
         User: {
-            /** @description The user was deleted: all else is null, and its messages are nobody's. */
+            /** @description Whether the user was deleted. If so, all other profile fields are null, and the user's messages are anonymous. */
             deleted: boolean;
             display_name: string | null;
             first_name: string | null;
-            /** @description Shown to those who may see the user's presence. */
+            /** @description Visible only to users who can see this user's presence. */
             last_active_at: components["schemas"]["Time"] | null;
             last_name: string | null;
             picture: string | null;
@@ -2913,15 +2913,15 @@ export interface components {
             user_id: components["schemas"]["UserId"];
             username: string | null;
         };
-        /** @description A user says something else of itself: oneself, or one with whom one shares a thread. */
+        /** @description A profile changed: your own, or that of a user who shares a thread with you. */
         UserFrame: {
-            /** @description The user was deleted: all else is null, and its messages are nobody's. */
+            /** @description Whether the user was deleted. If so, all other profile fields are null, and the user's messages are anonymous. */
             deleted: boolean;
             display_name: string | null;
             first_name: string | null;
             /**
              * Format: int64
-             * @description Numbers the connection's frames, without gaps.
+             * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             last_name: string | null;
@@ -2932,16 +2932,16 @@ export interface components {
             user_id: components["schemas"]["UserId"];
             username: string | null;
         };
-        /** @description A user; opaque. */
+        /** @description An opaque user id. */
         UserId: string;
-        /** @description A page of people. */
+        /** @description A page of users. */
         UserPage: {
             next_cursor: components["schemas"]["Cursor"];
             users: components["schemas"]["User"][];
         };
-        /** @description A user, or `me`. */
+        /** @description A user id, or `me`. */
         UserRef: string;
-        /** @description Users in the order asked. */
+        /** @description The users, in the order requested. */
         Users: {
             users: components["schemas"]["User"][];
         };
@@ -2950,35 +2950,35 @@ export interface components {
     parameters: never;
     requestBodies: never;
     headers: {
-        /** @description The methods of the path: on 405, which any path answers to a method it does not have, and on OPTIONS. */
+        /** @description The methods that the path supports. Returned for OPTIONS, and with 405 when a method is not supported. */
         Allow: string;
-        /** @description `private, no-cache` for what is somebody's own, `private, max-age=…, immutable` for files, `no-store` where keys or tokens are handed out, `public, max-age=…` for this document. */
+        /** @description `private, no-cache` for user data, `private, max-age=…, immutable` for files, `no-store` for responses that contain keys or tokens, and `public, max-age=…` for this document. */
         "Cache-Control": string;
-        /** @description Names what there is now: with it in `If-None-Match` the same is not sent again. */
+        /** @description Identifies the current version of the resource. Send it in `If-None-Match` to get 304 if the resource is unchanged. */
         ETag: string;
-        /** @description There where this is the answer to an earlier request with the same `Idempotency-Key`. */
+        /** @description Present if this is the stored response to an earlier request with the same `Idempotency-Key`. */
         "Idempotent-Replayed": "true";
-        /** @description The path of what was made. */
+        /** @description The path of the created resource. */
         Location: string;
-        /** @description How much more may be asked (`r`) and in how many seconds one more than that (`t`), by the limit with the least left. There where the node limits the operation and knew who asks. */
+        /** @description The number of remaining requests (`r`) and the seconds until one more becomes available (`t`), for the limit that is closest to exhaustion. Present if the operation is rate limited and the node identified the caller. */
         RateLimit: string;
-        /** @description Every limit of the operation: so many (`q`) within so many seconds (`w`). */
+        /** @description All rate limits of the operation, each as a quota (`q`) per window in seconds (`w`). */
         "RateLimit-Policy": string;
-        /** @description Seconds to wait before another attempt. */
+        /** @description The number of seconds to wait before retrying. */
         "Retry-After": number;
-        /** @description `Bearer`, and what is wrong with the token (RFC 6750). */
+        /** @description A `Bearer` challenge that describes why the token was rejected (RFC 6750). */
         "WWW-Authenticate": string;
-        /** @description With `missing_scope`: which scope the token lacks (RFC 6750). */
+        /** @description With `missing_scope`, names the scope that the token lacks (RFC 6750). */
         "WWW-Authenticate-Scope": string;
-        /** @description What `RateLimit` is about: so many requests. */
+        /** @description The request quota of the limit that `RateLimit` reports. */
         "X-RateLimit-Limit": number;
-        /** @description As `r` of `RateLimit`. */
+        /** @description The same as `r` in `RateLimit`. */
         "X-RateLimit-Remaining": number;
-        /** @description When one more may be asked, as `t` of `RateLimit`, in seconds of the Unix epoch. */
+        /** @description When one more request becomes available (`t` in `RateLimit`), as Unix time in seconds. */
         "X-RateLimit-Reset": number;
-        /** @description Within so many seconds. */
+        /** @description The window of that limit, in seconds. */
         "X-RateLimit-Window": number;
-        /** @description The trace id: that of the request's `traceparent`, or a new one. A problem has it as `trace_id`, too. */
+        /** @description The trace id, taken from the request's `traceparent` header or generated. Error responses also include it as `trace_id`. */
         "X-Request-Id": string;
     };
     pathItems: never;
@@ -3160,7 +3160,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The metadata. */
+            /** @description The authorization server metadata (RFC 8414). */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3180,7 +3180,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description HTML. */
+            /** @description The API reference, as HTML. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3198,7 +3198,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description It does. */
+            /** @description The process is running. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3218,7 +3218,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description HTML. */
+            /** @description The consent page, as HTML. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3246,7 +3246,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description It is good for nothing, or never was. */
+            /** @description The token was revoked or was already invalid. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3274,7 +3274,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The page, for who has signed in. */
+            /** @description The consent page for the signed-in user. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3312,7 +3312,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description It does. */
+            /** @description The node is accepting requests. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3326,17 +3326,17 @@ export interface operations {
     uploadAsset: {
         parameters: {
             query?: {
-                /** @description Of voice and video. */
+                /** @description The duration of an audio or video file, in milliseconds. */
                 duration_ms?: number;
-                /** @description Whether clients alone can read it. */
+                /** @description Whether the file was encrypted by the client. */
                 encrypted?: boolean;
-                /** @description Its name, of at most 255 bytes. */
+                /** @description The file name, up to 255 bytes. */
                 file_name?: string;
-                /** @description In pixels. */
+                /** @description The height of an image or video, in pixels. */
                 height?: number;
-                /** @description A smaller picture of it, which was uploaded before. */
+                /** @description The id of a previously uploaded thumbnail. */
                 thumbnail_id?: string;
-                /** @description In pixels, of a picture or video. */
+                /** @description The width of an image or video, in pixels. */
                 width?: number;
             };
             header?: never;
@@ -3353,7 +3353,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The file is kept. */
+            /** @description The file was stored. */
             201: {
                 headers: {
                     [name: string]: unknown;
@@ -3368,11 +3368,11 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `ETag` of what the client has, or several: where nothing changed the answer is 304. */
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
                 "If-None-Match"?: string;
             };
             path: {
-                /** @description The file. */
+                /** @description The file id. */
                 asset_id: string;
             };
             cookie?: never;
@@ -3386,7 +3386,7 @@ export interface operations {
                 };
                 content?: never;
             };
-            /** @description A range of it. */
+            /** @description The requested range of the file. */
             206: {
                 headers: {
                     [name: string]: unknown;
@@ -3400,14 +3400,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The file. */
+                /** @description The file id. */
                 asset_id: string;
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -3420,7 +3420,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `ETag` of what the client has, or several: where nothing changed the answer is 304. */
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
                 "If-None-Match"?: string;
             };
             path?: never;
@@ -3428,7 +3428,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description AsyncAPI 3.0. */
+            /** @description The realtime frames, in AsyncAPI 3.0 format. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3448,7 +3448,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The address, and the one that is to take its place. */
+            /** @description The current address and the pending one, if any. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3478,7 +3478,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description A code is on its way, if the cluster sends mail. */
+            /** @description A code will be sent if the cluster is configured to send email. */
             202: {
                 headers: {
                     [name: string]: unknown;
@@ -3505,7 +3505,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -3533,7 +3533,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Signed in. */
+            /** @description The device is signed in. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3553,7 +3553,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -3567,7 +3567,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The provider, as `GET /v1/auth/providers` names it. */
+                /** @description The provider id, as listed by `GET /v1/auth/providers`. */
                 provider: string;
             };
             cookie?: never;
@@ -3585,7 +3585,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Signed in. */
+            /** @description The device is signed in. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3601,7 +3601,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The provider, as `GET /v1/auth/providers` names it. */
+                /** @description The provider id, as listed by `GET /v1/auth/providers`. */
                 provider: string;
             };
             cookie?: never;
@@ -3617,7 +3617,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Where to go on, within ten minutes. */
+            /** @description The sign-in was started. Complete it within ten minutes. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3647,7 +3647,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -3674,7 +3674,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description If there is an account with an address, a code is on its way. */
+            /** @description If the account exists and has an email address, a code will be sent. */
             202: {
                 headers: {
                     [name: string]: unknown;
@@ -3703,7 +3703,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -3721,7 +3721,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Every one, for a button each. */
+            /** @description All providers that users can sign in with. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3750,7 +3750,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The next tokens. */
+            /** @description The new tokens. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3765,7 +3765,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description Names the request for at least 24 hours: a repeat with the same body is answered as the first one was. */
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
                 "Idempotency-Key"?: string;
             };
             path?: never;
@@ -3783,7 +3783,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The account, signed in. */
+            /** @description The account was created and the device is signed in. */
             201: {
                 headers: {
                     [name: string]: unknown;
@@ -3803,7 +3803,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The task, to be asked for until it is ready. */
+            /** @description The export task. Poll it until it is ready. */
             202: {
                 headers: {
                     [name: string]: unknown;
@@ -3819,7 +3819,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The task. */
+                /** @description The task id. */
                 task_id: components["schemas"]["TaskId"];
             };
             cookie?: never;
@@ -3841,9 +3841,9 @@ export interface operations {
             header: {
                 /** @description 1.0.0 */
                 "Tus-Resumable"?: string;
-                /** @description Bytes of the file. */
+                /** @description The size of the file in bytes. */
                 "Upload-Length": number;
-                /** @description Pairs of a name and a value in base64, separated by commas: `filename`, `filetype`, and the parameters of `POST /v1/assets`. */
+                /** @description Comma-separated pairs of a name and a base64-encoded value: `filename`, `filetype`, and the parameters of `POST /v1/assets`. */
                 "Upload-Metadata"?: string;
             };
             path?: never;
@@ -3855,7 +3855,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The upload is begun, and has what the body had. */
+            /** @description The upload was created, and any bytes in the request body were stored. */
             201: {
                 headers: {
                     [name: string]: unknown;
@@ -3869,14 +3869,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The file. */
+                /** @description The file id. */
                 asset_id: string;
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description There is such an upload. */
+            /** @description The upload exists. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -3890,14 +3890,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The file. */
+                /** @description The file id. */
                 asset_id: string;
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -3912,13 +3912,13 @@ export interface operations {
             header: {
                 /** @description 1.0.0 */
                 "Tus-Resumable"?: string;
-                /** @description `sha1` or `sha256`, a space, and the hash of this body in base64. */
+                /** @description `sha1` or `sha256`, a space, and the base64-encoded hash of this request's body. */
                 "Upload-Checksum"?: string;
-                /** @description Bytes that have come before. */
+                /** @description The number of bytes already uploaded. */
                 "Upload-Offset": number;
             };
             path: {
-                /** @description The file. */
+                /** @description The file id. */
                 asset_id: string;
             };
             cookie?: never;
@@ -3929,7 +3929,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description It is kept. */
+            /** @description The bytes were stored. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -3943,7 +3943,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The message. */
+                /** @description The message id. */
                 message_id: components["schemas"]["MessageId"];
             };
             cookie?: never;
@@ -3966,14 +3966,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The message. */
+                /** @description The message id. */
                 message_id: components["schemas"]["MessageId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -3985,12 +3985,12 @@ export interface operations {
     editMessage: {
         parameters: {
             query?: {
-                /** @description Envelopes are taken even if they are not for the devices there are: those for no device are dropped, and a device without one is shown no ciphertext. */
+                /** @description Accept the envelopes even if they do not match the participants' current devices. Envelopes for unknown devices are dropped, and devices without an envelope receive no ciphertext. */
                 allow_mismatch?: boolean;
             };
             header?: never;
             path: {
-                /** @description The message. */
+                /** @description The message id. */
                 message_id: components["schemas"]["MessageId"];
             };
             cookie?: never;
@@ -4006,7 +4006,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The message, changed. */
+            /** @description The updated message. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4021,11 +4021,11 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description Names the request for at least 24 hours: a repeat with the same body is answered as the first one was. */
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
                 "Idempotency-Key"?: string;
             };
             path: {
-                /** @description The message. */
+                /** @description The message id. */
                 message_id: components["schemas"]["MessageId"];
             };
             cookie?: never;
@@ -4041,7 +4041,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The message, with it. */
+            /** @description The message, including the new reaction. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4059,14 +4059,14 @@ export interface operations {
             path: {
                 /** @description The emoji, percent-encoded. */
                 emoji: components["schemas"]["Emoji"];
-                /** @description The message. */
+                /** @description The message id. */
                 message_id: components["schemas"]["MessageId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -4080,14 +4080,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The message. */
+                /** @description The message id. */
                 message_id: components["schemas"]["MessageId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Every recipient. */
+            /** @description All recipients. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4103,14 +4103,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The message. */
+                /** @description The message id. */
                 message_id: components["schemas"]["MessageId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -4122,9 +4122,9 @@ export interface operations {
     listReports: {
         parameters: {
             query?: {
-                /** @description Where the page begins: `next_cursor` of the one before. */
+                /** @description The `next_cursor` value from the previous page. */
                 cursor?: string;
-                /** @description Rows of a page at most. It may have fewer, or none, and not be the last: that is the one whose `next_cursor` is null. */
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
             };
             header?: never;
@@ -4133,7 +4133,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description A page. */
+            /** @description A page of reports, oldest first. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4149,14 +4149,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The user; `me` is oneself. */
+                /** @description The user id, or `me` for the authenticated user. */
                 user_id: components["schemas"]["UserRef"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -4170,14 +4170,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The user; `me` is oneself. */
+                /** @description The user id, or `me` for the authenticated user. */
                 user_id: components["schemas"]["UserRef"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -4206,7 +4206,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The device is woken from now on. */
+            /** @description The device is registered. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4222,14 +4222,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The device. */
+                /** @description The device id. */
                 device_id: components["schemas"]["DeviceId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -4283,7 +4283,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The preferences, changed. */
+            /** @description The updated preferences. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4318,7 +4318,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `ETag` of what the client has, or several: where nothing changed the answer is 304. */
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
                 "If-None-Match"?: string;
             };
             path?: never;
@@ -4326,7 +4326,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description OpenAPI 3.1. */
+            /** @description This document, in OpenAPI 3.1 format. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4340,11 +4340,11 @@ export interface operations {
     connect: {
         parameters: {
             query?: {
-                /** @description The token's device. */
+                /** @description The device id. Must match the token. */
                 device_id?: components["schemas"]["DeviceId"];
-                /** @description How frames are written. */
+                /** @description The frame encoding. */
                 encoding?: "text";
-                /** @description A message that the device has. In each thread the replay begins at the earlier of its place and what the device last acknowledged there: it takes a device back that lost what it had, and never skips anything. Without it: at what the device acknowledged. */
+                /** @description The id of a message that the device has stored. In each thread, the replay starts at this message's position or at the device's last acknowledgement, whichever is earlier. A device that lost data can use it to rewind; it never skips events. If omitted, the replay starts at the last acknowledgement. */
                 last_seen_id?: components["schemas"]["MessageId"];
             };
             header?: never;
@@ -4358,7 +4358,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description Names the request for at least 24 hours: a repeat with the same body is answered as the first one was. */
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
                 "Idempotency-Key"?: string;
             };
             path?: never;
@@ -4377,7 +4377,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description It is kept. */
+            /** @description The report was stored. */
             202: {
                 headers: {
                     [name: string]: unknown;
@@ -4393,7 +4393,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The task. */
+                /** @description The task id. */
                 task_id: components["schemas"]["TaskId"];
             };
             cookie?: never;
@@ -4414,11 +4414,11 @@ export interface operations {
     listThreads: {
         parameters: {
             query?: {
-                /** @description Where the page begins: `next_cursor` of the one before. */
+                /** @description The `next_cursor` value from the previous page. */
                 cursor?: string;
-                /** @description Rows of a page at most. It may have fewer, or none, and not be the last: that is the one whose `next_cursor` is null. */
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
-                /** @description `requested`: what strangers brought one into, and one has not accepted, which is on this list alone. */
+                /** @description `requested` lists message requests: threads that users you do not know added you to and that you have not accepted. They appear only in this list. */
                 state?: "accepted" | "requested";
             };
             header?: never;
@@ -4427,7 +4427,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description A page. */
+            /** @description A page of threads. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4442,7 +4442,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description Names the request for at least 24 hours: a repeat with the same body is answered as the first one was. */
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
                 "Idempotency-Key"?: string;
             };
             path?: never;
@@ -4464,7 +4464,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The pair has it already. */
+            /** @description The one-to-one thread already exists. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4473,7 +4473,7 @@ export interface operations {
                     "application/json": components["schemas"]["Thread"];
                 };
             };
-            /** @description It was made. */
+            /** @description The thread was created. */
             201: {
                 headers: {
                     [name: string]: unknown;
@@ -4488,11 +4488,11 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `ETag` of what the client has, or several: where nothing changed the answer is 304. */
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
                 "If-None-Match"?: string;
             };
             path: {
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
             };
             cookie?: never;
@@ -4515,7 +4515,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
             };
             cookie?: never;
@@ -4532,7 +4532,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The thread, changed. */
+            /** @description The updated thread. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4548,7 +4548,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
             };
             cookie?: never;
@@ -4565,7 +4565,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The settings, changed. */
+            /** @description The updated settings. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4579,27 +4579,27 @@ export interface operations {
     listMessages: {
         parameters: {
             query?: {
-                /** @description Messages before this one, newest first. */
+                /** @description Return messages before this message, newest first. */
                 before?: components["schemas"]["MessageId"];
-                /** @description Messages sent or changed after this event of the thread, oldest change first. To go on from here another time, note the thread's `last_seq` before the first page. */
+                /** @description Return messages sent or changed after this sequence number, oldest change first. To continue later, save the thread's `last_seq` before you request the first page. */
                 changed_since?: number;
-                /** @description Where the page begins: `next_cursor` of the one before. */
+                /** @description The `next_cursor` value from the previous page. */
                 cursor?: string;
-                /** @description Rows of a page at most. It may have fewer, or none, and not be the last: that is the one whose `next_cursor` is null. */
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
-                /** @description Messages after this one, or after this time (RFC 3339), oldest first. */
+                /** @description Return messages after this message id or RFC 3339 timestamp, oldest first. */
                 since?: string;
             };
             header?: never;
             path: {
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description A page. */
+            /** @description A page of messages. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4613,15 +4613,15 @@ export interface operations {
     sendMessage: {
         parameters: {
             query?: {
-                /** @description Envelopes are taken even if they are not for the devices there are: those for no device are dropped, and a device without one is shown no ciphertext. */
+                /** @description Accept the envelopes even if they do not match the participants' current devices. Envelopes for unknown devices are dropped, and devices without an envelope receive no ciphertext. */
                 allow_mismatch?: boolean;
             };
             header: {
-                /** @description Names the request for at least 24 hours: a repeat with the same body is answered as the first one was. */
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
                 "Idempotency-Key": string;
             };
             path: {
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
             };
             cookie?: never;
@@ -4639,7 +4639,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description A majority of replicas has it on disk. */
+            /** @description The message is stored on disk on a majority of replicas. */
             202: {
                 headers: {
                     [name: string]: unknown;
@@ -4654,11 +4654,11 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description Names the request for at least 24 hours: a repeat with the same body is answered as the first one was. */
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
                 "Idempotency-Key"?: string;
             };
             path: {
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
             };
             cookie?: never;
@@ -4676,7 +4676,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The thread, with them. */
+            /** @description The thread, including the new participants. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4692,16 +4692,16 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
-                /** @description The participant; to leave, one's own id: `me` is not one. */
+                /** @description The user id of the participant. To leave, use your own user id; `me` is not accepted. */
                 user_id: components["schemas"]["UserId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -4715,14 +4715,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Every pin in sight. */
+            /** @description All pins that are visible to you. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4737,11 +4737,11 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description Names the request for at least 24 hours: a repeat with the same body is answered as the first one was. */
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
                 "Idempotency-Key"?: string;
             };
             path: {
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
             };
             cookie?: never;
@@ -4757,7 +4757,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Every pin in sight, with it. */
+            /** @description All pins that are visible to you, including the new one. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4773,16 +4773,16 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The message. */
+                /** @description The message id. */
                 message_id: components["schemas"]["MessageId"];
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -4795,11 +4795,11 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description Names the request for at least 24 hours: a repeat with the same body is answered as the first one was. */
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
                 "Idempotency-Key"?: string;
             };
             path: {
-                /** @description The thread. */
+                /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
             };
             cookie?: never;
@@ -4815,7 +4815,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -4852,7 +4852,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The user; `me` is oneself. */
+                /** @description The user id, or `me` for the authenticated user. */
                 user_id: components["schemas"]["UserRef"];
             };
             cookie?: never;
@@ -4875,14 +4875,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The user; `me` is oneself. */
+                /** @description The user id, or `me` for the authenticated user. */
                 user_id: components["schemas"]["UserRef"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Every device. */
+            /** @description All devices that have connected or published keys. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4896,15 +4896,15 @@ export interface operations {
     takeKeys: {
         parameters: {
             query?: {
-                /** @description Of this device only. */
+                /** @description Claim keys for this device only. */
                 device_id?: components["schemas"]["DeviceId"];
             };
             header?: {
-                /** @description Names the request for at least 24 hours: a repeat with the same body is answered as the first one was. */
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
                 "Idempotency-Key"?: string;
             };
             path: {
-                /** @description The user; `me` is oneself. */
+                /** @description The user id, or `me` for the authenticated user. */
                 user_id: components["schemas"]["UserRef"];
             };
             cookie?: never;
@@ -4927,14 +4927,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The user; `me` is oneself. */
+                /** @description The user id, or `me` for the authenticated user. */
                 user_id: components["schemas"]["UserRef"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description How the user is. */
+            /** @description The user's presence. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4954,7 +4954,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Oneself. */
+            /** @description Your profile. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4983,7 +4983,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -5011,7 +5011,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Oneself, changed. */
+            /** @description The updated profile. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5031,7 +5031,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Every one. */
+            /** @description All apps that you have authorized. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5047,14 +5047,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The app. */
+                /** @description The client id of the app. */
                 client_id: string;
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -5072,7 +5072,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Everyone, in order of name. */
+            /** @description All blocked users, sorted by user id. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5088,14 +5088,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The other user. */
+                /** @description The id of the other user. */
                 user_id: components["schemas"]["UserId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -5109,14 +5109,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The other user. */
+                /** @description The id of the other user. */
                 user_id: components["schemas"]["UserId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -5134,7 +5134,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The choice. */
+            /** @description The current setting. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5163,7 +5163,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The choice, changed. */
+            /** @description The updated setting. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5177,11 +5177,11 @@ export interface operations {
     listData: {
         parameters: {
             query?: {
-                /** @description Where the page begins: `next_cursor` of the one before. */
+                /** @description The `next_cursor` value from the previous page. */
                 cursor?: string;
-                /** @description Rows of a page at most. It may have fewer, or none, and not be the last: that is the one whose `next_cursor` is null. */
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
-                /** @description How their names begin. */
+                /** @description Return only entries whose names start with this prefix. */
                 prefix?: string;
             };
             header?: never;
@@ -5190,7 +5190,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description A page, which large values make shorter. */
+            /** @description A page of entries. Pages with large values have fewer entries. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5224,7 +5224,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -5238,14 +5238,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The device. */
+                /** @description The device id. */
                 device_id: components["schemas"]["DeviceId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -5259,14 +5259,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The device. */
+                /** @description The device id. */
                 device_id: components["schemas"]["DeviceId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description What is in store. */
+            /** @description The number of one-time prekeys available. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5282,7 +5282,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The device. */
+                /** @description The device id. */
                 device_id: components["schemas"]["DeviceId"];
             };
             cookie?: never;
@@ -5314,7 +5314,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description What is in store. */
+            /** @description The number of one-time prekeys available. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5334,7 +5334,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Every one. */
+            /** @description All linked providers. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5350,7 +5350,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The provider, as `GET /v1/auth/providers` names it. */
+                /** @description The provider id, as listed by `GET /v1/auth/providers`. */
                 provider: string;
             };
             cookie?: never;
@@ -5368,7 +5368,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -5382,14 +5382,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The provider, as `GET /v1/auth/providers` names it. */
+                /** @description The provider id, as listed by `GET /v1/auth/providers`. */
                 provider: string;
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -5407,7 +5407,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Every one. */
+            /** @description All your API keys. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5423,14 +5423,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The device. */
+                /** @description The device id. */
                 device_id: components["schemas"]["DeviceId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -5448,7 +5448,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The setting. */
+            /** @description The current settings. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5478,7 +5478,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The setting, changed. */
+            /** @description The updated settings. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5498,7 +5498,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Every one. */
+            /** @description All devices on which you are signed in. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5514,14 +5514,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The device. */
+                /** @description The device id. */
                 device_id: components["schemas"]["DeviceId"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -5533,11 +5533,11 @@ export interface operations {
     searchUsers: {
         parameters: {
             query: {
-                /** @description Where the page begins: `next_cursor` of the one before. */
+                /** @description The `next_cursor` value from the previous page. */
                 cursor?: string;
-                /** @description Rows of a page at most. It may have fewer, or none, and not be the last: that is the one whose `next_cursor` is null. */
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
-                /** @description One or more beginnings of words; at most 256 bytes. */
+                /** @description One or more word prefixes, up to 256 bytes in total. */
                 q: string;
             };
             header?: never;
@@ -5546,7 +5546,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description A page. */
+            /** @description A page of users. */
             200: {
                 headers: {
                     [name: string]: unknown;

@@ -6,8 +6,8 @@ import { storageOf } from "./memory.js";
 import type { Storage } from "./types.js";
 
 /**
- * Keeps everything in one file, which nobody else can read. Every write replaces it as a whole, and writes that wait for one go
- * together. One process at a time may use it.
+ * Stores all data in one file that only its owner can read. Each write replaces the whole file, and concurrent writes are batched. Only
+ * one process may use the file at a time.
  */
 export function fileStorage(path: string): Storage {
   const file = resolve(path);
@@ -73,5 +73,5 @@ async function replace(file: string, text: string): Promise<void> {
 
 function failed(file: string, cause: unknown): MessengerError {
   const detail = cause instanceof Error ? cause.message : String(cause);
-  return new MessengerError(`The storage ${file} failed`, { code: "storage", detail, cause });
+  return new MessengerError(`Cannot access the storage file ${file}`, { code: "storage", detail, cause });
 }

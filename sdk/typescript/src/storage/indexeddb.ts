@@ -4,7 +4,7 @@ import type { Storage, StorageChange } from "./types.js";
 
 const STORE = "values";
 
-/** Keeps everything under a name; several accounts take several names. */
+/** Stores all data in the IndexedDB database `name`. Use a different name for each account. */
 export function indexedDbStorage(name: string): Storage {
   let opening: Promise<IDBDatabase> | undefined;
 
@@ -86,5 +86,5 @@ export function indexedDbStorage(name: string): Storage {
 
 function failed(cause: unknown): MessengerError {
   const detail = cause instanceof Error ? cause.message : "";
-  return new MessengerError("The browser's storage failed", { code: "storage", retryable: true, detail, cause });
+  return new MessengerError("Cannot access browser storage", { code: "storage", retryable: true, detail, cause });
 }

@@ -1,15 +1,15 @@
 /** Key-value storage of a device: tokens, and messages that wait to be sent. */
 
-/** One change of a batch; without a value the key is deleted. */
+/** One change in a batch. Omit the value to delete the key. */
 export type StorageChange = readonly [key: string, value?: string];
 
-/** Where a device keeps what must survive a reload. Adapters are `memoryStorage`, `indexedDbStorage` and, in Node, `fileStorage`. */
+/** Storage for data that must survive a reload. The adapters are `memoryStorage`, `indexedDbStorage` and, in Node.js, `fileStorage`. */
 export interface Storage {
   get(key: string): Promise<string | undefined>;
   set(key: string, value: string): Promise<void>;
   delete(key: string): Promise<void>;
-  /** Everything whose key begins so, in the order of the keys. */
+  /** Returns all entries whose key starts with `prefix`, sorted by key. */
   entries(prefix: string): Promise<readonly (readonly [key: string, value: string])[]>;
-  /** All of the changes or none; on disk when the promise resolves. */
+  /** Applies the changes atomically. They are durable when the promise resolves. */
   write(batch: readonly StorageChange[]): Promise<void>;
 }

@@ -24,7 +24,7 @@ const SWEEP_MS = 10 * 60_000;
 const isOver = ({ kind }: KeptMessage): boolean => kind === "deleted" || kind === "expired";
 
 function missing(): CallError {
-  return new CallError("not_found", "this message has no such file");
+  return new CallError("not_found", "file not found in this message");
 }
 
 function noneIfMissing(error: unknown): readonly MessageFile[] {

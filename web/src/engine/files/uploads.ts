@@ -140,7 +140,7 @@ export class Uploads {
       this.active.delete(id);
       this.owner.gone(thread, id);
       if (error instanceof MessengerError) throw error;
-      throw new MessengerError("The file can't be read", { code: "unreadable_file", cause: error });
+      throw new MessengerError("Cannot read the file", { code: "unreadable_file", cause: error });
     }
     // It was cancelled meanwhile.
     if (active.stop.signal.aborted) return;
@@ -208,7 +208,7 @@ export class Uploads {
     if (part.done !== null && Date.now() - part.done < KEPT_MS) return;
     if (part.done !== null) part.asset = part.done = null;
     const blob = active.sealed.get(part.blob) ?? (await this.store.blob(part.blob));
-    if (blob === undefined) throw new MessengerError("The file is not here any more", { code: "unreadable_file" });
+    if (blob === undefined) throw new MessengerError("The file is no longer available", { code: "unreadable_file" });
     const source = { size: blob.size, bytes: (from: number, to: number) => Promise.resolve(blob.slice(from, to)) };
     part.asset = await upload(this.api, source, { encrypted: true }, {
       id: part.asset ?? undefined,

@@ -1,8 +1,8 @@
 // Where files come from: the device's pictures, its camera, or all of its files.
 
 import { words } from "../../i18n/files";
-import { openDialog, openMenu } from "../dialog";
-import { pickFiles } from "../pick-files";
+import { openDialog, openMenu } from "../shared/dialog";
+import { pickFiles } from "../shared/pick-files";
 import { Camera } from "./camera";
 import { choose } from "./chosen";
 import { focusWriting } from "./writing";

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { words } from "../../i18n/files";
-import { closeDialog, Dialog } from "../dialog";
+import { closeDialog, Dialog } from "../shared/dialog";
 import { photo } from "../../pixels";
 
 export function Camera({ onPhoto }: { onPhoto(photo: File): void }): JSX.Element {

@@ -42,7 +42,7 @@ function freed({ start, content, end }: Box, at = 0): Edit[] {
 }
 
 function broken(): RangeError {
-  return new RangeError("the file has another form");
+  return new RangeError("unexpected file format");
 }
 
 function boxesIn(view: DataView, from: number, end: number): Box[] {

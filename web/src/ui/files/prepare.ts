@@ -80,13 +80,13 @@ async function preparePicture(file: File, isOriginal: boolean): Promise<FileToSe
 
 function heard(element: HTMLMediaElement, event: "loadedmetadata" | "seeked" | "loadeddata" | "durationchange"): Promise<void> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error("it takes too long")), FILM_MS);
+    const timer = setTimeout(() => reject(new Error("timed out loading the media")), FILM_MS);
     const end = (settle: () => void) => () => {
       clearTimeout(timer);
       settle();
     };
     element.addEventListener(event, end(resolve), { once: true });
-    element.addEventListener("error", end(() => reject(new Error(element.error?.message ?? "it can't be played"))), { once: true });
+    element.addEventListener("error", end(() => reject(new Error(element.error?.message ?? "the media cannot be played"))), { once: true });
   });
 }
 

@@ -8,7 +8,7 @@ import type { FileToSend } from "../../engine/calls";
 import { t } from "../../i18n";
 import { clock, words } from "../../i18n/files";
 import { account, say } from "../../state/store";
-import { Icon, IconButton } from "../icons";
+import { Icon, IconButton } from "../shared/icons";
 import { levelOf, levelsOf, type Level } from "./levels";
 import { stop as stopPlayer } from "./player";
 import { Waveform } from "./sound";

@@ -7,7 +7,7 @@ import type { Attachment, Message } from "../../model";
 import { explain, say } from "../../state/store";
 import { kindOf } from "../../text/files";
 import { printable } from "../../text/parse";
-import { saveFile } from "../save-file";
+import { saveFile } from "../shared/save-file";
 import { load } from "./blobs";
 
 const ENDINGS: Record<string, string> = { "image/jpeg": ".jpg", "video/quicktime": ".mov", "audio/mpeg": ".mp3", "audio/mp4": ".m4a" };

@@ -6,7 +6,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { clock, words } from "../../i18n/files";
 import type { Attachment, Message } from "../../model";
 import { kindOf } from "../../text/files";
-import { Icon } from "../icons";
+import { Icon } from "../shared/icons";
 import { useFile } from "./blobs";
 import { changeRate, isRunning, leftAt, play, playing, position, rate, seek } from "./player";
 import { nameOf } from "./save";

@@ -53,12 +53,12 @@ async fn all_that_came_meanwhile_is_read_in_whatever_order() {
         place.cluster.fault(Fault::Refuse(503, "unavailable"));
     }
     alice.types("anybody?").await;
-    alice.sees("connection was lost").await;
+    alice.sees("connection lost").await;
     for body in &sealed {
         place.cluster.put(&bob, body);
     }
     place.cluster.memory().faults.clear();
-    alice.sees("connected again").await;
+    alice.sees("reconnected").await;
     // The last one by its place in the thread. It waits until all of the replay has come.
     let mut shown = alice.sees("bob: session 4, message 0").await;
     alice.types("/history 1000").await;

@@ -16,7 +16,7 @@ async fn a_new_device_without_input_shows_what_waits_and_can_be_written_to_after
     alice.types.send(Line::End).await.unwrap();
     timeout(Duration::from_secs(20), &mut alice.chat).await.expect("it ends").unwrap().unwrap();
     let seen = alice.seen().concat();
-    for text in ["1 more messages came", "bob: one (not encrypted)\n", "bob: two (not encrypted)\n"] {
+    for text in ["1 more messages arrived", "bob: one (not encrypted)\n", "bob: two (not encrypted)\n"] {
         assert!(seen.contains(text), "{text:?} in {seen}");
     }
     assert_eq!(place.cluster.memory().devices.len(), 1, "its keys are published");
@@ -55,5 +55,5 @@ async fn a_chat_without_input_does_not_wait_for_ever_for_a_node() {
     bob.types.send(Line::End).await.unwrap();
     tokio::time::pause();
     timeout(Duration::from_mins(10), &mut bob.chat).await.expect("it ends").unwrap().unwrap();
-    assert!(bob.seen().concat().contains("more may have come"));
+    assert!(bob.seen().concat().contains("there may be more messages"));
 }

@@ -31,18 +31,18 @@ async fn files_go_from_one_to_the_other_and_overwrite_nothing() {
         assert_eq!(fs::read(his.join(name)).unwrap(), content);
     }
     bob.types(&format!("/save 1 {}", his.join("c.txt").display())).await;
-    bob.sees("c.txt is there already").await;
+    bob.sees("c.txt already exists").await;
     bob.types(&format!("/save 1 {}", his.join("new.txt").display())).await;
     bob.sees("saved: ").await;
     bob.types("/save 3").await;
     bob.sees("no file on screen has the number 3").await;
     bob.types("/save 1 /no/such/folder/x").await;
-    bob.sees("there is no folder /no/such/folder").await;
+    bob.sees("folder /no/such/folder/x does not exist").await;
     assert_eq!(fs::read_dir(&his).unwrap().count(), 4, "and nothing half done");
 
     // What cannot be sent says why.
     for (typed, why) in
-        [("nothing.png", "there is no file called nothing.png"), (&hers.display().to_string(), "it is a folder")]
+        [("nothing.png", "file not found: nothing.png"), (&hers.display().to_string(), "it is a folder")]
     {
         alice.types(&format!("/send {typed}")).await;
         alice.sees(why).await;

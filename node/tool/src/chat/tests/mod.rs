@@ -25,7 +25,7 @@ async fn a_conversation_goes_its_way() {
     let (mut alice, mut bob) = place.both().await;
     assert!(alice.sees("end-to-end encrypted").await.contains("alice, bob"));
     // What was sent as it is, is told from what was not.
-    assert!(alice.sees("1 more").await.contains("/history shows them"));
+    assert!(alice.sees("1 more").await.contains("use /history to see them"));
     assert!(alice.sees("bob: ").await.ends_with("bob: hello (not encrypted)\n"));
     assert!(alice.sees("bob: ").await.ends_with("bob: are you there? (not encrypted)\n"));
     // The history on screen counts as read.
@@ -43,7 +43,7 @@ async fn a_conversation_goes_its_way() {
     alice.types("/who").await;
     assert!(alice.sees("alice (you)").await.contains("bob, member; ✓✓ read your last message"));
     alice.types("/nope").await;
-    alice.sees("/nope is no command").await;
+    alice.sees("unknown command /nope").await;
     bob.types("last words").await;
     bob.leaves().await;
     assert!(bob.seen().iter().any(|line| line.contains("you: last words")));
@@ -61,8 +61,8 @@ async fn a_break_is_shown_and_nothing_is_lost_or_doubled() {
     alice.sees("you: first").await;
     place.cluster.fault(Fault::LoseAnswer);
     alice.types("hi").await;
-    alice.sees("connection was lost").await;
-    alice.sees("connected again").await;
+    alice.sees("connection lost").await;
+    alice.sees("reconnected").await;
     alice.sees("you: hi").await;
     alice.leaves().await;
     assert!(!alice.seen().iter().any(|line| line.contains("you: hi")));
@@ -84,14 +84,14 @@ async fn what_is_typed_while_nobody_answers_is_shown_as_waiting_and_sent_in_orde
         place.cluster.fault(Fault::Refuse(503, "unavailable"));
     }
     alice.types("one").await;
-    alice.sees("connection was lost").await;
+    alice.sees("connection lost").await;
     assert!(alice.sees("you: one").await.contains("waiting to be sent"));
     for text in ["two", "three"] {
         alice.types(text).await;
         assert!(alice.sees(&format!("you: {text}")).await.contains("waiting to be sent"));
     }
     place.cluster.memory().faults.clear();
-    alice.sees("connected again").await;
+    alice.sees("reconnected").await;
     for text in ["one", "two", "three"] {
         let shown = alice.sees(&format!("you: {text}")).await;
         assert!(!shown.contains("waiting"), "{shown}");
@@ -143,7 +143,7 @@ async fn history_is_there_when_no_node_is() {
     let wait = async {
         loop {
             let line = bob.sees.recv().await.expect("the chat is over");
-            if line.contains("this is what this device has") {
+            if line.contains("showing the messages stored on this device") {
                 return;
             }
         }
@@ -159,7 +159,7 @@ async fn a_message_waits_until_somebody_can_read_it() {
     let mut alice = place.sit_down("alice", "phone");
     place.has_keys(1).await;
     alice.types("is anybody there?").await;
-    alice.sees("nobody else here has a device yet").await;
+    alice.sees("no other participant has a device yet").await;
     assert!(alice.sees("anybody").await.contains("waiting to be sent"));
     let mut bob = place.sit_down("bob", "phone");
     bob.sees("alice: is anybody there?").await;
@@ -172,9 +172,9 @@ async fn what_nobody_can_read_yet_is_kept_for_the_next_time() {
     let mut alice = place.sit_down("alice", "phone");
     place.has_keys(1).await;
     alice.types("later").await;
-    alice.sees("nobody else here").await;
+    alice.sees("no other participant").await;
     alice.leaves().await;
-    assert!(alice.seen().iter().any(|line| line.contains("sent when you chat again: “later”")));
+    assert!(alice.seen().iter().any(|line| line.contains("queued until you next open this chat: “later”")));
     let mut bob = place.sit_down("bob", "phone");
     place.has_keys(2).await;
     let _alice = place.sit_down("alice", "phone");
@@ -207,11 +207,11 @@ async fn safety_numbers_are_the_same_on_both_sides() {
     alice.types("/verify").await;
     bob.types("/verify").await;
     let digits = |text: String| text.chars().filter(char::is_ascii_digit).skip(1).collect::<String>();
-    let hers = digits(alice.sees("nobody sits between").await);
-    let his = digits(bob.sees("nobody sits between").await);
+    let hers = digits(alice.sees("unless the chat is intercepted").await);
+    let his = digits(bob.sees("unless the chat is intercepted").await);
     assert_eq!((hers.len(), &hers), (60, &his));
     alice.types("/devices").await;
-    let shown = alice.sees("phone, this one").await;
+    let shown = alice.sees("phone, this device").await;
     assert!(shown.contains("bob:\n    phone"), "{shown}");
 }
 
@@ -247,8 +247,8 @@ async fn a_device_whose_keys_are_gone_has_new_ones_once_it_connects_again() {
     let before = place.cluster.memory().devices.remove(&hers).unwrap();
     place.cluster.fault(Fault::LoseAnswer);
     alice.types("two").await;
-    alice.sees("connected again").await;
-    alice.sees("it has new ones").await;
+    alice.sees("reconnected").await;
+    alice.sees("it published new ones").await;
     let now = place.cluster.memory().devices[&hers].clone();
     assert_ne!(now["registration_id"], before["registration_id"]);
     bob.types("three").await;
@@ -269,11 +269,11 @@ async fn edits_deletions_reactions_typing_and_presence_are_shown() {
     bob.types("/react +1").await;
     alice.sees("bob: +1 on “hello”").await;
     alice.types("/delete").await;
-    bob.sees("alice deleted the message of").await;
+    bob.sees("alice deleted the message sent at").await;
     place.cluster.show(json!({"t": "typing", "thread_id": THREAD, "user_id": "bob", "ttl_s": 5}));
     alice.sees("bob is typing").await;
     place.cluster.show(json!({"t": "presence", "user_id": "bob", "status": "online", "last_seen": null}));
-    alice.sees("bob is here").await;
+    alice.sees("bob is online").await;
     let plain = place.cluster.say("bob", "for all to read");
     bob.sees("for all to read").await;
     place
@@ -449,7 +449,7 @@ async fn what_a_long_absence_left_out_is_read_with_its_changes_and_shown_in_orde
     }
     place.cluster.memory().replayed_max = Some(1);
     let mut alice = place.sit_down("alice", "phone");
-    alice.sees("148 more messages came").await;
+    alice.sees("148 more messages arrived").await;
     // The newest, in the order of the thread and not of changes.
     assert!(alice.sees("missed").await.contains("missed 148"));
     alice.sees("the last, edited").await;

@@ -36,9 +36,9 @@ async fn it_counts_as_read_once_it_came_again_and_was_shown() {
     assert!(!is_read(&place.cluster.memory()));
 
     let mut alice = place.sit_down("alice", "phone");
-    alice.sees("of yours: sent again").await;
+    alice.sees("from you: resent").await;
     // What stood there before can't be taken back.
-    bob.sees("that could not be decrypted can be read now").await;
+    bob.sees("previously unreadable message").await;
     bob.sees("alice: two\n").await;
     place.cluster.until(|memory| is_read(memory).then_some(())).await;
     alice.leaves().await;
@@ -60,24 +60,24 @@ async fn other_keys_than_verify_showed_wait_for_the_persons_word() {
     alice.types("one").await;
     bob.sees("alice: one").await;
     alice.types("/verify").await;
-    alice.sees("nobody sits between").await;
+    alice.sees("unless the chat is intercepted").await;
     bob.leaves().await;
     alice.types("secret").await;
     alice.sees("you: secret").await;
     std::fs::remove_dir_all(place.disks.path().join("bob")).unwrap();
     let mut bob = place.sit_down("bob", "phone");
-    alice.sees("then /resend sends").await;
+    alice.sees("then type /resend").await;
     alice.types("is it you?").await;
     bob.sees("alice: is it you?").await;
     assert!(!bob.seen().concat().contains("secret"));
     // As she was told to.
     alice.types("/verify").await;
-    alice.sees("nobody sits between").await;
+    alice.sees("unless the chat is intercepted").await;
     alice.types("/resend").await;
-    alice.sees("sent again to bob's phone").await;
+    alice.sees("resent to bob's phone").await;
     bob.sees("alice: secret").await;
     alice.types("/resend").await;
-    alice.sees("nobody waits").await;
+    alice.sees("no messages are waiting to be resent").await;
 }
 
 #[tokio::test]
@@ -92,7 +92,7 @@ async fn what_came_again_while_nobody_looked_stands_in_its_place_alone() {
     bob.sees("you: anybody?").await;
     bob.leaves().await;
     let mut alice = place.sit_down("alice", "phone");
-    alice.sees("of yours: sent again").await;
+    alice.sees("from you: resent").await;
     place.cluster.until(|memory| (memory.messages.len() == 5).then_some(())).await;
 
     let mut bob = place.sit_down("bob", "phone");
@@ -116,9 +116,9 @@ async fn it_is_asked_for_once_its_writer_has_a_device_again() {
     let mut bob = place.sit_down("bob", "phone");
     bob.sees("alice: (cannot be decrypted").await;
     bob.types("anybody?").await;
-    bob.sees("nobody else here has a device yet").await;
+    bob.sees("no other participant has a device yet").await;
     let mut alice = place.sit_down("alice", "phone");
-    alice.sees("of yours: sent again").await;
+    alice.sees("from you: resent").await;
     bob.sees("alice: two\n").await;
-    assert!(!bob.seen().concat().contains("connected again"));
+    assert!(!bob.seen().concat().contains("reconnected"));
 }

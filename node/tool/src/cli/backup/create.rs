@@ -11,11 +11,11 @@ use super::fetch::{self, Earlier};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use http::Method;
 use indicatif::ProgressBar;
+use messenger_base::operator_api::BackupSource;
 use messenger_client::Call;
-use messenger_node::backup::manifest::{Manifest, Origin, format_of};
-use messenger_node::backup::{BackupStore, MadeShard, Making, fresh_id};
-use messenger_node::operator_api::BackupSource;
 use messenger_proto::ids::{ClusterId, IncarnationId};
+use messenger_service::backup::manifest::{Manifest, Origin, format_of};
+use messenger_service::backup::{BackupStore, MadeShard, Making, fresh_id};
 
 /// Shards that are backed up at once.
 const SHARDS: usize = 2;
@@ -45,7 +45,7 @@ pub async fn create(
         admin.ask(&Call::new(Method::GET, "/admin/backup")).await?.read()
     };
     let source = describe().await?;
-    let unread = |_| CliError::Failed("the cluster's id can't be read".into());
+    let unread = |_| CliError::Failed("the cluster returned an invalid cluster id".into());
     let cluster: ClusterId = source.cluster_id.parse().map_err(unread)?;
     let incarnation = source.incarnation.as_deref().map(str::parse::<IncarnationId>).transpose().map_err(unread)?;
     // By the cluster's time: which backup is the newest must not hang on the clock of whoever makes it.

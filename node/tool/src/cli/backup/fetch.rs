@@ -10,13 +10,13 @@ use super::super::operators::AdminArgs;
 use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt, stream};
 use http::{HeaderValue, Method, header};
+use messenger_base::operator_api::ClusterStatus;
 use messenger_client::{Call, Download};
-use messenger_node::backup::frames::{FrameReader, Held, KnownChunk, ShardFrame};
-use messenger_node::backup::manifest::Manifest;
-use messenger_node::backup::{BackupStore, BackupStoreError, MadeShard, MakeError, Making};
-use messenger_node::operator_api::ClusterStatus;
 use messenger_proto::ids::LogIndex;
 use messenger_proto::wire::Wire;
+use messenger_service::backup::frames::{FrameReader, Held, KnownChunk, ShardFrame};
+use messenger_service::backup::manifest::Manifest;
+use messenger_service::backup::{BackupStore, BackupStoreError, MadeShard, MakeError, Making};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -126,7 +126,8 @@ async fn attempt(
         admin.download(&node.admin_addr, &call("", held.names.clone())).await
     };
     // It answers others, or nothing: asking again would take as long again.
-    let unanswered = |_| CliError::Failed(format!("node {} does not begin to send shard {shard}", node.id));
+    let unanswered =
+        |_| CliError::Failed(format!("timed out waiting for node {} to start sending shard {shard}", node.id));
     let begun = timeout(BEGINS_WITHIN, ask).await.map_err(unanswered)?;
     // Who let it wait its turn was there, too.
     if begun.is_ok() || asked.elapsed() > PATIENCE {
@@ -150,7 +151,7 @@ fn frames(download: Download) -> impl Stream<Item = Result<ShardFrame, MakeError
                 return Ok(Some((frame, (download, reader))));
             }
             let piece = timeout(PIECE_WITHIN, download.next()).await;
-            let piece = piece.map_err(|_| MakeError::Cut("nothing comes any more".into()))?;
+            let piece = piece.map_err(|_| MakeError::Cut("timed out waiting for data".into()))?;
             match piece.map_err(|error| MakeError::Cut(error.to_string()))? {
                 Some(piece) => reader.push(&piece),
                 None => return Ok(None),

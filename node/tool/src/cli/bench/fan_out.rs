@@ -14,20 +14,20 @@ const EXAMPLES: &str = "\
 Examples:
   messenger bench fan-out --members 250 --pids $(pgrep -d, -f 'messenger serve')";
 
-/// Messages of one group to all its members, as many as the cluster takes
+/// Measure peak delivery throughput from one group to all its members
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct FanOutArgs {
-    /// Members of the group, each with one device online
+    /// Number of group members, each with one online device
     #[arg(long, default_value = "250", value_parser = members)]
     members: usize,
-    /// How many of them send, each one message after the other
+    /// Number of members that send, each one message at a time
     #[arg(long, default_value_t = 8)]
     senders: usize,
-    /// Bytes of a message
+    /// Message size in bytes
     #[arg(long, default_value_t = 256, value_parser = payload)]
     payload: usize,
-    /// Server processes on this machine whose processor time is read
+    /// Ids of local server processes whose CPU time is measured
     #[arg(long, value_delimiter = ',')]
     pids: Vec<u32>,
     #[command(flatten)]
@@ -45,7 +45,7 @@ pub(super) async fn fan_out(args: FanOutArgs) -> Result<(), CliError> {
     ready(&servers, args.window.wait).await?;
     let key = DevKey::load(&args.data.data)?;
     let FanOutArgs { members, senders, payload, pids, window, .. } = args;
-    let (bar, progress) = follow(&format!("a group of {members}"), window.plan());
+    let (bar, progress) = follow(&format!("group of {members}"), window.plan());
     let config = FanOut { servers, key, members, senders, payload, pids };
     let report = bench::fan_out(config, window.plan(), progress).await;
     bar.finish_and_clear();
@@ -54,13 +54,13 @@ pub(super) async fn fan_out(args: FanOutArgs) -> Result<(), CliError> {
         return print_json(&report);
     }
     outln!(
-        "{members} members: {:.0} messages a second, {:.0} deliveries a second, {} sends failed",
+        "{members} members: {:.0} messages/s, {:.0} deliveries/s, {} sends failed",
         report.sent_per_s,
         report.deliveries_per_s,
         report.failed
     );
     if let Some(deliveries) = report.deliveries_per_cpu_second {
-        outln!("{deliveries:.0} deliveries for each second of the servers' processor time");
+        outln!("{deliveries:.0} deliveries per second of server CPU time");
     }
     Ok(())
 }

@@ -18,23 +18,24 @@ Examples:
   messenger bench files --files 100 --at-once 100
   messenger bench files --media s3://BUCKET/PREFIX";
 
-/// Uploads and downloads through nodes, beside a plain copy through the same store, and what messages take meanwhile
+/// Measure upload and download throughput against a direct copy to the same store, and message latency during the
+/// transfers
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct FilesArgs {
-    /// How many files
+    /// Number of files
     #[arg(long, default_value = "8", value_parser = clients)]
     files: usize,
-    /// How many at once
+    /// Number of concurrent transfers
     #[arg(long, default_value = "4", value_parser = clients)]
     at_once: usize,
-    /// Megabytes of a file
+    /// File size in megabytes
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=2_000))]
     megabytes: u32,
-    /// Where the nodes keep files [default: the folder of `messenger dev`]
+    /// The nodes' media location [default: the directory used by `messenger dev`]
     #[arg(long, value_name = "PLACE")]
     media: Option<String>,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -51,7 +52,7 @@ pub(super) async fn files(args: FilesArgs) -> Result<(), CliError> {
     let folder = || Path::new(&args.data.data).join("media").to_string_lossy().into_owned();
     let place = args.media.clone().unwrap_or_else(folder);
     let (files, at_once, bytes) = (args.files, args.at_once, u64::from(args.megabytes) * 1_000_000);
-    let spinner = spinner("moving files");
+    let spinner = spinner("transferring files");
     let report = bench::files(Files { servers, key, place, bytes, files, at_once }).await;
     spinner.finish_and_clear();
     let report = report?;
@@ -59,10 +60,10 @@ pub(super) async fn files(args: FilesArgs) -> Result<(), CliError> {
         return print_json(&report);
     }
     let FilesReport { upload, plain_write, download, plain_read, quiet, busy, copying } = report;
-    outln!("{files} files of {} MB, {at_once} at once", args.megabytes);
-    outln!("upload {upload:.0} MB/s, plain copy {plain_write:.0} MB/s: {:.0} %", 100.0 * upload / plain_write);
-    outln!("download {download:.0} MB/s, plain copy {plain_read:.0} MB/s: {:.0} %", 100.0 * download / plain_read);
-    outln!("a message takes {:.1} ms at the 99th percentile,", busy.p99_ms);
-    outln!("{:.1} ms during the plain copy, {:.1} ms without files", copying.p99_ms, quiet.p99_ms);
+    outln!("{files} files of {} MB, {at_once} at a time", args.megabytes);
+    outln!("upload {upload:.0} MB/s, direct copy {plain_write:.0} MB/s: {:.0} %", 100.0 * upload / plain_write);
+    outln!("download {download:.0} MB/s, direct copy {plain_read:.0} MB/s: {:.0} %", 100.0 * download / plain_read);
+    outln!("p99 message latency: {:.1} ms during transfers,", busy.p99_ms);
+    outln!("{:.1} ms during the direct copy, {:.1} ms without transfers", copying.p99_ms, quiet.p99_ms);
     Ok(())
 }

@@ -20,23 +20,23 @@ Examples:
 /// How long the cluster is looked at before and after.
 const CALM: Duration = Duration::from_secs(15);
 
-/// Several times what a cluster can do: what it accepts, what it refuses, and how soon it is well again
+/// Overload a cluster and measure accepted sends, rejected sends and recovery time
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct OverloadArgs {
-    /// How many times as much to ask for as it can do
+    /// Offered load, as a multiple of the cluster's capacity
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
     times: u32,
-    /// Senders, each with a connection and a thread of its own
+    /// Number of senders, each with a separate connection and thread
     #[arg(long, default_value = "4000", value_parser = clients)]
     clients: usize,
-    /// Bytes of a message
+    /// Message size in bytes
     #[arg(long, default_value_t = 256, value_parser = payload)]
     payload: usize,
-    /// How long to ask for so much, and before that how long to find out what it can do: a number of s, m or h
+    /// Duration of the capacity measurement, and of the overload that follows: a number with the unit s, m or h
     #[arg(long, default_value = "15s", value_parser = duration)]
     seconds: Duration,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -51,9 +51,9 @@ pub(super) async fn overload(args: OverloadArgs) -> Result<(), CliError> {
     let key = DevKey::load(&args.data.data)?;
     bench::raise_file_limit(args.clients)?;
     ready(&servers, Duration::from_secs(30)).await?;
-    let spinner = spinner("finding out what the cluster can do, and asking for more");
+    let spinner = spinner("measuring capacity, then overloading the cluster");
     let shown = spinner.clone();
-    let progress: Progress = Box::new(move |_, acked| shown.set_message(format!("{acked} messages were accepted")));
+    let progress: Progress = Box::new(move |_, acked| shown.set_message(format!("{acked} messages accepted")));
     let OverloadArgs { times, clients, payload, seconds: measured, .. } = args;
     let plan = Overload { servers, key, times, clients, payload, calm: CALM, measured };
     let report = bench::overload(plan, progress).await;
@@ -69,13 +69,12 @@ pub(super) async fn overload(args: OverloadArgs) -> Result<(), CliError> {
 fn text(report: &OverloadReport) -> String {
     let line = |of: Latencies| format!("p50 {:.0} ms, p99 {:.0} ms, max {:.0} ms", of.p50_ms, of.p99_ms, of.max_ms);
     let well = match report.recovered_after_s {
-        Some(after) => format!("well again {after:.1} s after that load ended"),
-        None => format!("not well again within {CALM:?}"),
+        Some(after) => format!("recovered {after:.1} s after the overload ended"),
+        None => format!("did not recover within {CALM:?}"),
     };
     format!(
-        "it can do {:.0} messages a second; asked for {:.0} ({:.0} more could not be sent), it accepted {:.0}\n\
-         accepted: {}\n\
-         refused {:?}: {}\n\
+        "capacity {:.0} messages/s; offered {:.0} ({:.0} more could not be sent), accepted {:.0}\n\
+         accepted: {}\nrejected {:?}: {}\n\
          {well}\n",
         report.saturated_per_s,
         report.asked_per_s,

@@ -18,11 +18,11 @@ Examples:
   messenger bench nats --server 127.0.0.1:4222 --replicas 1
   messenger bench nats --clients 64,256,1024 --output json";
 
-/// The same closed loop against etcd: puts of a value under a new key each
+/// Run the same closed-loop load against etcd: each put writes a new key
 #[derive(Debug, Args)]
 #[command(after_help = ETCD_EXAMPLES)]
 pub struct EtcdArgs {
-    /// Client URL of a member; several, or a list with commas
+    /// Client URL of an etcd member; repeatable or comma-separated
     #[arg(
         long = "endpoint",
         value_delimiter = ',',
@@ -32,30 +32,30 @@ pub struct EtcdArgs {
     /// HTTP/2 connections per member, shared by the clients
     #[arg(long, default_value_t = 1)]
     connections: usize,
-    /// Closed-loop clients; a list with commas runs one after the other
+    /// Number of closed-loop clients; comma-separated values run in sequence
     #[arg(long, default_value = "64", value_delimiter = ',', value_parser = clients)]
     clients: Vec<usize>,
-    /// Bytes of a value
+    /// Value size in bytes
     #[arg(long, default_value_t = 256, value_parser = payload)]
     payload: usize,
     #[command(flatten)]
     window: Window,
 }
 
-/// The same closed loop against NATS: publications that wait until their stream has them
+/// Run the same closed-loop load against NATS: each publish waits for the stream's acknowledgement
 #[derive(Debug, Args)]
 #[command(after_help = NATS_EXAMPLES)]
 pub struct NatsArgs {
-    /// Address of a server; several, or a list with commas
+    /// Address of a NATS server; repeatable or comma-separated
     #[arg(long = "server", value_delimiter = ',', default_value = "127.0.0.1:14221,127.0.0.1:14222,127.0.0.1:14223")]
     servers: Vec<String>,
-    /// Servers that keep each message
+    /// Number of stream replicas
     #[arg(long, default_value_t = 3)]
     replicas: usize,
-    /// Closed-loop publishers, each with a connection; a list with commas runs one after the other
+    /// Number of closed-loop publishers, each with one connection; comma-separated values run in sequence
     #[arg(long, default_value = "64", value_delimiter = ',', value_parser = clients)]
     clients: Vec<usize>,
-    /// Bytes of a message
+    /// Message size in bytes
     #[arg(long, default_value_t = 256, value_parser = payload)]
     payload: usize,
     #[command(flatten)]

@@ -19,20 +19,20 @@ const RECONNECT_EXAMPLES: &str = "\
 Examples:
   messenger bench reconnect --devices 5000 --missed 10 --pids 1234,1235,1236";
 
-/// Pages of a long thread beside a short one, and of a long list of threads
+/// Measure page read latency for a long thread, a short thread and a long thread list
 #[derive(Debug, Args)]
 #[command(after_help = READ_EXAMPLES)]
 pub struct ReadArgs {
-    /// Messages of the long thread, which are stored first
+    /// Number of messages to store in the long thread before reading
     #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
     messages: u64,
-    /// Threads of the user whose list is read
+    /// Number of threads in the thread list
     #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u16).range(1..=10_000))]
     threads: u16,
-    /// Reads of each kind
+    /// Number of reads of each kind
     #[arg(long, default_value_t = 1_000)]
     reads: u32,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -41,20 +41,20 @@ pub struct ReadArgs {
     data: DataArgs,
 }
 
-/// Devices that come back at once, each with messages that it missed
+/// Measure catch-up time when many devices with missed messages reconnect at once
 #[derive(Debug, Args)]
 #[command(after_help = RECONNECT_EXAMPLES)]
 pub struct ReconnectArgs {
-    /// How many
+    /// Number of devices
     #[arg(long, default_value = "1000", value_parser = clients)]
     devices: usize,
-    /// Messages that each misses
+    /// Number of messages that each device misses
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     missed: u64,
-    /// Server processes on this machine whose memory is watched
+    /// Ids of local server processes whose memory use is monitored
     #[arg(long, value_delimiter = ',')]
     pids: Vec<u32>,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -70,7 +70,7 @@ pub(super) async fn read(args: ReadArgs) -> Result<(), CliError> {
     ready(&servers, Duration::from_secs(30)).await?;
     let spinner = spinner("storing messages");
     let shown = spinner.clone();
-    let progress: Progress = Box::new(move |_, stored| shown.set_message(format!("{stored} messages are stored")));
+    let progress: Progress = Box::new(move |_, stored| shown.set_message(format!("{stored} messages stored")));
     let (messages, threads, reads) = (args.messages, usize::from(args.threads), args.reads);
     let report = bench::reads(Reads { servers, key, messages, threads, reads }, progress).await;
     spinner.finish_and_clear();
@@ -83,7 +83,7 @@ pub(super) async fn read(args: ReadArgs) -> Result<(), CliError> {
     };
     line("newest 50 of 1000 messages", report.newest_of_short);
     line(&format!("newest 50 of {messages} messages"), report.newest_of_long);
-    line(&format!("50 somewhere in {messages} messages"), report.middle_of_long);
+    line(&format!("50 at a random position in {messages} messages"), report.middle_of_long);
     line(&format!("50 of {threads} threads"), report.list);
     Ok(())
 }
@@ -105,9 +105,9 @@ pub(super) async fn reconnect(args: ReconnectArgs) -> Result<(), CliError> {
         return print_json(&report);
     }
     outln!(
-        "{} devices, {} messages missed by each, {} still behind\n\
-         all had caught up after {:.2} s (p50 {:.0} ms, p99 {:.0} ms)\n\
-         at most {} presence frames to a device",
+        "{} devices, {} messages missed per device, {} still behind\n\
+         all caught up after {:.2} s (p50 {:.0} ms, p99 {:.0} ms)\n\
+         up to {} presence frames per device",
         report.devices,
         report.missed,
         report.behind,
@@ -117,7 +117,7 @@ pub(super) async fn reconnect(args: ReconnectArgs) -> Result<(), CliError> {
         report.presence_frames_most
     );
     if let (Some(before), Some(peak)) = (report.resident_before_kib, report.resident_peak_kib) {
-        outln!("the servers' memory: {} MiB with all online, at most {} MiB", before / 1024, peak / 1024);
+        outln!("server memory: {} MiB with all devices online, {} MiB at peak", before / 1024, peak / 1024);
     }
     Ok(())
 }

@@ -18,23 +18,23 @@ const EXAMPLES: &str = "\
 Examples:
   messenger bench receipts --members 2,50,250 --rate 5";
 
-/// Log entries by the message, in groups where every member acknowledges, and then reads, each message
+/// Measure log entries per message in groups where every member acknowledges, and then reads, each message
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct ReceiptsArgs {
-    /// Members of the group; a list with commas runs one after the other
+    /// Number of group members; comma-separated values run in sequence
     #[arg(long, default_value = "2,50,250", value_delimiter = ',', value_parser = members)]
     members: Vec<usize>,
-    /// Messages of each run
+    /// Number of messages per run
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..=100_000))]
     messages: u64,
-    /// Messages a second
+    /// Messages per second
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     rate: u32,
-    /// Admin URL of a node, which says how far the logs are
+    /// Admin URL of a node, used to read log positions
     #[arg(long, value_name = "URL", env = "MESSENGER_ADMIN", default_value = "http://127.0.0.1:7601")]
     admin: ServerUrl,
-    /// Print for people or, one object a line, for programs
+    /// Output format; json prints one object per line
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -59,9 +59,9 @@ pub(super) async fn receipts(args: ReceiptsArgs) -> Result<(), CliError> {
     bench::raise_file_limit(args.members.iter().copied().max().unwrap_or(0))?;
     ready(&servers, Duration::from_secs(30)).await?;
     for (members, read) in args.members.iter().flat_map(|members| [(*members, false), (*members, true)]) {
-        let spinner = spinner(&format!("a group of {members}"));
+        let spinner = spinner(&format!("group of {members}"));
         let shown = spinner.clone();
-        let progress: Progress = Box::new(move |_, arrived| shown.set_message(format!("{arrived} have arrived")));
+        let progress: Progress = Box::new(move |_, arrived| shown.set_message(format!("{arrived} messages delivered")));
         let config = Receipts {
             servers: servers.clone(),
             key: key.clone(),
@@ -80,8 +80,8 @@ pub(super) async fn receipts(args: ReceiptsArgs) -> Result<(), CliError> {
             continue;
         }
         outln!(
-            "{members} members, {}: {:.2} log entries a message, {:.1} frames of receipts; {} of {} arrived",
-            if read { "taken and read" } else { "taken" },
+            "{members} members, {}: {:.2} log entries per message, {:.1} receipt frames; {} of {} arrived",
+            if read { "delivered and read" } else { "delivered" },
             report.entries_per_message,
             report.receipt_frames_per_message,
             report.arrived,

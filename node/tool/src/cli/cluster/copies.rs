@@ -6,8 +6,8 @@
 use crate::cli::CliError;
 use crate::cli::operators::AdminArgs;
 use http::Method;
+use messenger_base::operator_api::{ClusterStatus, NodeStanding};
 use messenger_client::Call;
-use messenger_node::operator_api::{ClusterStatus, NodeStanding};
 
 /// Warns on standard error if shards will have fewer copies without a node.
 pub(super) async fn warn(admin: &AdminArgs, node: u64) -> Result<(), CliError> {
@@ -24,15 +24,15 @@ fn warning(status: &ClusterStatus, node: u64) -> Option<String> {
     let now = status.shards.iter().map(|shard| shard.replicas.len()).max()?;
     // An odd number: one more would survive no more.
     let copies = left.min(now).checked_sub(1).map_or(0, |below| below / 2 * 2 + 1);
-    let undo = format!("`messenger cluster drain {node} --undo` takes it back");
+    let undo = format!("To cancel, run `messenger cluster drain {node} --undo`");
     match copies {
         0 => None,
         _ if copies >= now => None,
         1 => Some(format!(
-            "each shard will have ONE copy left, in place of {now}: if the disk with it breaks, its messages are lost for \
-             good, and while its node is down nobody reaches them. {undo}"
+            "each shard will have ONE copy instead of {now}: if that disk fails, the shard's messages are lost \
+             permanently, and they are unavailable while that node is down. {undo}"
         )),
-        _ => Some(format!("each shard will have {copies} copies left, in place of {now}. {undo}")),
+        _ => Some(format!("each shard will have {copies} copies instead of {now}. {undo}")),
     }
 }
 
@@ -57,8 +57,8 @@ mod tests {
     #[test]
     fn fewer_copies_are_announced_and_a_last_one_in_plain_words() {
         let of_three = warning(&status(&["active"; 3], 3), 3).unwrap();
-        assert!(of_three.contains("ONE copy left, in place of 3") && of_three.contains("drain 3 --undo"), "{of_three}");
-        assert!(warning(&status(&["active"; 5], 5), 3).is_some_and(|said| said.contains("3 copies left")));
+        assert!(of_three.contains("ONE copy instead of 3") && of_three.contains("drain 3 --undo"), "{of_three}");
+        assert!(warning(&status(&["active"; 5], 5), 3).is_some_and(|said| said.contains("3 copies instead of")));
         assert!(
             warning(&status(&["active", "active", "active", "removed"], 3), 2).is_some_and(|it| it.contains("ONE"))
         );

@@ -10,8 +10,8 @@ use crate::cli::{CliError, Output, terminal, token};
 use clap::Args;
 use http::Method;
 use indicatif::ProgressBar;
+use messenger_base::operator_api::{NodeHoldings, NodeStanding};
 use messenger_client::Call;
-use messenger_node::operator_api::{NodeHoldings, NodeStanding};
 use std::fmt::Write;
 use std::future::pending;
 use std::time::Duration;
@@ -26,10 +26,10 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Args)]
 pub(super) struct WaitArgs {
-    /// Return once the node holds nothing any more and can be removed, and show progress
+    /// Show progress and wait until the node has no replicas and can be removed
     #[arg(long)]
     pub(super) wait: bool,
-    /// How long to wait at most, as 90s, 15m or 2h; without it, as long as it takes
+    /// Maximum time to wait, such as 90s, 15m or 2h [default: no limit]
     #[arg(long, value_name = "TIME", requires = "wait", value_parser = token::ttl)]
     pub(super) timeout: Option<Duration>,
 }
@@ -40,12 +40,13 @@ pub(super) struct WaitArgs {
 /// [`CliError::TimedOut`] and [`CliError::Interrupted`] when the wait ended first; [`CliError::Failed`] when the drain was
 /// undone; [`CliError::Unreachable`] when no node answers for long.
 pub(super) async fn wait(change: &ChangeArgs, node: u64, timeout: Option<Duration>) -> Result<(), CliError> {
-    let goes_on = format!("the drain of node {node} goes on: the same command waits for it again, --undo ends it");
+    let goes_on =
+        format!("the drain of node {node} continues: run the same command to resume waiting, or cancel it with --undo");
     let mut progress = Progress::new(change.output, node);
     let ended = tokio::select! {
         ended = until_drained(&change.admin, node, &mut progress) => ended,
         Ok(()) = tokio::signal::ctrl_c() => Err(CliError::Interrupted(goes_on)),
-        () = passed(timeout) => Err(CliError::TimedOut(format!("--timeout is over; {goes_on}"))),
+        () = passed(timeout) => Err(CliError::TimedOut(format!("--timeout expired; {goes_on}"))),
     };
     progress.bar.finish_and_clear();
     let holdings = ended?;
@@ -53,7 +54,7 @@ pub(super) async fn wait(change: &ChangeArgs, node: u64, timeout: Option<Duratio
         // The last line said so.
         (Output::Json, _) => {}
         (Output::Text, NodeStanding::Removed) => outln!("node {node} is removed"),
-        (Output::Text, _) => outln!("node {node} holds nothing any more; `messenger cluster remove {node}` removes it"),
+        (Output::Text, _) => outln!("node {node} is drained; remove it with `messenger cluster remove {node}`"),
     }
     Ok(())
 }
@@ -76,7 +77,7 @@ async fn until_drained(admin: &AdminArgs, node: u64, progress: &mut Progress) ->
                 let holdings: NodeHoldings = said.read()?;
                 progress.show(&holdings, &said);
                 if holdings.state == NodeStanding::Active {
-                    return Err(CliError::Failed(format!("node {node} stays: its drain was undone")));
+                    return Err(CliError::Failed(format!("the drain of node {node} was cancelled")));
                 }
                 if holdings.removal_blocked_by.is_none() {
                     return Ok(holdings);
@@ -85,13 +86,13 @@ async fn until_drained(admin: &AdminArgs, node: u64, progress: &mut Progress) ->
             Err(CliError::Unreachable(why)) if answered.elapsed() < SILENT_MAX => progress.silent(&why),
             Err(CliError::Unreachable(why)) => {
                 return Err(CliError::Unreachable(format!(
-                    "{why}; the drain of node {node} goes on once they are back"
+                    "{why}; the drain of node {node} continues when the nodes are back"
                 )));
             }
             // It took the drain, and does not know this question.
             Err(CliError::Usage(_)) => {
-                let why = "the node runs an earlier version, which does not say how far a drain is";
-                return Err(CliError::Version(format!("{why}; it goes on, and `cluster status` shows it")));
+                let why = "the node runs an earlier version that does not report drain progress";
+                return Err(CliError::Version(format!("{why}; the drain continues, see `cluster status`")));
             }
             Err(error) => return Err(error),
         }
@@ -113,7 +114,7 @@ struct Progress {
 impl Progress {
     fn new(output: Output, node: u64) -> Self {
         let bar = match output {
-            Output::Text => terminal::count(&format!("node {node} drains"), 0),
+            Output::Text => terminal::count(&format!("draining node {node}"), 0),
             Output::Json => ProgressBar::hidden(),
         };
         Self { output, bar, total: 0, left: None, line: String::new(), line_at: Instant::now() }
@@ -135,7 +136,7 @@ impl Progress {
     fn silent(&mut self, why: &str) {
         // On standard output is only what nodes say.
         if self.output == Output::Text {
-            self.say(format!("waiting for a node that answers: {why}"), true);
+            self.say(format!("waiting for a node to respond: {why}"), true);
         }
     }
 
@@ -157,21 +158,21 @@ impl Progress {
 fn text(holdings: &NodeHoldings, total: usize) -> String {
     let NodeHoldings { node_id, shards, leads, moves, paused, silent, removal_blocked_by, .. } = holdings;
     if *shards == 0 {
-        let why = removal_blocked_by.as_deref().unwrap_or("holds nothing any more");
+        let why = removal_blocked_by.as_deref().unwrap_or("drained");
         return format!("node {node_id}: {why}");
     }
-    let mut text = format!("node {node_id}: {shards} of {total} shards left, {leads} led by it");
+    let mut text = format!("node {node_id}: {shards} of {total} shards left, leader of {leads}");
     let bytes: u64 = moves.iter().filter_map(|row| row.bytes_left).sum();
     if bytes > 0 {
         // Writing to a String cannot fail.
-        let _ = write!(text, ", {} still to copy", indicatif::HumanBytes(bytes));
+        let _ = write!(text, ", {} left to copy", indicatif::HumanBytes(bytes));
     }
     if *paused {
         text += "; moves are paused (`messenger cluster resume`)";
     }
     if !silent.is_empty() {
         let nodes: Vec<String> = silent.iter().map(ToString::to_string).collect();
-        let _ = write!(text, "; no answer from nodes {}", nodes.join(", "));
+        let _ = write!(text, "; no response from nodes {}", nodes.join(", "));
     }
     text
 }
@@ -179,7 +180,7 @@ fn text(holdings: &NodeHoldings, total: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_node::operator_api::{MoveRow, MoveStep};
+    use messenger_base::operator_api::{MoveRow, MoveStep};
 
     #[test]
     fn progress_says_how_much_is_left_and_what_it_waits_for() {
@@ -202,13 +203,13 @@ mod tests {
             silent: vec![],
             removal_blocked_by: Some("the node still decides over the cluster's record".into()),
         };
-        assert_eq!(text(&holdings, 8), "node 4: 5 of 8 shards left, 2 led by it, 3.00 MiB still to copy");
+        assert_eq!(text(&holdings, 8), "node 4: 5 of 8 shards left, leader of 2, 3.00 MiB left to copy");
         (holdings.paused, holdings.silent, holdings.moves) = (true, vec![5, 6], vec![]);
-        let waits = "; moves are paused (`messenger cluster resume`); no answer from nodes 5, 6";
-        assert_eq!(text(&holdings, 8), format!("node 4: 5 of 8 shards left, 2 led by it{waits}"));
+        let waits = "; moves are paused (`messenger cluster resume`); no response from nodes 5, 6";
+        assert_eq!(text(&holdings, 8), format!("node 4: 5 of 8 shards left, leader of 2{waits}"));
         holdings.shards = 0;
         assert_eq!(text(&holdings, 8), "node 4: the node still decides over the cluster's record");
         holdings.removal_blocked_by = None;
-        assert_eq!(text(&holdings, 8), "node 4: holds nothing any more");
+        assert_eq!(text(&holdings, 8), "node 4: drained");
     }
 }

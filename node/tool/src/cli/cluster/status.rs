@@ -7,8 +7,8 @@ use crate::cli::operators::AdminArgs;
 use crate::cli::{CliError, Output, moves};
 use clap::Args;
 use http::Method;
+use messenger_base::operator_api::{ClusterStatus, MetaRow, NodeRow, NodeStanding, ReplicaRow, Role, ShardRow};
 use messenger_client::Call;
-use messenger_node::operator_api::{ClusterStatus, MetaRow, NodeRow, NodeStanding, ReplicaRow, Role, ShardRow};
 use messenger_proto::version::{Version, Versions};
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -26,14 +26,14 @@ Examples:
   messenger cluster status --watch
   messenger cluster status --admin http://127.0.0.1:7602 --output json";
 
-/// Show nodes, shards, leaders and how far replicas lag
+/// Show nodes, shards, leaders and replication lag
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct StatusArgs {
-    /// Show it again every 2 seconds, until Ctrl-C
+    /// Refresh every 2 seconds until Ctrl-C
     #[arg(long)]
     watch: bool,
-    /// Print for people or for programs
+    /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
     #[command(flatten)]
@@ -87,8 +87,8 @@ pub fn render(status: &ClusterStatus) -> String {
     // Writing to a String cannot fail.
     let _ = writeln!(
         text,
-        "{:>4}  {:<11} {:<11} {:<wide$}  {:<wide$} {:>7} {:>8} {:>8}",
-        "node", "state", "zone", "clients", "admin", "speaks", "leads", "replicas"
+        "{:>4}  {:<11} {:<11} {:<wide$}  {:<wide$} {:>8} {:>8} {:>8}",
+        "node", "state", "zone", "clients", "admin", "versions", "leads", "replicas"
     );
     let mut leads: BTreeMap<u64, usize> = BTreeMap::new();
     let mut holds: BTreeMap<u64, usize> = BTreeMap::new();
@@ -108,16 +108,14 @@ pub fn render(status: &ClusterStatus) -> String {
         let [oldest, newest] = versions.map(Version);
         let speaks = Versions { oldest, newest }.to_string();
         let (leads, holds, state) = (count(&leads, *id), count(&holds, *id), state.as_str());
-        let short = if leads > 0 { "  short of disk: what it leads takes no writes" } else { "  short of disk" };
-        let troubles = [
-            (node.short_of_disk, short),
-            (node.disk_stalled, "  disk does not answer"),
-            (node.clock_off, "  clock is off"),
-        ];
+        let short =
+            if leads > 0 { "  low on disk space: the shards it leads reject writes" } else { "  low on disk space" };
+        let troubles =
+            [(node.short_of_disk, short), (node.disk_stalled, "  disk stalled"), (node.clock_off, "  clock skewed")];
         let troubles: String = troubles.into_iter().filter(|(there, _)| *there).map(|(_, what)| what).collect();
         let _ = writeln!(
             text,
-            "{id:>4}  {state:<11} {zone:<11} {client_addr:<wide$}  {admin_addr:<wide$} {speaks:>7} {leads:>8} {holds:>8}{troubles}"
+            "{id:>4}  {state:<11} {zone:<11} {client_addr:<wide$}  {admin_addr:<wide$} {speaks:>8} {leads:>8} {holds:>8}{troubles}"
         );
     }
     if !removed.is_empty() {
@@ -125,12 +123,12 @@ pub fn render(status: &ClusterStatus) -> String {
         let ids: Vec<_> = removed.iter().map(|node| node.id.to_string()).collect();
         let _ = writeln!(text, "removed: {}", ids.join(", "));
     }
-    let _ = writeln!(text, "\nversion {} is in force", status.version);
+    let _ = writeln!(text, "\nversion {} is active", status.version);
     let _ = writeln!(text, "{}", meta_text(&status.meta));
     text.push_str(&moves::text(&status.moves));
     if !status.differing.is_empty() {
         let shards = moves::listed(&status.differing);
-        let _ = writeln!(text, "replicas hold different rows: shards {shards}; see docs/replicas-differ.md");
+        let _ = writeln!(text, "replicas have diverged: shards {shards}; see docs/replicas-differ.md");
     }
     let _ = writeln!(text, "\n{:>5}  {:<12} {:>6}  replicas (node: applied, behind)", "shard", "slots", "leader");
     for shard in &status.shards {
@@ -141,7 +139,7 @@ pub fn render(status: &ClusterStatus) -> String {
     }
     let _ = writeln!(text, "\n{}", summary(status));
     if status.shards.iter().any(|shard| shard.leader.is_none()) {
-        text.push_str("threads of shards without a leader take no messages; see docs/lost-quorum.md\n");
+        text.push_str("threads in shards without a leader cannot accept messages; see docs/lost-quorum.md\n");
     }
     text
 }
@@ -153,9 +151,9 @@ fn meta_text(meta: &MetaRow) -> String {
         all.map(|replica| replica.node.to_string()).collect::<Vec<_>>().join(", ")
     };
     let silent = of(|role| role == Role::Unknown);
-    let silent = if silent.is_empty() { silent } else { format!("; no answer from {silent}") };
+    let silent = if silent.is_empty() { silent } else { format!("; no response from {silent}") };
     let deciding = of(|role| !matches!(role, Role::Learner | Role::Unknown));
-    format!("the record: leader {leader}, decided by nodes {deciding}{silent}")
+    format!("cluster metadata: leader {leader}, voters {deciding}{silent}")
 }
 
 /// The furthest any replica of a shard has applied.
@@ -201,7 +199,7 @@ fn summary(status: &ClusterStatus) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_node::operator_api::MovesRow;
+    use messenger_base::operator_api::MovesRow;
 
     fn node(id: u64, state: NodeStanding, short_of_disk: bool) -> NodeRow {
         let address = |port: u64| format!("127.0.0.1:{}", port + id);
@@ -260,16 +258,16 @@ mod tests {
         let lines: Vec<_> = text.lines().collect();
         assert!(lines[1].contains("active") && lines[1].ends_with(" 5 to 6        1        2"), "{text}");
         assert!(lines[2].contains("draining"), "{text}");
-        assert!(lines[2].ends_with("      0        2  short of disk  disk does not answer"), "{text}");
+        assert!(lines[2].ends_with("      0        2  low on disk space  disk stalled"), "{text}");
         assert_eq!(lines[3..5], ["removed: 3, 4", ""]);
-        assert_eq!(lines[5..7], ["version 5 is in force", "the record: leader 1, decided by nodes 1"]);
-        assert_eq!(lines[7], "moves: 0 shards under way, 1 replicas still to move");
-        assert_eq!(lines[8], "replicas hold different rows: shards 1; see docs/replicas-differ.md");
+        assert_eq!(lines[5..7], ["version 5 is active", "cluster metadata: leader 1, voters 1"]);
+        assert_eq!(lines[7], "moves: 0 shards in progress, 1 replicas still to move");
+        assert_eq!(lines[8], "replicas have diverged: shards 1; see docs/replicas-differ.md");
         assert!(lines[11].contains("0-8191") && lines[11].ends_with("1*: 12  2: 9 (-3)"), "{text}");
         assert!(lines[12].contains("8192-16383") && lines[12].ends_with("none  1: 4  2: unreachable"), "{text}");
         assert!(text.contains("2 shards, 1 without a leader, 1 of 4 replicas unreachable, largest lag 3"), "{text}");
         assert!(text.ends_with("see docs/lost-quorum.md\n"), "{text}");
         status.nodes[0].short_of_disk = true;
-        assert!(render(&status).contains("short of disk: what it leads takes no writes"));
+        assert!(render(&status).contains("low on disk space: the shards it leads reject writes"));
     }
 }

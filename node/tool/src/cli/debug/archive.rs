@@ -50,11 +50,11 @@ impl Bundle {
             Ok(content) => {
                 let mut content: Vec<u8> = content;
                 if content.len() > FILE_MAX {
-                    self.lacks(format!("{path}, from byte {FILE_MAX} on"), &"the file is too large");
+                    self.lacks(format!("{path}, after byte {FILE_MAX}"), &"the file is too large");
                     content.truncate(FILE_MAX);
                 }
                 if self.bytes + content.len() > BYTES_MAX {
-                    return self.lacks(path, &"the bundle is full");
+                    return self.lacks(path, &"the bundle reached its size limit");
                 }
                 self.bytes += content.len();
                 let mut names = std::iter::once(path.clone()).chain((2..).map(|n| format!("{path}.{n}")));
@@ -141,8 +141,12 @@ mod tests {
         let manifest: serde_json::Value = serde_json::from_slice(&files["top/manifest.json"]).unwrap();
         let missing = manifest["missing"].as_object().unwrap();
         assert_eq!(missing["none"], "nobody answers");
-        assert_eq!(missing.values().filter(|why| *why == "the bundle is full").count(), 2, "{missing:?}");
-        assert!(missing.keys().any(|part| part.starts_with("long, from byte")), "{missing:?}");
+        assert_eq!(
+            missing.values().filter(|why| *why == "the bundle reached its size limit").count(),
+            2,
+            "{missing:?}"
+        );
+        assert!(missing.keys().any(|part| part.starts_with("long, after byte")), "{missing:?}");
         assert!(files.values().map(Vec::len).sum::<usize>() <= BYTES_MAX + FILE_MAX);
     }
 }

@@ -9,8 +9,8 @@ use crate::cli::CliError;
 use crate::cli::operators::AdminArgs;
 use futures_util::{StreamExt, stream};
 use http::Method;
+use messenger_base::operator_api::{ClusterStatus, NodeRow, NodeStanding};
 use messenger_client::Call;
-use messenger_node::operator_api::{ClusterStatus, NodeRow, NodeStanding};
 use serde_json::Value;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -67,5 +67,5 @@ async fn metrics(admin: &AdminArgs, node: &NodeRow) -> Result<Vec<u8>, CliError>
         }
         Ok(text)
     };
-    timeout(METRICS_WITHIN, all).await.unwrap_or_else(|_| Err(lost("nothing in time".into())))
+    timeout(METRICS_WITHIN, all).await.unwrap_or_else(|_| Err(lost("timed out".into())))
 }

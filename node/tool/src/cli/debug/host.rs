@@ -8,7 +8,7 @@
 
 use super::archive::{Bundle, label};
 use crate::bench::Machine;
-use messenger_node::config::{Config, Overrides};
+use messenger_base::config::{Config, Overrides};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::fs::{read, read_dir, read_link, read_to_string};
@@ -69,7 +69,7 @@ pub(super) fn node_directories(data: &Path) -> Vec<PathBuf> {
 /// Adds all that this machine tells.
 pub(super) fn gather(bundle: &mut Bundle, nodes: &[LocalNode]) {
     if nodes.is_empty() {
-        bundle.lacks("config", &"no node is configured here; name its file with --config");
+        bundle.lacks("config", &"no node configuration found on this machine; specify one with --config");
     }
     let mut disks = String::new();
     for LocalNode { config: path } in nodes {
@@ -83,7 +83,8 @@ pub(super) fn gather(bundle: &mut Bundle, nodes: &[LocalNode]) {
     bundle.add("host/system.txt", Ok::<_, String>(system()));
     let processes = node_processes();
     if processes.is_empty() {
-        return bundle.lacks("host/threads.txt", &"no node runs here, or this user may not see it");
+        return bundle
+            .lacks("host/threads.txt", &"no node is running on this machine, or this user cannot see its process");
     }
     for pid in &processes {
         bundle.add(format!("host/process-{pid}.txt"), Ok::<_, String>(process(*pid)));
@@ -101,7 +102,7 @@ fn shown(mut config: Config) -> Result<String, String> {
         let _ = writeln!(text, "# {}", problem.to_string().replace('\n', " "));
         text
     });
-    let head = "# As the file has it; MESSENGER_* variables and flags of the node may say otherwise.\n";
+    let head = "# From the file only; the node's MESSENGER_* variables and flags may override these values.\n";
     config.shown().map(|text| format!("{head}{problems}{text}")).map_err(|error| error.to_string())
 }
 
@@ -217,7 +218,7 @@ fn threads(processes: &[u32]) -> String {
     let before: Vec<_> = processes.iter().map(|pid| (*pid, threads_of(*pid))).collect();
     let begun = Instant::now();
     std::thread::sleep(WATCHED_FOR);
-    let mut text = String::from("percent of a core over 3 s, by name of thread\n");
+    let mut text = String::from("CPU use over 3 s, in percent of one core, by thread name\n");
     for (pid, before) in before {
         let after = threads_of(pid);
         let passed = begun.elapsed().as_secs_f64() * TICKS_PER_S / 100.0;

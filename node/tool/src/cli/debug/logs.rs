@@ -78,7 +78,7 @@ fn read_journal() -> Result<Vec<u8>, String> {
         .stderr(Stdio::null())
         .spawn()
         .map_err(failed)?;
-    let out = child.stdout.take().ok_or("journalctl: nothing to read from")?;
+    let out = child.stdout.take().ok_or("journalctl: cannot open its output")?;
     // It says nothing while it is looked for: another thread reads, and this one ends it.
     let reader = std::thread::spawn(move || {
         let (mut text, mut out) = (Vec::new(), out);
@@ -104,15 +104,15 @@ fn read_journal() -> Result<Vec<u8>, String> {
         let _ = child.kill();
         let _ = child.wait();
     }
-    let text = reader.join().map_err(|_| "journalctl: its output was not read")?;
+    let text = reader.join().map_err(|_| "journalctl: cannot read its output")?;
     match status {
         Some(status) if status.success() && !text.is_empty() => {
             let skipped = text.len().saturating_sub(FILE_MAX);
             Ok(if skipped > 0 { from_line(text[skipped..].to_vec()) } else { text })
         }
-        Some(status) if status.success() => Err("the journal has nothing of messenger".into()),
+        Some(status) if status.success() => Err("the journal has no entries for messenger".into()),
         Some(status) => Err(format!("journalctl: {status}")),
-        None => Err(format!("journalctl: nothing within {} s", JOURNAL_WITHIN.as_secs())),
+        None => Err(format!("journalctl: timed out after {} s", JOURNAL_WITHIN.as_secs())),
     }
 }
 

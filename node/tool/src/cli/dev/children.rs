@@ -5,8 +5,8 @@
 
 use super::Layout;
 use crate::cli::exit::CliError;
+use messenger_base::config::{Address, PeerConfig};
 use messenger_node::boot::PARENT_ENV;
-use messenger_node::config::{Address, PeerConfig};
 use messenger_raft::store::holder;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -55,7 +55,7 @@ impl Node {
             return Ok(true);
         };
         if code == REFUSED {
-            super::say(&format!("{how}: {}; going on without it", last_line(log)));
+            super::say(&format!("{how}: {}; continuing without it", last_line(log)));
             return Ok(true);
         }
         // One that was told to stop ended well, and yet there is no cluster.
@@ -64,7 +64,7 @@ impl Node {
     }
 }
 
-const ANOTHER_LISTENS: &str = "another program has it: end that, or choose other ports with --base-port";
+const ANOTHER_LISTENS: &str = "another program is using it: stop that program, or choose other ports with --base-port";
 
 /// Makes sure that nobody else holds an address that a node will listen on: it would answer in the node's stead.
 ///
@@ -109,13 +109,14 @@ fn who_listens(layout: &Layout) -> String {
         return ANOTHER_LISTENS.into();
     }
     let how = if processes.len() < nodes.len() {
-        "end its `messenger serve`".to_owned()
+        "stop its `messenger serve` process".to_owned()
     } else {
         format!("kill {}", processes.join(" "))
     };
     let nodes = nodes.join(", ");
     format!(
-        "still running of this cluster: {nodes}. Stop the `messenger dev` that started it; if it was started by hand: {how}"
+        "nodes of this cluster are still running: {nodes}. Stop the `messenger dev` that started them or, for a \
+         node started manually: {how}"
     )
 }
 
@@ -190,7 +191,7 @@ impl Children {
             }
         }
         if self.0.iter().all(|node| node.ended) {
-            return Err(CliError::Failed("every node has ended".into()));
+            return Err(CliError::Failed("all nodes have exited".into()));
         }
         Ok(())
     }
@@ -206,10 +207,10 @@ impl Children {
         });
         let (id, status) = match futures_util::future::select_all(waits).await {
             ((id, Ok(status)), ..) => (id, describe(status)),
-            ((id, Err(error)), ..) => (id, format!("is lost: {error}")),
+            ((id, Err(error)), ..) => (id, format!("cannot be monitored: {error}")),
         };
         let left = self.0.iter().filter(|node| !node.ended).count();
-        super::say(&format!("node {id} {status}; {left} left. To start it again: {}", layout.how_to_start(id)));
+        super::say(&format!("node {id} {status}; {left} still running. To restart it: {}", layout.how_to_start(id)));
         left
     }
 
@@ -242,9 +243,9 @@ impl Children {
 
 fn describe(status: ExitStatus) -> String {
     match (status.code(), status.signal()) {
-        (Some(code), _) => format!("ended with status {code}"),
+        (Some(code), _) => format!("exited with status {code}"),
         (None, Some(signal)) => format!("was killed by signal {signal}"),
-        (None, None) => "ended".into(),
+        (None, None) => "exited".into(),
     }
 }
 

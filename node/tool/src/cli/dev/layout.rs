@@ -5,13 +5,13 @@
 //! Invariants: a directory made for one shape of cluster is never reused for another.
 
 use crate::cli::exit::CliError;
-use messenger_node::auth;
-use messenger_node::config::{
+use messenger_base::auth;
+use messenger_base::config::{
     AccountsConfig, AuditConfig, AuthConfig, ClusterConfig, Config, ConsentConfig, LimitsConfig, LogConfig, MailConfig,
     MediaConfig, NodeConfig, PeerConfig, ProxiesConfig, PushConfig, RateLimitsConfig, Registration, TlsConfig,
     TracesConfig, WebConfig,
 };
-use messenger_node::files;
+use messenger_base::files;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use toml::{Table, Value};
@@ -268,19 +268,19 @@ impl Layout {
             .collect();
         format!(
             "{count} nodes are ready:\n{rows}\n\n{browser}\
-             Say something (through node 1):\n  \
+             Create a thread (through node 1):\n  \
              TOKEN=$({me} token alice --data {data})\n  \
              curl -sS {first}/v1/threads -H \"Authorization: Bearer $TOKEN\" -H 'Content-Type: application/json' \\\n    \
              -d '{{\"type\":\"1_TO_1\",\"participants\":[\"bob\"]}}'\n\n\
-             Make an account, and sign in:\n  \
+             Create an account and sign in:\n  \
              curl -sS {first}/v1/auth/register -H 'Content-Type: application/json' \\\n    \
              -d '{{\"username\":\"ann\",\"password\":\"correct horse battery\"}}'\n\n\
-             Or chat, each line in a terminal of its own, through different nodes:\n  \
+             Or chat, through different nodes, with each command in a separate terminal:\n  \
              {me} chat --data {data} --server {from_first} --as alice --with bob\n  \
              {me} chat --data {data} --server {from_last} --as bob --with alice\n\n\
-             See the cluster:\n  {me} cluster status --data {data} --admin http://{admin}\n  \
-             or http://{admin} in a browser; sign in with what is in {credential}\n\n\
-             Ctrl-C stops it; the data stays in {data}.",
+             Inspect the cluster:\n  {me} cluster status --data {data} --admin http://{admin}\n  \
+             or http://{admin} in a browser; sign in with the credential in {credential}\n\n\
+             Ctrl-C stops the cluster; the data stays in {data}.",
             count = self.nodes.len(),
             browser = browser(&first),
             credential = auth::dev_operator_paths(&self.root).1.display(),
@@ -331,12 +331,12 @@ fn with_new_sections(existing: &str, config: &Config) -> Option<String> {
 /// What a directory holds whose configuration files are for another cluster, and what to do.
 fn another_shape(existing: &str) -> String {
     let Ok(Config { cluster, .. }) = toml::from_str::<Config>(existing) else {
-        return "holds a configuration that can't be read; give another --data".into();
+        return "contains an unreadable configuration; use another --data directory".into();
     };
     let port = cluster.nodes.first().map_or(0, |peer| peer.client_addr.port());
     format!(
-        "holds a cluster of another shape: give --nodes {} --shards {} --base-port {port}, or another --data (or, if its \
-         node.toml was changed, change it back)",
+        "contains a cluster with different settings: use --nodes {} --shards {} --base-port {port}, or another \
+         --data directory (or revert any changes to its node.toml)",
         cluster.nodes.len(),
         cluster.shards
     )

@@ -12,7 +12,7 @@ mod mail;
 use super::exit::CliError;
 use children::{Children, addresses_are_free, ports_are_free};
 pub use layout::Layout;
-use messenger_node::config::{ConfigError, check_origin};
+use messenger_base::config::{ConfigError, check_origin};
 use messenger_proto::ids::BackupId;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -22,22 +22,22 @@ const READY_WITHIN: Duration = Duration::from_mins(1);
 /// How long a drain may take before the children are killed.
 const DRAIN_WITHIN: Duration = Duration::from_secs(20);
 
-/// Runs a local cluster on 127.0.0.1 until interrupted.
+/// Run a local cluster on 127.0.0.1 until interrupted
 #[derive(Debug, clap::Args)]
 #[command(
     after_help = "Examples:\n  messenger dev\n  messenger dev --nodes 5 --shards 64 --data /tmp/cluster --base-port 9000\n  messenger dev --origin http://localhost:3000\n  messenger dev --data /tmp/restored --base-port 9000 --restore /var/backups/messenger"
 )]
 pub struct DevArgs {
-    /// How many nodes: 1 to 9.
+    /// Number of nodes, 1 to 9
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=layout::NODES_MAX.cast_signed()))]
     nodes: u16,
-    /// How many shards; fixed once the cluster is made.
+    /// Number of shards; cannot be changed after the cluster is created
     #[arg(long, default_value_t = 16, value_parser = clap::value_parser!(u32).range(1..=4096))]
     shards: u32,
-    /// Where the cluster keeps everything.
+    /// Data directory of the cluster
     #[arg(long, env = "MESSENGER_HOME", default_value = ".messenger")]
     data: PathBuf,
-    /// Client port of the first node; peer ports are 100 above, admin ports 200 above.
+    /// Client port of the first node; peer ports are 100 higher and admin ports 200 higher
     #[arg(long, default_value_t = 7401, value_parser = clap::value_parser!(u16).range(1024..=65000))]
     base_port: u16,
     #[arg(
@@ -45,21 +45,21 @@ pub struct DevArgs {
         value_name = "URL",
         value_delimiter = ',',
         value_parser = origin,
-        help = "Let pages of this origin use the API from a browser; several, or a list with commas. Kept for later starts \
-                [default: http://localhost:5173]"
+        help = "Browser origin allowed to use the API; repeatable or comma-separated. Saved for later starts \
+             [default: http://localhost:5173]"
     )]
     origins: Vec<String>,
     #[arg(
         long,
         value_name = "PLACE",
-        help = "Keep photos and files there, as s3://BUCKET/PREFIX with credentials from AWS_* in the environment. Kept for later \
-                starts [default: a folder beside the nodes' data]"
+        help = "Location for photos and files, such as s3://BUCKET/PREFIX with credentials from the AWS_* \
+             environment variables. Saved for later starts [default: a directory next to the nodes' data]"
     )]
     media: Option<String>,
-    /// Begin with the newest backup of this place, when the cluster is made.
+    /// When creating the cluster, restore the newest backup from this location
     #[arg(long, value_name = "PLACE")]
     restore: Option<String>,
-    /// With another backup of it than the newest.
+    /// Restore this backup instead of the newest
     #[arg(long, value_name = "ID", requires = "restore")]
     backup: Option<BackupId>,
 }
@@ -108,7 +108,7 @@ pub async fn run(args: DevArgs) -> Result<(), CliError> {
     loop {
         tokio::select! {
             left = children.next_death(&layout) => if left == 0 {
-                return Err(CliError::Failed("every node has ended".into()));
+                return Err(CliError::Failed("all nodes have exited".into()));
             },
             () = interrupts.next() => break,
         }
@@ -121,7 +121,7 @@ pub async fn run(args: DevArgs) -> Result<(), CliError> {
 async fn finalize(layout: &Layout) -> Result<(), CliError> {
     let output = operate(layout, &["cluster", "finalize"])?.output().await?;
     if !output.status.success() {
-        say(&format!("the newest version is not in force yet: {}", String::from_utf8_lossy(&output.stderr).trim()));
+        say(&format!("the newest version is not active yet: {}", String::from_utf8_lossy(&output.stderr).trim()));
     }
     Ok(())
 }
@@ -149,7 +149,7 @@ async fn restore(layout: &Layout, place: &str, backup: Option<BackupId>) -> Resu
     }
     let status = command.status().await?;
     if !status.success() {
-        return Err(CliError::Failed(format!("{place} was not restored")));
+        return Err(CliError::Failed(format!("cannot restore from {place}")));
     }
     std::fs::write(done, asked)?;
     Ok(())
@@ -162,11 +162,11 @@ fn say(line: &str) {
 }
 
 async fn stop(children: &mut Children, interrupts: &mut Interrupts) {
-    say("stopping; once more to stop at once");
+    say("stopping; press Ctrl-C again to stop immediately");
     children.terminate();
     tokio::select! {
         () = children.all_ended() => {}
-        () = tokio::time::sleep(DRAIN_WITHIN) => say(&format!("killing what has not drained within {DRAIN_WITHIN:?}")),
+        () = tokio::time::sleep(DRAIN_WITHIN) => say(&format!("killing nodes not drained within {DRAIN_WITHIN:?}")),
         () = interrupts.next() => {}
     }
     children.kill().await;

@@ -1,0 +1,177 @@
+//! API keys, for operators.
+//!
+//! Owns: `/admin/keys`: listing, making and revoking them.
+//! Must not know: how a key is kept or verified.
+//! Invariants: a key is told once, to who made it.
+
+use super::accounts::body;
+use super::answer::{Problem, json, json_about};
+use super::auth::Named;
+use super::people::meant;
+use super::routes::Route;
+use super::{AdminContext, by_shard};
+use axum::Json;
+use axum::extract::rejection::JsonRejection;
+use axum::extract::{RawPathParams, State};
+use axum::http::Uri;
+use axum::response::Response;
+use axum::routing::{get, post};
+use messenger_base::api::error::{ApiError, FieldError};
+use messenger_base::api::time::Rfc3339;
+use messenger_base::auth::Role;
+use messenger_base::config::Network;
+use messenger_base::operator_api::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRevoked, ApiKeyRow, Hidden};
+use messenger_proto::api_key::{
+    API_KEY_NAME_MAX, API_KEY_NETWORKS_MAX, ApiKeyPlace, ApiKeysAnswer, ApiKeysQuery, KeyScope, ListedApiKey,
+};
+use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_service::use_cases::api_keys;
+use messenger_service::use_cases::api_keys::NewApiKey;
+use messenger_service::use_cases::profiles::tidy;
+use std::sync::Arc;
+
+pub(super) const ROUTES: &[Route] = &[
+    Route { path: "/admin/keys", methods: || get(list).post(create), role: Role::Full, recorded: true },
+    Route {
+        path: "/admin/keys/{user_id}/{device_id}/revoke",
+        methods: || post(revoke),
+        role: Role::Full,
+        recorded: true,
+    },
+];
+
+/// The longest that a key is good which is not so for ever: ten years.
+const SECONDS_MAX: u64 = 10 * 366 * 86_400;
+
+fn row(ListedApiKey { user, device, key }: ListedApiKey) -> ApiKeyRow {
+    ApiKeyRow {
+        user_id: user.to_string(),
+        device_id: device.to_string(),
+        name: key.name,
+        scopes: key.scopes.into_iter().map(|scope| scope.as_str().to_owned()).collect(),
+        networks: key.networks,
+        created_at: Rfc3339(key.created_at),
+        expires_at: key.expires_at.map(Rfc3339),
+        last_used_at: key.used_at.map(Rfc3339),
+    }
+}
+
+/// `GET /admin/keys`
+async fn list(State(context): State<Arc<AdminContext>>, uri: Uri) -> Result<Response, Problem> {
+    // No id has a slash.
+    let place = |text: &str| {
+        let (user, device) = text.split_once('/')?;
+        Some(ApiKeyPlace { user: user.parse().ok()?, device: device.parse().ok()? })
+    };
+    let ask = |after: Option<&str>, limit| {
+        let after = match after {
+            Some(text) => Some(place(text)?),
+            None => None,
+        };
+        Some(ApiKeysQuery { user: None, after, limit })
+    };
+    let read = |page: ApiKeysAnswer| {
+        let next = page.next.map(|place| format!("{}/{}", place.user, place.device));
+        (page.keys.into_iter().map(row).collect(), next)
+    };
+    let (keys, next_cursor) = by_shard::page(&context, &uri, ask, read).await?;
+    json(&ApiKeyList { keys, next_cursor })
+}
+
+/// What is to be made, but for whom.
+fn read(asked: ApiKeyRequest, user: Option<UserId>, now: Millis) -> Result<NewApiKey, ApiError> {
+    let ApiKeyRequest { name, scopes, networks, seconds, .. } = asked;
+    let mut errors = Vec::new();
+    if user.is_none() {
+        errors.push(FieldError::new("user", "must be a username or a user id"));
+    }
+    let name = name.and_then(|name| tidy(&name));
+    if name.as_ref().is_some_and(|name| name.len() > API_KEY_NAME_MAX) {
+        errors.push(FieldError::new("name", "must be at most 128 bytes"));
+    }
+    let known: Vec<KeyScope> =
+        KeyScope::ALL.iter().copied().filter(|known| scopes.iter().any(|scope| scope == known.as_str())).collect();
+    if scopes.is_empty() || scopes.iter().any(|scope| KeyScope::parse(scope).is_none()) {
+        errors.push(FieldError::new("scopes", "must be one or more of chat.read, chat.write, act"));
+    }
+    let parsed: Result<Vec<Network>, _> = networks.iter().map(|network| network.parse()).collect();
+    if parsed.is_err() || networks.len() > API_KEY_NETWORKS_MAX {
+        errors.push(FieldError::new(
+            "networks",
+            "must be up to 32 addresses or networks, such as 10.0.0.7 or 10.0.0.0/8",
+        ));
+    }
+    if seconds.is_some_and(|seconds| !(1..=SECONDS_MAX).contains(&seconds)) {
+        errors.push(FieldError::new("seconds", "must be 1 to 316,224,000 (ten years)"));
+    }
+    match (user, parsed) {
+        (Some(user), Ok(networks)) if errors.is_empty() => {
+            let expires_at = seconds.map(|seconds| Millis(now.0.saturating_add(seconds * 1_000)));
+            Ok(NewApiKey { user, name, scopes: known, networks, expires_at })
+        }
+        _ => Err(ApiError::fields(errors)),
+    }
+}
+
+/// `POST /admin/keys`
+async fn create(
+    State(context): State<Arc<AdminContext>>,
+    _: Named,
+    request: Result<Json<ApiKeyRequest>, JsonRejection>,
+) -> Result<Response, Problem> {
+    let asked = body(request)?;
+    let user = match &asked.user_id {
+        Some(id) => id.parse().ok(),
+        None => meant(&context, &asked.user).await?,
+    };
+    let new = read(asked, user, context.now())?;
+    let key = api_keys::create(&context.router, new, AdminContext::deadline()).await?;
+    let (user_id, device_id) = (key.user.to_string(), key.device.to_string());
+    json_about(&key.user, &ApiKeyMade { user_id, device_id, key: Hidden(key.text()) })
+}
+
+/// `POST /admin/keys/{user_id}/{device_id}/revoke`
+async fn revoke(
+    State(context): State<Arc<AdminContext>>,
+    _: Named,
+    params: RawPathParams,
+) -> Result<Response, Problem> {
+    let part = |name: &str| params.iter().find(|(param, _)| *param == name).map_or("", |(_, text)| text);
+    let user: UserId = part("user_id").parse().map_err(|_| ApiError::field("user_id", "must be a user id"))?;
+    let device: DeviceId =
+        part("device_id").parse().map_err(|_| ApiError::field("device_id", "must be a device id"))?;
+    let (ways, key) = ((&context.router, &context.revocations), (user.clone(), device.clone()));
+    api_keys::revoke(ways, None, key, AdminContext::deadline()).await?;
+    json(&ApiKeyRevoked { user_id: user.to_string(), device_id: device.to_string() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_that_is_wrong_with_a_key_is_named() {
+        let texts = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect::<Vec<_>>();
+        let wrong = ApiKeyRequest {
+            user: "no user".into(),
+            user_id: None,
+            name: Some("x".repeat(129)),
+            scopes: texts(&["chat.read", "everything"]),
+            networks: texts(&["10.0.0.0/33"]),
+            seconds: Some(0),
+        };
+        let problem = read(wrong, None, Millis(0)).unwrap_err();
+        for field in ["user", "name", "scopes", "networks", "seconds"] {
+            assert!(format!("{problem:?}").contains(&format!("{field:?}")), "{field} in {problem:?}");
+        }
+        let scopes = texts(&["act", "chat.read"]);
+        let (bot, right) =
+            (UserId::new("bot").ok(), ApiKeyRequest { scopes, seconds: Some(1), ..ApiKeyRequest::default() });
+        let key = read(right.clone(), bot.clone(), Millis(5)).unwrap();
+        assert_eq!((key.scopes, key.expires_at), (vec![KeyScope::Read, KeyScope::Act], Some(Millis(1_005))));
+        assert!(
+            read(ApiKeyRequest { scopes: Vec::new(), ..right }, bot, Millis(0)).is_err(),
+            "a key that may do nothing"
+        );
+    }
+}

@@ -1,0 +1,123 @@
+//! Audit log of all nodes, as operators query it.
+//!
+//! Owns: `GET /admin/audit`: its filters, and one page of what all nodes answer.
+//! Must not know: how records are kept, what is in one.
+//! Invariants: a node that does not answer is named, and what it has comes on a later page if it answers then: the cursor
+//! holds how far each node was seen. A cursor belongs to the filters it was made with.
+
+use super::AdminContext;
+use super::answer::{Asked, Problem, cursor, json};
+use super::people::meant;
+use super::routes::Route;
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::Response;
+use axum::routing::get;
+use messenger_base::api::error::ApiError;
+use messenger_base::auth::Role;
+use messenger_base::operator_api::{AuditEnd, AuditRecords};
+use messenger_proto::audit::{AuditPage, AuditPart, AuditQuery};
+use messenger_proto::ids::{Millis, NodeId, UserId};
+use messenger_proto::rpc::NodeCall;
+use messenger_proto::wire::Wire;
+use messenger_service::audit::{Position, merge};
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use xxhash_rust::xxh3::xxh3_64;
+
+pub(super) const ROUTES: &[Route] =
+    &[Route { path: "/admin/audit", methods: || get(page), role: Role::Full, recorded: true }];
+
+/// What is taken of an address at most: any fits.
+const ADDRESS_MAX: usize = 64;
+/// What is taken of a user's id or name at most, likewise.
+const USER_MAX: usize = 256;
+
+/// Nodes' clocks differ by less, in ms: a list shows what any of them recorded before it was begun.
+const CLOCKS_DIFFER: u64 = 1_000;
+
+fn end(node: NodeId, part: &AuditPart) -> AuditEnd {
+    let log = if part.refused { "refused" } else { "writes" };
+    AuditEnd { node: node.0, log: log.to_owned(), n: part.head, chain: part.chain.clone() }
+}
+
+/// Where a page begins: which filters it is of, and how far each node was seen.
+#[derive(Serialize, Deserialize)]
+struct Place {
+    of: u64,
+    /// Records from this time on are not listed: each page of a list leaves a record itself.
+    until: u64,
+    seen: BTreeMap<u64, [u64; 2]>,
+}
+
+fn short(max: usize) -> impl FnOnce(&str) -> Option<String> {
+    move |text: &str| (text.len() <= max).then(|| text.to_owned())
+}
+
+/// Whose records are wanted. An id is enough where nobody can say whose name it is: the log is there to be read then, too.
+async fn whose(context: &AdminContext, text: &str) -> Result<UserId, Problem> {
+    match (meant(context, text).await, text.parse().ok()) {
+        (Ok(Some(user)), _) | (_, Some(user)) => Ok(user),
+        (Err(problem), None) => Err(problem),
+        (Ok(None), None) => {
+            Err(ApiError::field("user", "must be a user id, or the username or email address of an account").into())
+        }
+    }
+}
+
+/// All filters but the user.
+fn query(asked: &mut Asked) -> AuditQuery {
+    AuditQuery {
+        since: asked.time("since").unwrap_or_default(),
+        until: asked.time("until").unwrap_or(Millis(u64::MAX)),
+        user: None,
+        device: asked.id("device"),
+        thread: asked.id("thread_id"),
+        message: asked.id("message_id"),
+        address: asked.take("address", "must be a single address", short(ADDRESS_MAX)),
+        status: asked.take("status", "must be a single status", |text| text.parse().ok()),
+        trace: asked.take("trace_id", "must be a single trace id", short(32)),
+        writes_after: 0,
+        refused_after: 0,
+        limit: 0,
+    }
+}
+
+/// `GET /admin/audit`
+pub(super) async fn page(State(context): State<Arc<AdminContext>>, uri: Uri) -> Result<Response, Problem> {
+    let mut asked = Asked::of(&uri)?;
+    let mut query = query(&mut asked);
+    let user = asked.take("user", "must be a single user", short(USER_MAX));
+    let limit = asked.page_size();
+    let place: Option<Place> = asked.cursor();
+    asked.finish()?;
+    if let Some(user) = user {
+        query.user = Some(whose(&context, &user).await?);
+    }
+    let of = xxh3_64(&query.to_wire());
+    if place.as_ref().is_some_and(|place| place.of != of) {
+        return Err(ApiError::field("cursor", "was issued for different filters").into());
+    }
+    let begun = context.now().0.saturating_add(CLOCKS_DIFFER);
+    let until = place.as_ref().map_or(begun, |place| place.until).min(query.until.0);
+    let query = AuditQuery { until: Millis(until), ..query };
+    let seen: Position = place.into_iter().flat_map(|place| place.seen).map(|(node, at)| (NodeId(node), at)).collect();
+    let ask = |node: NodeId| {
+        let [writes_after, refused_after] = seen.get(&node).copied().unwrap_or_default();
+        NodeCall::Audit(AuditQuery { writes_after, refused_after, limit, ..query.clone() })
+    };
+    let (pages, silent) = context.ask_all::<AuditPage>(ask).await;
+    let parts: Vec<_> =
+        pages.into_iter().flat_map(|(node, page)| page.parts.into_iter().map(move |part| (node, part))).collect();
+    let ends = parts.iter().map(|(node, part)| end(*node, part)).collect();
+    let (records, seen, more) = merge(parts, seen, limit as usize);
+    let place = Place { of, until, seen: seen.into_iter().map(|(node, at)| (node.0, at)).collect() };
+    json(&AuditRecords {
+        records: records.into_iter().filter_map(|(.., line)| RawValue::from_string(line.json).ok()).collect(),
+        next_cursor: more.then(|| cursor(&place)),
+        unanswered: silent.into_iter().map(|node| node.0).collect(),
+        ends,
+    })
+}

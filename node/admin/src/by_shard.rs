@@ -1,0 +1,42 @@
+//! Lists whose rows lie in all shards.
+//!
+//! Owns: one page of such a list, which goes through the shards one after the other, and where the next one begins.
+//! Must not know: what is listed.
+
+use super::AdminContext;
+use super::answer::{Asked, Problem, cursor};
+use axum::http::Uri;
+use messenger_base::api::error::ApiError;
+use messenger_proto::ids::ShardId;
+use messenger_proto::request::ShardQuery;
+
+/// The rows of a page, and the cursor of the next one unless it is the last. `ask` makes a shard's question of the row that was
+/// seen last, as `read` named it, and of how many are wanted; it makes none of what names no row.
+pub(super) async fn page<Q: ShardQuery, Row>(
+    context: &AdminContext,
+    uri: &Uri,
+    ask: impl Fn(Option<&str>, u32) -> Option<Q>,
+    read: impl Fn(Q::Answer) -> (Vec<Row>, Option<String>),
+) -> Result<(Vec<Row>, Option<String>), Problem> {
+    let mut asked = Asked::of(uri)?;
+    let limit = asked.page_size();
+    let seen: Option<(u32, Option<String>)> = asked.cursor();
+    asked.finish()?;
+    let (mut shard, mut after) = seen.unwrap_or_default();
+    let shards = context.record.borrow().shards.len();
+    let mut rows = Vec::new();
+    while (shard as usize) < shards && rows.len() < limit as usize {
+        let query = ask(after.as_deref(), limit - rows.len() as u32);
+        let query = query.ok_or_else(|| ApiError::field("cursor", "is not a valid cursor for this list"))?;
+        let answers = context.router.ask_each(vec![(ShardId(shard), query)], AdminContext::deadline()).await;
+        let Some(answer) = answers.into_iter().next().transpose()? else { break };
+        let (found, next) = read(answer);
+        rows.extend(found);
+        after = next;
+        if after.is_none() {
+            shard += 1;
+        }
+    }
+    let more = (shard as usize) < shards;
+    Ok((rows, more.then(|| cursor(&(shard, after)))))
+}

@@ -1,0 +1,113 @@
+//! Lookup of people by what operators call them.
+//!
+//! Owns: `GET /admin/people`: whom a username, an email address or a user id means, and what some users are called.
+//! Must not know: what is then done about them.
+//! Invariants: nobody is taken for somebody else by calling itself as that one's id: a name means the user whom the cluster knows by
+//! that id, and else the account that is called so.
+
+use super::AdminContext;
+use super::answer::{Asked, Problem, json};
+use super::routes::Route;
+use super::users::{is_known, state_of};
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::Response;
+use axum::routing::get;
+use messenger_base::api::error::ApiError;
+use messenger_base::auth::Role;
+use messenger_base::operator_api::{People, PersonRow};
+use messenger_proto::accounts::{AccountAnswer, AccountQuery};
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::UserId;
+use messenger_proto::limits::PROFILES_MAX;
+use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
+use messenger_service::use_cases::accounts::Login;
+use std::sync::Arc;
+
+pub(super) const ROUTES: &[Route] =
+    &[Route { path: "/admin/people", methods: || get(people), role: Role::Full, recorded: true }];
+
+/// Bytes of a name at most: an email address fits.
+const NAME_MAX: usize = 1_024;
+
+/// All whom a name may mean, the one it does mean first.
+async fn candidates(context: &AdminContext, name: &str) -> Result<Vec<UserId>, Problem> {
+    let mut found = Vec::new();
+    if let Ok(id) = name.trim().parse::<UserId>() {
+        let suspended = state_of(context, &id).await?;
+        if suspended.since.is_some() || !suspended.devices.is_empty() || is_known(context, &id).await? {
+            found.push(id);
+        }
+    }
+    // Nodes of the release before know of no accounts.
+    if let (Ok(accounts), Ok(login)) = (context.accounts(), Login::new(name))
+        && context.router.version() >= Version::SEVEN
+    {
+        found.extend(accounts.user_of(&login).await?.filter(|user| !found.contains(user)));
+    }
+    Ok(found)
+}
+
+/// Who is meant; where nobody is known, perhaps the user who is to have the id.
+pub(super) async fn meant(context: &AdminContext, name: &str) -> Result<Option<UserId>, Problem> {
+    Ok(candidates(context, name).await?.into_iter().next().or_else(|| name.trim().parse().ok()))
+}
+
+fn row(user: &UserId, known: &AccountAnswer) -> PersonRow {
+    let AccountAnswer { account, profile, .. } = known;
+    let username = profile.as_ref().and_then(|profile| profile.username.as_ref());
+    PersonRow {
+        user_id: user.to_string(),
+        username: username.map(|name| name.text.clone()),
+        email: account.as_ref().and_then(|account| account.email.clone()),
+        has_account: account.is_some(),
+    }
+}
+
+/// What some users are called, each as far as its shard answers.
+async fn rows(context: &AdminContext, users: &[UserId]) -> Vec<Result<PersonRow, Refusal>> {
+    if context.router.version() < Version::SEVEN {
+        return users.iter().map(|user| Ok(PersonRow { user_id: user.to_string(), ..PersonRow::default() })).collect();
+    }
+    let query = |user: &UserId| (context.router.shard_of(Slot::of_user(user)), AccountQuery { user: user.clone() });
+    let answers = context.router.ask_each(users.iter().map(query).collect(), AdminContext::deadline()).await;
+    users.iter().zip(answers).map(|(user, answer)| Ok(row(user, &answer?))).collect()
+}
+
+fn ids(text: &str) -> Option<Vec<UserId>> {
+    let ids: Vec<UserId> = text.split(',').map(str::parse).collect::<Result<_, _>>().ok()?;
+    (ids.len() <= PROFILES_MAX).then_some(ids)
+}
+
+/// `GET /admin/people`
+async fn people(State(context): State<Arc<AdminContext>>, uri: Uri) -> Result<Response, Problem> {
+    let mut asked = Asked::of(&uri)?;
+    let short = |text: &str| (text.len() <= NAME_MAX).then(|| text.to_owned());
+    let name = asked.take("name", "must be a single username, email address or user id", short);
+    let ids = asked.take("ids", "must be up to 100 user ids, separated by commas", ids);
+    asked.finish()?;
+    let people = match (name, ids) {
+        // One who is left out would be taken for nobody.
+        (Some(name), None) => {
+            rows(&context, &candidates(&context, &name).await?).await.into_iter().collect::<Result<_, _>>()?
+        }
+        (None, Some(ids)) => rows(&context, &ids).await.into_iter().flatten().collect(),
+        _ => return Err(ApiError::field("name", "is required unless ids is given").into()),
+    };
+    json(&People { people, has_accounts: context.accounts.is_some() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_hundred_ids_are_taken_at_a_time() {
+        assert_eq!(ids("ann,ben").map(|ids| ids.len()), Some(2));
+        assert!(ids(&vec!["x"; PROFILES_MAX].join(",")).is_some());
+        for wrong in ["", "ann,", "a b", &vec!["x"; PROFILES_MAX + 1].join(",")] {
+            assert!(ids(wrong).is_none(), "{wrong}");
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! Restore of a backup into a new cluster.
+//!
+//! Owns: having a cluster that waits for a backup make its shards, handing rows to them, and having the nodes serve in the end.
+//! Must not know: where backups are kept, what becomes of a row.
+//! Invariants: rows go through the shards' logs, so that what was answered is on disk at a majority and whoever dies is
+//! replaced; all that is asked here may be asked again; nodes serve only when every shard says that it has all.
+
+use super::AdminContext;
+use super::answer::{Asked, Problem, json};
+use super::auth::Named;
+use super::moves::shard_of;
+use super::routes::Route;
+use axum::body::Bytes;
+use axum::extract::{DefaultBodyLimit, RawPathParams, State};
+use axum::http::Uri;
+use axum::response::Response;
+use axum::routing::{get, post};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use messenger_base::api::error::ApiError;
+use messenger_base::auth::Role;
+use messenger_base::operator_api::{RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{BackupId, CommandId, Millis, ShardId};
+use messenger_proto::meta::{BeginRestore, ClusterState, EndRestore, MetaCommand};
+use messenger_proto::request::CommandHeader;
+use messenger_proto::restore::{LoadRows, Loaded, Whole};
+use messenger_proto::slot::{Slot, SlotMap};
+use messenger_proto::version::Versions;
+use messenger_router::placement;
+use std::sync::Arc;
+
+pub(super) const ROUTES: &[Route] = &[
+    Route { path: "/admin/restore", methods: || get(known).post(begin), role: Role::Full, recorded: true },
+    Route { path: "/admin/restore/end", methods: || post(end), role: Role::Full, recorded: true },
+    // What lies between a beginning and an end that are recorded: one request for each chunk.
+    Route {
+        path: "/admin/restore/shards/{shard_id}",
+        methods: || post(rows).layer(DefaultBodyLimit::max(ROWS_MAX)),
+        role: Role::Full,
+        recorded: false,
+    },
+];
+
+/// Bytes of rows that come at once at most: what a chunk can have.
+const ROWS_MAX: usize = 4 << 20;
+/// Shards that are asked at once whether they have all.
+const ASKED: usize = 16;
+/// So far may the clock here be behind the one that a backup was made by.
+const BEHIND_MS: u64 = 60_000;
+
+fn conflict(why: String) -> Problem {
+    ApiError::new(ErrorCode::Conflict, why).into()
+}
+
+/// The record; a cluster that is being made will have one shortly.
+async fn record(context: &AdminContext) -> Result<ClusterState, Problem> {
+    context.meta.record(AdminContext::deadline()).await.map_err(|refusal| match refusal.code {
+        ErrorCode::NotFound => ApiError::new(ErrorCode::Unavailable, "The cluster is still bootstrapping.").into(),
+        _ => refusal.into(),
+    })
+}
+
+/// `GET /admin/restore`
+pub(super) async fn known(State(context): State<Arc<AdminContext>>) -> Result<Response, Problem> {
+    let record = record(&context).await?;
+    let backup = record.restore.and_then(|restore| restore.backup).or(record.restored);
+    json(&RestoreKnown { backup_id: backup.map(|backup| backup.to_string()) })
+}
+
+/// `POST /admin/restore`
+pub(super) async fn begin(
+    State(context): State<Arc<AdminContext>>,
+    _: Named,
+    body: Bytes,
+) -> Result<Response, Problem> {
+    let malformed =
+        |error| ApiError::new(ErrorCode::InvalidRequest, format!("The body is not a valid restore request: {error}"));
+    let asked: RestoreRequest = serde_json::from_slice(&body).map_err(malformed)?;
+    let backup: BackupId = asked.backup_id.parse().map_err(|_| ApiError::field("backup_id", "must be a backup id"))?;
+    let secret = STANDARD.decode(&asked.secret.0).map_err(|_| ApiError::field("secret", "must be base64"))?;
+    if context.now().0.saturating_add(BEHIND_MS) < asked.made_at.0.0 {
+        return Err(conflict(
+            "the backup's timestamp is in the future according to this node's clock: correct the clocks first".into(),
+        ));
+    }
+    let record = record(&context).await?;
+    if record.restored == Some(backup) {
+        return begun(backup, &record);
+    }
+    let readable = Versions::SPOKEN.oldest.0..=record.version.0;
+    if !readable.contains(&asked.store_format) {
+        return Err(conflict(format!(
+            "the backup has data version {}, but this cluster reads {} to {}: create the cluster with the release that \
+             made the backup, then upgrade",
+            asked.store_format,
+            readable.start(),
+            readable.end()
+        )));
+    }
+    let placed = placement::first(&record.nodes, asked.shards, record.wished);
+    let (shards, replication) = placed.map_err(|error| conflict(error.to_string()))?;
+    let begin = BeginRestore { backup, secret: secret.into(), shards, replication };
+    context.meta.decide(MetaCommand::BeginRestore(begin), AdminContext::deadline()).await?;
+    begun(backup, &record)
+}
+
+fn begun(backup: BackupId, record: &ClusterState) -> Result<Response, Problem> {
+    let (backup_id, restored) = (backup.to_string(), record.restored == Some(backup));
+    json(&RestoreBegun { backup_id, nodes: record.nodes.len(), restored })
+}
+
+/// What a query string says of rows.
+struct Sent {
+    backup: BackupId,
+    made_at: Millis,
+    after: u64,
+    whole: Option<Whole>,
+}
+
+fn sent(uri: &Uri) -> Result<Sent, Problem> {
+    let mut asked = Asked::of(uri)?;
+    let (backup, made_at, after) = (asked.id("backup"), asked.time("made_at"), asked.id("after"));
+    let whole = asked.id("rows").zip(asked.id("digest")).map(|(rows, digest)| Whole { rows, digest });
+    asked.finish()?;
+    let missing = || ApiError::new(ErrorCode::InvalidRequest, "The backup id is missing.");
+    Ok(Sent {
+        backup: backup.ok_or_else(missing)?,
+        made_at: made_at.ok_or_else(missing)?,
+        after: after.unwrap_or(0),
+        whole,
+    })
+}
+
+async fn load(context: &AdminContext, shard: ShardId, load: LoadRows) -> Result<Loaded, Problem> {
+    let shards = context.record.borrow().shards.len() as u32;
+    let Some(map) = SlotMap::new(shards) else {
+        return Err(ApiError::new(ErrorCode::Unavailable, "This node has not received the shard map yet.").into());
+    };
+    let slots = map.slots_of(shard);
+    if slots.is_empty() {
+        return Err(conflict(format!("there is no shard {shard}")));
+    }
+    let header = CommandHeader { id: CommandId(rand::random()), ..CommandHeader::INTERNAL };
+    let slot = Slot::from_low_bits(slots.start);
+    Ok(context.router.run_at(slot, header, load, AdminContext::deadline()).await?.body)
+}
+
+/// `POST /admin/restore/shards/{shard_id}`; the body is rows.
+pub(super) async fn rows(
+    State(context): State<Arc<AdminContext>>,
+    _: Named,
+    uri: Uri,
+    params: RawPathParams,
+    body: Bytes,
+) -> Result<Response, Problem> {
+    let (shard, Sent { backup, made_at, after, whole }) = (shard_of(&params)?, sent(&uri)?);
+    let takes = |record: &ClusterState| record.restore.as_ref().is_some_and(|restore| restore.backup == Some(backup));
+    // This node may not have heard yet.
+    let known = takes(&context.record.borrow());
+    if !known && !takes(&record(&context).await?) {
+        return Err(conflict(format!("the cluster is not restoring backup {backup}")));
+    }
+    let Loaded { rows, whole } =
+        load(&context, shard, LoadRows { backup, made_at, after, rows: body, whole, settled: false }).await?;
+    json(&RowsTaken { rows, whole })
+}
+
+/// `POST /admin/restore/end`
+pub(super) async fn end(State(context): State<Arc<AdminContext>>, _: Named, uri: Uri) -> Result<Response, Problem> {
+    let Sent { backup, made_at, .. } = sent(&uri)?;
+    let record = record(&context).await?;
+    if record.restore.is_some() {
+        let ask = |shard: ShardId| {
+            let context = Arc::clone(&context);
+            let nothing = LoadRows { backup, made_at, after: 0, rows: Bytes::new(), whole: None, settled: true };
+            async move {
+                let loaded = load(&context, shard, nothing).await?;
+                if loaded.whole {
+                    Ok(())
+                } else {
+                    Err(conflict(format!("shard {shard} has not received all rows yet")))
+                }
+            }
+        };
+        let shards: Vec<ShardId> = record.shards.iter().map(|placed| placed.shard).collect();
+        stream::iter(shards).map(ask).buffer_unordered(ASKED).try_collect::<()>().await?;
+        context.meta.decide(MetaCommand::EndRestore(EndRestore { backup }), AdminContext::deadline()).await?;
+    }
+    begun(backup, &record)
+}

@@ -1,0 +1,87 @@
+//! The table of operators' routes, and the router made of it.
+//!
+//! Owns: gathering what each feature says of its paths; what stands before a handler.
+//! Must not know: what a route does.
+//! Invariants: nobody reaches a handler whose credential does not have the route's role.
+
+use super::auth::{admit, recognise};
+use super::console::OverviewCache;
+use super::recorded::record;
+use super::{
+    AdminContext, AdminState, accounts, api_keys, apps, audit, backup, console, jobs, leaving, moves, nodes, people,
+    reports, restore, rows, senders, users,
+};
+use axum::Router;
+use axum::extract::FromRef;
+use axum::middleware::from_fn_with_state;
+use axum::routing::MethodRouter;
+use messenger_base::auth::Role;
+use std::sync::Arc;
+
+/// A path, and what its methods have in common.
+pub(super) struct Route {
+    pub(super) path: &'static str,
+    pub(super) methods: fn() -> MethodRouter<Shared>,
+    /// Who may.
+    pub(super) role: Role,
+    /// Whether the audit log has its requests.
+    pub(super) recorded: bool,
+}
+
+/// What handlers are given parts of.
+#[derive(Clone)]
+pub(super) struct Shared {
+    pub(super) state: AdminState,
+    pub(super) cache: Arc<OverviewCache>,
+}
+
+impl FromRef<Shared> for AdminState {
+    fn from_ref(shared: &Shared) -> Self {
+        shared.state.clone()
+    }
+}
+
+impl FromRef<Shared> for Arc<AdminContext> {
+    fn from_ref(shared: &Shared) -> Self {
+        Arc::clone(&shared.state.context)
+    }
+}
+
+impl FromRef<Shared> for Arc<OverviewCache> {
+    fn from_ref(shared: &Shared) -> Self {
+        Arc::clone(&shared.cache)
+    }
+}
+
+/// Every feature's routes.
+const FEATURES: [&[Route]; 17] = [
+    super::ROUTES,
+    console::ROUTES,
+    audit::ROUTES,
+    senders::ROUTES,
+    reports::ROUTES,
+    jobs::ROUTES,
+    users::ROUTES,
+    accounts::ROUTES,
+    people::ROUTES,
+    api_keys::ROUTES,
+    apps::ROUTES,
+    nodes::ROUTES,
+    leaving::ROUTES,
+    moves::ROUTES,
+    rows::ROUTES,
+    backup::ROUTES,
+    restore::ROUTES,
+];
+
+/// The routes that take a credential.
+pub(super) fn guarded(shared: &Shared) -> Router<Shared> {
+    let add = |router: Router<Shared>, Route { path, methods, role, recorded }: &'static Route| {
+        let methods = methods().layer(from_fn_with_state(*role, admit));
+        let context = Arc::clone(&shared.state.context);
+        let methods = if *recorded { methods.layer(from_fn_with_state((context, *path), record)) } else { methods };
+        router.route(path, methods)
+    };
+    let routes = FEATURES.into_iter().flatten().fold(Router::new(), add);
+    routes.route_layer(from_fn_with_state(shared.state.auth.clone(), recognise))
+}

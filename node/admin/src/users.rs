@@ -1,0 +1,170 @@
+//! Suspension of users and devices, and deletion of users, by operators.
+//!
+//! Owns: `GET /admin/users/{id}`; suspending and lifting that, of a user or of one device; deleting a user.
+//! Must not know: what follows from it in sockets and requests; they ask, or hear of it by the user's stream.
+//! Invariants: a change is answered once it is committed and every node that can be reached asks anew; who changes something
+//! says who it is (see [`super::auth`]).
+
+use super::AdminContext;
+use super::accounts::body;
+use super::answer::{Problem, json_about};
+use super::auth::Named;
+use super::routes::Route;
+use axum::Json;
+use axum::extract::rejection::JsonRejection;
+use axum::extract::{RawPathParams, State};
+use axum::response::Response;
+use axum::routing::{get, post};
+use messenger_base::api::error::ApiError;
+use messenger_base::api::time::Rfc3339;
+use messenger_base::auth::Role;
+use messenger_base::operator_api::{DeletionRequest, SuspendedDevice, UserDeleted, UserState};
+use messenger_proto::accounts::AccountQuery;
+use messenger_proto::asset::AssetRoomQuery;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_proto::keys::DevicesQuery;
+use messenger_proto::leaving::LeftMessages;
+use messenger_proto::moderation::{SuspensionQuery, SuspensionState};
+use messenger_proto::query::UserThreadsQuery;
+use messenger_proto::version::Version;
+use messenger_service::use_cases::{api_keys, deletion, users};
+use std::str::FromStr;
+use std::sync::Arc;
+
+pub(super) const ROUTES: &[Route] = &[
+    Route { path: "/admin/users/{user_id}", methods: || get(show), role: Role::Full, recorded: true },
+    Route { path: "/admin/users/{user_id}/suspend", methods: || post(suspend), role: Role::Full, recorded: true },
+    Route { path: "/admin/users/{user_id}/unsuspend", methods: || post(unsuspend), role: Role::Full, recorded: true },
+    Route { path: "/admin/users/{user_id}/delete", methods: || post(delete_named), role: Role::Full, recorded: true },
+    Route {
+        path: "/admin/users/{user_id}/devices/{device_id}/suspend",
+        methods: || post(suspend),
+        role: Role::Full,
+        recorded: true,
+    },
+    Route {
+        path: "/admin/users/{user_id}/devices/{device_id}/unsuspend",
+        methods: || post(unsuspend),
+        role: Role::Full,
+        recorded: true,
+    },
+];
+
+async fn view(context: &AdminContext, user: &UserId) -> Result<Response, Problem> {
+    let (state, known) = (state_of(context, user).await?, is_known(context, user).await?);
+    let devices =
+        state.devices.iter().map(|it| SuspendedDevice { device_id: it.device.to_string(), since: Rfc3339(it.since) });
+    let files_bytes = match context.files_bytes_max {
+        // Older nodes know of none.
+        Some(_) if context.router.version() >= Version::SEVEN => {
+            Some(context.router.ask(AssetRoomQuery { user: user.clone() }, AdminContext::deadline()).await?.bytes)
+        }
+        _ => None,
+    };
+    json_about(
+        user,
+        &UserState {
+            user_id: user.to_string(),
+            known,
+            suspended: state.since.is_some(),
+            since: state.since.map(Rfc3339),
+            devices: devices.collect(),
+            files_bytes,
+            files_bytes_max: context.files_bytes_max,
+        },
+    )
+}
+
+pub(super) fn param<T: FromStr>(params: &RawPathParams, name: &str) -> Result<Option<T>, Problem> {
+    let text = params.iter().find(|(param, _)| *param == name).map(|(_, text)| text);
+    let read = text.map(str::parse).transpose();
+    read.map_err(|_| ApiError::field(name, "must be an id").into())
+}
+
+fn user_of(params: &RawPathParams) -> Result<UserId, Problem> {
+    param(params, "user_id")?.ok_or_else(|| ApiError::internal("the route has no user id").into())
+}
+
+/// `GET /admin/users/{id}`
+pub(super) async fn show(State(context): State<Arc<AdminContext>>, params: RawPathParams) -> Result<Response, Problem> {
+    let user = user_of(&params)?;
+    view(&context, &user).await
+}
+
+pub(super) async fn state_of(context: &AdminContext, user: &UserId) -> Result<SuspensionState, Problem> {
+    Ok(context.router.ask(SuspensionQuery { user: user.clone() }, AdminContext::deadline()).await?)
+}
+
+/// Users are there by being named, so any may be asked about; that nobody heard of one most likely is a slip.
+pub(super) async fn is_known(context: &AdminContext, user: &UserId) -> Result<bool, Problem> {
+    let deadline = AdminContext::deadline();
+    // Older nodes know of neither.
+    if context.router.version() >= Version::SEVEN {
+        let known = context.router.ask(AccountQuery { user: user.clone() }, deadline).await?;
+        let has_keys = async || api_keys::of_user(&context.router, user, deadline).await.map(|keys| !keys.is_empty());
+        if known.account.is_some() || known.profile.is_some() || has_keys().await? {
+            return Ok(true);
+        }
+    }
+    // All that it ever left, too.
+    let threads = UserThreadsQuery { user: user.clone(), left_since: Some(Millis(0)), accepted: false };
+    let threads = context.router.ask(threads, deadline).await?;
+    if !(threads.threads.is_empty() && threads.left.is_empty()) {
+        return Ok(true);
+    }
+    Ok(!context.router.ask(DevicesQuery { user: user.clone() }, deadline).await?.devices.is_empty())
+}
+
+/// `POST /admin/users/{id}/suspend`, and of a device.
+pub(super) async fn suspend(
+    State(context): State<Arc<AdminContext>>,
+    _: Named,
+    params: RawPathParams,
+) -> Result<Response, Problem> {
+    switch(&context, &params, true).await
+}
+
+/// `POST /admin/users/{id}/unsuspend`, and of a device.
+pub(super) async fn unsuspend(
+    State(context): State<Arc<AdminContext>>,
+    _: Named,
+    params: RawPathParams,
+) -> Result<Response, Problem> {
+    switch(&context, &params, false).await
+}
+
+async fn switch(context: &AdminContext, params: &RawPathParams, suspended: bool) -> Result<Response, Problem> {
+    let device: Option<DeviceId> = param(params, "device_id")?;
+    let user = user_of(params)?;
+    let (router, deadline) = (&context.router, AdminContext::deadline());
+    users::suspend(router, &context.revocations, &user, device, suspended, deadline).await?;
+    view(context, &user).await
+}
+
+/// `POST /admin/users/{id}/delete`
+async fn delete_named(
+    State(context): State<Arc<AdminContext>>,
+    _: Named,
+    params: RawPathParams,
+    request: Result<Json<DeletionRequest>, JsonRejection>,
+) -> Result<Response, Problem> {
+    let (user, asked) = (user_of(&params)?, body(request)?);
+    // A slip would keep the id from whoever is to have it.
+    if !is_known(&context, &user).await? {
+        return Err(ApiError::new(ErrorCode::NotFound, "The cluster has no threads or devices for this user.").into());
+    }
+    delete(&context, &user, &asked).await
+}
+
+/// Deletes a user, and says who it was.
+pub(super) async fn delete(
+    context: &AdminContext,
+    user: &UserId,
+    asked: &DeletionRequest,
+) -> Result<Response, Problem> {
+    let messages = if asked.erase_messages { LeftMessages::Erase } else { LeftMessages::Keep };
+    let (router, deadline) = (&context.router, AdminContext::deadline());
+    deletion::delete(router, &context.revocations, (user, None), messages, deadline).await?;
+    json_about(user, &UserDeleted { user_id: user.to_string() })
+}

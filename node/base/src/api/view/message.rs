@@ -1,0 +1,262 @@
+//! JSON view of a message.
+//!
+//! Owns: the JSON of the contract's Message, Recipient and Pin, and of a difference between envelopes and devices, with their
+//! schemas.
+//! Must not know: how they were read, or who may see them.
+
+use super::{Ciphertext, KindView, Told};
+use crate::api::schema::{always, described_as, or_null};
+use crate::api::time::Rfc3339;
+use messenger_proto::emoji::Emoji;
+use messenger_proto::envelope::{DeviceMismatch, DeviceName};
+use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, Seq, ThreadId, UserId};
+use messenger_proto::model::{ContentType, DeliveryState, Message, Reaction, Recipient};
+use messenger_proto::pins::Pin;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::ser::SerializeSeq;
+use serde::{Serialize, Serializer};
+use serde_json::value::RawValue;
+use std::borrow::Cow;
+
+/// An attachment's JSON object, as its sender wrote it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct AttachmentView<'a>(&'a str);
+
+impl Serialize for AttachmentView<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let raw: &RawValue = serde_json::from_str(self.0).map_err(serde::ser::Error::custom)?;
+        raw.serialize(serializer)
+    }
+}
+
+impl JsonSchema for AttachmentView<'_> {
+    fn schema_name() -> Cow<'static, str> {
+        "Attachment".into()
+    }
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({
+            "type": "object", "required": ["id"],
+            "description": "An attachment, as provided by the sender. Up to 1,024 bytes of JSON.",
+            "properties": { "id": { "type": "string", "minLength": 1, "maxLength": 256 } },
+            "additionalProperties": true,
+        })
+    }
+}
+
+/// Each attachment of a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct AttachmentsView<'a>(pub &'a [String]);
+
+described_as!(AttachmentsView<'_>, Vec<AttachmentView>);
+
+impl Serialize for AttachmentsView<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut seq = serializer.serialize_seq(Some(self.0.len()))?;
+        for attachment in self.0 {
+            seq.serialize_element(&AttachmentView(attachment))?;
+        }
+        seq.end()
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct ReactionsView<'a>(&'a [Reaction]);
+
+described_as!(ReactionsView<'_>, Vec<ReactionView>);
+
+impl Serialize for ReactionsView<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0.iter().map(ReactionView::of))
+    }
+}
+
+/// An emoji and the users who reacted to the message with it.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Reaction")]
+struct ReactionView<'a> {
+    emoji: &'a Emoji,
+    #[schemars(length(min = 1))]
+    by: &'a [UserId],
+}
+
+impl<'a> ReactionView<'a> {
+    fn of(reaction: &'a Reaction) -> Self {
+        Self { emoji: &reaction.emoji, by: &reaction.by }
+    }
+
+    fn size_hint(reaction: &Reaction) -> usize {
+        let by: usize = reaction.by.iter().map(|user| user.as_str().len() + 3).sum();
+        24 + 2 * reaction.emoji.as_str().len() + by
+    }
+}
+
+/// A message.
+#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
+#[schemars(rename = "Message", transform = always("ciphertext"))]
+pub struct MessageView<'a> {
+    id: MessageId,
+    thread_id: ThreadId,
+    seq: Seq,
+    sender_id: &'a UserId,
+    sender_device_id: &'a DeviceId,
+    client_seq: ClientSeq,
+    #[serde(skip_serializing_if = "Told::is_apart")]
+    #[schemars(schema_with = "message_ciphertext")]
+    ciphertext: Told<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "KindView")]
+    envelope_type: Option<KindView<'a>>,
+    content_type: ContentType,
+    attachments: AttachmentsView<'a>,
+    reply_to_msg_id: Option<MessageId>,
+    created_at: Rfc3339,
+    edited_at: Option<Rfc3339>,
+    expires_at: Option<Rfc3339>,
+    /// Whether the content of the message was deleted.
+    deleted: bool,
+    reactions: ReactionsView<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "ReceiptsView")]
+    receipts: Option<ReceiptsView>,
+}
+
+fn message_ciphertext(generator: &mut SchemaGenerator) -> Schema {
+    or_null::<Ciphertext>(
+        generator,
+        "The content for this device. Null if the message was deleted, if it was sent with `envelopes` and none is \
+         for this device (as on the sending device), or if it was edited after this user left the thread.",
+    )
+}
+
+/// The delivery and read counts of a message. Visible only to the sender.
+#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
+#[schemars(rename = "Receipts")]
+pub struct ReceiptsView {
+    of: u32,
+    delivered: u32,
+    read: u32,
+}
+
+impl<'a> MessageView<'a> {
+    /// The view of a message; its `receipts` are there if the message carries them.
+    #[must_use]
+    pub fn of(message: &'a Message) -> Self {
+        let receipts = message.receipts.as_ref();
+        Self {
+            id: message.id,
+            thread_id: message.thread,
+            seq: message.seq,
+            sender_id: &message.sender,
+            sender_device_id: &message.device,
+            client_seq: message.client_seq,
+            ciphertext: Told::here(message.ciphertext.as_deref()),
+            envelope_type: message.enveloped.as_ref().and_then(|own| own.kind.as_ref()).map(KindView),
+            content_type: message.content_type,
+            attachments: AttachmentsView(&message.attachments),
+            reply_to_msg_id: message.reply_to,
+            created_at: Rfc3339(message.id.created_at()),
+            edited_at: message.edited_at.map(Rfc3339),
+            expires_at: message.expires_at.map(Rfc3339),
+            deleted: message.deleted,
+            reactions: ReactionsView(&message.reactions),
+            receipts: receipts.map(|counts| ReceiptsView {
+                of: counts.of,
+                delivered: counts.delivered,
+                read: counts.read,
+            }),
+        }
+    }
+
+    /// The view without what differs from device to device.
+    #[must_use]
+    pub fn unopened(message: &'a Message) -> Self {
+        Self { ciphertext: Told::Apart, envelope_type: None, ..Self::of(message) }
+    }
+
+    /// The view without what only the sender sees.
+    #[must_use]
+    pub fn for_all(self) -> Self {
+        Self { receipts: None, ..self }
+    }
+
+    /// About how many bytes the view takes.
+    #[must_use]
+    pub fn size_hint(message: &Message) -> usize {
+        let ciphertext = message.ciphertext.as_ref().map_or(0, |bytes| bytes.len().div_ceil(3) * 4);
+        let attachments: usize = message.attachments.iter().map(|attachment| attachment.len() + 1).sum();
+        let reactions: usize = message.reactions.iter().map(ReactionView::size_hint).sum();
+        640 + ciphertext + attachments + reactions
+    }
+}
+
+/// A pinned message.
+#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
+#[schemars(rename = "Pin")]
+pub struct PinView<'a> {
+    message_id: MessageId,
+    by: &'a UserId,
+    at: Rfc3339,
+}
+
+impl<'a> PinView<'a> {
+    /// The view of a pin.
+    #[must_use]
+    pub fn of(pin: &'a Pin) -> Self {
+        Self { message_id: pin.message, by: &pin.by, at: Rfc3339(pin.at) }
+    }
+}
+
+/// The delivery state of a message for one recipient.
+#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
+#[schemars(rename = "Recipient")]
+pub struct RecipientView<'a> {
+    recipient_id: &'a UserId,
+    state: DeliveryState,
+    delivered_at: Option<Rfc3339>,
+    read_at: Option<Rfc3339>,
+}
+
+impl<'a> RecipientView<'a> {
+    /// The view of a row.
+    #[must_use]
+    pub fn of(recipient: &'a Recipient) -> Self {
+        Self {
+            recipient_id: &recipient.user,
+            state: recipient.state,
+            delivered_at: recipient.delivered_at.map(Rfc3339),
+            read_at: recipient.read_at.map(Rfc3339),
+        }
+    }
+}
+
+/// How envelopes differ from the devices there are.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct MismatchView<'a> {
+    /// Devices that have no envelope.
+    #[serde(rename = "missing_devices")]
+    missing: Vec<NameView<'a>>,
+    /// Devices that have an envelope but do not belong to a participant, or that are the sending device.
+    #[serde(rename = "extra_devices")]
+    extra: Vec<NameView<'a>>,
+    /// Devices whose registration id differs from the one in the envelope.
+    #[serde(rename = "stale_devices")]
+    stale: Vec<NameView<'a>>,
+}
+
+/// Identifies one device of a user.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "DeviceName")]
+struct NameView<'a> {
+    user_id: &'a UserId,
+    device_id: &'a DeviceId,
+}
+
+impl<'a> MismatchView<'a> {
+    /// The view of a difference.
+    #[must_use]
+    pub fn of(mismatch: &'a DeviceMismatch) -> Self {
+        let name = |name: &'a DeviceName| NameView { user_id: &name.user, device_id: &name.device };
+        let names = |names: &'a [DeviceName]| names.iter().map(name).collect();
+        Self { missing: names(&mismatch.missing), extra: names(&mismatch.extra), stale: names(&mismatch.stale) }
+    }
+}

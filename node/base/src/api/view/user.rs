@@ -1,0 +1,75 @@
+//! JSON views of a user.
+//!
+//! Owns: the JSON of a user as another one sees it, with its schema.
+//! Must not know: how it was read, or who may see what.
+
+use crate::api::time::Rfc3339;
+use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::profile::{Name, Profile};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// What a user says of itself; what it does not say, or not to the viewer, is null.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "Profile")]
+pub struct ProfileView<'a> {
+    user_id: &'a UserId,
+    /// Unique within the cluster.
+    username: Option<&'a str>,
+    display_name: Option<&'a str>,
+    first_name: Option<&'a str>,
+    last_name: Option<&'a str>,
+    /// The URL of the profile picture.
+    picture: Option<&'a str>,
+    status_message: Option<&'a str>,
+    /// Whether the user was deleted. If so, all other profile fields are null, and the user's messages are anonymous.
+    deleted: bool,
+}
+
+impl<'a> ProfileView<'a> {
+    /// The view of a user with this profile, with or without the status message.
+    #[must_use]
+    pub fn of(user: &'a UserId, profile: &'a Profile, has_status: bool) -> Self {
+        let text = |name: &'a Option<Name>| name.as_ref().map(|name| name.text.as_str());
+        Self {
+            user_id: user,
+            username: text(&profile.username),
+            display_name: text(&profile.display_name),
+            first_name: text(&profile.first_name),
+            last_name: text(&profile.last_name),
+            picture: profile.picture.as_deref(),
+            status_message: profile.status_message.as_deref().filter(|_| has_status),
+            deleted: profile.deleted,
+        }
+    }
+
+    fn size_hint(&self) -> usize {
+        let names = [self.username, self.display_name, self.first_name, self.last_name];
+        let texts = names.into_iter().chain([self.picture, self.status_message]);
+        256 + texts.flatten().map(str::len).sum::<usize>()
+    }
+}
+
+/// A user. Fields that are unknown or not visible to you are null.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "User")]
+pub struct UserView<'a> {
+    #[serde(flatten)]
+    profile: ProfileView<'a>,
+    /// Visible only to users who can see this user's presence.
+    last_active_at: Option<Rfc3339>,
+}
+
+impl<'a> UserView<'a> {
+    /// The view of a user with this profile, who was active last at a time, if that is known and shown.
+    #[must_use]
+    pub fn of(user: &'a UserId, profile: &'a Profile, last_active_at: Option<Millis>) -> Self {
+        Self { profile: ProfileView::of(user, profile, true), last_active_at: last_active_at.map(Rfc3339) }
+    }
+
+    /// About how many bytes it takes as JSON, unless there is much to escape.
+    #[must_use]
+    pub fn size_hint(&self) -> usize {
+        64 + self.profile.size_hint()
+    }
+}

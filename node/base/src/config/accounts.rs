@@ -1,0 +1,69 @@
+//! Configuration of accounts.
+//!
+//! Owns: the shape, defaults and bounds of `[accounts]`; without it a cluster has no accounts of its own.
+//! Must not know: how anybody signs in.
+
+use super::check::{Problems, within};
+use super::providers::{self, ProviderConfig};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+/// Who can create an account.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "RegistrationPolicy")]
+pub enum Registration {
+    /// Anyone can register.
+    Open,
+    /// Registration requires an invitation (`messenger user invite`).
+    #[default]
+    Invitation,
+    /// Only operators can create accounts (`messenger user create`).
+    Closed,
+}
+
+/// People who sign in at the cluster itself. All nodes should say the same.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct AccountsConfig {
+    /// Who may make one: `open`, `invitation` or `closed`.
+    pub registration: Registration,
+    /// Seconds for which an access token is good: 60 to 86,400.
+    pub access_token_seconds: u32,
+    /// Passwords that this node hashes at once: 1 to 1,024. Each takes 19 MiB and some 30 ms of a core.
+    pub hashes: u32,
+    /// Where other providers may send people back to; ports of this machine make no difference.
+    pub redirect_uris: Vec<String>,
+    /// Other providers that people sign in by, each by the id that paths have.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub providers: BTreeMap<String, ProviderConfig>,
+}
+
+impl Default for AccountsConfig {
+    fn default() -> Self {
+        Self {
+            registration: Registration::default(),
+            access_token_seconds: 900,
+            hashes: 2,
+            // Where `messenger login --provider` listens.
+            redirect_uris: vec!["http://127.0.0.1/".into()],
+            providers: BTreeMap::new(),
+        }
+    }
+}
+
+impl AccountsConfig {
+    pub(super) fn check(&self, found: &mut Problems) {
+        found.add(within("accounts.access_token_seconds", self.access_token_seconds.into(), 60..=86_400));
+        found.add(within("accounts.hashes", self.hashes.into(), 1..=1_024));
+        providers::check(&self.providers, &self.redirect_uris, found);
+    }
+
+    /// All paths, each with its field.
+    pub(super) fn paths(&mut self) -> impl Iterator<Item = (&'static str, &mut PathBuf)> {
+        let secrets = self.providers.values_mut().filter_map(|provider| provider.client_secret_file.as_mut());
+        secrets.map(|path| ("accounts.providers.*.client_secret_file", path))
+    }
+}

@@ -1,0 +1,436 @@
+//! Configuration of a node.
+//!
+//! Owns: the file's shape, defaults, bounds and checks; flags win over `MESSENGER_*`, which win over the file.
+//! Must not know: how a value is used.
+//! Invariants: no value is a secret: those are in files that it names; a loaded [`Config`] is consistent: addresses parse, ids
+//! are unique, R is odd; it is of a node that its cluster starts with, or of one that joins, and nothing between.
+
+mod accounts;
+mod address;
+mod audit;
+mod auth;
+mod backup;
+mod changed;
+mod check;
+mod cluster;
+mod consent;
+mod host;
+mod log;
+mod mail;
+mod media;
+mod providers;
+mod push;
+mod rates;
+mod shape;
+mod shown;
+mod tls;
+mod web;
+
+pub use accounts::{AccountsConfig, Registration};
+pub use address::{Address, NotAnAddress};
+pub use audit::AuditConfig;
+pub use auth::AuthConfig;
+pub use backup::BackupConfig;
+pub use check::check_origin;
+pub use cluster::{ClusterConfig, PeerConfig};
+pub use consent::ConsentConfig;
+pub use log::{LogConfig, LogFormat, TracesConfig};
+pub use mail::{MailConfig, MailTls};
+pub use media::MediaConfig;
+pub use providers::{ProviderConfig, REDIRECT_URI_MAX, is_listed, is_loopback, is_provider_id, is_redirect};
+pub use push::{ApnsConfig, FcmConfig, PushConfig};
+pub use rates::{
+    ClassLimits, FailedAuthLimits, ForwardedHeader, KeyFetchLimits, Network, ProxiesConfig, RateLimitsConfig,
+    TOKENS_MAX, WINDOW_S_MAX,
+};
+
+pub use tls::{CertifiedFiles, ClientTls, PeerTlsFiles, TlsConfig};
+pub use web::WebConfig;
+
+use crate::files::{self, FileError};
+use messenger_proto::ids::{ClusterId, NodeId};
+use messenger_proto::meta::{NodeInfo, NodeState};
+use messenger_proto::version::Versions;
+use serde::{Deserialize, Serialize};
+use shape::Misfit;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+
+/// Why a configuration can't be used.
+#[derive(Debug, thiserror::Error)]
+pub enum ConfigError {
+    /// The file can't be read.
+    #[error(transparent)]
+    File(#[from] FileError),
+    /// The file isn't TOML of the right shape.
+    #[error("{path}: {message}")]
+    Parse {
+        /// The file.
+        path: PathBuf,
+        /// Where and why, on one line.
+        message: String,
+    },
+    /// A value is out of bounds or contradicts another.
+    #[error("{field}: {problem}")]
+    Invalid {
+        /// Dotted name of the field.
+        field: String,
+        /// What is wrong with it.
+        problem: String,
+    },
+}
+
+impl ConfigError {
+    fn invalid(field: impl Into<String>, problem: impl Into<String>) -> Self {
+        Self::Invalid { field: field.into(), problem: problem.into() }
+    }
+}
+
+/// One node's configuration.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Config {
+    /// This node.
+    pub node: NodeConfig,
+    /// The cluster it belongs to.
+    pub cluster: ClusterConfig,
+    /// Who may come in.
+    pub auth: AuthConfig,
+    /// People who sign in at the cluster itself; without this, tokens come from elsewhere alone.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub accounts: Option<AccountsConfig>,
+    /// Bounds of what it takes on.
+    #[serde(default)]
+    pub limits: LimitsConfig,
+    /// How much clients may ask of it.
+    #[serde(default)]
+    pub rate_limits: RateLimitsConfig,
+    /// What stands between it and its clients.
+    #[serde(default)]
+    pub proxies: ProxiesConfig,
+    /// What it encrypts.
+    #[serde(default, skip_serializing_if = "TlsConfig::is_none")]
+    pub tls: TlsConfig,
+    /// What strangers may do.
+    #[serde(default, skip_serializing_if = "ConsentConfig::is_default")]
+    pub consent: ConsentConfig,
+    /// What it records of writes.
+    #[serde(default, skip_serializing_if = "AuditConfig::is_default")]
+    pub audit: AuditConfig,
+    /// When the cluster backs itself up, if it does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup: Option<BackupConfig>,
+    /// How it sends mail, if it does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mail: Option<MailConfig>,
+    /// How it wakes devices that have no connection.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub push: Option<PushConfig>,
+    /// The web client that it serves.
+    #[serde(default, skip_serializing_if = "WebConfig::is_default")]
+    pub web: WebConfig,
+    /// Where photos, voice, video and files are kept, if they are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub media: Option<MediaConfig>,
+    /// What it tells of single requests.
+    #[serde(default, skip_serializing_if = "TracesConfig::is_default")]
+    pub traces: TracesConfig,
+    /// What it says.
+    #[serde(default)]
+    pub log: LogConfig,
+}
+
+/// This node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NodeConfig {
+    /// Its id, one of `cluster.nodes`; from 1, never used again once its disk is gone. Left out at a node that joins: the
+    /// cluster gives it one.
+    #[serde(default, skip_serializing_if = "is_unset")]
+    pub id: u64,
+    /// Where it keeps everything.
+    pub data_dir: PathBuf,
+    /// The name or IP address by which others reach this node's host, where nodes share one file: the node is the one of
+    /// `cluster.nodes` whose `peer_addr` is there, and joins if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub host: Option<String>,
+    /// The IP address to listen at, if others reach the node at another one or by a name; `0.0.0.0` or `::` for all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub listen_ip: Option<IpAddr>,
+    /// At a node that joins, what fails together with it; at the others `cluster.nodes` says so.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub zone: String,
+    /// At a node that joins, where it listens for clients.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client_addr: Option<Address>,
+    /// At a node that joins, where it listens for other nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub peer_addr: Option<Address>,
+    /// At a node that joins, where it listens for operators.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub admin_addr: Option<Address>,
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
+fn is_unset(id: &u64) -> bool {
+    *id == 0
+}
+
+/// Bounds of what a node takes on.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct LimitsConfig {
+    /// Bytes of commands that may wait or be in flight at this node's shards: 1 MiB to 4 GiB.
+    pub proposal_bytes: u32,
+    /// Bytes of request bodies being handled at once: 1 MiB to 4 GiB.
+    pub request_bytes: u32,
+    /// Requests being handled at once: 1 to 1,000,000.
+    pub requests: u32,
+    /// Client connections: 1 to 10,000,000.
+    pub connections: u32,
+    /// Bytes of recent events each shard keeps for its live followers: 64 KiB to 1 GiB.
+    pub tail_bytes: u32,
+    /// Bytes of memory the store uses for write buffers and cache together: 32 MiB to 1 TiB.
+    pub store_bytes: u64,
+    /// Bytes of disk to keep free: with less the node takes no commands, and hands its leaders over. 0 for none.
+    #[serde(skip_serializing_if = "is_default_reserve")]
+    pub disk_reserve_bytes: u64,
+    /// What a message said that was deleted, edited or has disappeared leaves the disk after once to twice so long: 1 to
+    /// 86,400.
+    #[serde(skip_serializing_if = "is_default_erase")]
+    pub erase_every_seconds: u32,
+    /// Shards on the move at once, when this node leads the meta group: 1 to 1,000.
+    #[serde(skip_serializing_if = "is_default_moves")]
+    pub moves: u32,
+    /// The same of those that come to a node or leave it: 1 to 1,000.
+    #[serde(skip_serializing_if = "is_default_moves_per_node")]
+    pub moves_per_node: u32,
+    /// Bytes of snapshots that this node sends in a second, most of what a move takes: 64 KiB to 16 GiB.
+    #[serde(skip_serializing_if = "is_default_move_bytes")]
+    pub move_bytes_per_second: u64,
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
+fn is_default_move_bytes(bytes: &u64) -> bool {
+    *bytes == LimitsConfig::default().move_bytes_per_second
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
+fn is_default_moves(moves: &u32) -> bool {
+    *moves == LimitsConfig::default().moves
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
+fn is_default_moves_per_node(moves: &u32) -> bool {
+    *moves == LimitsConfig::default().moves_per_node
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
+fn is_default_erase(seconds: &u32) -> bool {
+    *seconds == LimitsConfig::default().erase_every_seconds
+}
+
+/// Files made before there was a choice name none.
+#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
+fn is_default_reserve(bytes: &u64) -> bool {
+    *bytes == LimitsConfig::default().disk_reserve_bytes
+}
+
+impl Default for LimitsConfig {
+    fn default() -> Self {
+        Self {
+            proposal_bytes: 64 << 20,
+            request_bytes: 128 << 20,
+            requests: 8192,
+            connections: 100_000,
+            tail_bytes: 4 << 20,
+            store_bytes: 512 << 20,
+            disk_reserve_bytes: 512 << 20,
+            erase_every_seconds: 600,
+            moves: 8,
+            moves_per_node: 1,
+            move_bytes_per_second: 32 << 20,
+        }
+    }
+}
+
+/// Command-line and environment values. Each overrides the configuration file; an empty value counts as unset.
+#[derive(Debug, Clone, Default, clap::Args)]
+pub struct Overrides {
+    /// The node's data directory.
+    #[arg(long = "data", env = "MESSENGER_DATA", value_name = "DIR")]
+    pub data_dir: Option<PathBuf>,
+    /// The file with the token verification keys.
+    #[arg(long, env = "MESSENGER_KEYS", value_name = "FILE")]
+    pub keys: Option<PathBuf>,
+    /// The file that lists the operators and their credential hashes.
+    #[arg(long, env = "MESSENGER_OPERATORS", value_name = "FILE")]
+    pub operators: Option<PathBuf>,
+    /// The host name or IP address that others use to reach this host, when nodes share one configuration file.
+    #[arg(long, env = "MESSENGER_HOST", value_name = "HOST")]
+    pub host: Option<String>,
+    /// The IP address to listen on, if it differs from the advertised address.
+    #[arg(long, env = "MESSENGER_LISTEN_IP", value_name = "IP")]
+    pub listen_ip: Option<IpAddr>,
+    /// The zone (failure domain) of a joining node.
+    #[arg(long, env = "MESSENGER_ZONE", value_name = "ZONE")]
+    pub zone: Option<String>,
+    /// The trace collector URL, such as `http://127.0.0.1:4317`.
+    #[arg(long, env = "MESSENGER_TRACES", value_name = "URL")]
+    pub traces: Option<String>,
+    /// A log filter, such as `info` or `info,messenger_raft=debug`.
+    #[arg(long, env = "MESSENGER_LOG", value_name = "FILTER")]
+    pub log: Option<String>,
+    /// The log output format.
+    #[arg(long, env = "MESSENGER_LOG_FORMAT", value_name = "FORMAT")]
+    pub log_format: Option<LogFormat>,
+}
+
+impl Config {
+    /// Reads a file, lays the overrides over it and checks the result.
+    ///
+    /// # Errors
+    /// [`ConfigError`], each naming the file or field.
+    pub fn load(path: &Path, overrides: &Overrides) -> Result<Self, ConfigError> {
+        let config = Self::read(path, overrides)?;
+        match config.problems().into_iter().next() {
+            None => Ok(config),
+            Some(problem) => Err(problem),
+        }
+    }
+
+    /// The same without the check: see [`Config::problems`].
+    ///
+    /// # Errors
+    /// [`ConfigError`] when the file can't be read, or is not of the right shape.
+    pub fn read(path: &Path, overrides: &Overrides) -> Result<Self, ConfigError> {
+        match Self::examine(path, overrides) {
+            (Some(config), found) if found.is_empty() => Ok(config),
+            // There is one: without any there is a configuration.
+            (_, mut found) => Err(found.remove(0)),
+        }
+    }
+
+    /// All for which [`Config::read`] refuses a file; with a configuration if the rest of it can be judged all the same.
+    #[must_use]
+    pub fn examine(path: &Path, overrides: &Overrides) -> (Option<Self>, Vec<ConfigError>) {
+        let text = match files::text(path) {
+            Ok(text) => text,
+            Err(error) => return (None, vec![error.into()]),
+        };
+        let (config, misfits) = shape::read::<Self>(&text);
+        let misfit = |misfit: Misfit| ConfigError::Parse { path: path.to_owned(), message: misfit.message };
+        let mut found: Vec<ConfigError> = misfits.into_iter().map(misfit).collect();
+        let Some(mut config) = config else { return (None, found) };
+        let (base, shaped) = (path.parent().unwrap_or(Path::new(".")), found.len());
+        for (field, path) in config.paths() {
+            match files::path(std::mem::take(path)) {
+                Ok(written) => *path = base.join(written),
+                Err(error) => found.push(ConfigError::invalid(field, error.to_string())),
+            }
+        }
+        config.backup.iter_mut().for_each(|backup| backup.lie_in(base));
+        config.media.iter_mut().for_each(|media| media.lie_in(base));
+        config.lay_over(overrides);
+        config.log.settle();
+        config.consent.settle(config.accounts.is_some());
+        PushConfig::settle(&mut config.push, config.mail.as_ref());
+        match config.settle_host() {
+            Err(error) => found.push(error),
+            Ok(()) if found.len() == shaped => return (Some(config), found),
+            // What lies at a path that is wrong can't be looked at, and everything else can.
+            Ok(()) => found.extend(config.problems()),
+        }
+        (None, found)
+    }
+
+    /// All paths, each with its field.
+    fn paths(&mut self) -> impl Iterator<Item = (&'static str, &mut PathBuf)> {
+        let own = [("node.data_dir", &mut self.node.data_dir), ("auth.keys", &mut self.auth.keys)];
+        let operators = self.auth.operators.iter_mut().map(|path| ("auth.operators", path));
+        let backups = self.backup.iter_mut().filter_map(|backup| backup.operator.as_mut());
+        let mail = self.mail.iter_mut().flat_map(MailConfig::paths);
+        let push = self.push.iter_mut().flat_map(PushConfig::paths);
+        let accounts = self.accounts.iter_mut().flat_map(AccountsConfig::paths);
+        let backups = backups.map(|path| ("backup.operator", path));
+        own.into_iter().chain(operators).chain(backups).chain(mail).chain(push).chain(accounts).chain(self.tls.paths())
+    }
+
+    fn lay_over(&mut self, overrides: &Overrides) {
+        let Overrides { data_dir, keys, operators, host, listen_ip, zone, traces, log, log_format } = overrides.clone();
+        let [host, zone, traces, log] = [host, zone, traces, log].map(|text| text.filter(|text| !text.is_empty()));
+        let node = &mut self.node;
+        node.data_dir = data_dir.unwrap_or(std::mem::take(&mut node.data_dir));
+        node.host = host.or(node.host.take());
+        node.listen_ip = listen_ip.or(node.listen_ip);
+        node.zone = zone.unwrap_or(std::mem::take(&mut node.zone));
+        self.auth.keys = keys.unwrap_or(std::mem::take(&mut self.auth.keys));
+        self.auth.operators = operators.or(self.auth.operators.take());
+        self.traces.collector = traces.or(self.traces.collector.take());
+        self.log.filter = log.unwrap_or(std::mem::take(&mut self.log.filter));
+        self.log.format = log_format.unwrap_or(self.log.format);
+    }
+
+    /// The cluster's id.
+    ///
+    /// # Errors
+    /// [`ConfigError::Invalid`] when it is not 32 hexadecimal digits.
+    pub fn cluster_id(&self) -> Result<ClusterId, ConfigError> {
+        self.cluster.id.parse().map_err(|_| ConfigError::invalid("cluster.id", "must be 32 hexadecimal digits"))
+    }
+
+    /// Whether this node is none of those that its cluster started with: it has its id from the cluster.
+    #[must_use]
+    pub fn joins(&self) -> bool {
+        self.cluster.nodes.is_empty()
+    }
+
+    /// This node's id; 0 at one that joins.
+    #[must_use]
+    pub fn node_id(&self) -> NodeId {
+        NodeId(self.node.id)
+    }
+
+    /// This node's entry in the list, or what it says of itself if it joins.
+    ///
+    /// # Errors
+    /// [`ConfigError::Invalid`] when it isn't listed, or says too little.
+    pub fn this_node(&self) -> Result<PeerConfig, ConfigError> {
+        if !self.joins() {
+            let found = self.cluster.nodes.iter().find(|peer| peer.id == self.node.id);
+            let problem =
+                "is not listed in cluster.nodes; you can also select this node's entry with --host (MESSENGER_HOST)";
+            return found.cloned().ok_or_else(|| ConfigError::invalid("node.id", problem));
+        }
+        let listens = |field: &str, address: Option<&Address>| {
+            let problem =
+                "is missing: without cluster.nodes, this node joins a cluster and must specify its own addresses";
+            address.cloned().ok_or_else(|| ConfigError::invalid(field, problem))
+        };
+        Ok(PeerConfig {
+            id: self.node.id,
+            zone: self.node.zone.clone(),
+            client_addr: listens("node.client_addr", self.node.client_addr.as_ref())?,
+            peer_addr: listens("node.peer_addr", self.node.peer_addr.as_ref())?,
+            admin_addr: listens("node.admin_addr", self.node.admin_addr.as_ref())?,
+        })
+    }
+
+    /// The nodes the cluster starts with, as its record will hold them.
+    #[must_use]
+    pub fn first_nodes(&self) -> Vec<NodeInfo> {
+        let info = |peer: &PeerConfig| NodeInfo {
+            id: NodeId(peer.id),
+            zone: peer.zone.clone(),
+            client_addr: peer.client_addr.to_string(),
+            peer_addr: peer.peer_addr.to_string(),
+            admin_addr: peer.admin_addr.to_string(),
+            state: NodeState::Active,
+            store: None,
+            versions: Versions::FIRST,
+            run: None,
+            files: None,
+        };
+        self.cluster.nodes.iter().map(info).collect()
+    }
+}

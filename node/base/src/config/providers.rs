@@ -1,0 +1,188 @@
+//! Configuration of other providers that people sign in by.
+//!
+//! Owns: the shape, defaults and bounds of `[accounts.providers]`, and where a provider may send people back to.
+//! Must not know: how `OpenID` Connect works.
+//! Invariants: nothing is asked of a provider unencrypted, unless it is on this machine.
+
+use super::ConfigError;
+use super::check::Problems;
+use reqwest::Url;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::path::PathBuf;
+
+/// Providers at most.
+const PROVIDERS_MAX: usize = 32;
+/// Characters of a provider's id at most.
+const ID_MAX: usize = 32;
+/// Bytes of a redirect URI at most.
+pub const REDIRECT_URI_MAX: usize = 1_024;
+
+/// An `OpenID` Connect provider that people sign in by.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ProviderConfig {
+    /// Its issuer URL, exactly as it writes it; the rest is discovered there.
+    pub issuer: String,
+    /// What it calls this cluster.
+    pub client_id: String,
+    /// The file with the secret that goes with it; without one the cluster is a public client.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client_secret_file: Option<PathBuf>,
+    /// What people read on the button; by default the provider's id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// What is asked for beside `openid`.
+    #[serde(default = "usual_scopes")]
+    pub scopes: Vec<String>,
+    /// What it calls apps that bring an ID token of their platform's own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub native_client_ids: Vec<String>,
+}
+
+fn usual_scopes() -> Vec<String> {
+    vec!["email".into(), "profile".into()]
+}
+
+/// Whether a text may name a provider in paths.
+#[must_use]
+pub fn is_provider_id(id: &str) -> bool {
+    let fits = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || matches!(byte, b'-' | b'_');
+    (1..=ID_MAX).contains(&id.len()) && id.bytes().all(fits)
+}
+
+/// Whether a URL is of this machine itself.
+#[must_use]
+pub fn is_loopback(url: &Url) -> bool {
+    let host = url.host_str().unwrap_or_default();
+    host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+}
+
+/// Whether what is sent to a URL can be read by nobody on its way.
+pub(super) fn is_private(url: &Url) -> bool {
+    url.scheme() == "https" || (url.scheme() == "http" && is_loopback(url))
+}
+
+/// Whether people may be sent there after they signed in elsewhere: a page, this machine, or an app by a scheme of its own (RFC
+/// 8252, section 7).
+#[must_use]
+pub fn is_redirect(uri: &str) -> bool {
+    let Ok(url) = Url::parse(uri) else { return false };
+    // Made of a domain, as the RFC has it; so none is a script or a file.
+    let is_app = url.scheme().contains('.');
+    uri.len() <= REDIRECT_URI_MAX && url.fragment().is_none() && (is_private(&url) || is_app)
+}
+
+/// Whether a redirect URI is one that is listed. Apps on this machine listen at whichever port is free (RFC 8252, section 7.3).
+#[must_use]
+pub fn is_listed(listed: &[String], uri: &str) -> bool {
+    let any_port = |uri: &str| {
+        let mut url = Url::parse(uri).ok().filter(|url| url.scheme() == "http" && is_loopback(url))?;
+        // Those of `http` have ports.
+        url.set_port(None).ok()?;
+        Some(url)
+    };
+    let local = any_port(uri).filter(|_| is_redirect(uri));
+    listed.iter().any(|one| one == uri || (local.is_some() && any_port(one) == local))
+}
+
+pub(super) fn check(providers: &BTreeMap<String, ProviderConfig>, redirect_uris: &[String], found: &mut Problems) {
+    let mut wrong = |field: String, problem: &str| found.add::<()>(Err(ConfigError::invalid(field, problem)));
+    if providers.len() > PROVIDERS_MAX {
+        wrong("accounts.providers".into(), "must have at most 32 entries");
+    }
+    for uri in redirect_uris.iter().filter(|uri| !is_redirect(uri)) {
+        let problem = format!(
+            "{uri:?} is not an https URL, a loopback http URL such as http://127.0.0.1/, or a URI with a \
+             reverse-domain scheme such as com.example.chat:/signed-in"
+        );
+        wrong("accounts.redirect_uris".into(), &problem);
+    }
+    let mut issuers = BTreeSet::new();
+    for (id, provider) in providers {
+        let field = |name: &str| format!("accounts.providers.{id}{name}");
+        if !is_provider_id(id) {
+            wrong(field(""), "must have a name of 1 to 32 characters from a-z 0-9 - _");
+        }
+        let issuer = Url::parse(&provider.issuer).ok();
+        if !issuer.is_some_and(|url| is_private(&url) && url.query().is_none() && url.fragment().is_none()) {
+            wrong(field(".issuer"), "must be an https URL; http is allowed only for loopback addresses");
+        }
+        if !issuers.insert(provider.issuer.as_str()) {
+            wrong(field(".issuer"), "is also used by another provider: list additional clients in native_client_ids");
+        }
+        if provider.client_id.trim().is_empty() {
+            wrong(field(".client_id"), "is empty");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::AccountsConfig;
+
+    fn problems(text: &str) -> Vec<String> {
+        let config: AccountsConfig = toml::from_str(text).unwrap();
+        let mut found = Problems::default();
+        config.check(&mut found);
+        found.fields()
+    }
+
+    #[test]
+    fn providers_are_asked_in_private() {
+        let of = |issuer: &str| format!("[providers.a]\nissuer = \"{issuer}\"\nclient_id = \"x\"");
+        for good in ["https://id.example", "https://id.example/realms/x", "http://127.0.0.1:8080", "http://[::1]/"] {
+            assert_eq!(problems(&of(good)), Vec::<String>::new(), "{good}");
+        }
+        for bad in ["http://id.example", "http://10.0.0.7", "id.example", "", "https://id.example/?a=1", "file:///etc"]
+        {
+            assert_eq!(problems(&of(bad)), ["accounts.providers.a.issuer"], "{bad}");
+        }
+        let twice = format!("{}\n{}", of("https://id.example"), of("https://id.example").replace(".a]", ".b]"));
+        assert_eq!(problems(&twice), ["accounts.providers.b.issuer"]);
+        let named =
+            of("https://id.example").replace(".a]", ".\"A b\"]").replace('x', " ").replace("e ample", "example");
+        assert_eq!(problems(&named), ["accounts.providers.A b", "accounts.providers.A b.client_id"]);
+    }
+
+    #[test]
+    fn people_are_sent_back_to_pages_and_apps_alone() {
+        let uris = |uri: &str| problems(&format!("redirect_uris = [\"{uri}\"]"));
+        for good in ["https://chat.example/in", "http://127.0.0.1/", "http://localhost:3000/in", "com.example.chat:/in"]
+        {
+            assert_eq!(uris(good), Vec::<String>::new(), "{good}");
+        }
+        for bad in
+            ["http://chat.example/in", "javascript:alert(1)", "data:text/html,x", "chat:/in", "/in", "https://a/#b"]
+        {
+            assert_eq!(uris(bad), ["accounts.redirect_uris"], "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_listed_uri_is_taken_as_it_is_but_for_ports_of_this_machine() {
+        let listed = ["https://chat.example/in", "http://127.0.0.1/in", "com.example.chat:/in"].map(str::to_owned);
+        for good in
+            ["https://chat.example/in", "http://127.0.0.1:4711/in", "http://127.0.0.1/in", "com.example.chat:/in"]
+        {
+            assert!(is_listed(&listed, good), "{good}");
+        }
+        for bad in [
+            "https://chat.example/in/",
+            "https://chat.example:444/in",
+            "https://chat.example.evil.example/in",
+            "https://chat.example/in?next=https://evil.example",
+            "http://127.0.0.1:4711/other",
+            "http://127.0.0.1:4711/in?a=b",
+            "http://user@127.0.0.1:4711/in",
+            "http://127.0.0.1.evil.example/in",
+            "http://localhost/in",
+            "com.example.chat:/other",
+            "",
+        ] {
+            assert!(!is_listed(&listed, bad), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! Metrics of this crate.
+//!
+//! Owns: names, units, labels and descriptions.
+//! Must not know: who records them.
+
+use metrics::{Unit, describe_counter, describe_gauge, describe_histogram};
+
+/// HTTP requests answered. Label: [`STATUS`].
+pub const HTTP_REQUESTS: &str = "messenger_http_requests_total";
+/// Failures of the store of files.
+pub const MEDIA_ERRORS: &str = "messenger_media_errors_total";
+/// Bytes of files that went into their store.
+pub const MEDIA_WRITTEN: &str = "messenger_media_written_bytes_total";
+/// Bytes of files that were read there.
+pub const MEDIA_READ: &str = "messenger_media_read_bytes_total";
+/// Bytes of files that were deleted there.
+pub const MEDIA_DELETED: &str = "messenger_media_deleted_bytes_total";
+/// Time from a request's head to its answer's.
+pub const HTTP_REQUEST_SECONDS: &str = "messenger_http_request_seconds";
+/// Time that messages took which were taken, over HTTP or a socket, from their arrival until they were committed.
+pub const SEND_SECONDS: &str = "messenger_send_seconds";
+/// Requests and frames refused because of a limit. Labels: [`CLASS`], [`SCOPE`].
+pub const RATE_LIMITED: &str = "messenger_rate_limited_total";
+/// Records of writes that came into no log.
+pub const AUDIT_LOST: &str = "messenger_audit_lost_total";
+/// Spans that no collector took.
+pub const SPANS_LOST: &str = "messenger_spans_lost_total";
+/// Clients' frames that were answered with an error.
+pub const FRAMES_REFUSED: &str = "messenger_frames_refused_total";
+/// Realtime connections closed by the node. Label: [`CODE`].
+pub const SOCKETS_CLOSED: &str = "messenger_sockets_closed_total";
+/// Times that a session did not take its mail and was sent back to storage.
+pub const MAIL_DROPPED: &str = "messenger_mail_dropped_total";
+/// Typing and presence that was not passed on. Label: [`WHERE`].
+pub const EPHEMERAL_DROPPED: &str = "messenger_ephemeral_dropped_total";
+/// Acknowledgements written to shards.
+pub const ACKS_WRITTEN: &str = "messenger_acks_written_total";
+/// Acknowledgements that were not kept; devices send them again.
+pub const ACKS_DROPPED: &str = "messenger_acks_dropped_total";
+/// Sessions registered at the shards that are led here.
+pub const REGISTERED_SESSIONS: &str = "messenger_registered_sessions";
+/// Users whose presence is known at the shards that are led here.
+pub const USERS_PRESENT: &str = "messenger_users_present";
+/// 1 while the node takes requests, and knows a leader of any of its shards.
+pub const READY: &str = "messenger_ready";
+/// 1 while it takes no commands for want of disk.
+pub const SHORT_OF_DISK: &str = "messenger_short_of_disk";
+/// 1 while its disk does not answer, and shortly after.
+pub const DISK_STALLED: &str = "messenger_disk_stalled";
+/// 1 while its clock is off the majority's.
+pub const CLOCK_OFF: &str = "messenger_clock_off";
+/// Bytes left on the disk with the data directory.
+pub const DISK_FREE_BYTES: &str = "messenger_disk_free_bytes";
+/// Groups with a replica here. Label: [`ROLE`].
+pub const REPLICAS: &str = "messenger_replicas";
+/// Of those, the ones that know no leader.
+pub const LEADERLESS: &str = "messenger_replicas_without_leader";
+/// Entries that are in the logs here and not applied yet, at the replica with the most of them.
+pub const ENTRIES_BEHIND_MAX: &str = "messenger_replica_entries_behind_max";
+/// Shards whose replicas hold different rows, as the meta group's leader has found; 0 elsewhere.
+pub const DIFFERING: &str = "messenger_shards_differing";
+/// Nodes of the cluster's record that were not removed.
+pub const CLUSTER_NODES: &str = "messenger_cluster_nodes";
+/// Shards whose replicas stand in fewer zones than they could.
+pub const NOT_SPREAD: &str = "messenger_shards_not_spread";
+/// 1 while an operator lets no shard begin to move.
+pub const MOVES_PAUSED: &str = "messenger_moves_paused";
+
+/// Jobs at the shards led here that wait for their time or run; of a shard and kind at most 1,000 are counted. Label: [`KIND`].
+pub const JOBS_WAITING: &str = "messenger_jobs_waiting";
+/// Those of them whose time has come. Label: [`KIND`].
+pub const JOBS_DUE: &str = "messenger_jobs_due";
+/// Jobs at the shards led here that failed for good. Label: [`KIND`].
+pub const JOBS_DEAD: &str = "messenger_jobs_dead";
+/// For how long the oldest due job at the shards led here has been due; 0 if none is. Label: [`KIND`].
+pub const JOBS_OLDEST_SECONDS: &str = "messenger_jobs_oldest_due_seconds";
+
+/// Until when a certificate is good, in seconds since the Unix epoch. Label: [`LISTENER`].
+pub const CERTIFICATE_EXPIRES: &str = "messenger_tls_certificate_expires_timestamp_seconds";
+
+/// The hundreds of an HTTP status, as `2xx`.
+pub const STATUS: &str = "status";
+/// What kind of request a limit is for.
+pub const CLASS: &str = "class";
+/// Whom a limit is for.
+pub const SCOPE: &str = "scope";
+/// A close code of the client contract.
+pub const CODE: &str = "code";
+/// What kind of work a job is.
+pub const KIND: &str = "kind";
+/// `client`, `admin` or `peer`.
+pub const LISTENER: &str = "listener";
+/// Of a device that is woken: `ios`, `android`, `web` or `unifiedpush`.
+pub const PLATFORM: &str = "platform";
+/// What came of a push: `sent`, `failed` (it is tried again), `gone`, `refused`, `not_configured` or `expired`.
+pub const RESULT: &str = "result";
+/// `queue`, `heard` or `mailbox`.
+pub const WHERE: &str = "where";
+/// What a replica is in its group: `leader`, `follower`, `candidate`, `learner` or `stopped`.
+pub const ROLE: &str = "role";
+
+/// Tries to wake a device.
+pub const PUSHES: &str = "messenger_push_total";
+
+/// When the newest backup was begun that is in the place of `[backup]`, in seconds since 1970; 0 if there is none.
+pub const BACKUP_LAST: &str = "messenger_backup_last_timestamp_seconds";
+/// Seconds from one backup to the next, by `[backup]`; 0 where nodes make none.
+pub const BACKUP_EVERY: &str = "messenger_backup_every_seconds";
+/// Scheduled backups that failed.
+pub const BACKUP_FAILURES: &str = "messenger_backup_failures_total";
+
+/// Describes the metrics of a node, those of its parts too, to the recorder; once per process.
+pub fn describe() {
+    messenger_router::metric_names::describe();
+    messenger_raft::metric_names::describe();
+    describe_counter!(HTTP_REQUESTS, Unit::Count, "HTTP requests served, by status class");
+    describe_counter!(MEDIA_ERRORS, Unit::Count, "Failed requests to file storage (photos, voice, video and files)");
+    describe_counter!(MEDIA_WRITTEN, Unit::Bytes, "Bytes of photos, voice, video and files that were stored");
+    describe_counter!(MEDIA_READ, Unit::Bytes, "Bytes of photos, voice, video and files that were read");
+    describe_counter!(MEDIA_DELETED, Unit::Bytes, "Bytes of photos, voice, video and files that were deleted");
+    describe_counter!(PUSHES, Unit::Count, "Push notification attempts, by platform and result");
+    describe_histogram!(
+        HTTP_REQUEST_SECONDS,
+        Unit::Seconds,
+        "Time from receiving the request headers to sending the response headers"
+    );
+    describe_histogram!(SEND_SECONDS, Unit::Seconds, "Time from a message's arrival to its commit");
+    describe_counter!(RATE_LIMITED, Unit::Count, "Rate-limited requests and frames, by class and scope");
+    describe_counter!(AUDIT_LOST, Unit::Count, "Audit records that could not be written");
+    describe_counter!(SPANS_LOST, Unit::Count, "Trace spans that were not delivered to a collector");
+    describe_counter!(FRAMES_REFUSED, Unit::Count, "Client frames rejected with an error");
+    describe_counter!(SOCKETS_CLOSED, Unit::Count, "Realtime connections closed by the node, by close code");
+    describe_counter!(MAIL_DROPPED, Unit::Count, "Times a session fell behind and had to catch up from storage");
+    describe_counter!(EPHEMERAL_DROPPED, Unit::Count, "Dropped typing and presence updates, by stage");
+    describe_counter!(ACKS_WRITTEN, Unit::Count, "Acknowledgements written to shards");
+    describe_counter!(ACKS_DROPPED, Unit::Count, "Acknowledgements dropped because the buffer was full");
+    describe_gauge!(REGISTERED_SESSIONS, Unit::Count, "Sessions registered on the shards this node leads");
+    describe_gauge!(CERTIFICATE_EXPIRES, Unit::Seconds, "Certificate expiry as a Unix timestamp, by listener");
+    describe_gauge!(USERS_PRESENT, Unit::Count, "Users with known presence on the shards this node leads");
+    describe_gauge!(READY, Unit::Count, "1 while the node accepts requests and knows a leader");
+    describe_gauge!(SHORT_OF_DISK, Unit::Count, "1 while the node rejects writes because disk space is low");
+    describe_gauge!(DISK_STALLED, Unit::Count, "1 while the disk is stalled, and shortly after");
+    describe_gauge!(CLOCK_OFF, Unit::Count, "1 while the node's clock is out of sync with the majority");
+    describe_gauge!(DISK_FREE_BYTES, Unit::Bytes, "Free bytes on the disk that holds the data directory");
+    describe_gauge!(REPLICAS, Unit::Count, "Replicas of groups on this node, by role");
+    describe_gauge!(LEADERLESS, Unit::Count, "Replicas on this node with no known leader");
+    describe_gauge!(
+        ENTRIES_BEHIND_MAX,
+        Unit::Count,
+        "Largest number of unapplied log entries of any replica on this node"
+    );
+    describe_gauge!(CLUSTER_NODES, Unit::Count, "Nodes in the cluster, as seen by this node");
+    describe_gauge!(
+        DIFFERING,
+        Unit::Count,
+        "Shards whose replicas hold different rows; reported by the meta group's leader"
+    );
+    describe_gauge!(JOBS_WAITING, Unit::Count, "Waiting or running jobs on the shards this node leads, by kind");
+    describe_gauge!(JOBS_DUE, Unit::Count, "Due jobs on the shards this node leads, by kind");
+    describe_gauge!(JOBS_DEAD, Unit::Count, "Permanently failed jobs on the shards this node leads, by kind");
+    describe_gauge!(JOBS_OLDEST_SECONDS, Unit::Seconds, "How long the oldest due job has been due, by kind");
+    describe_gauge!(NOT_SPREAD, Unit::Count, "Shards whose replicas are in fewer zones than possible");
+    describe_gauge!(BACKUP_LAST, Unit::Seconds, "Start of the newest backup as a Unix timestamp; 0 if there is none");
+    describe_gauge!(BACKUP_EVERY, Unit::Seconds, "Seconds between scheduled backups");
+    describe_counter!(BACKUP_FAILURES, Unit::Count, "Scheduled backups that failed");
+    describe_gauge!(MOVES_PAUSED, Unit::Count, "1 while shard moves are paused by an operator");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use metrics_exporter_prometheus::PrometheusBuilder;
+
+    /// Every name in a file of names.
+    fn names(source: &str) -> impl Iterator<Item = &str> {
+        source.split('"').filter(|text| text.starts_with("messenger_") && !text.contains(' '))
+    }
+
+    #[test]
+    fn every_metric_is_described() {
+        let files = [
+            include_str!("metric_names.rs"),
+            include_str!("../../../router/src/metric_names.rs"),
+            include_str!("../../../raft/src/metric_names.rs"),
+        ];
+        let all: Vec<&'static str> = files.into_iter().flat_map(names).filter(|name| *name != "messenger_").collect();
+        assert!(all.len() >= 29, "{all:?}");
+        let recorder = PrometheusBuilder::new().build_recorder();
+        metrics::with_local_recorder(&recorder, || {
+            describe();
+            for name in &all {
+                // Of whatever kind; what is described keeps its description.
+                metrics::gauge!(*name).set(1);
+            }
+        });
+        let shown = recorder.handle().render();
+        for name in all {
+            assert!(shown.contains(&format!("# HELP {name} ")), "{name}: {shown}");
+        }
+    }
+}

@@ -1,0 +1,226 @@
+//! Handler of other nodes' calls.
+//!
+//! Owns: the decoding of calls and their way to the groups, the session registry and the sockets; passing on what is for a node
+//! that whoever asks does not reach.
+//! Must not know: how calls travel.
+//! Invariants: bytes that are no call get an error and nothing else happens; what is passed on is passed on once.
+
+use super::transport::over_link;
+use crate::readiness::Readiness;
+use bytes::Bytes;
+use futures_util::stream::BoxStream;
+use messenger_proto::audit::{AuditPage, AuditQuery, SendersAnswer, SendersQuery};
+use messenger_proto::ephemeral::{EphemeralItems, PresenceAnswer, PresenceCall};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{NodeId, ShardId, Term};
+use messenger_proto::node_stats::NodeStats;
+use messenger_proto::rpc::{
+    ForgetDevice, ForgetUser, InterestChange, NodeCall, NodeStatus, Redirect, RegisterConnection, Relay, RowsAnswer,
+    RowsQuery, SessionCall, SessionOutcome, ShardCall, ShardOutcome, ShardRequest, StreamItem,
+};
+use messenger_proto::wire::Wire;
+use messenger_raft::group::host::{Host, Troubles};
+use messenger_raft::group::outcome::Lost;
+use messenger_raft::group::replica::Replica;
+use messenger_raft::transport::{LinkHandler, Links, Method};
+use messenger_raft::types::{GroupId, META_GROUP};
+use messenger_router::CallError;
+use opentelemetry::context::FutureExt;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::runtime::Handle;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+/// No message at all.
+const UNREADABLE: &[u8] = &[0xff];
+
+/// What the node does with calls that no group answers.
+pub trait Sessions: Send + Sync + 'static {
+    /// Registers or unregisters a connection; this node leads its user's shard, in this term.
+    fn session(&self, shard: ShardId, term: Term, call: SessionCall) -> SessionOutcome;
+    /// Says who is there; this node leads the shard, in this term.
+    fn presence(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer;
+    /// Closes a connection that a newer one of its device replaced.
+    fn close_replaced(&self, session: RegisterConnection);
+    /// Shows what another node tells to whom it concerns here.
+    fn hear(&self, items: EphemeralItems);
+    /// What is known of a device is out of date.
+    fn forget_device(&self, device: ForgetDevice);
+    /// What is known of a user's devices is out of date.
+    fn forget_user(&self, user: ForgetUser);
+    /// Records of writes that this node took, unless they can't be read. Reads files.
+    fn audit(&self, query: &AuditQuery) -> Option<AuditPage>;
+    /// Who sends the most through this node.
+    fn senders(&self, query: &SendersQuery) -> SendersAnswer;
+    /// How the node is doing, once it counts. Takes a moment.
+    fn stats(&self) -> Option<NodeStats>;
+    /// What the rows of a replica here come to; `None` if it can't be told.
+    fn rows(&self, query: &RowsQuery) -> Option<RowsAnswer>;
+    /// Shards whose replicas this node has found to hold different rows.
+    fn differing(&self) -> Vec<ShardId>;
+}
+
+/// The handler of a node; cheap to clone.
+#[derive(Clone)]
+pub struct NodeHandler {
+    host: Host,
+    links: Links,
+    sessions: Arc<dyn Sessions>,
+    readiness: Readiness,
+    /// Where queries from other nodes run.
+    queries: Handle,
+}
+
+impl NodeHandler {
+    /// A handler over the node's groups and sessions. Queries from other nodes run on `queries`: they read storage, which
+    /// the few threads of consensus have no time for.
+    #[must_use]
+    pub fn new(host: Host, links: Links, sessions: Arc<dyn Sessions>, readiness: Readiness, queries: Handle) -> Self {
+        Self { host, links, sessions, readiness, queries }
+    }
+
+    /// The node's groups.
+    #[must_use]
+    pub fn host(&self) -> &Host {
+        &self.host
+    }
+
+    /// Carries out a call to a shard.
+    pub async fn shard_call(&self, request: &ShardRequest) -> ShardOutcome {
+        let shard = request.shard;
+        if !matches!(request.call, ShardCall::Session(_) | ShardCall::Presence(_)) {
+            return self.group_call(GroupId::of_shard(shard), request).await;
+        }
+        let Some(replica) = self.host.shard(shard) else {
+            return ShardOutcome::Redirect(Redirect { leader: None });
+        };
+        match (&request.call, replica.leading_term()) {
+            (ShardCall::Session(call), Some(term)) => {
+                ShardOutcome::Session(self.sessions.session(shard, term, call.clone()))
+            }
+            (ShardCall::Presence(call), Some(term)) => {
+                ShardOutcome::Presence(self.sessions.presence(shard, term, call.clone()))
+            }
+            _ => ShardOutcome::Redirect(Redirect { leader: replica.leader() }),
+        }
+    }
+
+    async fn group_call(&self, group: GroupId, request: &ShardRequest) -> ShardOutcome {
+        let unknown = |Lost(why)| ShardOutcome::Refused(Refusal::new(ErrorCode::OutcomeUnknown, why));
+        self.host.call(group, request).await.unwrap_or_else(unknown)
+    }
+
+    /// Has another node carry out a call to a shard; `None` if it surely never heard of it.
+    async fn pass_on(&self, Relay { to, request }: Relay) -> Option<ShardOutcome> {
+        let deadline = Instant::now() + Duration::from_millis(request.deadline_ms.into());
+        match over_link(&self.links, to, &request, deadline).await {
+            Ok(outcome) => Some(outcome),
+            Err(CallError::NotSent(_)) => None,
+            Err(CallError::Lost(why)) => Some(ShardOutcome::Refused(Refusal::new(ErrorCode::OutcomeUnknown, why))),
+        }
+    }
+
+    /// Carries out a call to the node itself and says what there is to say.
+    pub async fn node_call(&self, call: NodeCall) -> Bytes {
+        match call {
+            NodeCall::CloseReplaced(session) => {
+                self.sessions.close_replaced(session);
+                Bytes::new()
+            }
+            NodeCall::Ephemeral(items) => {
+                self.sessions.hear(items);
+                Bytes::new()
+            }
+            NodeCall::ForgetDevice(device) => {
+                self.sessions.forget_device(device);
+                Bytes::new()
+            }
+            NodeCall::ForgetUser(user) => {
+                self.sessions.forget_user(user);
+                Bytes::new()
+            }
+            NodeCall::Audit(query) => {
+                let sessions = Arc::clone(&self.sessions);
+                let page = self.queries.spawn_blocking(move || sessions.audit(&query)).await.ok().flatten();
+                // What nobody takes for a page counts as no answer.
+                page.map_or(Bytes::from_static(UNREADABLE), |page| page.to_wire().into())
+            }
+            NodeCall::Senders(query) => self.sessions.senders(&query).to_wire().into(),
+            NodeCall::NodeStats(_) => {
+                let sessions = Arc::clone(&self.sessions);
+                let stats = self.queries.spawn_blocking(move || sessions.stats()).await.ok().flatten();
+                stats.map_or(Bytes::from_static(UNREADABLE), |stats| stats.to_wire().into())
+            }
+            NodeCall::Members(query) => {
+                let Some(replica) = self.host.shard(query.shard) else { return Bytes::from_static(UNREADABLE) };
+                let members = replica.confirmed_members().await;
+                members.map_or(Bytes::from_static(UNREADABLE), |members| members.to_wire().into())
+            }
+            NodeCall::Rows(query) => {
+                let rows = self.sessions.rows(&query);
+                rows.map_or(Bytes::from_static(UNREADABLE), |rows| rows.to_wire().into())
+            }
+            NodeCall::Relay(relay) => {
+                let outcome = self.pass_on(relay).await;
+                outcome.map_or(Bytes::from_static(UNREADABLE), |outcome| outcome.to_wire().into())
+            }
+            NodeCall::Status(_) => {
+                let replicas = self.host.replicas().iter().map(Replica::status).collect();
+                let Troubles { short_of_disk, disk_stalled, clock_off } = self.host.troubles();
+                let status = NodeStatus {
+                    node: self.host.node(),
+                    ready: self.readiness.is_serving(),
+                    replicas,
+                    short_of_disk,
+                    draining: self.readiness.is_draining(),
+                    disk_stalled,
+                    clock_off,
+                    sending: self.host.sending(),
+                    differing: self.sessions.differing(),
+                };
+                status.to_wire().into()
+            }
+        }
+    }
+}
+
+impl LinkHandler for NodeHandler {
+    async fn handle(&self, from: NodeId, method: Method, group: GroupId, body: Bytes) -> Result<Bytes, String> {
+        let unreadable =
+            |error: messenger_proto::wire::WireError| format!("malformed request from node {from}: {error}");
+        match method {
+            Method::Shard => {
+                let request = ShardRequest::decode_from(body).map_err(unreadable)?;
+                tracing::debug!(%from, shard = %request.shard, "handling a call");
+                if !matches!(request.call, ShardCall::Query(_)) {
+                    return Ok(self.shard_call(&request).await.to_wire().into());
+                }
+                let handler = self.clone();
+                let answer = async move { handler.shard_call(&request).await.to_wire().into() };
+                self.queries
+                    .spawn(answer.with_current_context())
+                    .await
+                    .map_err(|error| format!("the query failed: {error}"))
+            }
+            Method::Admin => {
+                let request = ShardRequest::decode_from(body).map_err(unreadable)?;
+                Ok(self.group_call(META_GROUP, &request).await.to_wire().into())
+            }
+            Method::Node => {
+                let call = NodeCall::decode_from(body).map_err(unreadable)?;
+                Ok(self.node_call(call).await)
+            }
+            other => Err(format!("{other:?} for group {group} is not a node-level call")),
+        }
+    }
+
+    fn subscribe(
+        &self,
+        _from: NodeId,
+        shard: ShardId,
+        changes: mpsc::Receiver<InterestChange>,
+    ) -> Result<BoxStream<'static, StreamItem>, String> {
+        self.host.follow(shard, changes).ok_or_else(|| format!("shard {shard} has no replica on this node"))
+    }
+}

@@ -1,0 +1,260 @@
+//! ① The REST gateway: where a client's request enters the cluster.
+//!
+//! Owns: the routes of `/v1` and what each of them takes, asks the router, and answers; the JSON of the contract.
+//! Must not know: where a shard lives, how it is replicated, or what sockets are open.
+//! Invariants: a 2xx is given only for a shard's own answer; every limit is checked before the work it bounds; every
+//! request ends by its deadline.
+
+#![forbid(unsafe_code)]
+
+pub mod middleware;
+pub mod openapi;
+pub mod parse;
+pub mod routes;
+pub mod server;
+
+#[cfg(test)]
+mod tests;
+
+pub use middleware::admission::AdmissionLimits;
+pub use middleware::edge::HEADERS_MAX;
+pub use middleware::held::TakeLimits;
+pub use middleware::limited::peer_of;
+pub use middleware::programs::ACTS_FOR;
+pub use parse::extract::bearer_of;
+pub use routes::pages::Pages;
+pub use server::room::Room;
+
+pub use messenger_service::use_cases::threads::AsksConsent;
+
+use messenger_base::api::error::ApiError;
+use messenger_base::auth::Clock;
+use messenger_base::auth::Identity;
+use messenger_base::readiness::Phase;
+use messenger_proto::ephemeral::Ephemeral;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{Millis, ShardId};
+use messenger_proto::meta::ClusterState;
+use messenger_proto::thread_id::ClusterSecret;
+use messenger_proto::version::Version;
+use messenger_router::Router;
+use messenger_service::access::bearers::Bearers;
+use messenger_service::access::rates::Rates;
+use messenger_service::access::revocations::Decides;
+use messenger_service::access::revocations::Revocations;
+use messenger_service::accounts::Accounts;
+use messenger_service::audit::Audit;
+use messenger_service::media::Media;
+use messenger_service::notify::push::Pusher;
+use messenger_service::use_cases::Actor;
+use messenger_service::use_cases::accounts::AccountContext;
+use middleware::admission::Admission;
+use middleware::compress::Compressor;
+use middleware::cors::Origins;
+use middleware::metrics::GatewayMetrics;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// Tells every node something that is told once.
+pub type Tell = Arc<dyn Fn(&Ephemeral) + Send + Sync>;
+
+/// What the gateway is made of.
+pub struct GatewayParts {
+    /// The way to the shards.
+    pub router: Router,
+    /// Whose credentials are believed.
+    pub bearers: Bearers,
+    /// The cluster's record; its secret makes thread ids and seals cursors.
+    pub cluster: watch::Receiver<Arc<ClusterState>>,
+    /// Which devices were deleted.
+    pub revocations: Revocations,
+    /// What time it is.
+    pub clock: Clock,
+    /// Whether requests are taken.
+    pub phase: watch::Receiver<Phase>,
+    /// Tells every node something that is told once; never waits.
+    pub tell: Tell,
+    /// How long a request may take, from its body's arrival.
+    pub deadline: Duration,
+    /// How much may be in flight.
+    pub admission: AdmissionLimits,
+    /// Whose pages may use the API.
+    pub origins: Origins,
+    /// How much clients may ask.
+    pub rates: Rates,
+    /// Where writes are recorded.
+    pub audit: Audit,
+    /// People who sign in here, if the cluster has accounts.
+    pub accounts: Option<Accounts>,
+    /// Whether what a stranger brings somebody into is a request.
+    pub asks_consent: AsksConsent,
+    /// The web client.
+    pub pages: Pages,
+    /// The bytes of files, if the cluster keeps any.
+    pub media: Option<Media>,
+    /// How devices are woken.
+    pub pusher: Pusher,
+}
+
+/// How long a request may take unless the operator says otherwise.
+pub const DEADLINE: Duration = Duration::from_secs(5);
+
+struct Inner {
+    parts: GatewayParts,
+    admission: Admission,
+    metrics: GatewayMetrics,
+    compressor: Compressor,
+}
+
+/// The gateway's shared state; a cheap handle to clone.
+#[derive(Clone)]
+pub struct GatewayState(Arc<Inner>);
+
+impl GatewayState {
+    /// Puts the parts together; after the metrics recorder is installed.
+    #[must_use]
+    pub fn new(parts: GatewayParts) -> Self {
+        let (admission, metrics) = (Admission::new(parts.admission), GatewayMetrics::new());
+        parts.media.iter().for_each(Media::count);
+        Self(Arc::new(Inner { parts, admission, metrics, compressor: Compressor::new() }))
+    }
+
+    /// The way to the shards.
+    #[must_use]
+    pub fn router(&self) -> &Router {
+        &self.0.parts.router
+    }
+
+    fn tell(&self, item: &Ephemeral) {
+        (self.0.parts.tell)(item);
+    }
+
+    fn bearers(&self) -> &Bearers {
+        &self.0.parts.bearers
+    }
+
+    /// Which devices were deleted.
+    #[must_use]
+    pub fn revocations(&self) -> &Revocations {
+        &self.0.parts.revocations
+    }
+
+    /// Who acts, until when a request that begins now must have ended.
+    fn actor<'a>(&'a self, identity: &'a Identity) -> Actor<'a> {
+        Actor { identity, router: self.router(), deadline: self.deadline() }
+    }
+
+    /// What the use cases of accounts go by.
+    fn accounts(&self) -> Result<AccountContext<'_>, ApiError> {
+        let detail = "Built-in accounts are disabled on this cluster. Tokens come from an external issuer.";
+        let accounts = self.0.parts.accounts.as_ref().ok_or_else(|| ApiError::new(ErrorCode::NotFound, detail))?;
+        let (router, revocations) = (self.router(), self.revocations());
+        Ok(AccountContext { accounts, router, revocations, deadline: self.deadline() })
+    }
+
+    /// The bytes of files.
+    fn media(&self) -> Result<&Media, ApiError> {
+        let detail = "File storage is not configured on this cluster.";
+        self.0.parts.media.as_ref().ok_or_else(|| ApiError::new(ErrorCode::NotFound, detail))
+    }
+
+    fn pages(&self) -> &Pages {
+        &self.0.parts.pages
+    }
+
+    fn asks_consent(&self) -> AsksConsent {
+        self.0.parts.asks_consent
+    }
+
+    /// What time it is.
+    #[must_use]
+    pub fn now(&self) -> Millis {
+        (self.0.parts.clock)()
+    }
+
+    /// When a request that begins now must have ended.
+    #[must_use]
+    pub fn deadline(&self) -> Instant {
+        Instant::now() + self.0.parts.deadline
+    }
+
+    /// Who decides whether a write is carried out whose device may have been deleted: shards do from version 7 on.
+    fn decides_writes(&self) -> Decides {
+        if self.router().version() >= Version::SEVEN { Decides::Shard } else { Decides::Gateway }
+    }
+
+    fn body_time(&self) -> Duration {
+        self.0.parts.admission.body_time
+    }
+
+    /// Whether requests are taken.
+    #[must_use]
+    pub fn phase(&self) -> Phase {
+        *self.0.parts.phase.borrow()
+    }
+
+    /// Every shard there is.
+    fn shards(&self) -> Vec<ShardId> {
+        self.0.parts.cluster.borrow().shards.iter().map(|placed| placed.shard).collect()
+    }
+
+    /// How devices are woken.
+    fn pusher(&self) -> &Pusher {
+        &self.0.parts.pusher
+    }
+
+    /// The cluster's secret.
+    ///
+    /// # Errors
+    /// [`ErrorCode::Unavailable`] before the cluster's record has reached this node.
+    pub fn secret(&self) -> Result<ClusterSecret, ApiError> {
+        let cluster = self.0.parts.cluster.borrow();
+        let secret = <[u8; 32]>::try_from(&cluster.secret[..]);
+        secret.map(ClusterSecret).map_err(|_| {
+            ApiError::new(
+                ErrorCode::Unavailable,
+                "The node has not joined its cluster yet. Retry, or use another node.",
+            )
+        })
+    }
+
+    /// Takes on as much as this from now on.
+    pub fn resize(&self, admission: AdmissionLimits) {
+        self.0.admission.resize(admission);
+    }
+
+    fn admission(&self) -> &Admission {
+        &self.0.admission
+    }
+
+    fn rates(&self) -> &Rates {
+        &self.0.parts.rates
+    }
+
+    fn origins(&self) -> &Origins {
+        &self.0.parts.origins
+    }
+
+    fn compressor(&self) -> &Compressor {
+        &self.0.compressor
+    }
+
+    fn metrics(&self) -> &GatewayMetrics {
+        &self.0.metrics
+    }
+}
+
+/// The REST routes, and the ones given, behind the edge.
+pub fn router_with(state: GatewayState, more: axum::Router<GatewayState>) -> axum::Router {
+    routes::add(&state, more)
+        .fallback(routes::fallback::no_route)
+        .layer(axum::middleware::from_fn_with_state(state.clone(), middleware::edge::edge))
+        .with_state(state)
+}
+
+/// The REST routes behind the edge.
+pub fn router(state: GatewayState) -> axum::Router {
+    router_with(state, axum::Router::new())
+}

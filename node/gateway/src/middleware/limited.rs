@@ -1,0 +1,175 @@
+//! Middleware for authentication and rate limits.
+//!
+//! Owns: what a limited operation does before its handler: charging the address, believing the token, charging the user and
+//! the device, holding the token's scopes against what the operation takes; and what the answer says of it.
+//! Must not know: limits; see [`messenger_service::access::rates`].
+//! Invariants: nobody reaches a handler who is over a limit or may not; every answer of a limited operation says where its caller
+//! stands.
+
+use super::audited::Gathered;
+use super::programs;
+use crate::GatewayState;
+use crate::parse::extract::bearer_of;
+use crate::routes::operation::{Access, Operation, Verb};
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, HeaderValue, header};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{IntoResponse, Response};
+use axum::routing::MethodRouter;
+use messenger_base::api::error::ApiError;
+use messenger_base::api::peer::PeerAddress;
+use messenger_base::auth::{Identity, Scope};
+use messenger_service::access::rates::{Charged, Class, Standing, Unknown};
+use messenger_service::access::revocations::{BELIEVED, Decides, uptime};
+use messenger_service::use_cases::{Actor, profiles};
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long an answer waits for its user's first profile.
+const INTRODUCED_WITHIN: Duration = Duration::from_millis(500);
+
+/// For how long it was looked at whether a message may be sent; an extension of its request.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct LookedAt(pub(crate) Duration);
+
+/// An operation's handler, for those alone who may.
+pub(crate) fn limited(
+    state: &GatewayState,
+    operation: &'static Operation,
+    handler: MethodRouter<GatewayState>,
+) -> MethodRouter<GatewayState> {
+    handler.route_layer(from_fn_with_state((state.clone(), operation), limit))
+}
+
+/// The handler of an operation that takes no token, for addresses that are within their limits alone.
+pub(crate) fn limited_by_address(
+    state: &GatewayState,
+    operation: &'static Operation,
+    handler: MethodRouter<GatewayState>,
+) -> MethodRouter<GatewayState> {
+    handler.route_layer(from_fn_with_state((state.clone(), operation), limit_address))
+}
+
+async fn limit_address(
+    State((state, operation)): State<(GatewayState, &'static Operation)>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let gathered = request.extensions().get::<Gathered>();
+    if let Some(gathered) = gathered {
+        gathered.routed(operation.path, request.uri().path());
+        gathered.conceal();
+    }
+    let address =
+        gathered.map_or_else(|| state.rates().client_address(peer_of(&request), request.headers()), Gathered::address);
+    let Charged { standing, outcome } = state.rates().charge_address(operation.limit, address);
+    let mut response = match outcome {
+        Ok(()) => next.run(request).await,
+        Err(error) => error.into_response(),
+    };
+    // RFC 6749, section 5.1: nothing on the way keeps a token.
+    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    let more = response.extensions_mut().remove::<Standing>();
+    if let Some(standing) = Standing::tighter(standing, more) {
+        standing.set_headers(response.headers_mut());
+    }
+    response
+}
+
+/// Who is let in, if the token is good for the operation.
+fn with_scope(identity: Arc<Identity>, operation: &Operation) -> Result<Arc<Identity>, ApiError> {
+    programs::check(&identity, operation)?;
+    let scope = match operation.access {
+        Access::Open | Access::Anyone => return Ok(identity),
+        Access::Read | Access::Later => Scope::Read,
+        Access::Write => Scope::Write,
+    };
+    if identity.scopes.contains(scope) { Ok(identity) } else { Err(ApiError::missing_scope(scope.as_str())) }
+}
+
+async fn limit(
+    State((state, operation)): State<(GatewayState, &'static Operation)>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let gathered = request.extensions().get::<Gathered>().cloned();
+    if let Some(gathered) = &gathered {
+        gathered.routed(operation.path, request.uri().path());
+    }
+    let class = operation.limit;
+    let peer = peer_of(&request);
+    let (standing, mut identity) = admit(&state, class, peer, request.headers(), gathered.as_ref()).await;
+    if let Ok(admitted) = &identity {
+        let (since, room) = (Instant::now(), (class == Class::Sends).then(|| state.rates().look_at_send()));
+        let decides = if operation.verb == Verb::Get { Decides::Gateway } else { state.decides_writes() };
+        if let Err(revoked) = state.revocations().check(admitted, decides).await {
+            identity = Err(revoked.into());
+        }
+        if room.is_some() {
+            request.extensions_mut().insert(LookedAt(since.elapsed()));
+        }
+    }
+    let mut response = match identity.and_then(|identity| with_scope(identity, operation)) {
+        Ok(identity) => {
+            request.extensions_mut().insert(Arc::clone(&identity));
+            let since = uptime();
+            let response = next.run(request).await;
+            // What was believed then may have run out on the way. To take a key is no read: a refusal would say that none was taken.
+            let is_over = class == Class::Reads && uptime().saturating_sub(since) >= BELIEVED;
+            let check = if is_over { state.revocations().check(&identity, Decides::Gateway).await } else { Ok(()) };
+            let response = check.map_or_else(|error| ApiError::from(error).into_response(), |()| response);
+            if response.status().is_success() && state.revocations().take_unknown(&identity) {
+                // Whoever asks for it after the answer finds it.
+                let deadline = Instant::now() + INTRODUCED_WITHIN;
+                Box::pin(profiles::introduce(Actor { deadline, ..state.actor(&identity) })).await;
+            }
+            response
+        }
+        Err(error) => error.into_response(),
+    };
+    // A handler that charged something more says so in an extension.
+    let more = response.extensions_mut().remove::<Standing>();
+    if let Some(standing) = Standing::tighter(standing, more) {
+        standing.set_headers(response.headers_mut());
+    }
+    response
+}
+
+async fn admit(
+    state: &GatewayState,
+    class: Class,
+    peer: Option<IpAddr>,
+    headers: &HeaderMap,
+    gathered: Option<&Gathered>,
+) -> (Option<Standing>, Result<Arc<Identity>, ApiError>) {
+    let rates = state.rates();
+    if let Err(overloaded) = rates.has_room(class) {
+        return (None, Err(overloaded));
+    }
+    let address = gathered.map_or_else(|| rates.client_address(peer, headers), Gathered::address);
+    let Charged { standing, outcome } = rates.charge_address(class, address);
+    if let Err(error) = outcome {
+        return (standing, Err(error));
+    }
+    let identity = match state.bearers().identify(bearer_of(headers), address).await {
+        Ok(identity) => identity,
+        Err(Unknown { error, standing: refused }) => return (refused.map(|it| *it).or(standing), Err(error)),
+    };
+    let identity = match programs::acting(state, identity, headers).await {
+        Ok(identity) => identity,
+        Err(error) => return (standing, Err(error)),
+    };
+    if let Some(gathered) = gathered {
+        gathered.identified(&identity);
+    }
+    let charged = rates.charge_identity(class, &identity);
+    (Standing::tighter(standing, charged.standing), charged.outcome.map(|()| identity))
+}
+
+/// The other end of a request's connection.
+#[must_use]
+pub fn peer_of(request: &Request) -> Option<IpAddr> {
+    request.extensions().get::<PeerAddress>().map(|peer| peer.ip)
+}

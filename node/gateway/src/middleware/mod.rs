@@ -1,0 +1,14 @@
+//! Middleware that runs around the route handlers.
+//!
+//! Owns: admission, authentication, rate limits, CORS, compression, audit records and request metrics.
+//! Must not know: what a handler does.
+
+pub(crate) mod admission;
+pub mod audited;
+pub(crate) mod compress;
+pub mod cors;
+pub(crate) mod edge;
+pub(crate) mod held;
+pub(crate) mod limited;
+pub(crate) mod metrics;
+pub(crate) mod programs;

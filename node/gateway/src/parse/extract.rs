@@ -1,0 +1,216 @@
+//! Request extractors: token, query, Idempotency-Key and JSON body.
+//!
+//! Owns: who asks, its query parameters, its Idempotency-Key and its JSON body.
+//! Must not know: what is asked for.
+//! Invariants: a body is read only once it is known to be JSON and within bounds, and in bounded time.
+
+mod paths;
+
+pub(crate) use paths::{
+    AppPath, AssetPath, DevicePath, MemberPath, MessagePath, PinPath, ProviderPath, ReactionPath, TaskPath, ThreadPath,
+    UserPath,
+};
+
+use super::input::Complaint;
+use crate::GatewayState;
+use crate::middleware::admission::BodyRoom;
+use crate::middleware::audited::Gathered;
+use crate::middleware::edge::{DISCARD_MAX, body_too_large, discard};
+use axum::body::Body;
+use axum::extract::{FromRequestParts, Query, Request};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, Uri, header};
+use bytes::{Bytes, BytesMut};
+use http_body_util::BodyExt;
+use messenger_base::api::error::{ApiError, FieldError};
+use messenger_base::auth;
+use messenger_base::auth::{AuthError, Identity};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::limits::{BODY_MAX, PAGE_DEFAULT, PAGE_MAX};
+use messenger_service::use_cases::idempotency::IdempotencyKey;
+use std::sync::Arc;
+
+/// The token in the `Authorization` header.
+///
+/// # Errors
+/// Why there is none.
+pub fn bearer_of(headers: &HeaderMap) -> Result<&str, AuthError> {
+    let mut values = headers.get_all(header::AUTHORIZATION).iter();
+    let value = values.next().ok_or(AuthError::Missing)?;
+    if values.next().is_some() {
+        return Err(AuthError::Repeated);
+    }
+    auth::bearer(value.to_str().map_err(|_| AuthError::Malformed)?)
+}
+
+/// Who asks: someone who may (see [`crate::middleware::limited`]).
+pub(crate) struct Caller(pub(crate) Arc<Identity>);
+
+impl FromRequestParts<GatewayState> for Caller {
+    type Rejection = ApiError;
+    async fn from_request_parts(parts: &mut Parts, _: &GatewayState) -> Result<Self, ApiError> {
+        let identity: Option<Arc<Identity>> = parts.extensions.remove();
+        identity.map(Self).ok_or_else(|| ApiError::internal("operation requires a token but has no authentication"))
+    }
+}
+
+/// Query parameters, taken one by one; those nobody takes are passed over.
+pub(crate) struct Params {
+    pairs: Vec<(String, String)>,
+    errors: Vec<FieldError>,
+}
+
+impl Params {
+    pub(crate) fn of(uri: &Uri) -> Result<Self, ApiError> {
+        let invalid = |_| ApiError::new(ErrorCode::InvalidRequest, "The query string is malformed.");
+        let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(uri).map_err(invalid)?;
+        Ok(Self { pairs, errors: Vec::new() })
+    }
+
+    /// Takes a parameter that may be absent. `None` also when it is bad, which is noted.
+    pub(crate) fn take<T>(&mut self, name: &'static str, read: impl FnOnce(&str) -> Result<T, Complaint>) -> Option<T> {
+        let mut values = self.pairs.iter().filter(|(param, _)| param == name).map(|(_, value)| value.as_str());
+        let value = values.next()?;
+        let outcome = if values.next().is_some() { Err("is given more than once".into()) } else { read(value) };
+        outcome.map_err(|complaint| self.complain(name, complaint)).ok()
+    }
+
+    /// What was taken, of a parameter that must be there. A bad one is noted already.
+    pub(crate) fn required<T>(&mut self, name: &'static str, taken: Option<T>) -> Option<T> {
+        if !self.pairs.iter().any(|(param, _)| param == name) {
+            self.complain(name, "is required");
+        }
+        taken
+    }
+
+    /// What was read beside the parameters; what is bad about it is noted with them.
+    pub(crate) fn beside<T>(&mut self, read: Result<T, FieldError>) -> Option<T> {
+        read.map_err(|error| self.errors.push(error)).ok()
+    }
+
+    pub(crate) fn complain(&mut self, name: &'static str, complaint: impl Into<Complaint>) {
+        self.errors.push(FieldError::new(name, complaint));
+    }
+
+    /// The number of rows asked for.
+    pub(crate) fn page_size(&mut self) -> u32 {
+        let read = |text: &str| {
+            let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+            let size = text.parse().ok().filter(|size| digits && (1..=PAGE_MAX).contains(size));
+            size.ok_or_else(|| format!("must be an integer from 1 to {PAGE_MAX}").into())
+        };
+        self.take("page_size", read).unwrap_or(PAGE_DEFAULT)
+    }
+
+    /// What was found wrong first, for a body's errors to stand beside.
+    pub(crate) fn first_error(self) -> Option<FieldError> {
+        self.errors.into_iter().next()
+    }
+
+    pub(crate) fn finish(self) -> Result<(), ApiError> {
+        if self.errors.is_empty() { Ok(()) } else { Err(ApiError::fields(self.errors)) }
+    }
+}
+
+/// The name of the header.
+pub(crate) const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
+
+/// The request's Idempotency-Key, if it has one.
+pub(crate) fn idempotency_key(headers: &HeaderMap) -> Result<Option<IdempotencyKey>, FieldError> {
+    let mut values = headers.get_all(IDEMPOTENCY_KEY).iter();
+    let Some(value) = values.next() else { return Ok(None) };
+    if values.next().is_some() {
+        return Err(FieldError::new(IDEMPOTENCY_KEY, "is given more than once"));
+    }
+    let text = std::str::from_utf8(value.as_bytes()).map_err(|_| Complaint::from("must be UTF-8"));
+    let key = text.and_then(IdempotencyKey::new);
+    key.map(Some).map_err(|complaint| FieldError::new(IDEMPOTENCY_KEY, complaint))
+}
+
+/// Whether there is one at all, good or bad.
+pub(crate) fn has_idempotency_key(headers: &HeaderMap) -> bool {
+    headers.contains_key(IDEMPOTENCY_KEY)
+}
+
+/// Reads a JSON body, unparsed.
+pub(crate) async fn json_body(state: &GatewayState, request: Request) -> Result<Bytes, ApiError> {
+    check_content_type(request.headers())?;
+    body_bytes(state, request).await
+}
+
+/// Reads a body, whatever it is.
+pub(crate) async fn body_bytes(state: &GatewayState, request: Request) -> Result<Bytes, ApiError> {
+    let gathered = request.extensions().get::<Gathered>().cloned();
+    let room = request.extensions().get::<BodyRoom>().cloned();
+    let room = room.ok_or_else(|| ApiError::internal("request body was read without admission"))?;
+    let mut body = request.into_body();
+    let read = tokio::time::timeout(state.body_time(), collect(&mut body, &room)).await;
+    match read {
+        Ok(Ok(bytes)) => {
+            if let Some(gathered) = gathered {
+                gathered.read(&bytes);
+            }
+            Ok(bytes)
+        }
+        Ok(Err(BodyError::TooLarge)) => {
+            discard(&mut body, DISCARD_MAX, state.body_time()).await;
+            Err(body_too_large())
+        }
+        Ok(Err(BodyError::NoRoom(error))) => Err(error),
+        Ok(Err(BodyError::Broken)) => {
+            Err(ApiError::new(ErrorCode::InvalidRequest, "The request body was interrupted.").closing())
+        }
+        Err(_) => Err(ApiError::new(ErrorCode::InvalidRequest, "Timed out reading the request body.").closing()),
+    }
+}
+
+enum BodyError {
+    NoRoom(ApiError),
+    TooLarge,
+    Broken,
+}
+
+async fn collect(body: &mut Body, room: &BodyRoom) -> Result<Bytes, BodyError> {
+    let mut first: Option<Bytes> = None;
+    let mut all = BytesMut::new();
+    while let Some(frame) = body.frame().await {
+        let Ok(data) = frame.map_err(|_| BodyError::Broken)?.into_data() else { continue };
+        let had = first.as_ref().map_or(all.len(), Bytes::len);
+        if had + data.len() > BODY_MAX {
+            return Err(BodyError::TooLarge);
+        }
+        room.take(data.len()).map_err(BodyError::NoRoom)?;
+        // Most bodies come in one piece, which is then not copied.
+        match first.take() {
+            None if all.is_empty() => first = Some(data),
+            None => all.extend_from_slice(&data),
+            Some(piece) => {
+                all.extend_from_slice(&piece);
+                all.extend_from_slice(&data);
+            }
+        }
+    }
+    Ok(first.unwrap_or_else(|| all.freeze()))
+}
+
+/// A body is `application/json`, in UTF-8, as it is.
+fn check_content_type(headers: &HeaderMap) -> Result<(), ApiError> {
+    let unsupported = |detail| Err(ApiError::new(ErrorCode::UnsupportedMediaType, detail));
+    let value = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let mut parts = value.split(';').map(str::trim);
+    if !parts.next().is_some_and(|essence| essence.eq_ignore_ascii_case("application/json")) {
+        return unsupported("The body must be application/json.");
+    }
+    let charset = parts.find_map(|part| {
+        let (name, value) = part.split_once('=')?;
+        name.trim().eq_ignore_ascii_case("charset").then(|| value.trim().trim_matches('"'))
+    });
+    if charset.is_some_and(|charset| !charset.eq_ignore_ascii_case("utf-8")) {
+        return unsupported("The body must be UTF-8.");
+    }
+    let encoding = headers.get(header::CONTENT_ENCODING);
+    if encoding.is_some_and(|encoding| !encoding.as_bytes().eq_ignore_ascii_case(b"identity")) {
+        return unsupported("The body must not be compressed.");
+    }
+    Ok(())
+}

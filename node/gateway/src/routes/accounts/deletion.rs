@@ -1,0 +1,70 @@
+//! Route to delete oneself.
+//!
+//! Owns: `DELETE /v1/users/me`.
+//! Must not know: what goes with a user, or when.
+//! Invariants: who has a password gives it, so that a token alone deletes nobody.
+
+use super::credentials::conceal;
+use super::values::PasswordText;
+use super::{charge, read};
+use crate::GatewayState;
+use crate::parse::extract::{Caller, json_body};
+use crate::parse::input::Object;
+use crate::parse::read::{Members, request};
+use crate::routes::operation::{DONE, Operation, Verb, WRITE, body};
+use crate::routes::respond::no_content;
+use axum::extract::{Request, State};
+use axum::response::Response;
+use axum::routing::on;
+use messenger_base::api::error::ApiError;
+use messenger_proto::accounts::{NameId, NameKind};
+use messenger_proto::error::ErrorCode as E;
+use messenger_proto::leaving::LeftMessages;
+use messenger_service::use_cases::deletion;
+use serde_json::json;
+
+pub(crate) const OPERATIONS: &[Operation] = &[Operation {
+    verb: Verb::Delete,
+    path: "/v1/users/me",
+    handler: |method| on(method, delete),
+    id: "deleteMe",
+    tag: "accounts",
+    summary: "Delete your account",
+    about: "Deletion is permanent. Your tokens and keys are revoked and your connections closed immediately on every \
+        node, and your profile is deleted. Within moments or minutes, you are removed from all threads, and your \
+        username and email address become available to others. The user id is never reused: requests with a token for \
+        it, including a retry of this request, fail with `account_deleted`.",
+    body: body::<Deletion>(|| json!({ "password": "correct horse battery" })),
+    successes: DONE,
+    errors: &[E::WrongCredentials],
+    ..WRITE
+}];
+
+request! {
+    /// The options for deleting an account.
+    struct Deletion {
+        /// Required if the account has a password.
+        password: Option<PasswordText>,
+        /// `erase` deletes your messages. By default they are kept, without your name.
+        messages: Option<LeftMessages>,
+    }
+}
+
+/// `DELETE /v1/users/me`
+async fn delete(
+    State(state): State<GatewayState>,
+    Caller(who): Caller,
+    request: Request,
+) -> Result<Response, ApiError> {
+    conceal(&request);
+    let Deletion { password, messages } = read!(&state, request, Deletion);
+    // Without accounts nobody has a password here.
+    if let Ok(context) = state.accounts() {
+        charge(&state, NameId::of(NameKind::Username, who.user.as_str()))?;
+        context.confirm(&who, password.map(|PasswordText(password)| password)).await?;
+    }
+    let whose = (&who.user, Some(who.bearer()));
+    deletion::delete(state.router(), state.revocations(), whose, messages.unwrap_or_default(), state.deadline())
+        .await?;
+    Ok(no_content())
+}

@@ -1,0 +1,167 @@
+//! Description of an uploaded file, as its client gives it.
+//!
+//! Owns: the parameters, their bounds, and what the bytes themselves say of their type.
+//! Must not know: how a file is kept.
+//! Invariants: a type is believed of an encrypted file alone, and there it is of no use to anybody but clients.
+
+use super::super::operation::{Parameter, parameter};
+use crate::parse::extract::Params;
+use messenger_base::api::error::ApiError;
+use messenger_proto::asset::{ASSET_NAME_MAX, AssetAbout, AssetId};
+
+pub(super) const PARAMETERS: &[Parameter] = &[
+    parameter::<bool>("encrypted", "Whether the file was encrypted by the client."),
+    parameter::<String>("file_name", "The file name, up to 255 bytes."),
+    parameter::<u32>("width", "The width of an image or video, in pixels."),
+    parameter::<u32>("height", "The height of an image or video, in pixels."),
+    parameter::<u64>("duration_ms", "The duration of an audio or video file, in milliseconds."),
+    parameter::<String>("thumbnail_id", "The id of a previously uploaded thumbnail."),
+];
+
+/// The type of what nothing is known of.
+pub(super) const UNKNOWN: &str = "application/octet-stream";
+
+type Complaint = &'static str;
+
+/// What was said so far.
+#[derive(Debug, Clone, Default)]
+pub(super) struct About(AssetAbout);
+
+fn number<T: std::str::FromStr>(text: &str) -> Result<T, Complaint> {
+    text.parse().ok().filter(|_| text.bytes().all(|byte| byte.is_ascii_digit())).ok_or("must be a non-negative integer")
+}
+
+/// A file's name without folders, which some clients send along, and without what no name has.
+fn name_of(text: &str) -> Result<Option<String>, Complaint> {
+    let name = text.rsplit(['/', '\\']).next().unwrap_or_default().trim();
+    let name: String = name.chars().filter(|letter| !letter.is_control()).collect();
+    if name.len() > ASSET_NAME_MAX {
+        return Err("must be at most 255 bytes");
+    }
+    Ok(Some(name).filter(|name| !name.is_empty() && name != "." && name != ".."))
+}
+
+impl About {
+    /// What was said when an upload began.
+    pub(super) fn known(about: AssetAbout) -> Self {
+        Self(about)
+    }
+
+    /// Whether there is a parameter of this name.
+    pub(super) fn takes(name: &str) -> bool {
+        PARAMETERS.iter().any(|parameter| parameter.name == name)
+    }
+
+    /// What the parameters say.
+    pub(super) fn of(params: &mut Params) -> Self {
+        let mut about = Self::default();
+        for Parameter { name, .. } in PARAMETERS {
+            let set = params.take(name, |text| {
+                let mut with = about.clone();
+                with.set(name, text)?;
+                Ok(with)
+            });
+            about = set.unwrap_or(about);
+        }
+        about
+    }
+
+    fn set(&mut self, name: &str, text: &str) -> Result<(), Complaint> {
+        let about = &mut self.0;
+        match name {
+            "encrypted" => about.encrypted = text.parse().map_err(|_| "must be true or false")?,
+            "file_name" => about.name = name_of(text)?,
+            "width" => about.width = Some(number(text)?),
+            "height" => about.height = Some(number(text)?),
+            "duration_ms" => about.duration_ms = Some(number(text)?),
+            "thumbnail_id" => about.thumbnail = Some(text.parse::<AssetId>().map_err(|_| "must be a file id")?),
+            _ => return Err("is not a known field"),
+        }
+        Ok(())
+    }
+
+    /// With what a part of a form says.
+    pub(super) fn with(mut self, name: &str, text: &str) -> Result<Self, ApiError> {
+        self.set(name, text).map_err(|complaint| ApiError::field(name.to_owned(), complaint))?;
+        Ok(self)
+    }
+
+    /// With the type that a `Content-Type` names.
+    pub(super) fn typed(mut self, kind: &str) -> Self {
+        let kind = kind.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
+        self.0.file_type = kind;
+        self
+    }
+
+    /// With the name that a form gives it, if no other part did.
+    pub(super) fn named(mut self, name: Option<&str>) -> Self {
+        if self.0.name.is_none() {
+            self.0.name = name.and_then(|name| name_of(name).ok().flatten());
+        }
+        self
+    }
+
+    /// With the type that the first bytes show, which alone counts where they can be read.
+    pub(super) fn sniffed(mut self, beginning: &[u8]) -> Self {
+        if !self.0.encrypted {
+            // Of text the bytes say too little, and browsers run some of it.
+            let is_media = |kind: &&str| !kind.starts_with("text/") && !kind.contains("xml");
+            let found = infer::get(beginning).map(|kind| kind.mime_type()).filter(is_media);
+            let is_text = || {
+                self.0.file_type == "text/plain"
+                    && !beginning.contains(&0)
+                    // The last letter may be cut.
+                    && std::str::from_utf8(beginning).map_or_else(|error| error.error_len().is_none(), |_| true)
+            };
+            // Of films there are more brands than that knows.
+            let is_film = || beginning.get(4..8) == Some(b"ftyp");
+            let kind = match found {
+                Some(kind) => kind,
+                None if is_film() => "video/mp4",
+                None if is_text() => "text/plain",
+                None => UNKNOWN,
+            };
+            kind.clone_into(&mut self.0.file_type);
+        }
+        self
+    }
+
+    /// What is kept of it.
+    pub(super) fn kept(mut self) -> AssetAbout {
+        if self.0.encrypted {
+            // Its bytes are none of the type that they hide.
+            UNKNOWN.clone_into(&mut self.0.file_type);
+        }
+        self.0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn named(name: &str) -> Option<String> {
+        name_of(name).unwrap()
+    }
+
+    #[test]
+    fn a_name_has_no_folder_and_any_script() {
+        assert_eq!(named("C:\\photos\\Ferien ☀️.jpg").as_deref(), Some("Ferien ☀️.jpg"));
+        assert_eq!(named("/etc/отчёт.pdf").as_deref(), Some("отчёт.pdf"));
+        assert_eq!(named("a\nb\0.txt").as_deref(), Some("ab.txt"));
+        assert_eq!((named(".."), named("dir/"), named(" ")), (None, None, None));
+        assert!(name_of(&"é".repeat(128)).is_err());
+    }
+
+    #[test]
+    fn bytes_say_what_a_file_is_and_clients_do_not() {
+        let png = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR";
+        let of = |kind: &str, bytes: &[u8]| About::default().typed(kind).sniffed(bytes).kept().file_type;
+        assert_eq!(of("text/html", png), "image/png");
+        assert_eq!(of("image/png", b"<script>alert(1)</script>"), UNKNOWN);
+        assert_eq!(of("text/plain; charset=utf-8", "grüezi".as_bytes()), "text/plain");
+        assert_eq!(of("", b"\0\0\0\x18ftyp3gp5\0\0\x02\x003gp5isom"), "video/mp4");
+        let hidden = About::default().typed("image/png").with("encrypted", "true").unwrap().sniffed(png);
+        assert_eq!(hidden.kept().file_type, UNKNOWN);
+    }
+}

@@ -1,0 +1,55 @@
+//! The route of the realtime connection.
+//!
+//! Owns: what `GET /v1/realtime` is asked with and may answer.
+//! Must not know: how a connection is opened, or what is said on it; whoever does gives its handler.
+
+use super::closed;
+use super::operation::{Access, Operation, Parameter, READ, Shape, bare, parameter};
+use crate::GatewayState;
+use axum::handler::Handler;
+use axum::routing::on;
+use messenger_proto::error::ErrorCode as E;
+use messenger_proto::ids::{DeviceId, MessageId};
+use schemars::json_schema;
+
+/// Where a replay begins.
+pub(crate) const LAST_SEEN: &str = "The id of a message that the device has stored. In each thread, the replay starts \
+    at this message's position or at the device's last acknowledgement, whichever is earlier. A device that lost data \
+    can use it to rewind; it never skips events. If omitted, the replay starts at the last acknowledgement.";
+
+const CONNECT: Operation = Operation {
+    path: "/v1/realtime",
+    access: Access::Later,
+    id: "connect",
+    tag: "realtime",
+    summary: "Open a realtime connection",
+    about: "Opens a WebSocket. Authenticate with the `Authorization` header, with the subprotocols `messenger.v1, \
+        bearer.<token>`, or by sending `{\"t\":\"auth\",\"token\":…}` as the first frame within 5 seconds.",
+    query: &[
+        parameter::<DeviceId>("device_id", "The device id. Must match the token."),
+        parameter::<MessageId>("last_seen_id", LAST_SEEN),
+        Parameter {
+            name: "encoding",
+            about: "The frame encoding.",
+            shape: Shape::inline(|_| json_schema!({ "type": "string", "enum": ["text"] })),
+            is_required: false,
+        },
+    ],
+    successes: &[bare(101, "The connection was upgraded to a WebSocket.")],
+    errors: &[E::UpgradeRequired, E::Forbidden],
+    ..READ
+};
+
+pub(crate) const OPERATIONS: &[Operation] = &[CONNECT];
+
+/// The path, whose problems name it as their instance.
+pub const PATH: &str = CONNECT.path;
+
+/// The route, with who opens connections.
+pub fn route<H, T>(handler: H) -> axum::Router<GatewayState>
+where
+    H: Handler<T, GatewayState>,
+    T: 'static,
+{
+    axum::Router::new().route(PATH, closed(PATH, on(CONNECT.verb.filter(), handler)))
+}

@@ -1,0 +1,98 @@
+//! Routes for a user's devices.
+//!
+//! Owns: `GET /v1/users/{id}/devices` and `DELETE /v1/users/me/devices/{device_id}`.
+//! Must not know: what is kept of a device, who is told of a change; the user's shard does.
+//! Invariants: after a deletion no node believes what it knew of the device.
+
+use super::operation::{DONE, Operation, READ, Verb, WRITE, success};
+use super::respond::{json, no_content};
+use crate::GatewayState;
+use crate::parse::extract::{Caller, DevicePath, UserPath};
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::on;
+use messenger_base::api::error::ApiError;
+use messenger_base::api::time::Rfc3339;
+use messenger_proto::ids::{DeviceId, RegistrationId};
+use messenger_proto::keys::DeviceInfo;
+use messenger_service::use_cases::users;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+pub(crate) const OPERATIONS: &[Operation] = &[
+    Operation {
+        path: "/v1/users/{user_id}/devices",
+        handler: |method| on(method, list),
+        id: "listDevices",
+        tag: "users",
+        summary: "List a user's devices",
+        successes: &[success::<DevicesView>(200, "All devices that have connected or published keys.")],
+        ..READ
+    },
+    Operation {
+        verb: Verb::Delete,
+        path: "/v1/users/me/devices/{device_id}",
+        handler: |method| on(method, delete),
+        id: "deleteDevice",
+        tag: "users",
+        summary: "Delete a device",
+        about: "Deletes the keys of one of your devices, revokes its existing tokens (401 `device_revoked`) and \
+            closes its connections (4401). A token with a later `iat` restores the device; `iat` may include \
+            fractional seconds.",
+        successes: DONE,
+        ..WRITE
+    },
+];
+
+/// A device that has connected or published keys.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Device")]
+struct DeviceView<'a> {
+    device_id: &'a DeviceId,
+    registration_id: RegistrationId,
+    updated_at: Rfc3339,
+    /// Whether the device has published keys. If not, `registration_id` is 0 and `updated_at` is the time of its first
+    /// connection.
+    has_keys: bool,
+}
+
+impl<'a> DeviceView<'a> {
+    fn of(info: &'a DeviceInfo) -> Self {
+        Self {
+            device_id: &info.device,
+            registration_id: info.registration,
+            updated_at: Rfc3339(info.updated_at),
+            has_keys: !info.keyless,
+        }
+    }
+}
+
+/// A user's devices.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Devices")]
+struct DevicesView<'a> {
+    devices: Vec<DeviceView<'a>>,
+}
+
+/// `GET /v1/users/{id}/devices`
+pub(crate) async fn list(
+    State(state): State<GatewayState>,
+    Caller(viewer): Caller,
+    path: UserPath,
+) -> Result<Response, ApiError> {
+    let user = path.id(&viewer)?;
+    let devices = users::devices(state.actor(&viewer), user).await?;
+    let view = DevicesView { devices: devices.iter().map(DeviceView::of).collect() };
+    json(&state, StatusCode::OK, &view, 16 + 192 * devices.len())
+}
+
+/// `DELETE /v1/users/me/devices/{device_id}`
+pub(crate) async fn delete(
+    State(state): State<GatewayState>,
+    Caller(actor): Caller,
+    path: DevicePath,
+) -> Result<Response, ApiError> {
+    users::delete_device(state.actor(&actor), state.revocations(), path.id()?).await?;
+    Ok(no_content())
+}

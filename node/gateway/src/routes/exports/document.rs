@@ -1,0 +1,312 @@
+//! The document of an export, written while it is taken.
+//!
+//! Owns: its lines and their order, and how much of it is in memory.
+//! Must not know: HTTP.
+//! Invariants: it says what the user may see at that moment, and nothing that was sent after the export was asked for; a page of
+//! messages is in memory, and some lines that the client is yet to take. One that ends early has no `end`, and breaks the answer
+//! off.
+
+use crate::GatewayState;
+use axum::body::Body;
+use bytes::Bytes;
+use messenger_base::api::error::ApiError;
+use messenger_base::api::time::Rfc3339;
+use messenger_base::api::view::{MessageView, ThreadView, UserView};
+use messenger_base::auth::Identity;
+use messenger_proto::accounts::{KeptSignIn, ServerRole};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::export::{Export, TaskId};
+use messenger_proto::ids::{DeviceId, Millis, Seq, ThreadId, UserId};
+use messenger_proto::inbox::Contacts;
+use messenger_proto::limits::PROFILES_MAX;
+use messenger_proto::model::{ContentType, Message, PresenceAudience, SearchAudience};
+use messenger_proto::query::{HistoryRange, SeqBound};
+use messenger_service::use_cases::profiles;
+use messenger_service::use_cases::profiles::SeenUser;
+use messenger_service::use_cases::{Actor, api_keys, contacts, exports, messages, threads, users};
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Semaphore, mpsc};
+use tokio_stream::wrappers::ReceiverStream;
+
+/// Exports that a node writes at once.
+static WRITERS: Semaphore = Semaphore::const_new(16);
+/// Messages read at a time.
+const PAGE: u32 = 50;
+/// Bytes that are sent as one piece at least, but for the last.
+const PIECE: usize = 64 * 1024;
+/// Pieces that wait for the client.
+const WAITING: usize = 2;
+/// A client that takes nothing for so long is gone.
+const PATIENCE: Duration = Duration::from_mins(1);
+
+/// A line.
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Line<'a> {
+    Export {
+        id: TaskId,
+        user_id: &'a UserId,
+        created_at: Rfc3339,
+        format: u32,
+    },
+    User(UserView<'a>),
+    Account {
+        email: Option<&'a str>,
+        email_verified: bool,
+        role: ServerRole,
+        created_at: Rfc3339,
+    },
+    Session {
+        device_id: &'a DeviceId,
+        device_type: Option<&'a str>,
+        platform: Option<&'a str>,
+        created_at: Rfc3339,
+        last_used_at: Rfc3339,
+    },
+    Device {
+        device_id: &'a DeviceId,
+        updated_at: Rfc3339,
+    },
+    Settings {
+        presence: PresenceAudience,
+        search: SearchAudience,
+        contacts: Contacts,
+    },
+    Block {
+        user_id: &'a UserId,
+    },
+    ApiKey {
+        device_id: &'a DeviceId,
+        name: Option<&'a str>,
+        created_at: Rfc3339,
+        last_used_at: Option<Rfc3339>,
+    },
+    Thread(ThreadView<'a>),
+    /// What somebody in the thread before it is called.
+    Person {
+        user_id: &'a UserId,
+        username: Option<&'a str>,
+        display_name: Option<&'a str>,
+    },
+    Message(ReadableMessage<'a>),
+    End {
+        threads: u64,
+        messages: u64,
+    },
+}
+
+/// A message, and what it says where people can read that.
+#[derive(Serialize)]
+struct ReadableMessage<'a> {
+    #[serde(flatten)]
+    message: MessageView<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<&'a str>,
+}
+
+impl<'a> ReadableMessage<'a> {
+    fn of(message: &'a Message) -> Self {
+        let is_text = message.content_type == ContentType::Text && message.enveloped.is_none();
+        let bytes = message.ciphertext.as_deref().filter(|_| is_text);
+        Self { message: MessageView::of(message), text: bytes.and_then(readable) }
+    }
+}
+
+/// Text that was sent as it is. What a client encrypted in its own way is hardly ever without control characters.
+fn readable(bytes: &[u8]) -> Option<&str> {
+    let is_written = |char: char| !char.is_control() || matches!(char, '\n' | '\r' | '\t');
+    std::str::from_utf8(bytes).ok().filter(|text| text.chars().all(is_written))
+}
+
+/// Why a document ends early.
+enum Broken {
+    /// The client took no more.
+    Gone,
+    /// A shard had no answer.
+    Refused(Refusal),
+}
+
+impl From<Refusal> for Broken {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refused(refusal)
+    }
+}
+
+/// The document as it is written.
+///
+/// # Errors
+/// [`ErrorCode::Overloaded`] while too many are written.
+pub(super) fn body(state: GatewayState, who: Arc<Identity>, export: &Export) -> Result<Body, ApiError> {
+    let busy =
+        |_| ApiError::new(ErrorCode::Overloaded, "This node has too many export downloads in progress. Retry later.");
+    let writer = WRITERS.try_acquire().map_err(busy)?;
+    let (pieces, taken) = mpsc::channel(WAITING);
+    let (id, asked) = (export.id, export.id.begun_at());
+    tokio::spawn(async move {
+        let _writer = writer;
+        let mut document = Document { pieces, waiting: Vec::with_capacity(PIECE), threads: 0, messages: 0 };
+        let source = Source { state: &state, who: &who, asked };
+        match document.write(&source, id).await {
+            Ok(()) | Err(Broken::Gone) => {}
+            Err(Broken::Refused(refusal)) => {
+                tracing::info!(%refusal, "export download aborted");
+                let _ = document.pieces.send(Err(io::Error::other("export download aborted"))).await;
+            }
+        }
+    });
+    Ok(Body::from_stream(ReceiverStream::new(taken)))
+}
+
+/// What is exported.
+struct Source<'a> {
+    state: &'a GatewayState,
+    who: &'a Identity,
+    /// When it was asked for.
+    asked: Millis,
+}
+
+impl Source<'_> {
+    /// Each question has its own time.
+    fn actor(&self) -> Actor<'_> {
+        self.state.actor(self.who)
+    }
+}
+
+struct Document {
+    pieces: mpsc::Sender<io::Result<Bytes>>,
+    waiting: Vec<u8>,
+    threads: u64,
+    messages: u64,
+}
+
+impl Document {
+    async fn put(&mut self, line: &Line<'_>) -> Result<(), Broken> {
+        let unwritable = |error| Refusal::new(ErrorCode::Internal, format!("serialization failed: {error}"));
+        serde_json::to_writer(&mut self.waiting, line).map_err(unwritable)?;
+        self.waiting.push(b'\n');
+        if self.waiting.len() >= PIECE { self.flush().await } else { Ok(()) }
+    }
+
+    async fn flush(&mut self) -> Result<(), Broken> {
+        let piece = std::mem::replace(&mut self.waiting, Vec::with_capacity(PIECE));
+        self.pieces.send_timeout(Ok(piece.into()), PATIENCE).await.map_err(|_| Broken::Gone)
+    }
+
+    async fn write(&mut self, source: &Source<'_>, id: TaskId) -> Result<(), Broken> {
+        let (user_id, created_at) = (&source.who.user, Rfc3339(source.asked));
+        self.put(&Line::Export { id, user_id, created_at, format: 1 }).await?;
+        self.write_user(source).await?;
+        self.write_settings(source).await?;
+        for thread in threads::of_user(source.actor(), user_id).await? {
+            match self.write_thread(source, thread).await {
+                // It was left meanwhile.
+                Err(Broken::Refused(refusal)) if refusal.code == ErrorCode::NotAMember => {}
+                written => written?,
+            }
+        }
+        let (threads, messages) = (self.threads, self.messages);
+        self.put(&Line::End { threads, messages }).await?;
+        self.flush().await
+    }
+
+    async fn write_user(&mut self, source: &Source<'_>) -> Result<(), Broken> {
+        let (router, user) = (source.state.router(), source.who.user.clone());
+        let seen = profiles::own(source.actor(), source.state.now()).await?;
+        self.put(&Line::User(UserView::of(&seen.user, &seen.profile, seen.last_active_at))).await?;
+        if let Some(account) = exports::account(source.actor()).await? {
+            let (email, email_verified) = (account.email.as_deref(), account.email_verified);
+            let (role, created_at) = (account.role(), Rfc3339(account.created_at));
+            self.put(&Line::Account { email, email_verified, role, created_at }).await?;
+        }
+        let sign_ins = exports::sign_ins(source.actor()).await?;
+        for KeptSignIn { device, device_type, platform, created_at, used_at, .. } in &sign_ins {
+            let (device_type, platform) = (device_type.as_deref(), platform.as_deref());
+            let (created_at, last_used_at) = (Rfc3339(*created_at), Rfc3339(*used_at));
+            self.put(&Line::Session { device_id: device, device_type, platform, created_at, last_used_at }).await?;
+        }
+        for device in users::devices(source.actor(), user.clone()).await? {
+            let updated_at = Rfc3339(device.updated_at);
+            self.put(&Line::Device { device_id: &device.device, updated_at }).await?;
+        }
+        for listed in api_keys::of_user(router, &user, source.state.deadline()).await? {
+            let (name, last_used_at) = (listed.key.name.as_deref(), listed.key.used_at.map(Rfc3339));
+            let created_at = Rfc3339(listed.key.created_at);
+            self.put(&Line::ApiKey { device_id: &listed.device, name, created_at, last_used_at }).await?;
+        }
+        Ok(())
+    }
+
+    async fn write_settings(&mut self, source: &Source<'_>) -> Result<(), Broken> {
+        let privacy = users::privacy(source.actor()).await?;
+        let contacts = contacts::of(source.actor()).await?;
+        self.put(&Line::Settings { presence: privacy.presence, search: privacy.search, contacts }).await?;
+        for user_id in &users::blocks(source.actor()).await? {
+            self.put(&Line::Block { user_id }).await?;
+        }
+        Ok(())
+    }
+
+    async fn write_thread(&mut self, source: &Source<'_>, id: ThreadId) -> Result<(), Broken> {
+        let thread = threads::one(source.actor(), id).await?;
+        if thread.created_at > source.asked {
+            return Ok(());
+        }
+        self.put(&Line::Thread(ThreadView::of(&thread))).await?;
+        self.threads += 1;
+        // The document begins with the user itself.
+        let mut named = BTreeSet::from([source.who.user.clone()]);
+        self.name(source, &mut named, thread.participants.iter().map(|participant| &participant.user)).await?;
+        let mut next = Some(Seq(0));
+        while let Some(seq) = next {
+            let range = HistoryRange::OldestAfter(SeqBound { seq });
+            let page = messages::history(source.actor(), id, range, PAGE).await?;
+            next = page.next;
+            self.name(source, &mut named, page.messages.iter().map(|message| &message.sender)).await?;
+            for message in &page.messages {
+                if message.id.created_at() > source.asked {
+                    return Ok(());
+                }
+                self.put(&Line::Message(ReadableMessage::of(message))).await?;
+                self.messages += 1;
+            }
+        }
+        Ok(())
+    }
+
+    /// Says what those are called who were not named yet.
+    async fn name(
+        &mut self,
+        source: &Source<'_>,
+        named: &mut BTreeSet<UserId>,
+        users: impl Iterator<Item = &UserId>,
+    ) -> Result<(), Broken> {
+        let new: Vec<UserId> = users.filter(|user| named.insert((*user).clone())).cloned().collect();
+        for some in new.chunks(PROFILES_MAX) {
+            for SeenUser { user, profile, .. } in &profiles::several(source.actor(), some, source.state.now()).await? {
+                let [username, display_name] =
+                    [&profile.username, &profile.display_name].map(|name| name.as_ref().map(|it| &*it.text));
+                if username.or(display_name).is_some() {
+                    self.put(&Line::Person { user_id: user, username, display_name }).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_is_told_from_what_was_encrypted() {
+        assert_eq!(readable("h\u{e9}llo\n\u{1f600}".as_bytes()), Some("h\u{e9}llo\n\u{1f600}"));
+        for bytes in [&[0xff, 0xfe][..], b"\0hello", b"\x1b[2J"] {
+            assert_eq!(readable(bytes), None, "{bytes:?}");
+        }
+    }
+}

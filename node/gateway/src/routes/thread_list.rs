@@ -1,0 +1,89 @@
+//! Route for the user's thread list.
+//!
+//! Owns: `GET /v1/threads`: gathering the list from its shards, and its cursor.
+//! Must not know: how a page is chosen (see [`order`]), or where shards live.
+//! Invariants: a shard that does not answer fails the request, so that no row is silently missing.
+
+mod order;
+
+use super::operation::{CURSOR, Operation, PAGE_SIZE, READ, parameter, success};
+use super::respond::json;
+use crate::GatewayState;
+use crate::parse::cursor::{CursorSeal, List, NextCursor, invalid_cursor};
+use crate::parse::extract::{Caller, Params};
+use axum::extract::State;
+use axum::http::{StatusCode, Uri};
+use axum::response::Response;
+use axum::routing::on;
+use messenger_base::api::error::ApiError;
+use messenger_base::api::view::SummaryView;
+use messenger_proto::error::ErrorCode as E;
+use messenger_proto::ids::{MessageId, Millis};
+use messenger_proto::inbox::ThreadList;
+use messenger_service::use_cases::threads;
+use order::Place;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Later than any message; the last but one that an id can carry, so that one more still fits.
+const NOW: Millis = Millis(MessageId::MS_MAX - 1);
+
+pub(crate) const OPERATIONS: &[Operation] = &[Operation {
+    path: "/v1/threads",
+    handler: |method| on(method, list),
+    id: "listThreads",
+    tag: "threads",
+    summary: "List your threads",
+    about: "Threads are sorted by latest activity, newest first, as of the request for the first page.",
+    query: &[parameter::<ThreadList>("state", REQUESTED), PAGE_SIZE, CURSOR],
+    successes: &[success::<Page>(200, "A page of threads.")],
+    errors: &[E::InvalidCursor],
+    ..READ
+}];
+
+const REQUESTED: &str = "`requested` lists message requests: threads that users you do not know added you \
+    to and that you have not accepted. They appear only in this list.";
+
+/// A page of threads.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ThreadPage")]
+struct Page<'a> {
+    threads: Vec<SummaryView<'a>>,
+    next_cursor: NextCursor,
+}
+
+/// `GET /v1/threads`
+pub(crate) async fn list(
+    State(state): State<GatewayState>,
+    Caller(viewer): Caller,
+    uri: Uri,
+) -> Result<Response, ApiError> {
+    let mut params = Params::of(&uri)?;
+    let limit = params.page_size() as usize;
+    let cursor = params.take("cursor", |text| Ok(text.to_owned()));
+    let known = |text: &str| ThreadList::parse(text).ok_or_else(|| "must be one of accepted, requested".into());
+    let list = params.take("state", known).unwrap_or(ThreadList::Accepted);
+    params.finish()?;
+    let seal = CursorSeal::new(&state.secret()?, &viewer.user, List::Threads(list));
+    let place = match cursor {
+        Some(cursor) => Some(Place::of_bytes(&seal.open(&cursor)?).ok_or_else(invalid_cursor)?),
+        None => None,
+    };
+    let actor = state.actor(&viewer);
+    let begun = state.now();
+    let threads = threads::of_user(actor, &viewer.user).await?;
+    let activity = threads::active(actor, list, &threads, place.as_ref().map_or(NOW, |place| place.as_of)).await?;
+    let chosen = match place {
+        None => order::first_page(&activity, begun, limit),
+        Some(place) => {
+            let unsure = place.unsure(&activity);
+            let earlier = threads::active(actor, list, &unsure, place.recent_from).await?;
+            order::next_page(&activity, &earlier, &place, limit)
+        }
+    };
+    let rows = threads::summaries(actor, &chosen.threads).await?;
+    let next_cursor = NextCursor(chosen.next.map(|place| seal.seal(&place.bytes())));
+    let page = Page { threads: rows.iter().map(SummaryView::of).collect(), next_cursor };
+    let size = 128 + rows.iter().map(|row| 1536 + 128 * row.thread.participants.len()).sum::<usize>();
+    json(&state, StatusCode::OK, &page, size)
+}

@@ -1,0 +1,256 @@
+//! HTTP server of a listener.
+//!
+//! Owns: connections: how many, how long they may idle or dawdle, and how they end.
+//! Must not know: what is served.
+//! Invariants: every connection is bounded in number, header size, buffer and time; serving ends within its grace.
+
+mod idle;
+pub(crate) mod room;
+
+use crate::middleware::admission::SMALL_ANSWER;
+use crate::middleware::held::{HeldAnswers, Holding, Small, TakeLimits};
+use crate::server::idle::Uses;
+use crate::server::room::Room;
+use axum::body::Body;
+use axum::http::{Request, StatusCode, Version, header};
+use futures_util::future::BoxFuture;
+use hyper::body::Incoming;
+use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::server::conn::auto::Builder;
+use hyper_util::server::graceful::GracefulShutdown;
+use messenger_base::api::peer::PeerAddress;
+use messenger_base::tls::ListenerTls;
+use messenger_raft::transport::{NOISE, Refusals};
+use std::convert::Infallible;
+use std::error::Error;
+use std::future::Future;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::OwnedSemaphorePermit;
+use tokio_rustls::server::TlsStream;
+use tokio_util::either::Either;
+use tower::Service;
+
+/// How much the server takes on.
+#[derive(Debug, Clone)]
+pub struct ServeLimits {
+    /// The listener's name, in the log and the metrics.
+    pub listener: &'static str,
+    /// Connections at once, realtime ones included; more wait in the listener's backlog.
+    pub connections: Room,
+    /// How long a connection may take to send a request's head, and idle before it does.
+    pub head_time: Duration,
+    /// How long connections may take to finish what they are doing once the server ends.
+    pub grace: Duration,
+    /// How fast a client must take an answer.
+    pub take: TakeLimits,
+}
+
+impl ServeLimits {
+    /// Limits of a listener for clients that takes so many connections.
+    #[must_use]
+    pub fn new(connections: Room) -> Self {
+        Self {
+            listener: "client",
+            connections,
+            head_time: Duration::from_secs(75),
+            grace: Duration::from_secs(10),
+            take: TakeLimits::default(),
+        }
+    }
+}
+
+/// Bytes of a connection's read buffer at most; a head over [`super::HEADERS_MAX`] still fits and gets its answer, one
+/// over this gets a bare 431.
+const READ_BUFFER: usize = 128 * 1024;
+/// Requests of one HTTP/2 connection at once.
+const STREAMS: u32 = 256;
+/// How long a peer may leave what we sent unacknowledged, or take none of it.
+const TAKE_TIME: Duration = Duration::from_mins(2);
+/// Pause after a failed accept, most likely for want of file descriptors.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+
+/// Serves until `shutdown`, then lets connections finish within the grace. An upgraded connection is its owner's.
+pub async fn serve(
+    listener: TcpListener,
+    tls: Option<ListenerTls>,
+    app: axum::Router,
+    limits: ServeLimits,
+    shutdown: impl Future<Output = ()>,
+) {
+    let ServeLimits { connections: room, head_time, grace, take, .. } = limits.clone();
+    let graceful = GracefulShutdown::new();
+    let mut connections = tokio::task::JoinSet::new();
+    let (builder, refused) = (Arc::new(builder(&limits)), Arc::new(Refusals::new(limits.listener)));
+    tokio::pin!(shutdown);
+    loop {
+        let (stream, peer, permit) = tokio::select! {
+            accepted = accept(&listener, &room) => accepted,
+            Some(_) = connections.join_next() => continue,
+            () = &mut shutdown => break,
+        };
+        let uses = Arc::new(Uses::default());
+        let room = ConnectionRoom { _permit: Arc::new(permit) };
+        let held = Arc::new(HeldAnswers::default());
+        let service = Front { app: app.clone(), peer, uses: Arc::clone(&uses), room, held: Arc::clone(&held), take };
+        let (tls, builder, watcher) = (tls.clone(), Arc::clone(&builder), graceful.watcher());
+        let refused = Arc::clone(&refused);
+        connections.spawn(async move {
+            let Some(stream) = agreed(tls.as_ref(), stream, &refused).await else { return };
+            let connection = builder.serve_connection_with_upgrades(TokioIo::new(stream), service).into_owned();
+            let mut connection = std::pin::pin!(watcher.watch(connection));
+            let served = async {
+                // The builder waits for the first bytes without a timeout of its own.
+                let first = tokio::time::timeout(head_time, connection.as_mut()).await;
+                let was_heard = uses.any();
+                match first {
+                    Ok(Err(error)) if !was_heard && is_noise(&*error) => {
+                        refused.note(NOISE, "the peer did not send valid HTTP");
+                    }
+                    Err(_) if was_heard => tokio::select! {
+                        _ = connection => {}
+                        () = uses.idle(head_time) => {}
+                    },
+                    _ => {}
+                }
+            };
+            tokio::select! {
+                () = served => {}
+                () = held.overdue() => tracing::debug!("connection closed: the client did not read a response in time"),
+            }
+        });
+    }
+    drop(listener);
+    if tokio::time::timeout(grace, graceful.shutdown()).await.is_err() {
+        tracing::warn!("closed connections that did not finish within the shutdown grace period");
+    }
+    connections.abort_all();
+}
+
+fn builder(limits: &ServeLimits) -> Builder<TokioExecutor> {
+    let mut builder = Builder::new(TokioExecutor::new());
+    builder.http1().timer(TokioTimer::new()).header_read_timeout(limits.head_time).max_buf_size(READ_BUFFER);
+    builder
+        .http2()
+        .timer(TokioTimer::new())
+        .max_concurrent_streams(STREAMS)
+        .max_header_list_size(2 * super::HEADERS_MAX as u32)
+        .keep_alive_interval(Some(limits.head_time))
+        .keep_alive_timeout(limits.head_time);
+    builder
+}
+
+/// A connection as it is, or one on which encryption was agreed.
+type Stream = Either<TcpStream, Box<TlsStream<TcpStream>>>;
+
+async fn agreed(tls: Option<&ListenerTls>, stream: TcpStream, refused: &Refusals) -> Option<Stream> {
+    let Some(tls) = tls else { return Some(Stream::Left(stream)) };
+    match tls.accept(stream).await {
+        Ok(stream) => Some(Stream::Right(stream)),
+        Err(error) => {
+            refused.note_tls(&error);
+            None
+        }
+    }
+}
+
+/// Whether what ended a connection was something other than its end.
+fn is_noise(error: &(dyn Error + 'static)) -> bool {
+    let Some(error) = error.downcast_ref::<hyper::Error>() else { return false };
+    let has_hung_up = matches!(error.source(), Some(cause) if cause.is::<std::io::Error>());
+    !(has_hung_up || error.is_incomplete_message() || error.is_closed() || error.is_canceled() || error.is_timeout())
+}
+
+/// The next connection, once there is room for it.
+async fn accept(listener: &TcpListener, room: &Room) -> (TcpStream, PeerAddress, OwnedSemaphorePermit) {
+    let Ok(permit) = room.take().await else {
+        // Nobody closes the semaphore.
+        return std::future::pending().await;
+    };
+    loop {
+        match listener.accept().await {
+            Ok((stream, address)) => {
+                tune(&stream);
+                let own = stream.local_addr().ok().map(|own| own.ip());
+                return (stream, PeerAddress::of(address.ip(), own), permit);
+            }
+            // Nobody is served any more, nor told of it.
+            Err(error) if tokio::runtime::is_rt_shutdown_err(&error) => return std::future::pending().await,
+            Err(error) => {
+                tracing::warn!(%error, "failed to accept a connection");
+                tokio::time::sleep(ACCEPT_PAUSE).await;
+            }
+        }
+    }
+}
+
+/// Answers leave at once, and a peer that is gone is noticed.
+fn tune(stream: &TcpStream) {
+    let tuned = stream.set_nodelay(true).and_then(|()| {
+        let socket = socket2::SockRef::from(stream);
+        #[cfg(target_os = "linux")]
+        socket.set_tcp_user_timeout(Some(TAKE_TIME))?;
+        socket.set_keepalive(true)
+    });
+    if let Err(error) = tuned {
+        tracing::debug!(%error, "failed to set socket options");
+    }
+}
+
+/// The room that a connection takes. A request to upgrade carries it as an extension, for whoever takes the connection
+/// over to keep as long as it is open.
+#[derive(Debug, Clone)]
+pub struct ConnectionRoom {
+    _permit: Arc<OwnedSemaphorePermit>,
+}
+
+/// Bytes of an answer at most, if there are any: what is compressed was small. One that is made up as it goes, as a backup is, has
+/// none, and may take its time.
+fn small_length(response: &axum::response::Response) -> Option<usize> {
+    match axum::body::HttpBody::size_hint(response.body()).exact() {
+        Some(length) => usize::try_from(length).ok().filter(|length| *length > 0),
+        None => response.headers().contains_key(header::CONTENT_ENCODING).then_some(SMALL_ANSWER),
+    }
+}
+
+/// The app, and what it was asked on this connection.
+struct Front {
+    app: axum::Router,
+    peer: PeerAddress,
+    uses: Arc<Uses>,
+    room: ConnectionRoom,
+    held: Arc<HeldAnswers>,
+    take: TakeLimits,
+}
+
+impl hyper::service::Service<Request<Incoming>> for Front {
+    type Response = axum::response::Response;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
+
+    fn call(&self, request: Request<Incoming>) -> Self::Future {
+        let (under_way, is_shared) = (self.uses.begin(), request.version() == Version::HTTP_2);
+        let mut request = request.map(Body::new);
+        request.extensions_mut().insert(self.peer);
+        if request.headers().contains_key(header::UPGRADE) {
+            request.extensions_mut().insert(self.room.clone());
+        }
+        let (answering, held, take) = (self.app.clone().call(request), Arc::clone(&self.held), self.take);
+        Box::pin(async move {
+            let mut response = answering.await?;
+            // Where one connection has many answers at once, the system does not notice that some are never taken.
+            let mut small = None;
+            if let Some(holding) = response.extensions_mut().remove::<Holding>() {
+                held.add(holding, take);
+            } else if is_shared && let Some(bytes) = small_length(&response) {
+                held.add(small.insert(Small::default()).holding(bytes), take);
+            }
+            if response.status() == StatusCode::NOT_MODIFIED {
+                // The framework writes 0, and what stands there is to be the length of the body that is not sent.
+                response.headers_mut().remove(header::CONTENT_LENGTH);
+            }
+            Ok(response.map(|body| under_way.until_taken(body, small)))
+        })
+    }
+}

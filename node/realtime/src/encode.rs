@@ -1,0 +1,222 @@
+//! JSON of realtime frames.
+//!
+//! Owns: which frame tells what, and the form in which an event is shared. What a frame's members are called stands in
+//! [`messenger_base::api::frames`].
+//! Must not know: who is told what, sockets.
+//! Invariants: a frame's members are written once, here; `frame_seq`, what only a message's sender sees and what only one
+//! device has are put in when it is sent.
+
+mod answers;
+mod ephemeral;
+mod events;
+
+pub use self::answers::{authenticated, error, sent, subscribed};
+pub use self::ephemeral::{presence, typing};
+
+use super::event::{EventKind, SharedEvent};
+use super::session::{Frame, FrameBody};
+use bytes::Bytes;
+use messenger_base::api::frames::{
+    AssetFrame, CaughtUpFrame, DeviceFrame, GapFrame, Head, HelloFrame, MsgFrame, PingFrame, PrekeysLowFrame, UserFrame,
+};
+use messenger_base::api::time::Rfc3339;
+use messenger_base::api::view::{AssetView, KindView, MessageView, ProfileView, Text, Told};
+use messenger_base::auth::Identity;
+use messenger_proto::asset::KeptAsset;
+use messenger_proto::envelope::Envelope;
+use messenger_proto::event::{ThreadEvent, ThreadEventBody};
+use messenger_proto::ids::{ConnectionId, DeviceId, Millis, ThreadId, UserId};
+use messenger_proto::model::{Message, ReceiptKind};
+use messenger_proto::profile::ProfileEvent;
+use messenger_proto::query::Gap;
+use serde::Serialize;
+use std::io::Write;
+
+/// What a device has in its envelope, or that it has none, as a frame's members; the rest is in [`shared`].
+#[must_use]
+pub fn opened(envelope: Option<&Envelope>) -> Bytes {
+    #[derive(Serialize)]
+    struct Opened<'a> {
+        ciphertext: Told<'a>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        envelope_type: Option<KindView<'a>>,
+    }
+    let envelope_type = envelope.and_then(|envelope| envelope.kind.as_ref()).map(KindView);
+    members(&Opened { ciphertext: Told::here(envelope.map(|envelope| &envelope.ciphertext[..])), envelope_type })
+}
+
+/// The form of an event that all sessions share; reads in threads of more than `large` members are marked as deferred.
+#[must_use]
+pub fn shared(event: &ThreadEvent, large: u32) -> SharedEvent {
+    form(event, large, false)
+}
+
+/// The form of an event with envelopes that all sessions share; [`opened`] makes it whole.
+#[must_use]
+pub fn sealed(event: &ThreadEvent) -> SharedEvent {
+    form(event, u32::MAX, true)
+}
+
+fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
+    let ThreadEvent { thread, rev, seq, at, ref body, ref hidden_from, .. } = *event;
+    let hidden_from = hidden_from.clone();
+    let head = Head { thread_id: thread, seq, at: Rfc3339(at) };
+    let mut for_sender = Bytes::new();
+    let (kind, body) = match body {
+        ThreadEventBody::Message(message) => {
+            let (body, counts) = message_members(message, sealed);
+            for_sender = counts;
+            (EventKind::Message { sender: message.sender.clone(), hidden_from }, body)
+        }
+        ThreadEventBody::Created(created) => {
+            (EventKind::Thread { removed: None, hidden_from }, events::created(head, created))
+        }
+        ThreadEventBody::ParticipantAdded(added) => {
+            (EventKind::Thread { removed: None, hidden_from }, events::joined(head, added))
+        }
+        ThreadEventBody::ParticipantRemoved(removed) => {
+            (EventKind::Thread { removed: Some(removed.user.clone()), hidden_from }, events::left(head, removed))
+        }
+        ThreadEventBody::Updated(updated) => {
+            (EventKind::Thread { removed: None, hidden_from }, events::updated(head, updated))
+        }
+        ThreadEventBody::Shown(shown) => (EventKind::Shown { to: shown.to.clone() }, Bytes::new()),
+        ThreadEventBody::Edited(edited) => (EventKind::Change { hidden_from }, events::edited(&head, edited, sealed)),
+        ThreadEventBody::Deleted(deleted) => (EventKind::Change { hidden_from }, events::deleted(head, deleted)),
+        ThreadEventBody::Reacted(reacted) => (EventKind::Change { hidden_from }, events::reacted(head, reacted)),
+        ThreadEventBody::Pinned(pinned) => (EventKind::Change { hidden_from }, events::pinned(head, pinned)),
+        ThreadEventBody::Resent(_) => {
+            // Whoever reads storage makes the message of it for whom it concerns, and leaves it out for all others.
+            tracing::error!(%thread, "read an event that must not be delivered to clients");
+            (EventKind::Change { hidden_from }, Bytes::new())
+        }
+        ThreadEventBody::Settings(changed) => {
+            let body = events::settings(&head, changed);
+            (
+                EventKind::Settings {
+                    of: changed.user.clone(),
+                    device: changed.device.clone(),
+                    state: changed.settings.state,
+                },
+                body,
+            )
+        }
+        ThreadEventBody::Receipt(receipt) => {
+            let by = receipt.by.clone();
+            let kind = match receipt.kind {
+                ReceiptKind::Delivered => EventKind::Delivered { by, senders: receipt.senders.clone() },
+                ReceiptKind::Read => {
+                    EventKind::Read { by, device: receipt.device.clone(), deferred: receipt.members > large }
+                }
+            };
+            (kind, events::receipt(&head, receipt))
+        }
+    };
+    SharedEvent { thread, rev, seq, kind, body, for_sender, for_device: Bytes::new(), span: None }
+}
+
+fn message_members(message: &Message, sealed: bool) -> (Bytes, Bytes) {
+    let view = if sealed { MessageView::unopened } else { MessageView::of };
+    let body = members(&MsgFrame { message: view(message).for_all() });
+    let text = message.receipts.as_ref().map(|counts| {
+        format!(r#""receipts":{{"of":{},"delivered":{},"read":{}}}"#, counts.of, counts.delivered, counts.read)
+    });
+    (body, text.unwrap_or_default().into())
+}
+
+/// An object's members, without its braces.
+fn members(value: &impl Serialize) -> Bytes {
+    let mut text = match serde_json::to_vec(value) {
+        Ok(text) => text,
+        Err(error) => {
+            // Attachments are checked when they are sent, and nothing else can fail.
+            tracing::error!(%error, "a frame could not be encoded");
+            br#"{"t":"error","code":"internal"}"#.to_vec()
+        }
+    };
+    text.pop();
+    Bytes::from(text).slice(1..)
+}
+
+/// A frame's text.
+#[must_use]
+pub fn text(frame: &Frame) -> String {
+    let mut text = Vec::with_capacity(64 + weight(&frame.body));
+    // Writing to memory does not fail.
+    let _ = write!(text, r#"{{"frame_seq":{},"#, frame.seq.0);
+    match &frame.body {
+        FrameBody::Event { event, own } => {
+            text.extend_from_slice(&event.body);
+            if *own && !event.for_sender.is_empty() {
+                text.push(b',');
+                text.extend_from_slice(&event.for_sender);
+            }
+            if !event.for_device.is_empty() {
+                text.push(b',');
+                text.extend_from_slice(&event.for_device);
+            }
+        }
+        FrameBody::Gap { thread, gap } => text.extend_from_slice(&gap_members(*thread, gap)),
+        FrameBody::CaughtUp => text.extend_from_slice(&members(&CaughtUpFrame {})),
+        FrameBody::Plain(members) => text.extend_from_slice(members),
+    }
+    text.push(b'}');
+    // Every part came from a JSON text.
+    String::from_utf8(text).unwrap_or_default()
+}
+
+fn weight(body: &FrameBody) -> usize {
+    match body {
+        FrameBody::Event { event, .. } => event.body.len() + event.for_sender.len() + event.for_device.len(),
+        FrameBody::Plain(members) => members.len(),
+        FrameBody::Gap { .. } | FrameBody::CaughtUp => 192,
+    }
+}
+
+fn gap_members(thread: ThreadId, gap: &Gap) -> Bytes {
+    let Gap { after_seq, after_id, before_id, .. } = *gap;
+    members(&GapFrame { thread_id: thread, after_seq: after_seq.0, after_id, before_id })
+}
+
+/// The first frame of a connection.
+#[must_use]
+pub fn hello(identity: &Identity, connection: ConnectionId, now: Millis, ping_interval_s: u64) -> Bytes {
+    members(&HelloFrame {
+        connection_id: Text(connection),
+        user_id: &identity.user,
+        device_id: &identity.device,
+        server_time: Rfc3339(now),
+        ping_interval_s,
+    })
+}
+
+/// A user's devices changed.
+#[must_use]
+pub fn device(user: &UserId) -> Bytes {
+    members(&DeviceFrame { user_id: user })
+}
+
+/// A user says something else of itself; what of it a viewer is told.
+#[must_use]
+pub fn user(event: &ProfileEvent, viewer: &UserId) -> Bytes {
+    let away = event.away.binary_search(viewer).is_ok();
+    members(&UserFrame { profile: ProfileView::of(&event.user, &event.profile, !away) })
+}
+
+/// The cluster looked into a file of the user's.
+#[must_use]
+pub fn asset(kept: &KeptAsset) -> Bytes {
+    members(&AssetFrame { asset: AssetView::of(kept) })
+}
+
+/// The device itself has few one-time keys left of some kind.
+#[must_use]
+pub fn prekeys_low(device: &DeviceId, remaining: u32) -> Bytes {
+    members(&PrekeysLowFrame { device_id: device, remaining })
+}
+
+/// Asks for a pong.
+#[must_use]
+pub fn ping() -> Bytes {
+    members(&PingFrame {})
+}

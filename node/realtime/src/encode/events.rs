@@ -1,0 +1,77 @@
+//! Frames for thread events.
+//!
+//! Owns: which event becomes which frame.
+//! Must not know: who is told; what a frame's members are called.
+
+use super::members;
+use bytes::Bytes;
+use messenger_base::api::frames::{
+    DelFrame, DeliveredFrame, EditFrame, Head, MeFrame, ReactionFrame, ReactionOp, ReadFrame, ThreadFrame, ThreadOp,
+};
+use messenger_base::api::view::{KindView, ParticipantView, SettingsView, ThreadView, Told};
+use messenger_proto::event::{Created, Deleted, Edited, ParticipantAdded, ParticipantRemoved, Reacted, Receipt};
+use messenger_proto::inbox::SettingsChanged;
+use messenger_proto::model::ReceiptKind;
+use messenger_proto::pins::Pinned;
+use messenger_proto::thread_update::Updated;
+
+pub(super) fn created(head: Head, created: &Created) -> Bytes {
+    let frame = ThreadFrame::new(ThreadOp::Created, head, &created.thread.created_by);
+    members(&ThreadFrame { thread: Some(ThreadView::of(&created.thread)), ..frame })
+}
+
+pub(super) fn joined(head: Head, added: &ParticipantAdded) -> Bytes {
+    let frame = ThreadFrame::new(ThreadOp::ParticipantAdded, head, &added.by);
+    let participant = Some(ParticipantView::of(&added.participant));
+    members(&ThreadFrame { participant, thread: added.thread.as_ref().map(ThreadView::of), ..frame })
+}
+
+pub(super) fn left(head: Head, removed: &ParticipantRemoved) -> Bytes {
+    let frame = ThreadFrame::new(ThreadOp::ParticipantRemoved, head, &removed.by);
+    members(&ThreadFrame { user_id: Some(&removed.user), promoted: Some(removed.promoted.as_ref()), ..frame })
+}
+
+/// Members that did not change are left out; null is one that was taken away.
+pub(super) fn updated(head: Head, updated: &Updated) -> Bytes {
+    let frame = ThreadFrame::new(ThreadOp::Updated, head, &updated.by);
+    let title = updated.title.as_ref().map(|title| title.to.as_deref());
+    let description = updated.description.as_ref().map(|description| description.to.as_deref());
+    let picture = updated.picture.as_ref().map(|picture| picture.to.as_deref());
+    members(&ThreadFrame { title, description, picture, ..frame })
+}
+
+/// What an edited message says now is left out of what devices with envelopes share.
+pub(super) fn edited(head: &Head, edited: &Edited, sealed: bool) -> Bytes {
+    let ciphertext = if sealed { Told::Apart } else { Told::here(edited.ciphertext.as_deref()) };
+    let envelope_type = edited.kind.as_ref().map(KindView);
+    let Head { thread_id, seq, at: edited_at } = *head;
+    members(&EditFrame { id: edited.of.id, thread_id, seq, ciphertext, envelope_type, edited_at })
+}
+
+pub(super) fn deleted(head: Head, deleted: &Deleted) -> Bytes {
+    members(&DelFrame { id: deleted.of.id, head, reason: deleted.reason })
+}
+
+pub(super) fn reacted(head: Head, reacted: &Reacted) -> Bytes {
+    let op = if reacted.present { ReactionOp::Added } else { ReactionOp::Removed };
+    members(&ReactionFrame { id: reacted.of.id, head, emoji: &reacted.emoji, by: &reacted.by, op })
+}
+
+pub(super) fn pinned(head: Head, pinned: &Pinned) -> Bytes {
+    let op = if pinned.present { ThreadOp::Pinned } else { ThreadOp::Unpinned };
+    members(&ThreadFrame { message_id: Some(pinned.of.id), ..ThreadFrame::new(op, head, &pinned.by) })
+}
+
+pub(super) fn settings(head: &Head, changed: &SettingsChanged) -> Bytes {
+    let Head { thread_id, at, .. } = *head;
+    members(&MeFrame { thread_id, at, settings: SettingsView::of(&changed.settings) })
+}
+
+pub(super) fn receipt(head: &Head, receipt: &Receipt) -> Bytes {
+    let (by, up_to) = (&receipt.by, receipt.up_to);
+    let Head { thread_id, at, .. } = *head;
+    match receipt.kind {
+        ReceiptKind::Delivered => members(&DeliveredFrame { thread_id, id: up_to, by, at }),
+        ReceiptKind::Read => members(&ReadFrame { thread_id, up_to, by, at }),
+    }
+}

@@ -1,0 +1,356 @@
+//! Realtime gateway: devices on sockets that follow their users' threads.
+//!
+//! Owns: sessions and their frames, the hub between shard streams and sessions, acknowledgements on their way back,
+//! and the registry that keeps one connection per device.
+//! Must not know: how shards are replicated or found (see the router), nor how tokens are checked (see [`messenger_base::auth`]).
+//! Invariants: everything a device is told comes from a shard's stream or from its storage, in each thread's order; every
+//! queue here is bounded, and what does not fit is read from storage again.
+
+#![forbid(unsafe_code)]
+
+pub mod ack;
+pub mod encode;
+pub mod ephemeral;
+pub mod event;
+pub mod hub;
+pub mod mailbox;
+pub mod presence;
+pub mod registry;
+pub mod session;
+mod socket;
+
+pub use self::registry::NodeCaller;
+pub use self::socket::Tuning;
+
+use self::ack::Acks;
+use self::ephemeral::{Relay, show::Show};
+use self::hub::Hub;
+use self::mailbox::CloseReason;
+use self::presence::shown_users::ShownUsers;
+use self::presence::silent::Silent;
+use self::presence::{Leads, PresencePublisher, greeting};
+use self::registry::{Registrations, Verdict};
+use axum::extract::Request;
+use messenger_base::auth::{Clock, Identity};
+use messenger_gateway::middleware::cors::Origins;
+use messenger_gateway::routes::connect;
+use messenger_gateway::{GatewayState, Room};
+use messenger_proto::audit::{SendersAnswer, SendersQuery};
+use messenger_proto::ephemeral::{Ephemeral, EphemeralItems, PresenceAnswer, PresenceCall};
+use messenger_proto::ids::{DeviceId, Millis, NodeId, ShardId, Term, ThreadId, UserId};
+use messenger_proto::rpc::{ForgetDevice, RegisterConnection, SessionCall, SessionOutcome};
+use messenger_proto::slot::Slot;
+use messenger_router::Router;
+use messenger_service::access::bearers::Bearers;
+use messenger_service::access::rates::Rates;
+use messenger_service::access::revocations::{Lapses, Revocations};
+use messenger_service::audit::Audit;
+use messenger_service::use_cases::Actor;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio::time::timeout;
+use tokio_util::task::TaskTracker;
+
+/// Sessions of a node that read from storage at a time; each holds some 200 KiB, and a message more of each shard that it
+/// asks at once, a dozen at most. Questions to a shard that does not answer are not counted, and end with their deadline.
+const RESUMES_MAX: usize = 128;
+/// How long what devices sent last may take when a node drains, and then their last acknowledgements.
+const LAST: Duration = Duration::from_secs(2);
+
+/// What the realtime side is made of.
+pub struct RealtimeParts {
+    /// The way to the shards.
+    pub router: Router,
+    /// Whose credentials are believed; the gateway's.
+    pub bearers: Bearers,
+    /// Which devices were deleted.
+    pub revocations: Revocations,
+    /// What time it is, by the hybrid clock.
+    pub clock: Clock,
+    /// This node.
+    pub node: NodeId,
+    /// Whose pages may open connections, beside those of the host itself; the gateway's list.
+    pub origins: Origins,
+    /// How much clients may ask; the gateway's.
+    pub rates: Rates,
+    /// Where writes are recorded; the gateway's.
+    pub audit: Audit,
+    /// The way to other nodes.
+    pub caller: Arc<dyn NodeCaller>,
+    /// Which shards the node leads.
+    pub leads: Leads,
+    /// Connections at a time, at most.
+    pub sockets_max: usize,
+    /// Connections' patience.
+    pub tuning: Tuning,
+}
+
+/// The realtime side of a node; a cheap handle to clone.
+#[derive(Clone)]
+pub struct Realtime(Arc<Inner>);
+
+struct Inner {
+    parts: RealtimeParts,
+    hub: Hub,
+    acks: Acks,
+    relay: Relay,
+    publisher: PresencePublisher,
+    shown_users: Arc<Mutex<ShownUsers>>,
+    greetings: Semaphore,
+    silent: Silent,
+    registrations: Registrations,
+    resumes: Arc<Semaphore>,
+    seats: Room,
+    draining: watch::Sender<bool>,
+    tasks: TaskTracker,
+    lapses: Lapses,
+}
+
+impl Realtime {
+    /// Puts the parts together and starts what runs beside connections. Needs a runtime.
+    #[must_use]
+    pub fn start(parts: RealtimeParts) -> Self {
+        let hub = Hub::new(parts.router.clone());
+        let acks = Acks::start(parts.router.clone());
+        let registrations = Registrations::start(parts.router.clone());
+        let (relay, heard) = Relay::new(parts.router.clone(), Arc::clone(&parts.caller), parts.node);
+        let (clock, leads) = (Arc::clone(&parts.clock), Arc::clone(&parts.leads));
+        let publisher = PresencePublisher::start(parts.node, parts.router.clone(), relay.clone(), clock, leads);
+        let (shown_users, greetings) = (Arc::default(), Semaphore::new(greeting::GREETINGS));
+        tokio::spawn(Show::new(hub.clone(), publisher.clone(), Arc::clone(&shown_users)).run(heard));
+        tokio::spawn(presence::watch::watch(parts.router.clone(), Arc::downgrade(&shown_users)));
+        let (resumes, seats) = (Arc::new(Semaphore::new(RESUMES_MAX)), Room::new(parts.sockets_max));
+        let draining = watch::Sender::new(false);
+        let open = registrations.clone();
+        parts.revocations.listen(move |user, device| open.doubt(user, device));
+        Self(Arc::new(Inner {
+            parts,
+            hub,
+            acks,
+            relay,
+            publisher,
+            shown_users,
+            greetings,
+            silent: Silent::default(),
+            registrations,
+            resumes,
+            seats,
+            draining,
+            tasks: TaskTracker::new(),
+            lapses: Lapses::watch(),
+        }))
+    }
+
+    /// `GET /v1/realtime`, to stand beside the REST routes behind the gateway's edge.
+    pub fn routes(&self) -> axum::Router<GatewayState> {
+        let node = self.clone();
+        let handler = move |request: Request| {
+            let node = node.clone();
+            async move { socket::upgrade(node, request).await }
+        };
+        connect::route(handler)
+    }
+
+    /// Closes a connection that a newer one of its device replaced.
+    pub fn close_replaced(&self, session: &RegisterConnection) {
+        self.0.registrations.close_replaced(session);
+    }
+
+    /// Tells every node something that is told once. To be called within a runtime.
+    pub fn tell(&self, item: &Ephemeral) {
+        self.0.relay.tell(item);
+    }
+
+    /// Shows what another node tells to whom it concerns here.
+    pub fn hear(&self, items: EphemeralItems) {
+        self.0.relay.hear(items.items);
+    }
+
+    /// Registers or unregisters a connection here, as its user's shard leader in `term`. To be called within a runtime.
+    #[must_use]
+    pub fn session(&self, shard: ShardId, term: Term, call: &SessionCall) -> SessionOutcome {
+        let Verdict { replaced, displaced } = self.0.publisher.session(shard, term, call);
+        if let Some(displaced) = displaced {
+            tokio::spawn(registry::tell(Arc::clone(&self.0.parts.caller), displaced));
+        }
+        SessionOutcome { replaced }
+    }
+
+    /// Says who is there, as a shard's leader in `term`.
+    #[must_use]
+    pub fn presence(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer {
+        self.0.publisher.answer(shard, term, call)
+    }
+
+    /// Whether a device has a connection, as far as this node knows; it does where it leads the user's shard.
+    #[must_use]
+    pub fn is_connected(&self, user: &UserId, device: &DeviceId) -> bool {
+        self.0.publisher.is_connected(user, device)
+    }
+
+    /// Has this node ask again whether a device was deleted.
+    pub fn forget_device(&self, device: &ForgetDevice) {
+        self.revocations().forget(&device.user, &device.device);
+    }
+
+    /// Has this node ask again how a user's devices stand.
+    pub fn forget_user(&self, user: &UserId) {
+        self.revocations().forget_user(user);
+    }
+
+    /// Who sends the most through this node.
+    #[must_use]
+    pub fn senders(&self, query: &SendersQuery) -> SendersAnswer {
+        SendersAnswer { senders: self.audit().senders(query, self.now()) }
+    }
+
+    /// Closes every connection with 1001, spread over `spread`, and finishes what they sent and acknowledged. Those that are
+    /// being opened are closed at once, and new ones are the gateway's to refuse.
+    pub async fn drain(&self, spread: Duration) {
+        self.0.draining.send_replace(true);
+        let mailboxes = self.0.registrations.mailboxes();
+        let pause = spread / u32::try_from(mailboxes.len().max(1)).unwrap_or(u32::MAX);
+        let started = tokio::time::Instant::now();
+        for (n, mailbox) in (0..).zip(mailboxes) {
+            mailbox.close(CloseReason::Draining);
+            tokio::time::sleep_until(started + pause.saturating_mul(n)).await;
+        }
+        self.0.tasks.close();
+        if timeout(LAST, self.0.tasks.wait()).await.is_err() {
+            tracing::warn!("timed out waiting for in-flight device requests during shutdown");
+        }
+        self.0.acks.flush(LAST).await;
+    }
+
+    /// Closes every connection whose token would not be believed any more, with 4401.
+    pub fn disown(&self) {
+        for mailbox in self.0.registrations.mailboxes() {
+            if mailbox.proof().is_some_and(|proof| !self.bearers().believes(proof.signed_by)) {
+                mailbox.close(CloseReason::Disowned);
+            }
+        }
+    }
+
+    /// Takes so many connections at a time from now on. Those that are open stay.
+    pub fn resize(&self, sockets_max: usize) {
+        self.0.seats.resize(sockets_max);
+    }
+
+    /// How many connections are open.
+    #[must_use]
+    pub fn connections(&self) -> usize {
+        self.0.registrations.count()
+    }
+
+    fn is_draining(&self) -> bool {
+        *self.0.draining.borrow()
+    }
+
+    /// Ready once the node drains.
+    async fn drains(&self) {
+        // The sender is there as long as we are.
+        let _ = self.0.draining.subscribe().wait_for(|draining| *draining).await;
+    }
+
+    fn seat(&self) -> Option<OwnedSemaphorePermit> {
+        self.0.seats.try_take(1).ok()
+    }
+
+    fn router(&self) -> &Router {
+        &self.0.parts.router
+    }
+
+    /// Who acts, until then.
+    fn actor<'a>(&'a self, identity: &'a Identity, deadline: tokio::time::Instant) -> Actor<'a> {
+        Actor { identity, router: self.router(), deadline }
+    }
+
+    fn bearers(&self) -> &Bearers {
+        &self.0.parts.bearers
+    }
+
+    fn revocations(&self) -> &Revocations {
+        &self.0.parts.revocations
+    }
+
+    /// How often the node may have missed what others were told.
+    fn lapses(&self) -> &Lapses {
+        &self.0.lapses
+    }
+
+    fn id(&self) -> NodeId {
+        self.0.parts.node
+    }
+
+    fn now(&self) -> Millis {
+        (self.0.parts.clock)()
+    }
+
+    fn tuning(&self) -> &Tuning {
+        &self.0.parts.tuning
+    }
+
+    /// Where writes are recorded.
+    #[must_use]
+    pub fn audit(&self) -> &Audit {
+        &self.0.parts.audit
+    }
+
+    fn rates(&self) -> &Rates {
+        &self.0.parts.rates
+    }
+
+    fn origins(&self) -> &Origins {
+        &self.0.parts.origins
+    }
+
+    fn hub(&self) -> &Hub {
+        &self.0.hub
+    }
+
+    /// What goes on though the connection that asked for it may be gone.
+    fn tasks(&self) -> &TaskTracker {
+        &self.0.tasks
+    }
+
+    fn acks(&self) -> &Acks {
+        &self.0.acks
+    }
+
+    fn relay(&self) -> &Relay {
+        &self.0.relay
+    }
+
+    fn shown_users(&self) -> MutexGuard<'_, ShownUsers> {
+        // Each method leaves the shown users whole.
+        self.0.shown_users.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn greetings(&self) -> &Semaphore {
+        &self.0.greetings
+    }
+
+    fn silent(&self) -> &Silent {
+        &self.0.silent
+    }
+
+    fn registrations(&self) -> &Registrations {
+        &self.0.registrations
+    }
+
+    fn resumes(&self) -> &Arc<Semaphore> {
+        &self.0.resumes
+    }
+
+    fn shard_of_thread(&self, thread: ThreadId) -> ShardId {
+        self.router().shard_of(Slot::of_thread(thread))
+    }
+
+    fn shard_of_user(&self, user: &UserId) -> ShardId {
+        self.router().shard_of(Slot::of_user(user))
+    }
+}
+
+#[cfg(test)]
+mod tests;

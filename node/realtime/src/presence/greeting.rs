@@ -1,0 +1,214 @@
+//! Initial presence for a device that connects.
+//!
+//! Owns: finding out for one device, among the members of its user's threads; whether it is shown anybody's presence; and
+//! whom its user keeps away.
+//! Must not know: sockets, frames.
+//! Invariants: nobody who hides or keeps the user away is named, and who hides is named nobody; it is tried until it is
+//! known, but after [`WHOLE_TRIES`] without those whose shards do not answer: they are heard of when they change; where one
+//! device found no answer, the next ones don't ask in vain (see [`super::silent`]); at most [`GREETINGS`] devices of a node
+//! find out at a time, the others wait; of a user in more threads the [`THREADS_MAX`] that were active last count, and of
+//! those at most [`MEMBERS_MAX`] members, in the order of threads.
+
+use crate::Realtime;
+use futures_util::future::join_all;
+use messenger_proto::ephemeral::{AskPresence, Presence, PresenceCall, PresenceStatus};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{ShardId, ThreadId, UserId};
+use messenger_proto::query::{BlocksAnswer, ThreadActivity};
+use messenger_service::use_cases::presence as use_cases;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Devices of a node that are greeted at a time.
+pub(crate) const GREETINGS: usize = 16;
+/// Threads looked at.
+const THREADS_MAX: usize = 128;
+/// Threads whose members are asked for together.
+const PART: usize = 16;
+/// Users asked for.
+pub(crate) const MEMBERS_MAX: usize = 1_000;
+/// How long one round of questions may take.
+const DEADLINE: Duration = Duration::from_secs(3);
+/// Between the first failure and the next try; doubled up to the second.
+const PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
+/// Tries in which everybody's shard has to answer.
+const WHOLE_TRIES: u32 = 2;
+
+/// What was found out for a user.
+#[derive(Debug)]
+pub(crate) struct Found {
+    /// Whom the user keeps away.
+    pub(crate) away: BlocksAnswer,
+    /// Those who are online or away, among the members of its threads; `None` when the user hides, and so is shown nobody's
+    /// presence.
+    pub(crate) present: Option<Vec<Presence>>,
+}
+
+/// Finds out whom a user keeps away, and who is there in these threads of its.
+pub(crate) async fn greet(node: Realtime, user: UserId, threads: Vec<ThreadId>) -> Found {
+    let (mut pause, mut tries) = (PAUSE.0, 0);
+    loop {
+        {
+            // The semaphore is never closed; without it there would only be no bound.
+            let _turn = node.greetings().acquire().await;
+            match look(&node, &user, &threads, tries < WHOLE_TRIES).await {
+                Ok(found) => return found,
+                Err(refusal) => tracing::debug!(%refusal, "failed to send initial presence to a device"),
+            }
+        }
+        tokio::time::sleep(pause).await;
+        (pause, tries) = ((pause * 2).min(PAUSE.1), tries + 1);
+    }
+}
+
+/// Leaves out shards that did not answer others a moment ago; while all have to answer, one of them is enough to wait.
+fn choose<T>(node: &Realtime, shards: &mut BTreeMap<ShardId, T>, whole: bool) -> Result<(), Refusal> {
+    let Some(asked) = node.silent().take_turns(shards.keys().copied().collect(), whole) else {
+        return Err(Refusal::new(ErrorCode::Unavailable, "a shard recently failed to respond"));
+    };
+    shards.retain(|shard, _| asked.contains(shard));
+    Ok(())
+}
+
+/// What shards answered; `None` where one is done without.
+fn heard<T>(
+    node: &Realtime,
+    answers: Vec<(ShardId, Result<T, Refusal>)>,
+    whole: bool,
+) -> Result<Vec<(ShardId, Option<T>)>, Refusal> {
+    for (shard, answer) in &answers {
+        match answer.as_ref().err().map(|refusal| refusal.code) {
+            // This node may be the one that has too much to do.
+            Some(ErrorCode::Overloaded) => {}
+            code => node.silent().note(*shard, code != Some(ErrorCode::Unavailable)),
+        }
+    }
+    let heard = |(shard, answer)| match answer {
+        Ok(answer) => Ok((shard, Some(answer))),
+        Err(refusal) if whole => Err(refusal),
+        Err(_) => Ok((shard, None)),
+    };
+    answers.into_iter().map(heard).collect()
+}
+
+async fn look(node: &Realtime, user: &UserId, threads: &[ThreadId], whole: bool) -> Result<Found, Refusal> {
+    let own = node.shard_of_user(user);
+    let away = away(node, user).await?;
+    if !hidden(node, None, BTreeMap::from([(own, vec![user.clone()])]), true).await?.is_empty() {
+        return Ok(Found { away, present: None });
+    }
+    let threads = latest(node, user, threads, whole).await?;
+    let mut shards: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
+    for member in members(node, user, &threads, whole).await? {
+        shards.entry(node.shard_of_user(&member)).or_default().push(member);
+    }
+    choose(node, &mut shards, whole)?;
+    let until = Instant::now() + DEADLINE;
+    let ask = |(shard, users): (&ShardId, &Vec<UserId>)| {
+        let (shard, call) = (*shard, PresenceCall::Ask(AskPresence { users: users.clone() }));
+        async move { (shard, node.router().presence(shard, call, until).await) }
+    };
+    let answers = join_all(shards.iter().map(ask)).await;
+    // Asked after that: whoever hid before it was asked for is not named.
+    let hidden = hidden(node, Some(user), shards, whole).await?;
+    let mut present = Vec::new();
+    for (shard, answer) in heard(node, answers, whole)? {
+        let Some(answer) = answer else { continue };
+        let told_in = answer.leadership();
+        let shown = |of: &UserId| !hidden.contains(of) && away.users.binary_search(of).is_err();
+        let there = |of: &Presence| of.status != PresenceStatus::Offline && shown(&of.user);
+        for presence in answer.people.into_iter().filter(there) {
+            node.shown_users().hear(shard, told_in, &presence, true);
+            present.push(presence);
+        }
+    }
+    Ok(Found { away, present: Some(present) })
+}
+
+async fn away(node: &Realtime, user: &UserId) -> Result<BlocksAnswer, Refusal> {
+    use_cases::blocks(node.router(), user, Instant::now() + DEADLINE).await
+}
+
+/// Those who show their presence to nobody, or not to the viewer; and those of whom nobody knows.
+async fn hidden(
+    node: &Realtime,
+    viewer: Option<&UserId>,
+    shards: BTreeMap<ShardId, Vec<UserId>>,
+    whole: bool,
+) -> Result<BTreeSet<UserId>, Refusal> {
+    let answers = use_cases::hidden(node.router(), viewer, &shards, Instant::now() + DEADLINE).await;
+    let answers = heard(node, shards.keys().copied().zip(answers).collect(), whole)?;
+    let mut hidden = BTreeSet::new();
+    for ((_, answer), users) in answers.into_iter().zip(shards.into_values()) {
+        match answer {
+            Some(answer) => hidden.extend(answer.hidden),
+            None => hidden.extend(users),
+        }
+    }
+    Ok(hidden)
+}
+
+/// The threads that were active last, if there are too many.
+async fn latest(node: &Realtime, user: &UserId, threads: &[ThreadId], whole: bool) -> Result<Vec<ThreadId>, Refusal> {
+    if threads.len() <= THREADS_MAX {
+        return Ok(threads.to_vec());
+    }
+    let mut shards: BTreeMap<ShardId, Vec<ThreadId>> = BTreeMap::new();
+    for thread in threads {
+        shards.entry(node.shard_of_thread(*thread)).or_default().push(*thread);
+    }
+    choose(node, &mut shards, whole)?;
+    let asked: Vec<ShardId> = shards.keys().copied().collect();
+    let mut active: Vec<ThreadActivity> = Vec::new();
+    let answers = use_cases::activity(node.router(), user, shards, Instant::now() + DEADLINE).await;
+    for (_, answer) in heard(node, asked.into_iter().zip(answers).collect(), whole)? {
+        active.extend(answer.into_iter().flat_map(|answer| answer.threads));
+    }
+    active.sort_by_key(|thread| std::cmp::Reverse((thread.at, thread.thread)));
+    Ok(active.into_iter().take(THREADS_MAX).map(|thread| thread.thread).collect())
+}
+
+/// The others in some threads.
+async fn members(
+    node: &Realtime,
+    user: &UserId,
+    threads: &[ThreadId],
+    whole: bool,
+) -> Result<BTreeSet<UserId>, Refusal> {
+    let mut members = BTreeSet::new();
+    let place = |thread: &ThreadId| (node.shard_of_thread(*thread), *thread);
+    let mut threads: Vec<(ShardId, ThreadId)> = threads.iter().map(place).collect();
+    let mut shards = threads.iter().map(|(shard, _)| (*shard, ())).collect();
+    choose(node, &mut shards, whole)?;
+    while !threads.is_empty() {
+        // Those that did not answer before are not asked again.
+        threads.retain(|(shard, _)| shards.contains_key(shard));
+        let part: Vec<_> = threads.drain(..threads.len().min(PART)).collect();
+        let answers = use_cases::threads(node.router(), user, &part, Instant::now() + DEADLINE).await;
+        let mut answers: Vec<_> = part.iter().map(|(shard, _)| *shard).zip(answers).collect();
+        // Some were left meanwhile.
+        answers.retain(|(shard, answer)| {
+            let is_left = answer.as_ref().is_err_and(|refusal| !refusal.code.retryable());
+            if is_left {
+                node.silent().note(*shard, true);
+            }
+            !is_left
+        });
+        for (shard, answer) in heard(node, answers, whole)? {
+            let Some(thread) = answer else {
+                shards.remove(&shard);
+                continue;
+            };
+            for member in thread.participants {
+                if members.len() >= MEMBERS_MAX {
+                    return Ok(members);
+                }
+                if member.user != *user && !member.requested {
+                    members.insert(member.user);
+                }
+            }
+        }
+    }
+    Ok(members)
+}

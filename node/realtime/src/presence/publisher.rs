@@ -1,0 +1,204 @@
+//! Presence publisher: tells all nodes when a user's presence changes.
+//!
+//! Owns: the presence table of the shards that this node leads, what it heard from other leaders, and the way from a
+//! change to all nodes; and what is told of a user that shows its presence to nobody.
+//! Must not know: sockets; what a status follows from (see [`table`]).
+//! Invariants: a change is told by a node that led the user's shard in one term from before the user's threads were read,
+//! with a quorum, until after it: so one that was cut off tells nothing. At most [`PUBLISHING`] changes are under way; the
+//! others wait in the table, one per user, so a crowd that comes at once is told of in turn.
+//!
+//! [`table`]: super::table
+
+use super::last_known::LastKnown;
+use super::table::{Due, PresenceTable};
+use crate::ephemeral::Relay;
+use crate::registry::Verdict;
+use messenger_base::auth::Clock;
+use messenger_base::metric_names as names;
+use messenger_proto::ephemeral::{Ephemeral, Presence, PresenceAnswer, PresenceCall, PresenceChange, PresenceStatus};
+use messenger_proto::ids::{DeviceId, NodeId, ShardId, Term, UserId};
+use messenger_proto::query::BlocksAnswer;
+use messenger_proto::rpc::SessionCall;
+use messenger_proto::slot::Slot;
+use messenger_router::Router;
+use messenger_service::use_cases::presence::{Audience, audience};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::time::{Duration, Instant};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+
+/// Changes that are being told at a time; of each the user's threads are read, 10,000 at most.
+const PUBLISHING: usize = 64;
+/// Between two looks at who was not renewed.
+const TICK: Duration = Duration::from_secs(1);
+/// How long reading a user's threads may take.
+const READING: Duration = Duration::from_secs(3);
+
+/// In which term this node leads a shard, if it does; it never does so twice in one.
+pub type Leads = Arc<dyn Fn(ShardId) -> Option<Term> + Send + Sync>;
+
+/// The presence publisher of a node; a cheap handle to clone.
+#[derive(Clone)]
+pub struct PresencePublisher {
+    shared: Arc<Shared>,
+}
+
+struct Shared {
+    node: NodeId,
+    router: Router,
+    relay: Relay,
+    clock: Clock,
+    leads: Leads,
+    table: Mutex<PresenceTable>,
+    last_known: Mutex<LastKnown>,
+    stirred: Notify,
+    room: Arc<Semaphore>,
+}
+
+impl PresencePublisher {
+    /// A publisher, at work until its last handle is gone. Needs a runtime.
+    #[must_use]
+    pub fn start(node: NodeId, router: Router, relay: Relay, clock: Clock, leads: Leads) -> Self {
+        let (table, last_known, stirred) = (Mutex::default(), Mutex::default(), Notify::new());
+        let room = Arc::new(Semaphore::new(PUBLISHING));
+        let shared = Arc::new(Shared { node, router, relay, clock, leads, table, last_known, stirred, room });
+        tokio::spawn(work(Arc::downgrade(&shared)));
+        Self { shared }
+    }
+
+    /// Registers or unregisters a connection with this node, which leads its user's shard in `term`.
+    pub(crate) fn session(&self, shard: ShardId, term: Term, call: &SessionCall) -> Verdict {
+        let now = (Instant::now(), (self.shared.clock)());
+        match call {
+            SessionCall::Register(session) => {
+                let last_known = lock(&self.shared.last_known).of(&session.user).map(|presence| presence.status);
+                let (verdict, stirs) = lock(&self.shared.table).register((shard, term), session, last_known, now);
+                if stirs {
+                    self.shared.stirred.notify_one();
+                }
+                verdict
+            }
+            SessionCall::Unregister(session) => {
+                lock(&self.shared.table).unregister((shard, term), session, now);
+                Verdict::default()
+            }
+        }
+    }
+
+    /// Answers for a shard that this node leads in `term`.
+    #[must_use]
+    pub fn answer(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer {
+        let now = (Instant::now(), (self.shared.clock)());
+        let people = match call {
+            PresenceCall::Ask(ask) => {
+                let last_known = lock(&self.shared.last_known);
+                let mut table = lock(&self.shared.table);
+                let known = |user| table.ask((shard, term), user, last_known.of(user).cloned(), now.0);
+                ask.users.iter().map(known).collect()
+            }
+            PresenceCall::Shown(shown) => {
+                lock(&self.shared.table).shown((shard, term), shown.users, now);
+                Vec::new()
+            }
+        };
+        PresenceAnswer { term, leader: self.shared.node, people }
+    }
+
+    /// Whether a device has a connection, as far as this node knows; it does where it leads the user's shard.
+    #[must_use]
+    pub fn is_connected(&self, user: &UserId, device: &DeviceId) -> bool {
+        lock(&self.shared.table).is_connected(user, device, Instant::now())
+    }
+
+    /// A user chose anew what to show; of concern where its shard is led.
+    pub fn look_again(&self, user: &UserId) {
+        let shard = self.shared.router.shard_of(Slot::of_user(user));
+        lock(&self.shared.table).look_again(shard, user);
+        self.shared.stirred.notify_one();
+    }
+
+    /// Takes note of what a leader told.
+    pub fn hear(&self, presence: Presence) {
+        lock(&self.shared.last_known).hear(presence);
+    }
+}
+
+/// Each method of what is locked leaves it whole.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+async fn work(publisher: Weak<Shared>) {
+    let mut tick = tokio::time::interval(TICK);
+    tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    loop {
+        let Some(shared) = publisher.upgrade() else { return };
+        let all = tokio::select! {
+            _ = tick.tick() => true,
+            () = shared.stirred.notified() => false,
+        };
+        if all {
+            shared.keep();
+        }
+        shared.publish_due(all);
+    }
+}
+
+impl Shared {
+    /// Tells everyone. Of one that hides nothing is told but, once, what takes back what was told before.
+    fn tell(&self, due: Due, audience: Audience) {
+        let Audience { threads, hides, away: BlocksAnswer { users: away, version } } = audience;
+        let user = due.presence.user.clone();
+        let nothing = Presence { user: user.clone(), status: PresenceStatus::Offline, last_seen: None };
+        let of = if hides { nothing.clone() } else { due.presence };
+        let quiet = hides && lock(&self.last_known).of(&user).is_none_or(|told| *told == nothing);
+        if quiet {
+            return;
+        }
+        if threads.is_empty() {
+            lock(&self.last_known).hear(of);
+            return;
+        }
+        let (shard, term, leader) = (due.shard, due.term, self.node);
+        self.relay.tell(&Ephemeral::Presence(PresenceChange { of, threads, shard, term, leader, away, version }));
+    }
+
+    fn keep(&self) {
+        let mut table = lock(&self.table);
+        table.keep(|shard| (self.leads)(shard));
+        let (people, connections) = table.counts();
+        metrics::gauge!(names::USERS_PRESENT).set(u32::try_from(people).unwrap_or(u32::MAX));
+        metrics::gauge!(names::REGISTERED_SESSIONS).set(u32::try_from(connections).unwrap_or(u32::MAX));
+    }
+
+    /// Begins to tell as much as there is room for.
+    fn publish_due(self: &Arc<Self>, all: bool) {
+        let due = lock(&self.table).take_due(Instant::now(), all, self.room.available_permits());
+        for due in due {
+            // There is one for each, as nobody else takes any.
+            let permit = Arc::clone(&self.room).try_acquire_owned().ok();
+            tokio::spawn(publish(Arc::clone(self), due, permit));
+        }
+    }
+
+    /// Whom to tell how a user is.
+    async fn audience(&self, due: &Due) -> Option<Audience> {
+        let until = tokio::time::Instant::now() + READING;
+        match audience(&self.router, &due.presence.user, until).await {
+            Ok(audience) => Some(audience),
+            Err(refusal) => {
+                tracing::debug!(%refusal, "failed to read the recipients of a presence update");
+                None
+            }
+        }
+    }
+}
+
+async fn publish(shared: Arc<Shared>, due: Due, permit: Option<OwnedSemaphorePermit>) {
+    match shared.audience(&due).await {
+        None => lock(&shared.table).untold(&due, Instant::now()),
+        Some(_) if (shared.leads)(due.shard) != Some(due.term) => {}
+        Some(audience) => shared.tell(due, audience),
+    }
+    drop(permit);
+    shared.stirred.notify_one();
+}

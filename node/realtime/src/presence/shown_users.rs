@@ -1,0 +1,140 @@
+//! Shown users: those whom this node's devices see as online or away.
+//!
+//! Owns: the users that devices here were told are online or away, and from which leader's memory that comes.
+//! Must not know: devices, streams, how leaders are asked.
+//! Invariants: at most [`SHOWN_MAX`] users are listed; a leader is not believed after a later one; a shard whose
+//! leader may have begun with an empty memory, or was not reached, is to be told whom the node shows.
+
+use messenger_proto::ephemeral::{Presence, PresenceStatus};
+use messenger_proto::ids::{Leadership, ShardId, UserId};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Users listed at most. One that is not listed may be shown for longer than it should when its leader dies with it.
+const SHOWN_MAX: usize = 65_536;
+
+#[derive(Debug, Default)]
+struct Shown {
+    /// The latest that was heard of.
+    latest: Leadership,
+    /// The one whose memory holds all of `users`, if any does for sure.
+    known_in: Option<Leadership>,
+    users: BTreeSet<UserId>,
+}
+
+/// The users that are shown, by their shard.
+#[derive(Debug, Default)]
+pub(crate) struct ShownUsers {
+    shards: BTreeMap<ShardId, Shown>,
+    count: usize,
+}
+
+impl ShownUsers {
+    /// A leader says how a user is, and `listened` whether anyone here is told. Whether to believe it.
+    pub(crate) fn hear(&mut self, shard: ShardId, told_in: Leadership, of: &Presence, listened: bool) -> bool {
+        let shown = self.shards.entry(shard).or_default();
+        if told_in < shown.latest {
+            return false;
+        }
+        shown.latest = told_in;
+        if of.status != PresenceStatus::Offline && listened {
+            if shown.users.is_empty() {
+                shown.known_in = Some(told_in);
+            }
+            if self.count < SHOWN_MAX && shown.users.insert(of.user.clone()) {
+                self.count += 1;
+            }
+        } else if shown.users.remove(&of.user) {
+            self.count -= 1;
+        }
+        true
+    }
+
+    /// The shards that users are shown of.
+    pub(super) fn shards(&self) -> Vec<ShardId> {
+        self.shards.iter().filter(|(_, shown)| !shown.users.is_empty()).map(|(shard, _)| *shard).collect()
+    }
+
+    /// Whom to tell a leader of.
+    pub(super) fn unknown_in(&self, shard: ShardId, leadership: Leadership) -> Vec<UserId> {
+        let shown = self.shards.get(&shard).filter(|shown| shown.known_in != Some(leadership));
+        shown.map(|shown| shown.users.iter().cloned().collect()).unwrap_or_default()
+    }
+
+    /// The leader was told, or was not reached: then something may have been missed.
+    pub(super) fn checked(&mut self, shard: ShardId, known_in: Option<Leadership>) {
+        if let Some(shown) = self.shards.get_mut(&shard) {
+            shown.known_in = known_in;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use messenger_proto::ids::{NodeId, Term};
+
+    const SHARD: ShardId = ShardId(3);
+
+    fn leads(term: u64, node: u64) -> Leadership {
+        Leadership { term: Term(term), leader: NodeId(node) }
+    }
+
+    fn presence(user: &str, status: PresenceStatus) -> Presence {
+        Presence { user: UserId::new(user).unwrap(), status, last_seen: None }
+    }
+
+    fn names(users: &[UserId]) -> Vec<&str> {
+        users.iter().map(UserId::as_str).collect()
+    }
+
+    #[test]
+    fn a_leader_with_another_memory_is_told_who_is_shown() {
+        let mut shown_users = ShownUsers::default();
+        assert!(shown_users.hear(SHARD, leads(1, 1), &presence("a", PresenceStatus::Online), true));
+        assert!(shown_users.hear(SHARD, leads(1, 1), &presence("b", PresenceStatus::Away), true));
+        assert!(shown_users.hear(SHARD, leads(1, 1), &presence("c", PresenceStatus::Online), false));
+        assert_eq!(shown_users.shards(), [SHARD]);
+        assert!(shown_users.unknown_in(SHARD, leads(1, 1)).is_empty(), "it said so itself");
+        assert_eq!(names(&shown_users.unknown_in(SHARD, leads(2, 1))), ["a", "b"]);
+        shown_users.checked(SHARD, Some(leads(2, 1)));
+        assert!(shown_users.unknown_in(SHARD, leads(2, 1)).is_empty());
+        shown_users.checked(SHARD, None);
+        assert_eq!(names(&shown_users.unknown_in(SHARD, leads(2, 1))), ["a", "b"]);
+        assert!(shown_users.hear(SHARD, leads(2, 1), &presence("a", PresenceStatus::Offline), true));
+        assert!(
+            shown_users.hear(SHARD, leads(2, 1), &presence("b", PresenceStatus::Away), false),
+            "nobody listens any more"
+        );
+        assert!(shown_users.shards().is_empty() && shown_users.count == 0);
+    }
+
+    #[test]
+    fn an_earlier_leader_is_not_believed_after_a_later_one() {
+        let mut shown_users = ShownUsers::default();
+        assert!(shown_users.hear(SHARD, leads(2, 1), &presence("a", PresenceStatus::Online), true));
+        assert!(!shown_users.hear(SHARD, leads(1, 1), &presence("a", PresenceStatus::Offline), true));
+        assert_eq!(shown_users.shards(), [SHARD]);
+        assert!(
+            shown_users.hear(ShardId(4), leads(1, 1), &presence("b", PresenceStatus::Online), true),
+            "terms are a shard's own"
+        );
+    }
+
+    #[test]
+    fn two_leaders_of_one_term_are_told_apart() {
+        let mut shown_users = ShownUsers::default();
+        assert!(shown_users.hear(SHARD, leads(1, 1), &presence("a", PresenceStatus::Online), true));
+        assert_eq!(names(&shown_users.unknown_in(SHARD, leads(1, 2))), ["a"], "the second one has another memory");
+        assert!(shown_users.hear(SHARD, leads(1, 2), &presence("b", PresenceStatus::Online), true));
+        assert!(!shown_users.hear(SHARD, leads(1, 1), &presence("b", PresenceStatus::Offline), true));
+    }
+
+    #[test]
+    fn it_lists_a_bounded_number() {
+        let mut shown_users = ShownUsers::default();
+        for n in 0..=SHOWN_MAX {
+            shown_users.hear(SHARD, leads(1, 1), &presence(&format!("u{n}"), PresenceStatus::Online), true);
+        }
+        assert_eq!(shown_users.unknown_in(SHARD, leads(2, 1)).len(), SHOWN_MAX);
+    }
+}

@@ -1,0 +1,492 @@
+//! Presence of users, at their shard's leader.
+//!
+//! Owns: the users of the shards that this node leads with their connections, the rule from these to a user's status, and
+//! what of it others have still to be told.
+//! Must not know: tokio, clocks, how others are told, which of a device's connections stays.
+//! Invariants: a user is online while any of its connections is, and away when all that are alive say so; it is offline
+//! [`GRACE`] after the last one closed, or once none is alive; others are told a user's changes no more often than every
+//! [`CALM`], the latest. A leader that begins with nothing tells nobody offline whom it was not told of: a user is known
+//! from its connections, or from a node that shows it, and then [`GRACE`] is the time to come back. What a shard's users are
+//! is forgotten with the term.
+
+use crate::registry::{Connections, RENEWAL, Verdict};
+use messenger_proto::ephemeral::{Presence, PresenceStatus};
+use messenger_proto::ids::{DeviceId, Millis, ShardId, Term, UserId};
+use messenger_proto::rpc::RegisterConnection;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::time::{Duration, Instant};
+
+/// After the last device went, so that one that comes back at once never was away.
+pub const GRACE: Duration = Duration::from_secs(10);
+/// Between two changes of a user that others are told.
+pub const CALM: Duration = Duration::from_secs(2);
+/// How long a leader is new: what it does not know, others may have been told by the one before it.
+pub const NEW: Duration = Duration::from_secs(20);
+/// Connections of a user that its status follows from; of more the first are as good as all.
+const COUNTED_MAX: usize = 64;
+
+#[derive(Debug)]
+struct Person {
+    connections: Connections,
+    /// When it was last heard of, by this node's time and the cluster's.
+    seen: (Instant, Millis),
+    /// Since when it is known here.
+    known: Instant,
+    /// What others were told; `None`: it is not known that they were.
+    told: Option<PresenceStatus>,
+    told_at: Option<Instant>,
+}
+
+impl Person {
+    fn new(now: (Instant, Millis), told: PresenceStatus) -> Self {
+        Self { connections: Connections::default(), seen: now, known: now.0, told: Some(told), told_at: None }
+    }
+
+    fn status(&self, now: Instant) -> PresenceStatus {
+        match self.connections.alive(now).take(COUNTED_MAX).map(|connection| connection.away).min() {
+            Some(false) => PresenceStatus::Online,
+            Some(true) => PresenceStatus::Away,
+            None if now.saturating_duration_since(self.seen.0) >= GRACE => PresenceStatus::Offline,
+            // Nothing changes until then.
+            None => self.told.unwrap_or(PresenceStatus::Online),
+        }
+    }
+
+    fn presence(&self, user: &UserId, now: Instant) -> Presence {
+        let status = self.status(now);
+        let last_seen = (status == PresenceStatus::Offline).then_some(self.seen.1);
+        Presence { user: user.clone(), status, last_seen }
+    }
+
+    /// Whether others are to be told now.
+    fn is_due(&self, now: Instant) -> bool {
+        let calm = self.told_at.is_none_or(|told| now.saturating_duration_since(told) >= CALM);
+        calm && self.told != Some(self.status(now))
+    }
+}
+
+#[derive(Debug)]
+struct Shard {
+    term: Term,
+    since: Instant,
+    people: HashMap<UserId, Person>,
+    /// Those whom something was heard of since others were last told.
+    stirred: BTreeSet<UserId>,
+}
+
+/// A change that others are to be told.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Due {
+    pub(super) shard: ShardId,
+    pub(super) term: Term,
+    pub(super) presence: Presence,
+}
+
+/// The people of the shards that this node leads.
+#[derive(Debug, Default)]
+pub(super) struct PresenceTable {
+    shards: BTreeMap<ShardId, Shard>,
+}
+
+impl PresenceTable {
+    /// The shard's people in this term; those of another one are forgotten.
+    fn shard(&mut self, shard: ShardId, term: Term, now: Instant) -> &mut Shard {
+        let fresh = || Shard { term, since: now, people: HashMap::new(), stirred: BTreeSet::new() };
+        let shard = self.shards.entry(shard).or_insert_with(fresh);
+        if shard.term != term {
+            *shard = fresh();
+        }
+        shard
+    }
+
+    /// A connection opened or is still there: whether it stays, and whether others may have to be told. `last_known` is what
+    /// this node heard of the user last, from whichever leader.
+    pub(super) fn register(
+        &mut self,
+        place: (ShardId, Term),
+        session: &RegisterConnection,
+        last_known: Option<PresenceStatus>,
+        at: (Instant, Millis),
+    ) -> (Verdict, bool) {
+        let now = at.0;
+        let shard = self.shard(place.0, place.1, now);
+        // Nobody is to be told again because the leader changed: of whom was rumoured or is settled, another one told.
+        let settled = session.settled.then(|| status_of(session));
+        let assumed = last_known.or(settled).filter(|_| shard.is_new(now)).unwrap_or(PresenceStatus::Offline);
+        let person = shard.people.entry(session.user.clone()).or_insert_with(|| Person::new(at, assumed));
+        let verdict = person.connections.register(session, now);
+        if verdict.replaced {
+            return (verdict, false);
+        }
+        person.seen = at;
+        let learning = now.saturating_duration_since(person.known) <= RENEWAL && person.told_at.is_none();
+        if learning && session.settled && person.told != Some(PresenceStatus::Offline) {
+            person.told = Some(person.status(now));
+        }
+        let stirs = person.told != Some(person.status(now));
+        if stirs {
+            shard.stirred.insert(session.user.clone());
+        }
+        (verdict, stirs)
+    }
+
+    /// Whether a device has a connection.
+    pub(super) fn is_connected(&self, user: &UserId, device: &DeviceId, now: Instant) -> bool {
+        let mut known = self.shards.values().filter_map(|shard| shard.people.get(user));
+        known.any(|person| person.connections.alive(now).any(|connection| connection.device == *device))
+    }
+
+    /// A connection closed.
+    pub(super) fn unregister(&mut self, place: (ShardId, Term), session: &RegisterConnection, at: (Instant, Millis)) {
+        let shard = self.shard(place.0, place.1, at.0);
+        let Some(person) = shard.people.get_mut(&session.user) else { return };
+        if person.connections.unregister(session) {
+            person.seen = at;
+            shard.stirred.insert(session.user.clone());
+        }
+    }
+
+    /// A node shows these users as being there. Of one that this leader does not know, nobody knows better when it went:
+    /// it was there until shortly before.
+    pub(super) fn shown(&mut self, place: (ShardId, Term), users: Vec<UserId>, at: (Instant, Millis)) {
+        let shard = self.shard(place.0, place.1, at.0);
+        for user in users {
+            let fresh = || Person::new(at, PresenceStatus::Online);
+            let person = shard.people.entry(user.clone()).or_insert_with(fresh);
+            // That was lost on the way.
+            if person.told == Some(PresenceStatus::Offline) {
+                person.told = None;
+                shard.stirred.insert(user);
+            }
+        }
+    }
+
+    /// How a user is. `last_known` is what this node heard of the user last, from whichever leader: while this one is new it
+    /// is the best there is, and later it says when the user was last seen.
+    pub(super) fn ask(
+        &mut self,
+        place: (ShardId, Term),
+        user: &UserId,
+        last_known: Option<Presence>,
+        now: Instant,
+    ) -> Presence {
+        let shard = self.shard(place.0, place.1, now);
+        if let Some(person) = shard.people.get(user) {
+            return person.presence(user, now);
+        }
+        let new = shard.is_new(now);
+        let known = last_known.filter(|last_known| new || last_known.status == PresenceStatus::Offline);
+        known.unwrap_or_else(|| Presence { user: user.clone(), status: PresenceStatus::Offline, last_seen: None })
+    }
+
+    /// Takes up to `max` changes that others are to be told now, of those whom something was heard of or, if `all`, of
+    /// everyone; they count as told.
+    pub(super) fn take_due(&mut self, now: Instant, all: bool, max: usize) -> Vec<Due> {
+        let mut due = Vec::new();
+        for (id, shard) in &mut self.shards {
+            if all {
+                shard.stirred.extend(shard.people.keys().cloned());
+            }
+            while due.len() < max
+                && let Some(user) = shard.stirred.pop_first()
+            {
+                due.extend(shard.take(&user, now).map(|presence| Due { shard: *id, term: shard.term, presence }));
+            }
+        }
+        due
+    }
+
+    /// Others could not be told after all.
+    pub(super) fn untold(&mut self, due: &Due, now: Instant) {
+        let Some(shard) = self.shards.get_mut(&due.shard).filter(|shard| shard.term == due.term) else { return };
+        if let Some(person) = shard.people.get_mut(&due.presence.user) {
+            person.told = None;
+            person.told_at = Some(now);
+        }
+    }
+
+    /// Others may have to be told again how a user is, since it chose anew what to show.
+    pub(super) fn look_again(&mut self, shard: ShardId, user: &UserId) {
+        let Some(shard) = self.shards.get_mut(&shard) else { return };
+        if let Some(person) = shard.people.get_mut(user) {
+            person.told = None;
+            person.told_at = None;
+            shard.stirred.insert(user.clone());
+        }
+    }
+
+    /// Forgets the shards that `leads` does not say this node leads in the same term.
+    pub(super) fn keep(&mut self, leads: impl Fn(ShardId) -> Option<Term>) {
+        self.shards.retain(|id, shard| leads(*id) == Some(shard.term));
+    }
+
+    /// How many people are known, and connections of theirs.
+    pub(super) fn counts(&self) -> (usize, usize) {
+        let people = self.shards.values().flat_map(|shard| shard.people.values());
+        people.fold((0, 0), |(people, connections), person| (people + 1, connections + person.connections.len()))
+    }
+}
+
+impl Shard {
+    fn is_new(&self, now: Instant) -> bool {
+        now.saturating_duration_since(self.since) < NEW
+    }
+
+    fn take(&mut self, user: &UserId, now: Instant) -> Option<Presence> {
+        let person = self.people.get_mut(user)?;
+        person.connections.sweep(now);
+        let due = person.is_due(now).then(|| person.presence(user, now));
+        if let Some(presence) = &due {
+            person.told = Some(presence.status);
+            person.told_at = Some(now);
+        }
+        // Whoever went, and of whom others have been told for long enough to know that they were, is nobody to keep.
+        let told = person.told_at.is_none_or(|told| now.saturating_duration_since(told) >= GRACE);
+        let offline = person.told == Some(PresenceStatus::Offline) && person.status(now) == PresenceStatus::Offline;
+        if person.connections.len() == 0 && offline && told {
+            self.people.remove(user);
+        }
+        due
+    }
+}
+
+fn status_of(session: &RegisterConnection) -> PresenceStatus {
+    if session.away { PresenceStatus::Away } else { PresenceStatus::Online }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use PresenceStatus::{Away, Offline, Online};
+    use messenger_proto::ids::{ConnectionId, DeviceId, NodeId};
+    use proptest::prelude::*;
+
+    const HERE: (ShardId, Term) = (ShardId(1), Term(7));
+
+    fn user() -> UserId {
+        UserId::new("u").unwrap()
+    }
+
+    fn session(device: u8, away: bool, settled: bool) -> RegisterConnection {
+        RegisterConnection {
+            user: user(),
+            device: DeviceId::new(&format!("d{device}")).unwrap(),
+            connection: ConnectionId([device; 16]),
+            node: NodeId(1),
+            opened_at: Millis(1),
+            away,
+            settled,
+        }
+    }
+
+    /// A table and the time that passes for it, in milliseconds since it began.
+    struct World {
+        table: PresenceTable,
+        start: Instant,
+        at: u64,
+    }
+
+    impl World {
+        fn new() -> Self {
+            Self { table: PresenceTable::default(), start: Instant::now(), at: 0 }
+        }
+
+        fn pass(&mut self, millis: u64) -> &mut Self {
+            self.at += millis;
+            self
+        }
+
+        fn now(&self) -> (Instant, Millis) {
+            (self.start + Duration::from_millis(self.at), Millis(self.at))
+        }
+
+        fn heartbeat(&mut self, session: &RegisterConnection) -> &mut Self {
+            self.known_before(session, None)
+        }
+
+        fn known_before(&mut self, session: &RegisterConnection, last_known: Option<PresenceStatus>) -> &mut Self {
+            let now = self.now();
+            self.table.register(HERE, session, last_known, now);
+            self
+        }
+
+        fn gone(&mut self, device: u8) -> &mut Self {
+            let now = self.now();
+            self.table.unregister(HERE, &session(device, false, false), now);
+            self
+        }
+
+        /// What others are told now.
+        fn told(&mut self) -> Vec<(PresenceStatus, Option<u64>)> {
+            let now = self.now().0;
+            let due = self.table.take_due(now, true, 10);
+            due.into_iter().map(|due| (due.presence.status, due.presence.last_seen.map(|at| at.0))).collect()
+        }
+    }
+
+    #[test]
+    fn a_user_is_there_while_any_device_is_and_away_when_all_say_so() {
+        let mut world = World::new();
+        assert_eq!(world.heartbeat(&session(1, false, false)).told(), [(Online, None)]);
+        assert_eq!(world.pass(3_000).heartbeat(&session(2, true, false)).told(), []);
+        assert_eq!(world.heartbeat(&session(1, true, false)).told(), [(Away, None)]);
+        assert_eq!(world.pass(3_000).heartbeat(&session(2, false, false)).told(), [(Online, None)]);
+        assert_eq!(world.pass(3_000).gone(2).told(), [(Away, None)]);
+        assert_eq!(world.pass(3_000).gone(2).told(), [], "it has gone already");
+    }
+
+    #[test]
+    fn one_that_went_is_offline_after_the_grace_unless_it_comes_back() {
+        let mut world = World::new();
+        world.heartbeat(&session(1, false, false)).told();
+        assert_eq!(world.pass(3_000).gone(1).pass(9_999).told(), []);
+        assert_eq!(world.heartbeat(&session(2, false, false)).told(), []);
+        assert_eq!(world.gone(2).pass(9_999).told(), []);
+        assert_eq!(world.pass(1).told(), [(Offline, Some(12_999))]);
+        let now = world.now().0;
+        let known = world.table.ask(HERE, &user(), None, now);
+        assert_eq!((known.status, known.last_seen), (Offline, Some(Millis(12_999))));
+        assert_eq!((world.pass(10_000).told(), world.table.counts().0), (vec![], 0), "nobody to keep");
+    }
+
+    #[test]
+    fn one_whose_node_died_is_offline_once_it_would_have_been_renewed() {
+        let mut world = World::new();
+        world.heartbeat(&session(1, false, false)).told();
+        world.pass(5_000).heartbeat(&session(1, false, true));
+        assert_eq!(world.pass(14_999).told(), []);
+        assert_eq!(world.pass(1).told(), [(Offline, Some(5_000))]);
+    }
+
+    #[test]
+    fn of_a_device_the_newest_connection_counts() {
+        let mut world = World::new();
+        let old = session(1, false, false);
+        let (connection, opened_at) = (ConnectionId([9; 16]), Millis(2));
+        let new = RegisterConnection { connection, opened_at, ..session(1, true, false) };
+        assert_eq!(world.heartbeat(&old).told(), [(Online, None)]);
+        assert_eq!(world.pass(3_000).heartbeat(&new).told(), [(Away, None)]);
+        let now = world.pass(3_000).now();
+        assert!(world.table.register(HERE, &old, None, now).0.replaced);
+        assert_eq!(world.told(), []);
+        assert_eq!(world.pass(12_000).told(), [(Offline, Some(3_000))]);
+    }
+
+    #[test]
+    fn a_new_leader_tells_nobody_again_and_nobody_gone_who_may_come_back() {
+        let mut world = World::new();
+        assert_eq!(world.heartbeat(&session(1, true, true)).told(), [], "an earlier leader told of it");
+        assert_eq!(world.heartbeat(&session(2, false, true)).told(), [], "of both");
+        let mut world = World::new();
+        assert_eq!(world.known_before(&session(1, false, false), Some(Online)).told(), [], "it reconnected meanwhile");
+        assert_eq!(world.pass(3_000).known_before(&session(1, true, false), Some(Online)).told(), [(Away, None)]);
+        let mut world = World::new();
+        world.heartbeat(&session(1, false, false)).told();
+        world.pass(30_000).told();
+        world.pass(10_000).told();
+        assert_eq!(world.table.counts().0, 0);
+        assert_eq!(
+            world.heartbeat(&session(1, false, true)).told(),
+            [(Online, None)],
+            "this leader said that it was gone"
+        );
+    }
+
+    #[test]
+    fn one_that_is_shown_somewhere_and_does_not_come_is_told_offline() {
+        let mut world = World::new();
+        let now = world.now();
+        world.table.shown(HERE, vec![user()], now);
+        assert_eq!(world.pass(9_999).told(), []);
+        assert_eq!(world.pass(1).told(), [(Offline, Some(0))]);
+        let now = world.pass(3_000).now();
+        world.table.shown(HERE, vec![user()], now);
+        assert_eq!(world.told(), [(Offline, Some(0))], "that was lost on the way");
+        let mut world = World::new();
+        let now = world.now();
+        world.table.shown(HERE, vec![user()], now);
+        assert_eq!(world.pass(5_000).heartbeat(&session(1, false, true)).pass(9_000).told(), [], "it came");
+    }
+
+    #[test]
+    fn what_a_leader_does_not_know_it_has_by_hearsay() {
+        let mut world = World::new();
+        let last_known = |status, last_seen| Some(Presence { user: user(), status, last_seen });
+        let now = world.now();
+        world.table.shown(HERE, Vec::new(), now);
+        let now = now.0;
+        assert_eq!(world.table.ask(HERE, &user(), last_known(Online, None), now).status, Online);
+        let now = world.pass(20_000).now().0;
+        assert_eq!(world.table.ask(HERE, &user(), last_known(Online, None), now).status, Offline, "it would have come");
+        let known = world.table.ask(HERE, &user(), last_known(Offline, Some(Millis(5))), now);
+        assert_eq!((known.status, known.last_seen), (Offline, Some(Millis(5))));
+    }
+
+    #[test]
+    fn another_term_begins_with_nothing_and_a_lost_leadership_ends_it() {
+        let mut world = World::new();
+        world.heartbeat(&session(1, false, false)).told();
+        let now = world.now();
+        world.table.register((HERE.0, Term(8)), &session(1, false, true), None, now);
+        assert_eq!((world.table.counts().0, world.pass(5_000).told()), (1, vec![]));
+        world.table.keep(|_| Some(Term(8)));
+        assert_eq!(world.table.counts().0, 1);
+        world.table.keep(|_| Some(Term(9)));
+        assert_eq!((world.table.counts().0, world.pass(60_000).told()), (0, vec![]));
+    }
+
+    #[test]
+    fn what_could_not_be_told_is_told_later() {
+        let mut world = World::new();
+        world.heartbeat(&session(1, false, false));
+        let now = world.now().0;
+        let due = world.table.take_due(now, false, 10).pop().unwrap();
+        world.table.untold(&due, now);
+        assert_eq!(world.pass(1_999).told(), []);
+        assert_eq!(world.pass(1).told(), [(Online, None)]);
+    }
+
+    proptest! {
+        /// Whatever devices do, others are told each change at most every two seconds and never the same twice, and once
+        /// all is quiet they know how the user is.
+        #[test]
+        fn others_know_in_the_end_and_are_told_in_measure(
+            steps in prop::collection::vec((0_u64..6_000, 0_u8..3, 0_u8..3), 1..60),
+        ) {
+            let mut world = World::new();
+            let (mut last, mut last_at) = (Offline, None);
+            let mut alive: BTreeMap<u8, (bool, u64)> = BTreeMap::new();
+            for (pause, device, what) in steps {
+                world.pass(pause);
+                if what == 2 {
+                    alive.remove(&device);
+                    world.gone(device);
+                } else {
+                    alive.insert(device, (what == 1, world.at));
+                    world.heartbeat(&session(device, what == 1, false));
+                }
+                for (status, _) in world.told() {
+                    prop_assert_ne!(status, last);
+                    prop_assert!(last_at.is_none_or(|at| world.at - at >= 2_000));
+                    (last, last_at) = (status, Some(world.at));
+                }
+            }
+            let quiet = world.at + 2_000;
+            world.pass(2_000);
+            for (status, _) in world.told() {
+                last = status;
+            }
+            alive.retain(|_, (_, at)| quiet - *at < 15_000);
+            let expected = match alive.values().map(|(away, _)| *away).min() {
+                Some(false) => Some(Online),
+                Some(true) => Some(Away),
+                None => None,
+            };
+            prop_assert!(expected.is_none_or(|expected| expected == last));
+            for (status, _) in world.pass(15_000).told() {
+                last = status;
+            }
+            prop_assert_eq!(last, Offline);
+        }
+    }
+}

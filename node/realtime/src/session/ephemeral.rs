@@ -1,0 +1,101 @@
+//! Ephemeral frames of a session.
+//!
+//! Owns: whether this session's device is shown it, and whether its user may say it.
+//! Must not know: how it came, or whom else it reaches.
+//! Invariants: such a frame moves no cursor, and its acknowledgement means nothing; of a thread that the user is not in, or
+//! that the device does not want to hear, nothing is shown.
+
+use super::{Feed, Session, Stay, ThreadId, UserId};
+use crate::ephemeral::audience;
+use crate::ephemeral::audience::Viewer;
+use crate::event::{EphemeralFrame, EphemeralKind, EventKind, SharedEvent};
+use messenger_proto::inbox::ThreadState;
+
+impl Session {
+    /// Appends the frame, if the device is to be shown it; whether it is.
+    pub fn show(&mut self, frame: &EphemeralFrame) -> bool {
+        let viewer = Viewer { user: &self.user, away: &self.away };
+        let shown = match frame.kind {
+            EphemeralKind::Privacy => false,
+            // It takes back what was shown before.
+            EphemeralKind::BlockedBy => true,
+            EphemeralKind::Blocked => self.away.blocked(&frame.from, frame.version),
+            EphemeralKind::Presence => audience::shows(&frame.from, &frame.away, viewer),
+            EphemeralKind::Typing(thread) => self.hears(thread) && audience::shows(&frame.from, &frame.away, viewer),
+        };
+        if shown {
+            self.push(frame.body.clone());
+        }
+        shown
+    }
+
+    /// Whom the user keeps away, as its shard tells it, and in which version of its list.
+    pub fn keep_away(&mut self, users: Vec<UserId>, version: u64) {
+        self.away.told(users, version);
+    }
+
+    /// Whom the user keeps away, and the version up to which that is complete.
+    #[must_use]
+    pub fn kept_away(&self) -> (Vec<UserId>, u64) {
+        self.away.list()
+    }
+
+    fn hears(&self, thread: ThreadId) -> bool {
+        let cursor =
+            self.threads.get(&thread).filter(|cursor| cursor.stay != Stay::Over && !cursor.hidden && !cursor.requested);
+        cursor.is_some_and(|cursor| !matches!(cursor.feed, Feed::Muted))
+    }
+
+    /// Takes note when the user lets a thread in, or declines it.
+    pub(super) fn heed(&mut self, event: &SharedEvent) {
+        if let EventKind::Settings { of, state, .. } = &event.kind
+            && *of == self.user
+        {
+            self.stands(event.thread, *state);
+        }
+    }
+
+    /// Whether the user has let the thread in, as storage or its stream says. Before it does, neither side is shown typing and
+    /// presence.
+    pub fn stands(&mut self, thread: ThreadId, state: ThreadState) {
+        let Some(cursor) = self.threads.get_mut(&thread) else { return };
+        cursor.hidden |= state == ThreadState::Declined;
+        let requested = state != ThreadState::Accepted;
+        if std::mem::replace(&mut cursor.requested, requested) != requested {
+            self.requests.push((thread, requested));
+        }
+    }
+
+    /// Threads that became requests, or are none any more.
+    pub fn take_requests(&mut self) -> Vec<(ThreadId, bool)> {
+        std::mem::take(&mut self.requests)
+    }
+
+    /// Whether the thread is a request that the user has not accepted.
+    #[must_use]
+    pub fn is_request(&self, thread: ThreadId) -> bool {
+        self.threads.get(&thread).is_some_and(|cursor| cursor.requested)
+    }
+
+    /// The replay is over: the device knows what it missed.
+    #[must_use]
+    pub fn is_caught_up(&self) -> bool {
+        self.began && self.replaying.is_none()
+    }
+
+    /// The threads that the device hears.
+    #[must_use]
+    pub fn heard_threads(&self) -> Vec<ThreadId> {
+        self.threads.keys().copied().filter(|thread| self.hears(*thread)).collect()
+    }
+
+    /// Whether the user is in the thread, as far as its index and the thread's stream have told; `None` before they did.
+    #[must_use]
+    pub fn is_in(&self, thread: ThreadId) -> Option<bool> {
+        match self.threads.get(&thread) {
+            Some(cursor) => Some(cursor.stay != Stay::Over && !cursor.hidden),
+            None if self.began => Some(false),
+            None => None,
+        }
+    }
+}

@@ -1,0 +1,429 @@
+//! Event loop of an authenticated connection.
+//!
+//! Owns: the loop that carries mail and answers to the socket and client frames to what they ask for.
+//! Must not know: how a WebSocket is spoken, what a session tells whom, how shards are found.
+//! Invariants: one task; mail is taken and storage asked only when the socket took everything before, so a slow reader
+//! holds no more than a mailbox and a batch; frames leave in the order of their numbers.
+
+mod frames;
+mod recorded;
+mod renewal;
+mod requests;
+mod standing;
+
+use super::hints::Hints;
+use super::inbound::RequestId;
+use super::notices::Told;
+use super::pace::Pace;
+use super::replay::Replay;
+use super::sends::Sends;
+use super::timers::{Due, Timers};
+use super::typists::Typists;
+use super::wire::{BURST, Close, Heard, Wire, WireEvent};
+use super::work::{Done, Indexed, Work};
+use crate::mailbox::{CloseReason, Mail, Mailbox, Owner, Proof};
+use crate::registry::next_connection_id;
+use crate::session::Session;
+use crate::{Realtime, encode};
+use futures_util::{FutureExt, StreamExt};
+use messenger_base::api::error::ApiError;
+use messenger_base::auth::Identity;
+use messenger_base::metric_names as names;
+use messenger_proto::command::MessageReply;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{ConnectionId, MessageId};
+use messenger_proto::request::Replied;
+use messenger_proto::rpc::RegisterConnection;
+use messenger_raft::trace;
+use messenger_router::Topic;
+use std::future::poll_fn;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Answers that wait to be sent beyond which the socket is not read. What a replay brings is bounded by itself, and is to be
+/// acknowledged meanwhile.
+const ANSWERS_MAX: usize = 256;
+/// Bytes of them beyond which it is not, either; the last may be longer.
+const ANSWER_BYTES_MAX: usize = 256 * 1024;
+/// Futures under way beyond which the socket is not read.
+const WORK_MAX: usize = 128;
+pub(super) struct Connection {
+    node: Realtime,
+    identity: Arc<Identity>,
+    /// Where the client is.
+    address: Option<IpAddr>,
+    id: ConnectionId,
+    mailbox: Arc<Mailbox>,
+    session: Session,
+    replay: Replay,
+    wire: Wire,
+    work: Work,
+    sends: Sends,
+    timers: Timers,
+    hints: Hints,
+    typists: Typists,
+    told: Told,
+    pace: Pace,
+    /// Until when mail waits for more.
+    held: Option<Instant>,
+    /// Tokens that were given after the first.
+    renewals: u32,
+    /// Which of them the connection has.
+    renewed: u32,
+    strikes: u32,
+    last_strike: Instant,
+    /// The node's lapses when it was last made sure that the device may go on.
+    lapses: u64,
+}
+
+#[allow(clippy::large_enum_variant)] // one at a time, and never kept
+enum Step {
+    Wire(WireEvent),
+    Done(Done),
+    Mail,
+    Time,
+}
+
+/// When a connection with this token must end.
+fn expiry(node: &Realtime, identity: &Identity) -> Instant {
+    let left = identity.valid_until().0.saturating_sub(node.now().0);
+    // A year is as good as for ever, and always fits.
+    Instant::now() + Duration::from_millis(left.min(365 * 24 * 3600 * 1000))
+}
+
+/// The connection is over: close it like this, or the peer is gone.
+struct Over(Option<Close>);
+
+impl Connection {
+    pub(super) fn new(
+        node: Realtime,
+        identity: Arc<Identity>,
+        address: Option<IpAddr>,
+        last_seen: Option<MessageId>,
+        wire: Wire,
+    ) -> Self {
+        let now = Instant::now();
+        let (user, device) = (identity.user.clone(), identity.device.clone());
+        let expires = expiry(&node, &identity);
+        Self {
+            id: next_connection_id(),
+            mailbox: Arc::new(Mailbox::of(Owner { user: user.clone(), device: device.clone() }, Proof::of(&identity))),
+            session: Session::new(user.clone(), device.clone()),
+            replay: Replay::new(user, device, last_seen),
+            wire,
+            work: Work::new(),
+            sends: Sends::default(),
+            timers: Timers::new(now, expires, node.tuning()),
+            hints: Hints::default(),
+            typists: Typists::default(),
+            told: Told::default(),
+            pace: Pace::new(now),
+            held: None,
+            renewals: 0,
+            renewed: 0,
+            strikes: 0,
+            last_strike: now,
+            lapses: 0,
+            address,
+            identity,
+            node,
+        }
+    }
+
+    /// Serves the connection to its end. In its box: a future that owns what it works on has room for it more than once.
+    pub(super) async fn run(mut self: Box<Self>) {
+        self.open();
+        let Over(close) = self.serve().await;
+        // Others wait for its turn to read storage, and the peer may take its time to close.
+        self.replay.end();
+        self.work.clear();
+        let registered = self.node.registrations().closing(self.id);
+        let waits = match close {
+            Some(close) => {
+                metrics::counter!(names::SOCKETS_CLOSED, names::CODE => close.code.to_string()).increment(1);
+                self.wire.start_close(close)
+            }
+            None => self.wire.answer_close(),
+        };
+        if waits {
+            let wire = &mut self.wire;
+            let _ = tokio::time::timeout(self.node.tuning().close, poll_fn(|cx| wire.poll_closed(cx))).await;
+        }
+        let node = self.node.clone();
+        drop(self);
+        if let Some(session) = registered {
+            // In a box of its own, for which an idle connection needs no room.
+            Box::pin(node.registrations().closed(session)).await;
+        }
+    }
+
+    fn open(&mut self) {
+        let ping = self.node.tuning().ping.as_secs();
+        self.session.push(encode::hello(&self.identity, self.id, self.node.now(), ping));
+        let registration = RegisterConnection {
+            user: self.identity.user.clone(),
+            device: self.identity.device.clone(),
+            connection: self.id,
+            node: self.node.id(),
+            opened_at: self.node.now(),
+            away: false,
+            settled: false,
+        };
+        let connection = self.id;
+        self.node.registrations().opened(registration, &self.mailbox);
+        // Either a drain finds it there, or it finds the drain.
+        if self.node.is_draining() {
+            self.mailbox.close(CloseReason::Draining);
+        }
+        // The same with keys that are replaced.
+        if !self.node.bearers().believes(self.identity.signed_by) {
+            self.mailbox.close(CloseReason::Disowned);
+        }
+        let node = self.node.clone();
+        self.work.push(Box::pin(async move {
+            node.registrations().register(connection).await;
+            Done::Registered
+        }));
+    }
+
+    async fn serve(&mut self) -> Over {
+        let mut timer = std::pin::pin!(tokio::time::sleep_until(self.deadline().into()));
+        loop {
+            if let Err(over) = self.advance() {
+                return over;
+            }
+            let deadline = self.deadline().into();
+            if timer.deadline() != deadline {
+                timer.as_mut().reset(deadline);
+            }
+            let listen = self.listens();
+            let Self { wire, work, mailbox, held, .. } = self;
+            // The socket first: only one that was just offered its bytes, and took none, stands still.
+            let step = tokio::select! {
+                biased;
+                event = poll_fn(|cx| wire.poll(cx, listen)) => Step::Wire(event),
+                Some(done) = work.next() => Step::Done(done),
+                () = mailbox.woken(), if held.is_none() => Step::Mail,
+                () = timer.as_mut() => Step::Time,
+            };
+            if self.held.is_some() {
+                // Whatever woke it meanwhile is looked at now.
+                let _ = self.mailbox.woken().now_or_never();
+            }
+            if let Err(over) = self.assure().await {
+                return over;
+            }
+            let outcome = match step {
+                // It is about to be closed: nothing is taken from it any more.
+                Step::Wire(WireEvent::Heard(Heard::Text(_))) if self.mailbox.closing().is_some() => Ok(()),
+                Step::Wire(WireEvent::Heard(heard)) => self.hear(heard).await,
+                Step::Done(done) => {
+                    self.done(done);
+                    Ok(())
+                }
+                Step::Wire(WireEvent::Flushed) | Step::Mail | Step::Time => Ok(()),
+            };
+            if let Err(over) = outcome {
+                return over;
+            }
+        }
+    }
+
+    fn deadline(&self) -> Instant {
+        let timers = self.timers.deadline(self.node.tuning());
+        let others = [self.replay.deadline(Instant::now()), self.held];
+        others.into_iter().flatten().fold(timers, Instant::min)
+    }
+
+    /// When what the client asks for now must have ended.
+    fn until(&self) -> tokio::time::Instant {
+        tokio::time::Instant::now() + self.node.tuning().request
+    }
+
+    fn listens(&self) -> bool {
+        let answers = self.session.answers();
+        let is_behind = answers.frames >= ANSWERS_MAX || answers.bytes >= ANSWER_BYTES_MAX;
+        self.sends.has_room() && self.work.len() < WORK_MAX && !is_behind
+    }
+
+    /// Does everything that can be done without waiting.
+    fn advance(&mut self) -> Result<(), Over> {
+        match self.mailbox.closing() {
+            Some(CloseReason::Replaced) => return Err(Over(Some(Close::REPLACED))),
+            Some(CloseReason::Draining) => return Err(Over(Some(Close::DRAINING))),
+            Some(CloseReason::Disowned) => return Err(Over(Some(Close::UNAUTHENTICATED))),
+            Some(CloseReason::Revoked) => {
+                self.node.revocations().forget(&self.identity.user, &self.identity.device);
+                return Err(Over(Some(Close::REVOKED)));
+            }
+            Some(CloseReason::Suspended) => {
+                self.node.revocations().forget(&self.identity.user, &self.identity.device);
+                return Err(Over(Some(Close::SUSPENDED)));
+            }
+            Some(CloseReason::Deleted) => {
+                self.node.revocations().forget(&self.identity.user, &self.identity.device);
+                return Err(Over(Some(Close::DELETED)));
+            }
+            None => {}
+        }
+        self.begin_sends();
+        let now = Instant::now();
+        self.replay.retry(&mut self.session, now);
+        self.send_out()?;
+        let idle = self.wire.is_clear() && self.session.pending() == 0;
+        self.replay.start(&self.node, &mut self.session, &self.mailbox, idle, &mut self.work);
+        if self.session.is_caught_up()
+            && let Some(greeting) = self.hints.begin_greeting()
+        {
+            self.greet(greeting);
+        }
+        self.timers.progress(now, self.wire.is_clear(), self.wire.written());
+        match self.timers.due(now, self.node.tuning()) {
+            Due::Nothing => Ok(()),
+            Due::Close(close) => Err(Over(Some(close))),
+            Due::Ping => {
+                self.session.push(encode::ping());
+                self.send_out()
+            }
+        }
+    }
+
+    /// Hands frames to the socket as long as it takes them, and mail to the session as long as frames are short.
+    fn send_out(&mut self) -> Result<(), Over> {
+        self.held = None;
+        if !self.wire.is_clear() {
+            return Ok(());
+        }
+        let (mut handed, mut telling, mut took_mail, now) = (0, None, false, Instant::now());
+        while handed < BURST {
+            if let Some(frame) = self.session.next_frame() {
+                let text = encode::text(&frame);
+                handed += text.len();
+                if !self.wire.hand_over(text) {
+                    return Err(Over(None));
+                }
+                if let Some(stop) = self.typists.stopped_by(&frame.body, now) {
+                    self.session.push(stop);
+                }
+                continue;
+            }
+            // What came of the last mail is with the socket.
+            drop(telling.take());
+            // What is written anyway takes mail along.
+            if handed == 0
+                && let Some(until) = self.pace.holds(now)
+            {
+                self.held = Some(until);
+                break;
+            }
+            if let Some(losses) = self.mailbox.take_losses() {
+                self.replay.make_good(&self.node, &mut self.session, &losses);
+            }
+            let mail = self.mailbox.pop();
+            took_mail |= mail.is_some();
+            match mail {
+                Some(Mail::Event(event)) => {
+                    telling = event.span.as_ref().map(|cause| trace::under(cause, "deliver", vec![]));
+                    self.session.live(&event);
+                }
+                Some(Mail::Late(late)) => self.session.late(&late),
+                Some(Mail::Index(event)) if event.present => self.session.joined(event.thread, event.source_seq),
+                Some(Mail::Index(event)) => self.session.left(event.thread, event.source_seq),
+                Some(
+                    mail @ (Mail::Device(_)
+                    | Mail::Low(_)
+                    | Mail::Suspension(_)
+                    | Mail::Member(_)
+                    | Mail::Profile(_)
+                    | Mail::Asset(_)),
+                ) => {
+                    if let Some(frame) = self.told.frame(&mail, &self.identity) {
+                        self.session.push(frame);
+                    }
+                }
+                None => match self.mailbox.pop_ephemeral() {
+                    Some(frame) => {
+                        took_mail = true;
+                        if let Some(frame) = self.hints.take(frame)
+                            && self.session.show(&frame)
+                        {
+                            self.typists.note(&frame, now);
+                        }
+                    }
+                    None => break,
+                },
+            }
+        }
+        if took_mail && handed > 0 {
+            self.pace.wrote(now, handed >= BURST);
+        }
+        Ok(())
+    }
+
+    fn done(&mut self, done: Done) {
+        let now = Instant::now();
+        match done {
+            Done::Registered | Done::Noted { outcome: Ok(()), .. } => {}
+            Done::Indexed(answers) => {
+                let Indexed { index, status, blocks } = *answers;
+                // What could not be asked is asked with the index again; all are of one shard.
+                let asked = status.as_ref().map(drop).and(blocks.as_ref().map(drop)).map_err(Clone::clone);
+                let index = asked.and(index);
+                if let Ok(blocks) = blocks {
+                    self.session.keep_away(blocks.users, blocks.version);
+                }
+                self.replay.indexed(&mut self.session, index, now);
+                if let Ok(status) = status {
+                    self.stands(&status);
+                }
+            }
+            Done::Listening(threads) => {
+                for thread in threads {
+                    self.session.listening(thread);
+                }
+            }
+            Done::Turn(permit) => self.replay.turn(permit, now),
+            Done::Resumed(answered) => self.replay.resumed(&mut self.session, answered, now),
+            Done::Greeted(greeting, found) => self.hints.greet(&mut self.session, greeting, found),
+            Done::Noted { request_id, outcome: Err(error) } => self.refuse(&request_id, &error),
+            Done::Renewed { request_id, number, outcome } => self.renewed(&request_id, number, outcome),
+            Done::Sent { thread, bytes, outcomes } => {
+                self.sends.ended(thread, outcomes.len(), bytes);
+                for (request_id, outcome) in outcomes {
+                    self.answer_send(&request_id, outcome);
+                }
+            }
+        }
+    }
+
+    fn answer_send(&mut self, request_id: &RequestId, outcome: Result<Replied<MessageReply>, Refusal>) {
+        match outcome {
+            Ok(Replied { replayed, body: MessageReply { message, duplicate } }) => {
+                self.session.push(encode::sent(request_id.as_deref(), &message, replayed || duplicate));
+            }
+            Err(refusal) => self.refuse(request_id, &ApiError::from(refusal)),
+        }
+    }
+
+    fn refuse(&mut self, request_id: &RequestId, error: &ApiError) {
+        match error.code() {
+            ErrorCode::DeviceRevoked => self.mailbox.close(CloseReason::Revoked),
+            ErrorCode::Suspended => self.mailbox.close(CloseReason::Suspended),
+            ErrorCode::AccountDeleted => self.mailbox.close(CloseReason::Deleted),
+            _ => {}
+        }
+        self.session.push(encode::error(request_id.as_deref(), error, self.node.now()));
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        let Self { node, identity, mailbox, session, .. } = self;
+        node.acks().hasten(&identity.user, &identity.device, session.known());
+        node.hub().forget(node.shard_of_user(&identity.user), &[Topic::User(identity.user.clone())], mailbox);
+        for thread in session.take_heard() {
+            node.hub().forget(node.shard_of_thread(thread), &[Topic::Thread(thread)], mailbox);
+        }
+    }
+}

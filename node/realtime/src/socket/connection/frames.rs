@@ -1,0 +1,84 @@
+//! Frames of the client, as they come.
+//!
+//! Owns: which frames are taken together, and handing each to what carries it out; how many that are none are forgiven.
+//! Must not know: how a frame is read, or carried out.
+
+use super::{Connection, Over};
+use crate::session::FrameSeq;
+use crate::socket::inbound;
+use crate::socket::inbound::{Inbound, RequestId};
+use crate::socket::wire::{Close, Heard};
+use messenger_base::api::error::ApiError;
+use messenger_base::metric_names as names;
+use messenger_service::audit::Payload;
+use std::future::poll_fn;
+use std::task::Poll;
+use std::time::Instant;
+
+/// Frames that are taken with another one before anything else is done.
+const TOGETHER_MAX: usize = 32;
+/// Malformed frames in a row beyond which the connection is closed; one is forgiven a second.
+const STRIKES_MAX: u32 = 20;
+
+impl Connection {
+    /// Takes a frame and those that came with it, so that sends to one thread go together.
+    pub(super) async fn hear(&mut self, first: Heard) -> Result<(), Over> {
+        self.heard(first)?;
+        for _ in 0..TOGETHER_MAX {
+            let listens = self.listens();
+            let Some(next) = poll_fn(|cx| Poll::Ready(self.wire.heard_already(cx, listens))).await else { break };
+            self.assure().await?;
+            // Nothing more is taken from one that is to be closed.
+            if self.mailbox.closing().is_some() {
+                break;
+            }
+            if let Err(over) = self.heard(next) {
+                // What was said before the end is carried out.
+                self.begin_sends();
+                return Err(over);
+            }
+        }
+        Ok(())
+    }
+
+    fn heard(&mut self, heard: Heard) -> Result<(), Over> {
+        let text = match heard {
+            Heard::Text(text) => text,
+            Heard::Broken(close) => return Err(Over(Some(close))),
+            Heard::Gone => return Err(Over(None)),
+        };
+        let (request_id, inbound) = inbound::parse(&text);
+        match inbound {
+            Ok(Inbound::Pong) => self.timers.pong(Instant::now()),
+            Ok(Inbound::Ack(frame)) => return self.acknowledge(&request_id, FrameSeq(frame)),
+            Ok(Inbound::Send { thread, key, request }) => {
+                self.send(request_id, thread, key.as_ref(), *request, Payload::of(text.as_bytes()));
+            }
+            Ok(Inbound::Read { thread, up_to }) => {
+                self.read(request_id, thread, up_to, Payload::of(text.as_bytes()));
+            }
+            Ok(Inbound::Delivered { thread, up_to }) => self.deliver(request_id, thread, up_to),
+            Ok(Inbound::Subscribe(threads)) => self.subscribe(&request_id, threads),
+            Ok(Inbound::Typing { thread, stop }) => self.types(&request_id, thread, stop),
+            Ok(Inbound::Presence { away }) => self.node.registrations().set_away(self.id, away),
+            Ok(Inbound::Auth(token)) => self.renew(request_id, &token),
+            Err(error) => return self.strike(&request_id, &error),
+        }
+        Ok(())
+    }
+
+    /// Refuses a frame that no well-behaved client sends.
+    pub(super) fn strike(&mut self, request_id: &RequestId, error: &ApiError) -> Result<(), Over> {
+        let now = Instant::now();
+        let forgiven = u32::try_from(now.duration_since(self.last_strike).as_secs()).unwrap_or(u32::MAX);
+        self.strikes = self.strikes.saturating_sub(forgiven) + 1;
+        self.last_strike = now;
+        metrics::counter!(names::FRAMES_REFUSED).increment(1);
+        if self.strikes > STRIKES_MAX {
+            return Err(Over(Some(Close::ABUSE)));
+        }
+        self.record_refused("frame", None, None, error.code());
+        self.refuse(request_id, error);
+        Ok(())
+    }
+}

@@ -1,0 +1,202 @@
+//! Execution of client frames.
+//!
+//! Owns: carrying out client frames: what is charged, what is sent to which shard, and what waits for what.
+//! Must not know: how frames are read, or when.
+//! Invariants: nothing is done for a frame that its sender's scope or limits do not allow; sends of a thread begin in frame
+//! order.
+
+use super::super::inbound::RequestId;
+use super::super::sends::Send;
+use super::super::work::Done;
+use super::Connection;
+use super::Over;
+use super::recorded::{ending_of_read, ending_of_send};
+use crate::encode;
+use crate::presence::greeting;
+use crate::session::{FrameSeq, Progress};
+use axum::http::HeaderMap;
+use messenger_base::api::error::ApiError;
+use messenger_base::auth::Scope;
+use messenger_base::traces;
+use messenger_gateway::parse::send::SendRequest;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{MessageId, ThreadId};
+use messenger_service::access::rates::Class;
+use messenger_service::audit::Payload;
+use messenger_service::use_cases::idempotency::{IdempotencyKey, Origin};
+use messenger_service::use_cases::messages;
+use opentelemetry::context::FutureExt;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A send that has less time left when its turn comes is not begun: its outcome would hardly be known in time.
+const LEAST: Duration = Duration::from_millis(50);
+
+impl Connection {
+    pub(super) fn acknowledge(&mut self, request_id: &RequestId, frame: FrameSeq) -> Result<(), Over> {
+        match self.session.ack(frame) {
+            Ok(progress) => {
+                if !progress.is_empty() {
+                    self.node.acks().note(&self.identity.user, &self.identity.device, &progress);
+                }
+                Ok(())
+            }
+            Err(error) => self.strike(request_id, &ApiError::field("frame_seq", error.to_string())),
+        }
+    }
+
+    pub(super) fn subscribe(&mut self, request_id: &RequestId, threads: BTreeSet<ThreadId>) {
+        if self.may_ask(request_id, Class::Reads).is_err() {
+            return;
+        }
+        let subscribed = encode::subscribed(request_id.as_deref(), threads.iter());
+        self.session.narrow(threads);
+        self.session.push(subscribed);
+    }
+
+    fn may_write(&mut self, request_id: &RequestId, class: Class) -> Result<(), ErrorCode> {
+        if !self.identity.scopes.contains(Scope::Write) {
+            self.refuse(request_id, &ApiError::missing_scope(Scope::Write.as_str()));
+            return Err(ErrorCode::MissingScope);
+        }
+        self.may_ask(request_id, class)
+    }
+
+    /// Charges a frame to the same limits that requests are charged to.
+    pub(super) fn may_ask(&mut self, request_id: &RequestId, class: Class) -> Result<(), ErrorCode> {
+        let rates = self.node.rates();
+        let outcome =
+            rates.has_room(class).and_then(|()| rates.charge_frame(class, &self.identity, self.address).outcome);
+        if let Err(error) = &outcome {
+            self.refuse(request_id, error);
+        }
+        outcome.map_err(|error| error.code())
+    }
+
+    pub(super) fn send(
+        &mut self,
+        request_id: RequestId,
+        thread: ThreadId,
+        key: Option<&IdempotencyKey>,
+        request: SendRequest,
+        payload: Payload,
+    ) {
+        if let Err(code) = self.may_write(&request_id, Class::Sends) {
+            self.record_refused("send", Some(payload), Some(thread), code);
+            return;
+        }
+        let (bytes, until) = (request.size(), self.until());
+        let (key, draft) = (key.cloned(), request.into_draft());
+        self.sends.enter(Send { thread, request_id, key, draft, payload, bytes, until });
+    }
+
+    /// Begins all sends that wait for no others.
+    pub(super) fn begin_sends(&mut self) {
+        while let Some(run) = self.sends.begin() {
+            self.begin_run(run);
+        }
+    }
+
+    /// Sends to one thread, in their order.
+    fn begin_run(&mut self, run: Vec<Send>) {
+        let Some(Send { thread, .. }) = run.first() else { return };
+        let (thread, bytes) = (*thread, run.iter().map(|send| send.bytes).sum());
+        let ids: Vec<RequestId> = run.iter().map(|send| send.request_id.clone()).collect();
+        let records: Vec<_> = run.iter().map(|send| self.begin_record("send", send.payload, thread)).collect();
+        let (node, identity) = (self.node.clone(), Arc::clone(&self.identity));
+        // On a task of its own: they are sent also when their device has left meanwhile.
+        let sending = self.node.tasks().spawn(async move {
+            let (trace, context) = traces::enter(&HeaderMap::new(), || "send".to_owned());
+            let least = tokio::time::Instant::now() + LEAST;
+            let is_late: Vec<bool> = run.iter().map(|send| send.until < least).collect();
+            let in_time: Vec<Send> = run.into_iter().filter(|send| send.until >= least).collect();
+            let until = in_time.iter().map(|send| send.until).min().unwrap_or(least);
+            let drafts = in_time.into_iter().map(|send| (send.key, send.draft)).collect();
+            let sent = messages::send_each(node.actor(&identity, until), node.rates(), thread, drafts);
+            let mut sent = sent.with_context(context).await.into_iter();
+            let late = || Err(Refusal::new(ErrorCode::Unavailable, "the request timed out behind earlier sends"));
+            let outcomes =
+                is_late.into_iter().map(|is_late| (!is_late).then(|| sent.next()).flatten().unwrap_or_else(late));
+            let outcomes: Vec<_> = outcomes.collect();
+            for (record, outcome) in records.into_iter().zip(&outcomes) {
+                let (ending, message) = ending_of_send(outcome);
+                record.end(node.now(), ending, |record| (record.target.message, record.trace) = (message, trace));
+            }
+            outcomes
+        });
+        self.work.push(Box::pin(async move {
+            let panicked = || Err(Refusal::new(ErrorCode::OutcomeUnknown, "a send's task panicked"));
+            let outcomes = sending.await.unwrap_or_else(|_| ids.iter().map(|_| panicked()).collect());
+            Done::Sent { thread, bytes, outcomes: ids.into_iter().zip(outcomes).collect() }
+        }));
+    }
+
+    /// Finds out who is there, behind what the device missed.
+    pub(super) fn greet(&mut self, greeting: u32) {
+        let (node, user) = (self.node.clone(), self.identity.user.clone());
+        let threads = self.session.heard_threads();
+        self.work.push(Box::pin(async move { Done::Greeted(greeting, greeting::greet(node, user, threads).await) }));
+    }
+
+    pub(super) fn types(&mut self, request_id: &RequestId, thread: ThreadId, stop: bool) {
+        if self.may_write(request_id, Class::Writes).is_err() {
+            return;
+        }
+        match self.session.is_in(thread) {
+            // Whoever has not accepted the thread gives no sign of itself there.
+            Some(true) if self.session.is_request(thread) => {}
+            Some(true) => self.hints.typing(&self.node, &self.session, &self.identity.user, thread, stop),
+            Some(false) => {
+                let error =
+                    ApiError::new(ErrorCode::NotAMember, "Only participants can send typing indicators in a thread.");
+                self.refuse(request_id, &error);
+            }
+            // It is not known yet, and by then it will be late.
+            None => {}
+        }
+    }
+
+    pub(super) fn read(&mut self, request_id: RequestId, thread: ThreadId, up_to: MessageId, payload: Payload) {
+        if let Err(code) = self.may_write(&request_id, Class::Writes) {
+            self.record_refused("read", Some(payload), Some(thread), code);
+            return;
+        }
+        let (node, identity, until) = (self.node.clone(), Arc::clone(&self.identity), self.until());
+        let pending = self.begin_record("read", payload, thread);
+        self.note(request_id, async move {
+            let outcome =
+                messages::mark_read(node.actor(&identity, until), Origin::unremembered(), thread, up_to).await;
+            pending.end(node.now(), ending_of_read(&outcome), |record| record.target.message = Some(up_to));
+            outcome.map(drop).map_err(ApiError::from)
+        });
+    }
+
+    /// Carries out what a client is told nothing of unless it fails: also when it has left meanwhile, since it will not say so
+    /// again.
+    fn note(
+        &mut self,
+        request_id: RequestId,
+        noting: impl Future<Output = Result<(), ApiError>> + std::marker::Send + 'static,
+    ) {
+        let noted = self.node.tasks().spawn(noting);
+        self.work.push(Box::pin(async move {
+            let outcome = noted.await.unwrap_or_else(|_| Err(ApiError::internal("a frame's task panicked")));
+            Done::Noted { request_id, outcome }
+        }));
+    }
+
+    /// What came by another way counts as delivered, too.
+    pub(super) fn deliver(&mut self, request_id: RequestId, thread: ThreadId, up_to: MessageId) {
+        if self.may_ask(&request_id, Class::Writes).is_err() {
+            return;
+        }
+        let (node, identity, until) = (self.node.clone(), Arc::clone(&self.identity), self.until());
+        self.note(request_id, async move {
+            let message = messages::one_of(node.actor(&identity, until), thread, up_to).await?;
+            let progress = Progress { thread, delivered: message.seq, position: None };
+            node.acks().note(&identity.user, &identity.device, &[progress]);
+            Ok(())
+        });
+    }
+}

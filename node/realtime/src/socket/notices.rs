@@ -1,0 +1,120 @@
+//! Notifications of a connection about its user, and about other users' devices and profiles.
+//!
+//! Owns: asking the user's shard, once it is listened to; which changes of devices and profiles were told already.
+//! Must not know: sockets, how frames are numbered.
+//! Invariants: whoever asks hears what happens from then on; one change of someone's devices or profile is told once, in however
+//! many threads it is announced, as long as it is among the last few; a profile never comes behind a newer one.
+
+use super::replay::deadline;
+use super::work::{Done, Indexed};
+use crate::mailbox::{Mail, Mailbox, Owner};
+use crate::{Realtime, encode};
+use bytes::Bytes;
+use messenger_base::auth::Identity;
+use messenger_proto::command::Bearer;
+use messenger_proto::ids::{DeviceId, UserId};
+use messenger_proto::version::Version;
+use messenger_router::{Router, Topic};
+use messenger_service::use_cases::{presence, sessions};
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// Changes of a kind that are remembered as told.
+const TOLD_MAX: usize = 16;
+
+/// Listens to the user's shard, then asks it for the user's threads, whom it keeps away and how the device stands. A device
+/// of which nothing is known is listed.
+pub(super) async fn ask(node: Realtime, user: UserId, device: DeviceId, mailbox: Arc<Mailbox>) -> Done {
+    node.hub().listen(node.shard_of_user(&user), vec![Topic::User(user.clone())], &mailbox).await;
+    let (router, until) = (node.router(), deadline());
+    let (index, status, blocks) = tokio::join!(
+        sessions::threads(router, user.clone(), node.now(), until),
+        sessions::device_status(router, user.clone(), device, until),
+        presence::blocks(router, &user, until)
+    );
+    if status.as_ref().is_ok_and(|status| status.unlisted) && router.version() >= Version::SEVEN {
+        list(router, &mailbox).await;
+    }
+    Done::Indexed(Box::new(Indexed { index, status, blocks }))
+}
+
+/// Has a device listed that is new: once, since a log entry is the price.
+async fn list(router: &Router, mailbox: &Mailbox) {
+    let Some((Owner { user, device }, proof)) = mailbox.owner().zip(mailbox.proof()) else { return };
+    let bearer = Bearer { device: device.clone(), issued_at: proof.issued_at };
+    if let Err(refusal) = sessions::list_device(router, user.clone(), bearer, deadline()).await {
+        tracing::debug!(%refusal, "failed to record a device; retrying when it reconnects");
+    }
+}
+
+/// Which changes were told.
+#[derive(Debug, Default)]
+pub(super) struct Told {
+    devices: Changes,
+    profiles: Changes,
+}
+
+impl Told {
+    /// The frame that mail about devices comes to, if any.
+    pub(super) fn frame(&mut self, mail: &Mail, me: &Identity) -> Option<Bytes> {
+        match mail {
+            Mail::Low(event) => {
+                (event.device == me.device).then(|| encode::prekeys_low(&event.device, event.remaining))
+            }
+            // What a device does to itself it knows.
+            Mail::Device(event) => (event.device != me.device).then(|| encode::device(&event.user)),
+            // The user's own devices hear of each other through the user's shard.
+            Mail::Member(event) => {
+                let news = event.user != me.user && self.devices.are_new(&event.user, event.version);
+                news.then(|| encode::device(&event.user))
+            }
+            Mail::Profile(event) => {
+                let is_told = event.hidden_from.binary_search(&me.user).is_err();
+                let news = is_told && self.profiles.are_new(&event.user, event.version);
+                news.then(|| encode::user(event, &me.user))
+            }
+            Mail::Asset(kept) => Some(encode::asset(kept)),
+            Mail::Event(_) | Mail::Late(_) | Mail::Index(_) | Mail::Suspension(_) => None,
+        }
+    }
+}
+
+/// The last changes of some kind that were told: of each user the newest.
+#[derive(Debug, Default)]
+struct Changes(VecDeque<(UserId, u64)>);
+
+impl Changes {
+    /// Whether a user is now known to have changed since what was told; it is not any more.
+    fn are_new(&mut self, user: &UserId, version: u64) -> bool {
+        if let Some(at) = self.0.iter().position(|(of, _)| of == user) {
+            if self.0[at].1 >= version {
+                return false;
+            }
+            self.0.remove(at);
+        }
+        if self.0.len() == TOLD_MAX {
+            self.0.pop_front();
+        }
+        self.0.push_back((user.clone(), version));
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_change_is_told_once_and_forgotten_in_the_end() {
+        let (user, other) = (UserId::new("u").unwrap(), UserId::new("v").unwrap());
+        let mut told = Changes::default();
+        assert!(told.are_new(&user, 1) && told.are_new(&other, 1));
+        assert!(!told.are_new(&user, 1) && told.are_new(&user, 2));
+        assert!(!told.are_new(&user, 1), "what is older comes late");
+        for at in 0..TOLD_MAX {
+            told.are_new(&UserId::new(&format!("u{at}")).unwrap(), 10);
+        }
+        assert_eq!(told.0.len(), TOLD_MAX);
+        assert!(told.are_new(&user, 1));
+    }
+}

@@ -1,0 +1,57 @@
+//! Futures that a connection's task drives beside its socket.
+//!
+//! Owns: the futures a connection's one task drives beside its socket, and what comes of them.
+//! Must not know: what is done about it.
+
+use super::inbound::RequestId;
+use super::replay::Answered;
+use crate::presence::greeting::Found;
+use futures_util::stream::FuturesUnordered;
+use messenger_base::api::error::ApiError;
+use messenger_base::auth::Identity;
+use messenger_proto::command::MessageReply;
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::ThreadId;
+use messenger_proto::keys::DeviceStatus;
+use messenger_proto::query::{BlocksAnswer, UserThreadsAnswer};
+use messenger_proto::request::Replied;
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::Arc;
+use tokio::sync::OwnedSemaphorePermit;
+
+/// The futures; each is boxed, so that an idle connection holds none of their state.
+pub(super) type Work = FuturesUnordered<Pin<Box<dyn Future<Output = Done> + Send>>>;
+
+/// What a user's shard answered when it was asked for the user's index, how its device stands, and whom the user keeps away.
+pub(super) struct Indexed {
+    pub(super) index: Result<UserThreadsAnswer, Refusal>,
+    pub(super) status: Result<DeviceStatus, Refusal>,
+    pub(super) blocks: Result<BlocksAnswer, Refusal>,
+}
+
+/// What came of a send.
+pub(super) type SendOutcome = (RequestId, Result<Replied<MessageReply>, Refusal>);
+
+/// What came of one.
+#[allow(clippy::large_enum_variant)] // nearly all are sends, and each is moved once or twice
+pub(super) enum Done {
+    /// The connection is registered, or will be tried again elsewhere.
+    Registered,
+    /// The user's shard was asked.
+    Indexed(Box<Indexed>),
+    /// The streams carry these threads.
+    Listening(Vec<ThreadId>),
+    /// Storage was asked.
+    Resumed(Answered),
+    /// Storage may be asked.
+    Turn(Option<OwnedSemaphorePermit>),
+    /// Sends to a thread have ended that were begun together.
+    Sent { thread: ThreadId, bytes: usize, outcomes: Vec<SendOutcome> },
+    /// Who is there was found out for the so manieth time.
+    Greeted(u32, Found),
+    /// A read or a delivery was noted, or not.
+    Noted { request_id: RequestId, outcome: Result<(), ApiError> },
+    /// The so manieth fresh token was looked at.
+    Renewed { request_id: RequestId, number: u32, outcome: Result<Arc<Identity>, ApiError> },
+}

@@ -1,0 +1,16 @@
+//! Tests of realtime over real sockets, on in-memory shards with the real state machine.
+
+mod blocks;
+mod changes;
+mod chat;
+mod cluster;
+pub(crate) mod described_frames;
+mod device;
+mod devices;
+mod envelopes;
+mod ephemeral;
+mod faults;
+mod handshake;
+mod inbox;
+mod limits;
+mod profiles;

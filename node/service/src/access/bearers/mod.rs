@@ -1,0 +1,186 @@
+//! Authentication of bearers: by signed tokens, and by API keys.
+//!
+//! Owns: whose a credential is; what this node remembers of API keys.
+//! Must not know: where a credential was found; whether its device was deleted since, which [`crate::access::revocations`] does.
+//! Invariants: a key that was good may be gone by for [`KEPT`], as its device is held against deletions at every request. No
+//! secret is remembered, but its hash. Who sends keys that are none has shards asked no more often than it may be wrong.
+//! That a key is used is written beside the request, never before it.
+
+use crate::access::rates::{Listener, Rates, Unknown};
+use bytes::Bytes;
+use lru::LruCache;
+use messenger_base::auth::{ApiKeyText, AuthError, Authenticator, Clock, Holder, Identity, KeyMark, Scopes};
+use messenger_base::config::Network;
+use messenger_proto::accounts::ServerRole;
+use messenger_proto::api_key::{API_KEY_USE_EVERY_MS, ApiKey, ApiKeyQuery, KeyScope, NoteApiKeyUse};
+use messenger_proto::ids::{DeviceId, MessageId, Millis, UserId};
+use messenger_proto::request::CommandHeader;
+use messenger_proto::version::Version;
+use messenger_router::Router;
+use std::net::IpAddr;
+use std::num::NonZeroUsize;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// After this a key in use is asked for anew, beside the requests.
+const FRESH: Duration = Duration::from_mins(1);
+/// For so long it is gone by if no newer answer comes.
+const KEPT: Duration = Duration::from_mins(10);
+/// How long a question may take: longer than a shard is without a leader when one dies.
+const PATIENCE: Duration = Duration::from_secs(4);
+/// Keys remembered at most.
+const REMEMBERED: NonZeroUsize = NonZeroUsize::new(4_096).expect("not zero");
+
+/// Who knows whose a credential is; a cheap handle to clone.
+#[derive(Clone)]
+pub struct Bearers(Arc<Inner>);
+
+struct Inner {
+    authenticator: Arc<Authenticator>,
+    rates: Rates,
+    router: Router,
+    clock: Clock,
+    keys: Mutex<LruCache<(UserId, DeviceId), Known>>,
+}
+
+/// A key that there is.
+#[derive(Clone)]
+struct Known {
+    identity: Arc<Identity>,
+    hash: Bytes,
+    networks: Arc<[Network]>,
+    /// When it was asked for last.
+    asked: Instant,
+    /// When the answer to that came last.
+    answered: Instant,
+}
+
+impl Known {
+    fn of(user: &UserId, device: &DeviceId, key: &ApiKey, asked: Instant) -> Option<Self> {
+        let has = |scope| key.scopes.contains(&scope);
+        let identity = Identity {
+            user: user.clone(),
+            device: device.clone(),
+            scopes: Scopes::of(has(KeyScope::Read), has(KeyScope::Write)),
+            issued_at: key.created_at,
+            expires_at: key.expires_at.unwrap_or(Millis(MessageId::MS_MAX)),
+            signed_by: KeyMark::API_KEY,
+            role: ServerRole::User,
+            person: None,
+            holder: Holder::Key { acts: has(KeyScope::Act) },
+        };
+        // A network that can't be read must not open the key to all.
+        let networks: Result<Vec<Network>, _> = key.networks.iter().map(|network| network.parse()).collect();
+        let (identity, hash) = (Arc::new(identity), key.hash.clone());
+        Some(Self { identity, hash, networks: networks.ok()?.into(), asked, answered: asked })
+    }
+
+    /// Lets its bearer in, who is there.
+    fn admit(&self, address: Option<IpAddr>, now: Millis) -> Result<Arc<Identity>, AuthError> {
+        let is_near = |address: IpAddr| self.networks.iter().any(|network| network.contains(address));
+        if self.identity.expires_at <= now {
+            Err(AuthError::Expired)
+        } else if !self.networks.is_empty() && !address.is_some_and(is_near) {
+            Err(AuthError::ForeignAddress)
+        } else {
+            Ok(Arc::clone(&self.identity))
+        }
+    }
+}
+
+impl Bearers {
+    /// Believes tokens as `authenticator` does, within these limits, and asks for keys by this way.
+    #[must_use]
+    pub fn new(authenticator: Arc<Authenticator>, rates: Rates, router: Router, clock: Clock) -> Self {
+        Self(Arc::new(Inner { authenticator, rates, router, clock, keys: Mutex::new(LruCache::new(REMEMBERED)) }))
+    }
+
+    fn keys(&self) -> MutexGuard<'_, LruCache<(UserId, DeviceId), Known>> {
+        self.0.keys.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whose a credential is that came from there.
+    ///
+    /// # Errors
+    /// Why it is not believed, or not looked at.
+    pub async fn identify(
+        &self,
+        credential: Result<&str, AuthError>,
+        address: Option<IpAddr>,
+    ) -> Result<Arc<Identity>, Unknown> {
+        let (rates, text) = (&self.0.rates, credential?);
+        if !ApiKeyText::is_one(text) {
+            return rates.authenticate(&self.0.authenticator, Ok(text), address);
+        }
+        let key = ApiKeyText::read(text);
+        if let Some(known) = key.as_ref().and_then(|key| self.recall(key)) {
+            return Ok(known.admit(address, (self.0.clock)())?);
+        }
+        rates.guard(Listener::Clients, address, || Ok(()))?;
+        let known = match &key {
+            // Few requests ask, and all would make room for it.
+            Some(key) => Box::pin(self.ask(key)).await,
+            None => Err(AuthError::Malformed),
+        };
+        if let Err(AuthError::Unconfirmed) = known {
+            return Err(AuthError::Unconfirmed.into());
+        }
+        rates.guard(Listener::Clients, address, || known?.admit(address, (self.0.clock)()))
+    }
+
+    /// Whether what a key signed is still believed; API keys are, as nobody signs them.
+    #[must_use]
+    pub fn believes(&self, mark: KeyMark) -> bool {
+        self.0.authenticator.believes(mark)
+    }
+
+    /// What is known of a key that was good before.
+    fn recall(&self, key: &ApiKeyText) -> Option<Known> {
+        let now = Instant::now();
+        let mut keys = self.keys();
+        let known = keys.get_mut(&(key.user.clone(), key.device.clone()))?;
+        if now.duration_since(known.answered) >= KEPT || !key.has(&known.hash) {
+            return None;
+        }
+        if now.duration_since(known.asked) >= FRESH {
+            known.asked = now;
+            let (bearers, key) = (self.clone(), key.clone());
+            tokio::spawn(async move { bearers.ask(&key).await.map(drop) });
+        }
+        Some(known.clone())
+    }
+
+    /// Asks for a key, and remembers it if it is good.
+    async fn ask(&self, key: &ApiKeyText) -> Result<Known, AuthError> {
+        let Inner { router, clock, .. } = &*self.0;
+        if router.version() < Version::SEVEN {
+            return Err(AuthError::UnknownApiKey);
+        }
+        let (user, device, asked) = (key.user.clone(), key.device.clone(), Instant::now());
+        let answer = router.ask(ApiKeyQuery { user: user.clone(), device: device.clone() }, asked + PATIENCE).await;
+        let answer = answer.map_err(|refusal| {
+            tracing::debug!(%refusal, "API key lookup failed");
+            AuthError::Unconfirmed
+        })?;
+        let row = answer.key.filter(|row| key.has(&row.hash));
+        let known = row.as_ref().and_then(|row| Known::of(&user, &device, row, asked));
+        let Some((row, known)) = row.zip(known) else {
+            if answer.revoked {
+                self.keys().pop(&(user, device));
+            }
+            return Err(if answer.revoked { AuthError::Revoked } else { AuthError::UnknownApiKey });
+        };
+        self.keys().put((user.clone(), device.clone()), known.clone());
+        if row.used_at.is_none_or(|at| clock().0 >= at.0.saturating_add(API_KEY_USE_EVERY_MS)) {
+            let router = router.clone();
+            tokio::spawn(async move {
+                let note = NoteApiKeyUse { user, device };
+                if let Err(refusal) = router.run(CommandHeader::INTERNAL, note, Instant::now() + PATIENCE).await {
+                    tracing::debug!(%refusal, "failed to record API key usage");
+                }
+            });
+        }
+        Ok(known)
+    }
+}

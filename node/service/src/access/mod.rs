@@ -1,0 +1,8 @@
+//! Access checks that precede every use case.
+//!
+//! Owns: verification of bearer credentials, revocation of devices and users, and rate limits.
+//! Must not know: which route or frame a request arrived by.
+
+pub mod bearers;
+pub mod rates;
+pub mod revocations;

@@ -1,0 +1,415 @@
+//! Rate limits for clients of this node.
+//!
+//! Owns: the limits in force, whom a request counts for, what is said about it in headers, and how many messages are carried
+//! out at once.
+//! Must not know: routes and frames, nor where the configuration was read.
+//! Invariants: each node counts for itself. A request is charged to its address before anyone is believed, and then to its
+//! user and device; one that is refused for its device costs its user nothing, and one for which the node has no room costs
+//! nobody anything. Whoever sends a frame is known: it is charged to all three, or to none. Whatever is configured anew is in
+//! force for the next request, with full buckets, and with memory of the same bound.
+
+pub mod address;
+pub mod bucket;
+mod bucket_table;
+mod class;
+mod fields;
+mod queue;
+mod target;
+
+pub use class::Class;
+pub use fields::Standing;
+pub use queue::UnderWay;
+
+use arc_swap::ArcSwap;
+use axum::http::{HeaderMap, HeaderValue};
+use bucket::{Quota, Verdict};
+use bucket_table::{BucketTable, Key};
+use messenger_base::api::error::ApiError;
+use messenger_base::auth::{AuthError, Authenticator, Clock, Identity};
+use messenger_base::config::{ClassLimits, ProxiesConfig, RateLimitsConfig};
+use messenger_base::metric_names as names;
+use messenger_proto::error::{ErrorCode, Refusal};
+use queue::Queue;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use xxhash_rust::xxh3::xxh3_128_with_seed;
+
+/// Where a proof of who asks is looked at.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Listener {
+    /// The listener for clients.
+    Clients,
+    /// The listener for operators.
+    Operators,
+}
+
+/// Whom a limit is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Scope {
+    User,
+    Device,
+    Address,
+    Target,
+}
+
+impl Scope {
+    const ALL: [Self; 4] = [Self::User, Self::Device, Self::Address, Self::Target];
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::User => "user",
+            Self::Device => "device",
+            Self::Address => "address",
+            Self::Target => "target",
+        }
+    }
+}
+
+/// One limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Rule {
+    /// The name of what it counts.
+    class: &'static str,
+    scope: Scope,
+    quota: Quota,
+}
+
+/// The limits in force and the buckets that go with them.
+#[derive(Debug)]
+struct Rules {
+    /// By class, then scope.
+    quotas: [[Option<Quota>; 4]; 9],
+    /// What `RateLimit-Policy` says, by class.
+    policies: [Option<HeaderValue>; 9],
+    failed_auth: Option<Quota>,
+    proxies: ProxiesConfig,
+    users: BucketTable,
+    devices: BucketTable,
+    addresses: BucketTable,
+}
+
+impl Rules {
+    fn new(limits: &RateLimitsConfig, proxies: &ProxiesConfig) -> Self {
+        let keys = &limits.key_fetches;
+        let row = |limits: &ClassLimits, per_target: u32| {
+            let ClassLimits { window_s, per_user, per_device, per_address } = *limits;
+            [per_user, per_device, per_address, per_target].map(|tokens| Quota::new(tokens, window_s))
+        };
+        let key_row = |per_target| row(&keys.by_class(), per_target);
+        let quotas = Class::ALL.map(|class| match class {
+            Class::Sends => row(&limits.sends, 0),
+            Class::Writes => row(&limits.writes, 0),
+            Class::Reads => row(&limits.reads, 0),
+            Class::Threads => row(&limits.threads, 0),
+            Class::KeyFetches => key_row(keys.per_target),
+            Class::Reports => row(&limits.reports, 0),
+            Class::SignIns => row(&limits.sign_ins, 0),
+            Class::Searches => row(&limits.searches, 0),
+            Class::Exports => row(&limits.exports, 0),
+        });
+        let mut rules = Self {
+            quotas,
+            policies: Default::default(),
+            failed_auth: Quota::new(limits.failed_auth.per_address, limits.failed_auth.window_s),
+            proxies: proxies.clone(),
+            users: BucketTable::new(limits.remembered_keys),
+            devices: BucketTable::new(limits.remembered_keys),
+            addresses: BucketTable::new(limits.remembered_keys),
+        };
+        rules.policies =
+            Class::ALL.map(|class| fields::policy(Scope::ALL.into_iter().filter_map(|scope| rules.rule(class, scope))));
+        rules
+    }
+
+    fn rule(&self, class: Class, scope: Scope) -> Option<Rule> {
+        let quota = self.quotas[class as usize][scope as usize]?;
+        Some(Rule { class: class.name(), scope, quota })
+    }
+
+    fn buckets(&self, scope: Scope) -> &BucketTable {
+        match scope {
+            Scope::User | Scope::Target => &self.users,
+            Scope::Device => &self.devices,
+            Scope::Address => &self.addresses,
+        }
+    }
+}
+
+/// What came of charging a request.
+#[derive(Debug)]
+pub struct Charged {
+    /// Where its caller stands, if anything limits it.
+    pub standing: Option<Standing>,
+    /// Whether it may go on.
+    pub outcome: Result<(), ApiError>,
+}
+
+/// Why it is not known who asks.
+#[derive(Debug)]
+pub struct Unknown {
+    /// What the client is told.
+    pub error: ApiError,
+    /// Where its address stands, if too many tokens from there were refused.
+    pub standing: Option<Box<Standing>>,
+}
+
+impl From<ApiError> for Unknown {
+    fn from(error: ApiError) -> Self {
+        Self { error, standing: None }
+    }
+}
+
+impl From<AuthError> for Unknown {
+    fn from(error: AuthError) -> Self {
+        ApiError::from(error).into()
+    }
+}
+
+impl From<Unknown> for ApiError {
+    fn from(unknown: Unknown) -> Self {
+        unknown.error
+    }
+}
+
+/// A message that is carried out.
+#[derive(Debug)]
+pub struct SendUnderWay(UnderWay);
+
+impl SendUnderWay {
+    /// It ended so. Who waited for a shard without a leader did not wait for others.
+    pub fn end<R>(self, outcome: &Result<R, Refusal>) {
+        match outcome.as_ref().err().map(|refusal| refusal.code) {
+            Some(ErrorCode::Unavailable) => self.0.tells_nothing(),
+            // There was no time or no room for it.
+            Some(ErrorCode::OutcomeUnknown | ErrorCode::Overloaded) => {}
+            _ => self.0.answered(),
+        }
+    }
+}
+
+/// The limits of a node; a cheap handle to clone.
+#[derive(Clone)]
+pub struct Rates(Arc<Inner>);
+
+struct Inner {
+    rules: ArcSwap<Rules>,
+    sends: Queue,
+    clock: Clock,
+    /// Nobody outside can choose keys that meet.
+    seed: u64,
+}
+
+impl Rates {
+    /// These limits, by this clock.
+    #[must_use]
+    pub fn new(limits: &RateLimitsConfig, proxies: &ProxiesConfig, clock: Clock) -> Self {
+        let rules = ArcSwap::from_pointee(Rules::new(limits, proxies));
+        // There from the start, as whoever watches how fast it grows has to see it begin.
+        turned_away(Class::Sends.name(), BY_NODE).increment(0);
+        Self(Arc::new(Inner { rules, sends: Queue::default(), clock, seed: rand::random() }))
+    }
+
+    /// Other limits from now on, with full buckets.
+    pub fn replace(&self, limits: &RateLimitsConfig, proxies: &ProxiesConfig) {
+        self.0.rules.store(Arc::new(Rules::new(limits, proxies)));
+    }
+
+    /// Where a request comes from.
+    #[must_use]
+    pub fn client_address(&self, peer: Option<IpAddr>, headers: &HeaderMap) -> Option<IpAddr> {
+        let rules = self.0.rules.load();
+        peer.map(|peer| address::client_address(peer, headers, &rules.proxies))
+    }
+
+    /// Charges a request to where it comes from.
+    #[must_use]
+    pub fn charge_address(&self, class: Class, address: Option<IpAddr>) -> Charged {
+        let rules = self.0.rules.load();
+        self.charge(&rules, class, self.of_address(&rules, class, address))
+    }
+
+    /// It is looked at whether a message may be sent, until what this gives is dropped.
+    #[must_use]
+    pub fn look_at_send(&self) -> UnderWay {
+        self.0.sends.hold()
+    }
+
+    /// A message is carried out from now on, until this is told what came of it, or dropped. It was looked at for so long before,
+    /// which takes longer on a busy cluster, too.
+    #[must_use]
+    pub fn begin_send(&self, looked_at: Duration) -> SendUnderWay {
+        SendUnderWay(self.0.sends.begin(looked_at))
+    }
+
+    /// Whether the node has room for another one of these, before anything is charged for it. Only messages are that many.
+    ///
+    /// # Errors
+    /// [`ErrorCode::Overloaded`].
+    pub fn has_room(&self, class: Class) -> Result<(), ApiError> {
+        if class != Class::Sends || self.0.sends.has_room() {
+            return Ok(());
+        }
+        turned_away(class.name(), BY_NODE).increment(1);
+        let what = "This node has too many sends in flight; retry, or use another node.";
+        Err(ApiError::new(ErrorCode::Overloaded, what))
+    }
+
+    /// Charges a request to who asks.
+    #[must_use]
+    pub fn charge_identity(&self, class: Class, identity: &Identity) -> Charged {
+        let rules = self.0.rules.load();
+        self.charge(&rules, class, self.of_identity(&rules, class, identity))
+    }
+
+    /// Charges a try to prove who somebody is to the name that is tried, wherever it comes from.
+    #[must_use]
+    pub fn charge_name(&self, class: Class, name: &[u8]) -> Charged {
+        let rules = self.0.rules.load();
+        let key = self.key(class, Scope::User, name, 0);
+        self.charge(&rules, class, rules.rule(class, Scope::User).map(|rule| (rule, key)).into_iter())
+    }
+
+    /// Charges a frame to who asks and to where it comes from, or to neither.
+    #[must_use]
+    pub fn charge_frame(&self, class: Class, identity: &Identity, address: Option<IpAddr>) -> Charged {
+        let rules = self.0.rules.load();
+        let limits = self.of_identity(&rules, class, identity).chain(self.of_address(&rules, class, address));
+        self.charge(&rules, class, limits)
+    }
+
+    fn of_address(&self, rules: &Rules, class: Class, address: Option<IpAddr>) -> impl Iterator<Item = (Rule, Key)> {
+        let limit = |address| Some((rules.rule(class, Scope::Address)?, self.address_key(class, address)));
+        address.and_then(limit).into_iter()
+    }
+
+    fn of_identity(&self, rules: &Rules, class: Class, identity: &Identity) -> impl Iterator<Item = (Rule, Key)> {
+        let user = self.key(class, Scope::User, identity.user.as_str().as_bytes(), 0);
+        let device = self.key(class, Scope::Device, identity.device.as_str().as_bytes(), user as u64);
+        let pairs = [(rules.rule(class, Scope::User), user), (rules.rule(class, Scope::Device), device)];
+        pairs.into_iter().filter_map(|(rule, key)| Some((rule?, key)))
+    }
+
+    /// Whose token it is. An address from which too many came that were not believed is only heard with tokens that were
+    /// believed before, so that it costs no more signature checks.
+    ///
+    /// # Errors
+    /// Why it is not believed, or not looked at.
+    pub fn authenticate(
+        &self,
+        authenticator: &Authenticator,
+        token: Result<&str, AuthError>,
+        address: Option<IpAddr>,
+    ) -> Result<Arc<Identity>, Unknown> {
+        let token = token?;
+        if let Some(identity) = authenticator.recall(token) {
+            return Ok(identity);
+        }
+        self.guard(Listener::Clients, address, || authenticator.verify(token))
+    }
+
+    /// Looks at a proof of who asks, unless too many from that address were not believed. What is tried at one listener counts
+    /// for that one alone.
+    ///
+    /// # Errors
+    /// Why it is not believed, or not looked at.
+    pub fn guard<T>(
+        &self,
+        listener: Listener,
+        address: Option<IpAddr>,
+        verify: impl FnOnce() -> Result<T, AuthError>,
+    ) -> Result<T, Unknown> {
+        let rules = self.0.rules.load();
+        let limit =
+            rules.failed_auth.zip(address).map(|(quota, address)| (quota, self.failures_key(listener, address)));
+        let Some((quota, key)) = limit else { return Ok(verify()?) };
+        let now = (self.0.clock)();
+        let verdict = rules.addresses.look(key, quota, now);
+        if !verdict.granted {
+            turned_away(FAILED_AUTH, Scope::Address.name()).increment(1);
+            let rule = Rule { class: FAILED_AUTH, scope: Scope::Address, quota };
+            let standing = Standing::new(rule, verdict, fields::policy(std::iter::once(rule)), now);
+            let error = refusal("Too many tokens from this address were rejected", verdict);
+            return Err(Unknown { error, standing: Some(Box::new(standing)) });
+        }
+        verify().map_err(|error| {
+            // Who had a good token guesses none; after an outage many come with old ones at once.
+            if error != AuthError::Expired {
+                rules.addresses.take(key, quota, now);
+            }
+            error.into()
+        })
+    }
+
+    /// Takes a token from each bucket, or from none.
+    fn charge(&self, rules: &Rules, class: Class, limits: impl Iterator<Item = (Rule, Key)>) -> Charged {
+        let now = (self.0.clock)();
+        let policy = || rules.policies[class as usize].clone();
+        let mut tightest: Option<(Rule, Verdict)> = None;
+        let mut taken: [Option<(Rule, Key)>; 3] = [None; 3];
+        for (rule, key) in limits {
+            let verdict = rules.buckets(rule.scope).take(key, rule.quota, now);
+            if !verdict.granted {
+                for (rule, key) in taken.into_iter().flatten() {
+                    rules.buckets(rule.scope).give_back(key, rule.quota);
+                }
+                turned_away(class.name(), rule.scope.name()).increment(1);
+                let what = format!("Too many {} by this {}", class.name().replace('-', " "), rule.scope.name());
+                let standing = Standing::new(rule, verdict, policy(), now);
+                return Charged { standing: Some(standing), outcome: Err(refusal(&what, verdict)) };
+            }
+            if let Some(free) = taken.iter_mut().find(|taken| taken.is_none()) {
+                *free = Some((rule, key));
+            }
+            if tightest.is_none_or(|(_, least)| verdict.remaining < least.remaining) {
+                tightest = Some((rule, verdict));
+            }
+        }
+        let standing = tightest.map(|(rule, verdict)| Standing::new(rule, verdict, policy(), now));
+        Charged { standing, outcome: Ok(()) }
+    }
+
+    fn key(&self, class: Class, scope: Scope, name: &[u8], more: u64) -> Key {
+        let tag = (class as u64) << 8 | scope as u64;
+        xxh3_128_with_seed(name, self.0.seed ^ more.rotate_left(16) ^ tag)
+    }
+
+    fn address_key(&self, class: Class, address: IpAddr) -> Key {
+        self.key(class, Scope::Address, &network_of(address), 0)
+    }
+
+    fn failures_key(&self, listener: Listener, address: IpAddr) -> Key {
+        self.key(Class::Reads, Scope::Address, &network_of(address), u64::MAX - listener as u64)
+    }
+}
+
+/// What is limited where no token is believed.
+const FAILED_AUTH: &str = "failed-auth";
+/// The scope of what a node has no room for, whoever asks.
+const BY_NODE: &str = "node";
+
+/// Requests turned away, by what there was too much of, and by whom.
+fn turned_away(class: &'static str, scope: &'static str) -> metrics::Counter {
+    metrics::counter!(names::RATE_LIMITED, names::CLASS => class, names::SCOPE => scope)
+}
+
+/// What of an address counts: of IPv6 the network, all of which one host can have.
+fn network_of(address: IpAddr) -> [u8; 8] {
+    match address.to_canonical() {
+        IpAddr::V4(address) => u64::from(address.to_bits()).to_be_bytes(),
+        IpAddr::V6(address) => ((address.to_bits() >> 64) as u64).to_be_bytes(),
+    }
+}
+
+/// Whole seconds, rounded up, at least one.
+fn seconds(ms: u64) -> u32 {
+    u32::try_from(ms.div_ceil(1_000).max(1)).unwrap_or(u32::MAX)
+}
+
+fn refusal(what: &str, verdict: Verdict) -> ApiError {
+    let wait_s = seconds(verdict.more_in_ms);
+    ApiError::rate_limited(format!("{what}; try again in {wait_s} s."), wait_s)
+}
+
+#[cfg(test)]
+mod tests;

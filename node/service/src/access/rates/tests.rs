@@ -1,0 +1,206 @@
+//! Tests of the rate limits.
+
+use super::*;
+use messenger_base::auth::{KeyMark, Scopes};
+use messenger_base::config::FailedAuthLimits;
+use messenger_fixtures::keys;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_proto::limits::CONNECTED_DEVICES_MAX;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+struct World {
+    rates: Rates,
+    clock: Arc<AtomicU64>,
+}
+
+fn class(per_user: u32, per_device: u32, per_address: u32) -> ClassLimits {
+    ClassLimits { window_s: 10, per_user, per_device, per_address }
+}
+
+fn unlimited() -> RateLimitsConfig {
+    let none = class(0, 0, 0);
+    let mut limits =
+        RateLimitsConfig { sends: none, writes: none, reads: none, threads: none, ..RateLimitsConfig::never_met() };
+    limits.failed_auth.per_address = 0;
+    limits
+}
+
+fn world(limits: &RateLimitsConfig) -> World {
+    let clock = Arc::new(AtomicU64::new(1_000_000));
+    let read = Arc::clone(&clock);
+    let rates = Rates::new(limits, &ProxiesConfig::default(), Arc::new(move || Millis(read.load(Ordering::SeqCst))));
+    World { rates, clock }
+}
+
+fn identity(user: &str, device: &str) -> Identity {
+    Identity {
+        user: UserId::new(user).unwrap(),
+        device: DeviceId::new(device).unwrap(),
+        scopes: Scopes::ALL,
+        issued_at: Millis(0),
+        expires_at: Millis(u64::MAX),
+        signed_by: KeyMark(0),
+        role: messenger_proto::accounts::ServerRole::User,
+        person: None,
+        holder: messenger_base::auth::Holder::Device,
+    }
+}
+
+fn passes(charged: &Charged) -> bool {
+    match &charged.outcome {
+        Ok(()) => true,
+        Err(error) => {
+            assert_eq!(error.code(), ErrorCode::RateLimited);
+            false
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn messages_are_turned_away_while_there_are_too_many() {
+    let world = world(&unlimited());
+    let under_way: Vec<_> = (0..200).map(|_| world.rates.begin_send(Duration::ZERO)).collect();
+    // First they are as quick as they can be, and then late.
+    for took in [Duration::ZERO, Duration::from_secs(1)] {
+        let mut sends: Vec<_> = (0..100).map(|_| world.rates.begin_send(Duration::ZERO)).collect();
+        tokio::time::advance(took).await;
+        sends.truncate(1);
+        tokio::time::advance(Duration::from_secs(1)).await;
+        drop(sends);
+    }
+    assert_eq!(world.rates.has_room(Class::Sends).unwrap_err().code(), ErrorCode::Overloaded);
+    assert!(world.rates.has_room(Class::Writes).is_ok(), "anything else is taken in");
+    drop(under_way);
+    assert!(world.rates.has_room(Class::Sends).is_ok());
+}
+
+impl World {
+    fn sends(&self, user: &str, device: &str) -> bool {
+        passes(&self.rates.charge_identity(Class::Sends, &identity(user, device)))
+    }
+
+    fn comes(&self, address: &str) -> bool {
+        passes(&self.rates.charge_address(Class::Reads, Some(address.parse().unwrap())))
+    }
+}
+
+#[test]
+fn users_and_devices_have_limits_of_their_own() {
+    let world = world(&RateLimitsConfig { sends: class(3, 2, 0), ..unlimited() });
+    assert_eq!([world.sends("a", "1"), world.sends("a", "1"), world.sends("a", "1")], [true, true, false]);
+    // What the device was refused cost the user nothing; a device of the same name is another one.
+    assert_eq!([world.sends("a", "2"), world.sends("a", "2")], [true, false]);
+    assert!(world.sends("b", "1") && world.sends("b", "1"));
+    let other = world.rates.charge_identity(Class::Writes, &identity("a", "1"));
+    assert!(other.standing.is_none() && other.outcome.is_ok(), "another class, without limits");
+    world.clock.fetch_add(10_000, Ordering::SeqCst);
+    assert!(world.sends("a", "1"));
+}
+
+#[test]
+fn a_frame_is_charged_to_all_or_none() {
+    let world = world(&RateLimitsConfig { sends: class(2, 0, 3), ..unlimited() });
+    let sends = |user: &str, address: &str| {
+        passes(&world.rates.charge_frame(Class::Sends, &identity(user, "1"), Some(address.parse().unwrap())))
+    };
+    let of_a = [sends("a", "10.0.0.1"), sends("a", "10.0.0.1"), sends("a", "10.0.0.1")];
+    assert_eq!(of_a, [true, true, false]);
+    // What was refused to one cost those behind the same address nothing; nor does a full address cost a user anything.
+    assert_eq!([sends("b", "10.0.0.1"), sends("b", "10.0.0.1")], [true, false]);
+    assert_eq!([sends("b", "10.0.0.2"), sends("b", "10.0.0.2")], [true, false]);
+}
+
+#[test]
+fn addresses_are_counted_by_network() {
+    let world = world(&RateLimitsConfig { reads: class(0, 0, 1), ..unlimited() });
+    assert_eq!([world.comes("10.0.0.1"), world.comes("::ffff:10.0.0.1"), world.comes("10.0.0.2")], [true, false, true]);
+    assert_eq!(
+        [world.comes("2001:db8::1"), world.comes("2001:db8::2"), world.comes("2001:db8:0:1::1")],
+        [true, false, true]
+    );
+    let unknown = world.rates.charge_address(Class::Reads, None);
+    assert!(unknown.outcome.is_ok() && unknown.standing.is_none());
+}
+
+#[test]
+fn keys_of_one_target_are_limited_for_one_requester() {
+    let mut limits = unlimited();
+    limits.key_fetches.per_target = 1;
+    let world = world(&limits);
+    let fetch = |user: &str, target: &str| {
+        passes(&world.rates.charge_target(&identity(user, "1"), &UserId::new(target).unwrap()))
+    };
+    assert_eq!([fetch("a", "b"), fetch("a", "b"), fetch("a", "c"), fetch("b", "b")], [true, false, true, true]);
+}
+
+#[test]
+fn fetches_that_find_no_keys_are_forgiven_a_bounded_number_of_times() {
+    let mut limits = unlimited();
+    limits.key_fetches.per_target = 1;
+    let world = world(&limits);
+    let (ann, bob) = (identity("a", "1"), UserId::new("b").unwrap());
+    for _ in 0..CONNECTED_DEVICES_MAX {
+        assert!(passes(&world.rates.charge_target(&ann, &bob)) && world.rates.forgive_target(&ann, &bob));
+    }
+    assert!(passes(&world.rates.charge_target(&ann, &bob)) && !world.rates.forgive_target(&ann, &bob));
+    assert!(!passes(&world.rates.charge_target(&ann, &bob)) && !world.rates.may_miss(&ann, &bob));
+    assert!(world.rates.may_miss(&identity("c", "1"), &bob));
+}
+
+#[test]
+fn the_tightest_limit_is_told() {
+    let world = world(&RateLimitsConfig { sends: class(100, 2, 0), ..unlimited() });
+    let mut headers = HeaderMap::new();
+    let charged = world.rates.charge_identity(Class::Sends, &identity("a", "1"));
+    charged.standing.unwrap().set_headers(&mut headers);
+    assert_eq!(headers["ratelimit"], r#""sends-device";r=1;t=5"#);
+    assert_eq!(headers["ratelimit-policy"], r#""sends-user";q=100;w=10, "sends-device";q=2;w=10"#);
+}
+
+#[test]
+fn new_limits_are_in_force_at_once() {
+    let world = world(&RateLimitsConfig { sends: class(1, 0, 0), ..unlimited() });
+    assert_eq!([world.sends("a", "1"), world.sends("a", "1")], [true, false]);
+    world.rates.replace(&RateLimitsConfig { sends: class(2, 0, 0), ..unlimited() }, &ProxiesConfig::default());
+    assert_eq!([world.sends("a", "1"), world.sends("a", "1"), world.sends("a", "1")], [true, true, false]);
+    world.rates.replace(&unlimited(), &ProxiesConfig::default());
+    assert!(world.sends("a", "1"));
+}
+
+#[test]
+fn an_address_may_only_fail_so_often() {
+    let limits = RateLimitsConfig { failed_auth: FailedAuthLimits { window_s: 10, per_address: 2 }, ..unlimited() };
+    let world = world(&limits);
+    let (key, known) = keys();
+    let clock = Arc::clone(&world.clock);
+    let authenticator = Authenticator::new(known, Arc::new(move || Millis(clock.load(Ordering::SeqCst))));
+    let token = |user: &str| {
+        let grant = messenger_base::auth::Grant {
+            user: UserId::new(user).unwrap(),
+            device: DeviceId::new("1").unwrap(),
+            scopes: Scopes::ALL,
+            lifetime: std::time::Duration::from_hours(1),
+        };
+        key.mint(&grant, Millis(1_000_000)).unwrap()
+    };
+    let (known, new) = (token("a"), token("b"));
+    let ask = |token: &str, from: &str| {
+        let outcome = world.rates.authenticate(&authenticator, Ok(token), Some(from.parse().unwrap()));
+        outcome.map(|identity| identity.user.as_str().to_owned()).map_err(|unknown| unknown.error.code())
+    };
+    assert_eq!(ask(&known, "10.0.0.1"), Ok("a".to_owned()));
+    assert_eq!(ask("forged", "10.0.0.1"), Err(ErrorCode::Unauthenticated));
+    assert_eq!(ask("forged", "10.0.0.1"), Err(ErrorCode::Unauthenticated));
+    for token in ["forged", &new] {
+        assert_eq!(ask(token, "10.0.0.1"), Err(ErrorCode::RateLimited), "not looked at any more");
+    }
+    assert_eq!(ask(&known, "10.0.0.1"), Ok("a".to_owned()), "it was believed before");
+    assert_eq!(ask(&new, "10.0.0.2"), Ok("b".to_owned()));
+    assert_eq!(ask("forged", "10.0.0.2"), Err(ErrorCode::Unauthenticated));
+    world.clock.fetch_add(5_000, Ordering::SeqCst);
+    assert_eq!(ask("forged", "10.0.0.1"), Err(ErrorCode::Unauthenticated), "one came back");
+    let none = world.rates.authenticate(&authenticator, Err(AuthError::Missing), Some("10.0.0.1".parse().unwrap()));
+    assert_eq!(none.unwrap_err().error.code(), ErrorCode::Unauthenticated, "no token is no guess");
+}

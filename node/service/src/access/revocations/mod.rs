@@ -1,0 +1,588 @@
+//! Cache of deleted devices and suspended users, by which tokens are rejected.
+//!
+//! Owns: what this node knows of deletions and suspensions, when it asks again, and for how long it goes by an answer.
+//! Must not know: what either is; the user's shard does.
+//! Invariants: a device that is known to be deleted stays so. Any other answer is asked for anew after [`FRESH`], and counts
+//! for nothing [`BELIEVED`] after its question was sent, by a clock that goes on while the process is stopped. The node that
+//! carries a change out tells the others before it answers; of one that it does not reach it waits until what that one
+//! believed has run out, so once it answers the change is in force everywhere. What is remembered is bounded.
+//!
+//! Where shards check themselves what is written, nobody waits for that here but at a device's first request. While a user's
+//! shard does not answer, what its devices read is refused, and what they write is not: a shard without a leader is to stop
+//! nobody's work elsewhere.
+
+mod uptime;
+
+pub use uptime::{Lapses, uptime};
+
+use lru::LruCache;
+use messenger_base::auth::{AuthError, Identity};
+use messenger_proto::bug_injection::{self, Bug};
+use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_proto::keys::{DeviceStatus, DeviceStatusQuery};
+use messenger_proto::rpc::{ForgetDevice, ForgetUser};
+use messenger_router::Router;
+use std::num::NonZeroUsize;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// After this an answer is asked for anew.
+const FRESH: Duration = Duration::from_secs(1);
+/// For so long it is gone by if nothing newer comes.
+pub const BELIEVED: Duration = Duration::from_secs(2);
+/// How long a request waits for a newer answer than one it may go by.
+const DEADLINE: Duration = Duration::from_millis(300);
+/// How long it waits for any: longer than a shard is without a leader when one dies.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// Before a question is asked again that failed.
+const PAUSE: Duration = Duration::from_millis(50);
+/// Devices remembered at most.
+const REMEMBERED: NonZeroUsize = NonZeroUsize::new(16_384).expect("not zero");
+
+#[derive(Debug, Clone, Copy)]
+struct Known {
+    /// When its question was sent, by [`uptime`].
+    asked: Duration,
+    revoked_at: Option<Millis>,
+    suspended: bool,
+    /// The user was deleted, which stays so.
+    deleted: bool,
+    /// The user has no profile yet, and nobody was told so.
+    unknown: bool,
+}
+
+impl Known {
+    fn is_within(&self, time: Duration, now: Duration) -> bool {
+        now.saturating_sub(self.asked) < time
+    }
+}
+
+/// A device that somebody asked about.
+#[derive(Debug, Default)]
+struct Entry {
+    known: Option<Known>,
+    /// Closed once the question that is under way has ended.
+    question: Option<watch::Receiver<()>>,
+}
+
+#[derive(Debug)]
+struct Devices {
+    known: LruCache<(UserId, DeviceId), Entry>,
+    /// How often something was forgotten: an answer that was under way then is not kept.
+    forgotten: u64,
+}
+
+/// Who decides whether a request is carried out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Decides {
+    /// The answer given here.
+    Gateway,
+    /// The shard that is asked to write, which knows; here it is only spared what can be known to be refused.
+    Shard,
+}
+
+/// What a node knows of deleted and suspended devices; a cheap handle to clone.
+#[derive(Clone)]
+pub struct Revocations(Arc<Inner>);
+
+/// The other nodes of the cluster.
+pub trait Peers: Send + Sync + 'static {
+    /// Has them ask again whether a device was deleted; returns whether all of them know.
+    fn forget_device(&self, device: ForgetDevice) -> Pin<Box<dyn Future<Output = bool> + Send + '_>>;
+    /// Has them ask again how any device of a user stands; returns whether all of them know.
+    fn forget_user(&self, user: ForgetUser) -> Pin<Box<dyn Future<Output = bool> + Send + '_>>;
+}
+
+struct Inner {
+    router: Router,
+    peers: Option<Arc<dyn Peers>>,
+    known: Mutex<Devices>,
+    uptime: fn() -> Duration,
+    /// Hears what is forgotten.
+    listener: OnceLock<Listener>,
+}
+
+/// Hears of which user something is forgotten, and of which device if not of all.
+type Listener = Box<dyn Fn(&UserId, Option<&DeviceId>) + Send + Sync>;
+
+impl Revocations {
+    /// Knows nothing yet, and asks by this way.
+    #[must_use]
+    pub fn new(router: Router) -> Self {
+        Self::of(router, None, uptime)
+    }
+
+    /// The same, knowing nothing, and telling other nodes of deletions.
+    #[must_use]
+    pub fn with_peers(self, peers: Arc<dyn Peers>) -> Self {
+        Self::of(self.0.router.clone(), Some(peers), self.0.uptime)
+    }
+
+    fn of(router: Router, peers: Option<Arc<dyn Peers>>, uptime: fn() -> Duration) -> Self {
+        let devices = Devices { known: LruCache::new(REMEMBERED), forgotten: 0 };
+        Self(Arc::new(Inner { router, peers, known: Mutex::new(devices), uptime, listener: OnceLock::new() }))
+    }
+
+    /// Has somebody else hear whenever something is forgotten, who goes by it for longer than a request takes. For the first
+    /// one that asks.
+    pub fn listen(&self, listener: impl Fn(&UserId, Option<&DeviceId>) + Send + Sync + 'static) {
+        let _ = self.0.listener.set(Box::new(listener));
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Devices> {
+        self.0.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn now(&self) -> Duration {
+        (self.0.uptime)()
+    }
+
+    /// Whether a verified token still counts.
+    ///
+    /// # Errors
+    /// [`AuthError::Revoked`] when its device was deleted since it was issued, [`AuthError::Suspended`] while it or its user
+    /// is suspended, [`AuthError::Deleted`] once its user is, [`AuthError::Unconfirmed`] when neither can be ruled out and it is to be decided here.
+    pub async fn check(&self, identity: &Identity, decides: Decides) -> Result<(), AuthError> {
+        let key = (identity.user.clone(), identity.device.clone());
+        let started = self.now();
+        loop {
+            let (known, question) = self.look_up(&key, identity, decides);
+            if let Some(known) = known {
+                refuse_if(known.revoked_at, identity)?;
+            }
+            let allowed = known.map_or(Ok(()), allow);
+            let Some(mut question) = question else { return allowed };
+            let now = self.now();
+            let goes_on = decides == Decides::Shard || known.is_some_and(|known| known.is_within(BELIEVED, now));
+            let patience = if goes_on { DEADLINE } else { PATIENCE };
+            let left = (started + patience).saturating_sub(now);
+            if left.is_zero() {
+                return if goes_on { allowed } else { Err(AuthError::Unconfirmed) };
+            }
+            // It never changes, and is closed once the question has ended.
+            let _ = tokio::time::timeout(left, question.changed()).await;
+        }
+    }
+
+    /// Whether a device's user has no profile yet, as far as that was heard. It is said once for each answer, so that one
+    /// request sees to it.
+    #[must_use]
+    pub fn take_unknown(&self, identity: &Identity) -> bool {
+        let mut devices = self.lock();
+        let key = (identity.user.clone(), identity.device.clone());
+        let known = devices.known.peek_mut(&key).and_then(|entry| entry.known.as_mut());
+        known.is_some_and(|known| std::mem::take(&mut known.unknown))
+    }
+
+    /// What is known of a device, and the question that is to be waited for, if any.
+    fn look_up(
+        &self,
+        key: &(UserId, DeviceId),
+        identity: &Identity,
+        decides: Decides,
+    ) -> (Option<Known>, Option<watch::Receiver<()>>) {
+        let mut devices = self.lock();
+        let (forgotten, now) = (devices.forgotten, self.now());
+        let entry = devices.known.get_or_insert_mut(key.clone(), Entry::default);
+        if entry
+            .known
+            .is_some_and(|known| known.is_within(FRESH, now) || refuse_if(known.revoked_at, identity).is_err())
+        {
+            return (entry.known, None);
+        }
+        if let Some(question) = entry.question.clone().filter(|question| question.has_changed().is_ok()) {
+            // One of many requests waits for a newer answer; the others go by what is known while they may, if anything is.
+            let may = |known: Known| decides == Decides::Shard || known.is_within(BELIEVED, now);
+            let goes_on = entry.known.is_some_and(may);
+            return (entry.known, (!goes_on).then_some(question));
+        }
+        let (asking, question) = watch::channel(());
+        entry.question = Some(question.clone());
+        let known = entry.known;
+        drop(devices);
+        // Whoever asks may leave before the answer comes, and the next ones count on it.
+        tokio::spawn(self.clone().ask(key.clone(), now, forgotten, asking));
+        // Nor is whoever writes now and then to wait each time: the shard knows as it writes.
+        let goes_on = decides == Decides::Shard && known.is_some_and(|known| allow(known).is_ok());
+        (known, (!goes_on).then_some(question))
+    }
+
+    /// Asks how a device stands, and keeps the answer.
+    async fn ask(self, (user, device): (UserId, DeviceId), now: Duration, forgotten: u64, asking: watch::Sender<()>) {
+        let query = DeviceStatusQuery { user: user.clone(), device: device.clone() };
+        match self.0.router.ask(query, Instant::now() + PATIENCE).await {
+            Ok(status) => {
+                let revoked_at = status.revoked_at.filter(|_| !bug_injection::is(Bug::DeletedDeviceWrites));
+                let DeviceStatus { suspended, deleted, unknown, .. } = status;
+                let known = Known { asked: now, revoked_at, suspended, deleted, unknown };
+                self.note((user, device), known, forgotten);
+            }
+            Err(refusal) => {
+                tracing::debug!(%refusal, "device status lookup failed");
+                tokio::time::sleep(PAUSE).await;
+            }
+        }
+        drop(asking);
+    }
+
+    /// Keeps an answer, unless something was forgotten while it was under way: then no more of it than that a device was
+    /// deleted, which stays so, to be asked again at once.
+    fn note(&self, key: (UserId, DeviceId), answer: Known, forgotten: u64) {
+        let mut devices = self.lock();
+        let is_current = devices.forgotten == forgotten;
+        if !is_current && answer.revoked_at.is_none() {
+            return;
+        }
+        let entry = devices.known.get_or_insert_mut(key, Entry::default);
+        let before = entry.known.and_then(|known| known.revoked_at);
+        let asked = if is_current { answer.asked } else { Duration::ZERO };
+        entry.known = Some(Known { asked, revoked_at: before.max(answer.revoked_at), ..answer });
+    }
+
+    /// What any node knows of a user's devices is out of date. Returns once all of them go by that.
+    pub async fn forget_user_everywhere(&self, user: &UserId) {
+        self.forget_user(user);
+        if let Some(peers) = &self.0.peers {
+            self.tell(peers.forget_user(ForgetUser { user: user.clone() })).await;
+        }
+    }
+
+    /// What is known of a user's devices may be out of date. Looks at all that is remembered: for operators' acts, which are
+    /// few.
+    pub fn forget_user(&self, user: &UserId) {
+        let mut devices = self.lock();
+        devices.forgotten = devices.forgotten.wrapping_add(1);
+        let of_user = devices.known.iter().filter(|((owner, _), _)| owner == user).map(|(key, _)| key.clone());
+        for key in of_user.collect::<Vec<_>>() {
+            devices.known.pop(&key);
+        }
+        drop(devices);
+        if let Some(listener) = self.0.listener.get() {
+            listener(user, None);
+        }
+    }
+
+    /// What any node knows of the device is out of date. Returns once all of them go by that.
+    pub async fn forget_everywhere(&self, user: &UserId, device: &DeviceId) {
+        self.forget(user, device);
+        if let Some(peers) = &self.0.peers {
+            let device = ForgetDevice { user: user.clone(), device: device.clone() };
+            self.tell(peers.forget_device(device)).await;
+        }
+    }
+
+    /// What is known of the device may be out of date.
+    pub fn forget(&self, user: &UserId, device: &DeviceId) {
+        let mut devices = self.lock();
+        devices.forgotten = devices.forgotten.wrapping_add(1);
+        devices.known.pop(&(user.clone(), device.clone()));
+        drop(devices);
+        if let Some(listener) = self.0.listener.get() {
+            listener(user, Some(device));
+        }
+    }
+
+    /// Waits until all know, or can't go by what they believed before.
+    async fn tell(&self, all_know: impl Future<Output = bool>) {
+        let run_out = Instant::now() + BELIEVED;
+        if !matches!(tokio::time::timeout_at(run_out, all_know).await, Ok(true)) {
+            tokio::time::sleep_until(run_out).await;
+        }
+    }
+}
+
+fn refuse_if(revoked_at: Option<Millis>, identity: &Identity) -> Result<(), AuthError> {
+    if revoked_at.is_some_and(|at| identity.issued_at <= at) { Err(AuthError::Revoked) } else { Ok(()) }
+}
+
+fn allow(known: Known) -> Result<(), AuthError> {
+    match known {
+        Known { deleted: true, .. } => Err(AuthError::Deleted),
+        Known { suspended: true, .. } => Err(AuthError::Suspended),
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use messenger_base::auth::{KeyMark, Scopes};
+    use messenger_fixtures::cluster_state;
+    use messenger_proto::ids::{NodeId, ShardId};
+    use messenger_proto::query::Answer;
+    use messenger_proto::rpc::{ShardOutcome, ShardRequest};
+    use messenger_router::{CallError, ShardStream, ShardTransport};
+    use std::sync::atomic::{AtomicU64, Ordering};
+    use tokio::sync::watch;
+
+    /// A shard that says this of every device; nothing while it has no leader.
+    struct Shard {
+        says: watch::Receiver<Option<DeviceStatus>>,
+        asked: Arc<AtomicU64>,
+    }
+
+    #[async_trait::async_trait]
+    impl ShardTransport for Shard {
+        fn local(&self) -> NodeId {
+            NodeId(1)
+        }
+        async fn call(
+            &self,
+            _node: NodeId,
+            requests: Vec<ShardRequest>,
+            _deadline: Instant,
+        ) -> Vec<Result<ShardOutcome, CallError>> {
+            self.asked.fetch_add(1, Ordering::SeqCst);
+            let mut says = self.says.clone();
+            let says = says.wait_for(Option::is_some).await.unwrap().clone();
+            let status = says.unwrap();
+            requests.iter().map(|_| Ok(ShardOutcome::Answer(Answer::DeviceStatus(status.clone())))).collect()
+        }
+        async fn open(&self, _node: NodeId, _shard: ShardId) -> Result<ShardStream, CallError> {
+            Err(CallError::NotSent("no streams here".into()))
+        }
+    }
+
+    thread_local! {
+        static STARTED: Instant = Instant::now();
+    }
+
+    /// Time as the tests move it.
+    fn paused() -> Duration {
+        Duration::from_hours(1) + STARTED.with(Instant::elapsed)
+    }
+
+    struct World {
+        shard: watch::Sender<Option<DeviceStatus>>,
+        asked: Arc<AtomicU64>,
+        revocations: Revocations,
+    }
+
+    fn world() -> World {
+        let (shard, says) = watch::channel(Some(DeviceStatus {
+            revoked_at: None,
+            low: None,
+            suspended: false,
+            unlisted: false,
+            unknown: false,
+            deleted: false,
+        }));
+        let asked = Arc::new(AtomicU64::new(0));
+        let (_, record) = watch::channel(Arc::new(cluster_state()));
+        let router = Router::new(Shard { says, asked: Arc::clone(&asked) }, record);
+        World { shard, asked, revocations: Revocations::of(router, None, paused) }
+    }
+
+    fn deleted_at(ms: u64) -> DeviceStatus {
+        DeviceStatus {
+            revoked_at: Some(Millis(ms)),
+            low: None,
+            suspended: false,
+            unlisted: false,
+            unknown: false,
+            deleted: false,
+        }
+    }
+
+    fn issued_at(ms: u64) -> Identity {
+        Identity {
+            user: UserId::new("u").unwrap(),
+            device: DeviceId::new("d").unwrap(),
+            scopes: Scopes::ALL,
+            issued_at: Millis(ms),
+            expires_at: Millis(u64::MAX),
+            signed_by: KeyMark(0),
+            role: messenger_proto::accounts::ServerRole::User,
+            person: None,
+            holder: messenger_base::auth::Holder::Device,
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_deletion_is_in_force_once_what_is_known_is_old() {
+        let world = world();
+        let (old, new) = (issued_at(5), issued_at(6));
+        assert_eq!(world.revocations.check(&old, Decides::Gateway).await, Ok(()));
+        world.shard.send_replace(Some(deleted_at(5)));
+        assert_eq!(world.revocations.check(&old, Decides::Gateway).await, Ok(()));
+        assert_eq!(world.asked.load(Ordering::SeqCst), 1, "it is believed for a while");
+        tokio::time::advance(FRESH).await;
+        assert_eq!(world.revocations.check(&old, Decides::Gateway).await, Err(AuthError::Revoked));
+        assert_eq!(world.revocations.check(&new, Decides::Gateway).await, Ok(()));
+        world.shard.send_replace(None);
+        tokio::time::advance(10 * FRESH).await;
+        assert_eq!(
+            world.revocations.check(&old, Decides::Gateway).await,
+            Err(AuthError::Revoked),
+            "and stays, whoever can be asked"
+        );
+        assert_eq!(world.asked.load(Ordering::SeqCst), 2);
+    }
+
+    /// Peers that answer only after a while, and whether all of them know by then.
+    struct Slow(Duration, bool);
+
+    impl Peers for Slow {
+        fn forget_device(&self, _: ForgetDevice) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
+            Box::pin(async move {
+                tokio::time::sleep(self.0).await;
+                self.1
+            })
+        }
+        fn forget_user(&self, _: ForgetUser) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
+            self.forget_device(ForgetDevice { user: issued_at(5).user, device: issued_at(5).device })
+        }
+    }
+
+    fn suspended(suspended: bool) -> DeviceStatus {
+        DeviceStatus { revoked_at: None, low: None, suspended, unlisted: false, unknown: false, deleted: false }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_suspension_is_in_force_and_lifted_as_soon_as_it_is_known() {
+        let world = world();
+        let identity = issued_at(5);
+        assert_eq!(world.revocations.check(&identity, Decides::Gateway).await, Ok(()));
+        world.shard.send_replace(Some(suspended(true)));
+        world.revocations.forget_user_everywhere(&identity.user).await;
+        assert_eq!(world.revocations.check(&identity, Decides::Gateway).await, Err(AuthError::Suspended));
+        world.shard.send_replace(Some(suspended(false)));
+        assert_eq!(
+            world.revocations.check(&identity, Decides::Gateway).await,
+            Err(AuthError::Suspended),
+            "it is believed for a while"
+        );
+        tokio::time::advance(FRESH).await;
+        assert_eq!(world.revocations.check(&identity, Decides::Gateway).await, Ok(()));
+        world.shard.send_replace(Some(suspended(true)));
+        tokio::time::advance(FRESH).await;
+        assert_eq!(world.revocations.check(&identity, Decides::Gateway).await, Err(AuthError::Suspended));
+        world.shard.send_replace(None);
+        tokio::time::advance(FRESH).await;
+        assert_eq!(
+            world.revocations.check(&identity, Decides::Gateway).await,
+            Err(AuthError::Suspended),
+            "nobody says otherwise"
+        );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_change_waits_for_others_or_until_what_they_believed_has_run_out() {
+        let soon = BELIEVED / 10;
+        for (time, know, expected) in [(soon, true, soon), (soon, false, BELIEVED), (BELIEVED * 10, true, BELIEVED)] {
+            let world = world();
+            let revocations = world.revocations.with_peers(Arc::new(Slow(time, know)));
+            let (device, started) = (issued_at(5), Instant::now());
+            revocations.forget_everywhere(&device.user, &device.device).await;
+            assert_eq!(started.elapsed().as_millis(), expected.as_millis());
+            let started = Instant::now();
+            revocations.forget_user_everywhere(&device.user).await;
+            assert_eq!(started.elapsed().as_millis(), expected.as_millis());
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn what_is_forgotten_is_asked_at_once() {
+        let world = world();
+        let old = issued_at(5);
+        assert_eq!(world.revocations.check(&old, Decides::Gateway).await, Ok(()));
+        world.shard.send_replace(Some(deleted_at(5)));
+        world.revocations.forget(&old.user, &old.device);
+        assert_eq!(world.revocations.check(&old, Decides::Gateway).await, Err(AuthError::Revoked));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_answer_is_heard_though_who_asked_has_left() {
+        let world = world();
+        let identity = issued_at(5);
+        assert_eq!(world.revocations.check(&identity, Decides::Gateway).await, Ok(()));
+        world.shard.send_replace(None);
+        tokio::time::advance(FRESH).await;
+        let mut check = Box::pin(world.revocations.check(&identity, Decides::Gateway));
+        assert!(futures_util::poll!(&mut check).is_pending());
+        drop(check);
+        world.shard.send_replace(Some(deleted_at(5)));
+        for _ in 0..100 {
+            tokio::task::yield_now().await;
+        }
+        assert_eq!(world.revocations.check(&identity, Decides::Gateway).await, Err(AuthError::Revoked));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_answer_from_before_it_was_forgotten_is_not_kept() {
+        let world = world();
+        let old = issued_at(5);
+        world.shard.send_replace(None);
+        let mut check = Box::pin(world.revocations.check(&old, Decides::Gateway));
+        assert!(futures_util::poll!(&mut check).is_pending());
+        world.revocations.forget(&old.user, &old.device);
+        world.shard.send_replace(Some(DeviceStatus {
+            revoked_at: None,
+            low: None,
+            suspended: false,
+            unlisted: false,
+            unknown: false,
+            deleted: false,
+        }));
+        assert_eq!(check.await, Ok(()));
+        assert_eq!(world.asked.load(Ordering::SeqCst), 2, "it is asked for anew");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn while_a_shard_does_not_answer_its_users_write_elsewhere_and_read_nothing_for_long() {
+        let world = world();
+        let (identity, started) = (issued_at(5), Instant::now());
+        let reads = || world.revocations.check(&identity, Decides::Gateway);
+        let writes = || world.revocations.check(&identity, Decides::Shard);
+        assert_eq!(reads().await, Ok(()));
+        world.shard.send_replace(None);
+        tokio::time::advance(FRESH).await;
+        assert_eq!(reads().await, Ok(()), "it is believed until there is a newer answer");
+        assert!(started.elapsed() < BELIEVED);
+        tokio::time::advance(BELIEVED.saturating_sub(started.elapsed())).await;
+        let started = Instant::now();
+        assert_eq!(writes().await, Ok(()));
+        assert_eq!(started.elapsed(), Duration::ZERO, "nobody waits for an answer");
+        assert_eq!(reads().await, Err(AuthError::Unconfirmed));
+        let asked = world.asked.load(Ordering::SeqCst);
+        for _ in 0..10 {
+            assert_eq!(writes().await, Ok(()));
+        }
+        assert!(world.asked.load(Ordering::SeqCst) <= asked + 1, "it is not asked by all");
+        let (answered, ()) = tokio::join!(reads(), async {
+            tokio::time::sleep(PATIENCE / 2).await;
+            world.shard.send_replace(Some(deleted_at(5)));
+        });
+        assert_eq!(answered, Err(AuthError::Revoked), "it waits for a new leader");
+        assert_eq!(writes().await, Err(AuthError::Revoked));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn nobody_goes_by_what_was_known_before_the_process_was_stopped() {
+        let world = world();
+        let identity = issued_at(5);
+        assert_eq!(world.revocations.check(&identity, Decides::Gateway).await, Ok(()));
+        world.shard.send_replace(Some(deleted_at(5)));
+        tokio::time::advance(BELIEVED).await;
+        let many = (0..8).map(|_| world.revocations.check(&identity, Decides::Gateway));
+        assert_eq!(futures_util::future::join_all(many).await, vec![Err(AuthError::Revoked); 8]);
+        assert_eq!(world.asked.load(Ordering::SeqCst), 2, "one asks for all");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_answer_is_as_old_as_its_question() {
+        let world = world();
+        let identity = issued_at(5);
+        world.shard.send_replace(None);
+        let check = world.revocations.check(&identity, Decides::Gateway);
+        let late = async {
+            tokio::time::sleep(BELIEVED).await;
+            world.shard.send_replace(Some(suspended(false)));
+        };
+        assert_eq!(tokio::join!(check, late).0, Ok(()));
+        assert_eq!(world.asked.load(Ordering::SeqCst), 2, "the first answer came too late");
+    }
+}

@@ -1,0 +1,98 @@
+//! Accounts' names, passwords, tokens and codes, and the providers that vouch for people, as a node handles them.
+//!
+//! Owns: how they are prepared, compared and made; what the cluster signs with.
+//! Must not know: HTTP, or what is stored of an account.
+//! Invariants: no password, token or code is ever shown or logged; hashing waits in a bounded queue on threads of its own.
+
+pub mod apps;
+mod attempts;
+mod keys;
+pub mod names;
+mod passwords;
+mod providers;
+mod tokens;
+
+pub use attempts::Attempt;
+pub use keys::follow;
+pub use names::{Email, Password, Username};
+pub use passwords::Passwords;
+pub use providers::{Person, Provider, ProviderError, Providers};
+pub use tokens::{AccessToken, Purpose, RefreshToken, Secrets};
+
+use crate::notify::mail::Mailer;
+use messenger_base::auth::Clock;
+use messenger_base::config::AccountsConfig;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::meta::ClusterState;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// What a node needs to let people with accounts in; a cheap handle to clone.
+#[derive(Clone)]
+pub struct Accounts(Arc<Inner>);
+
+struct Inner {
+    config: AccountsConfig,
+    cluster: watch::Receiver<Arc<ClusterState>>,
+    clock: Clock,
+    passwords: Passwords,
+    mailer: Mailer,
+    providers: Providers,
+}
+
+impl Accounts {
+    /// By this configuration, with the secrets of the cluster's record; `mailer` says whether codes can be mailed, and the
+    /// `providers` are those of the configuration.
+    #[must_use]
+    pub fn new(
+        config: AccountsConfig,
+        cluster: watch::Receiver<Arc<ClusterState>>,
+        clock: Clock,
+        mailer: Mailer,
+        providers: Providers,
+    ) -> Self {
+        let passwords = Passwords::new(config.hashes as usize);
+        Self(Arc::new(Inner { config, cluster, clock, passwords, mailer, providers }))
+    }
+
+    /// The configuration.
+    #[must_use]
+    pub fn config(&self) -> &AccountsConfig {
+        &self.0.config
+    }
+
+    /// What time it is.
+    #[must_use]
+    pub fn now(&self) -> messenger_proto::ids::Millis {
+        (self.0.clock)()
+    }
+
+    /// Whether the cluster sends mail.
+    #[must_use]
+    pub fn mails(&self) -> bool {
+        self.0.mailer.is_configured()
+    }
+
+    /// Who else vouches for people.
+    #[must_use]
+    pub fn providers(&self) -> &Providers {
+        &self.0.providers
+    }
+
+    /// The hashing of passwords.
+    #[must_use]
+    pub fn passwords(&self) -> &Passwords {
+        &self.0.passwords
+    }
+
+    /// What tokens and codes are made with.
+    ///
+    /// # Errors
+    /// [`ErrorCode::Unavailable`] before the cluster has any.
+    pub fn secrets(&self) -> Result<Secrets, Refusal> {
+        let secrets = Secrets::of(&self.0.cluster.borrow().signing_secrets);
+        let detail = "the cluster has no signing secret yet; retry shortly. Accounts require version 7 (messenger \
+                      cluster finalize)";
+        secrets.ok_or_else(|| Refusal::new(ErrorCode::Unavailable, detail))
+    }
+}

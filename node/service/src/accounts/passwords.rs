@@ -1,0 +1,127 @@
+//! Hashing of passwords.
+//!
+//! Owns: the hash function and its cost, and how much of it is done at once.
+//! Must not know: whose passwords they are.
+//! Invariants: no task waits for a hash on a thread of the runtime's; who comes when too many wait is turned away at once; a
+//! password is looked at for as long whether or not there is a hash to hold it against.
+
+use super::names::Password;
+use argon2::Argon2;
+use argon2::password_hash::phc;
+use argon2::password_hash::{PasswordHasher, PasswordVerifier};
+use messenger_proto::accounts::PasswordHash;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_raft::blocking;
+use std::sync::{Arc, OnceLock};
+use tokio::sync::Semaphore;
+
+/// Passwords that wait for each one that is hashed.
+const WAITING: usize = 16;
+
+/// Hashes passwords by Argon2id, with 19 MiB and two passes; a cheap handle to clone.
+#[derive(Clone)]
+pub struct Passwords {
+    /// Those that are hashed or wait.
+    room: Arc<Semaphore>,
+    /// Those that are hashed.
+    turns: Arc<Semaphore>,
+}
+
+impl Passwords {
+    /// So many at once.
+    #[must_use]
+    pub fn new(at_once: usize) -> Self {
+        Self { room: Arc::new(Semaphore::new(at_once * WAITING)), turns: Arc::new(Semaphore::new(at_once)) }
+    }
+
+    /// The hash of a new password.
+    ///
+    /// # Errors
+    /// [`ErrorCode::Overloaded`] when too many wait already.
+    pub async fn hash(&self, password: Password) -> Result<PasswordHash, Refusal> {
+        self.take_turn(move || hash(&password)).await?
+    }
+
+    /// Whether a password is the one that was hashed. Without a hash it is not, which takes as long to say.
+    ///
+    /// # Errors
+    /// [`ErrorCode::Overloaded`] when too many wait already.
+    pub async fn verify(&self, password: Password, known: Option<PasswordHash>) -> Result<bool, Refusal> {
+        self.take_turn(move || {
+            let Some(PasswordHash(known)) = known else {
+                // Nobody has it, whatever the password is.
+                let _ = matches(&password, nobody());
+                return false;
+            };
+            phc::PasswordHash::new(&known).is_ok_and(|known| matches(&password, &known))
+        })
+        .await
+    }
+
+    async fn take_turn<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Refusal> {
+        let full = || Refusal::new(ErrorCode::Overloaded, "too many sign-ins are in progress; try again");
+        let room = Arc::clone(&self.room).try_acquire_owned().map_err(|_| full())?;
+        let turn = Arc::clone(&self.turns).acquire_owned().await.map_err(|_| full())?;
+        // Somebody waits, so it is no patient work; `turns` keep it from taking all processors. Whoever asked may leave: it still
+        // counts until it has ended.
+        let done = blocking::run(move || {
+            let done = work();
+            drop((room, turn));
+            done
+        });
+        done.await.map_err(|error| Refusal::new(ErrorCode::Internal, format!("hashing a password: {error}")))
+    }
+}
+
+fn matches(password: &Password, known: &phc::PasswordHash) -> bool {
+    Argon2::default().verify_password(password.bytes(), known).is_ok()
+}
+
+fn hash(password: &Password) -> Result<PasswordHash, Refusal> {
+    let hash: Result<phc::PasswordHash, _> =
+        Argon2::default().hash_password_with_salt(password.bytes(), &rand::random::<[u8; 16]>());
+    match hash {
+        Ok(hash) => Ok(PasswordHash(hash.to_string())),
+        Err(error) => Err(Refusal::new(ErrorCode::Internal, format!("hashing a password: {error}"))),
+    }
+}
+
+/// The hash of a password that nobody knows.
+fn nobody() -> &'static phc::PasswordHash {
+    static NOBODY: OnceLock<phc::PasswordHash> = OnceLock::new();
+    NOBODY.get_or_init(|| {
+        let (password, salt) = (rand::random::<[u8; 32]>(), rand::random::<[u8; 16]>());
+        Argon2::default().hash_password_with_salt(&password, &salt).expect("the lengths fit")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn password(text: &str) -> Password {
+        Password::typed(text).unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_password_is_known_again_and_no_other() {
+        let passwords = Passwords::new(1);
+        let hash = passwords.hash(password("hunter22")).await.unwrap();
+        assert!(hash.0.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{}", hash.0);
+        assert!(passwords.verify(password("hunter22\n"), Some(hash.clone())).await.unwrap());
+        assert!(!passwords.verify(password("hunter23"), Some(hash.clone())).await.unwrap());
+        assert!(!passwords.verify(password("hunter22"), None).await.unwrap());
+        assert_ne!(passwords.hash(password("hunter22")).await.unwrap(), hash, "salted");
+    }
+
+    #[tokio::test]
+    async fn who_comes_when_too_many_wait_is_turned_away() {
+        let passwords = Passwords::new(1);
+        let all = (0..=WAITING).map(|_| passwords.verify(password("x"), None));
+        let answers = futures_util::future::join_all(all).await;
+        let turned_away = answers.iter().filter(|answer| answer.is_err()).count();
+        assert_eq!(turned_away, 1);
+        assert_eq!(answers.last().unwrap().as_ref().unwrap_err().code, ErrorCode::Overloaded);
+        assert!(passwords.verify(password("x"), None).await.is_ok());
+    }
+}

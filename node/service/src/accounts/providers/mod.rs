@@ -1,0 +1,413 @@
+//! `OpenID` Connect providers that people sign in by.
+//!
+//! Owns: what is asked of each, and whether what it answers is believed.
+//! Must not know: accounts, or what becomes of whom a provider vouches for.
+//! Invariants: who a provider vouches for is who signed in for this cluster, just now; an address counts only if the provider
+//! says that it is verified; every wait is bounded, and a provider that does not answer holds up nobody else.
+
+mod claims;
+mod transport;
+
+pub use claims::Person;
+
+use super::Attempt;
+use claims::Claims;
+use messenger_base::config::{AccountsConfig, ProviderConfig};
+use messenger_base::files;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::Millis;
+use messenger_raft::blocking;
+use openidconnect::core::{
+    CoreAuthenticationFlow, CoreClient, CoreClientAuthMethod, CoreErrorResponseType, CoreIdToken, CoreProviderMetadata,
+    CoreRequestTokenError, CoreUserInfoClaims,
+};
+use openidconnect::{
+    Audience, AuthType, AuthorizationCode, ClaimsVerificationError, ClientId, ClientSecret, CsrfToken,
+    EndpointMaybeSet, EndpointNotSet, EndpointSet, IdTokenVerifier, IssuerUrl, Nonce, OAuth2TokenResponse,
+    PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, RequestTokenError, Scope, SignatureVerificationError,
+    TokenResponse,
+};
+use sha2::{Digest, Sha256};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tokio::sync::{Mutex, Semaphore};
+use tokio::time::{Instant, timeout};
+use transport::{Transport, TransportError};
+
+/// How long all may take that one sign-in asks. Clients wait five seconds, and a code is good once.
+const ASKED_WITHIN: Duration = Duration::from_secs(4);
+/// How long of it what a provider says of itself may take.
+const FOUND_WITHIN: Duration = Duration::from_secs(3);
+/// Sign-ins that wait for one provider at most.
+const AT_ONCE: usize = 128;
+/// How long what a provider says of itself is good.
+const FRESH: Duration = Duration::from_hours(1);
+/// How long it is gone by while the provider does not say it again.
+const STALE: Duration = Duration::from_hours(24);
+/// Between two looks for a key that is not among those known.
+const KEYS_AGAIN: Duration = Duration::from_secs(30);
+/// How long a provider that did not answer is left alone.
+const FAILED_FOR: Duration = Duration::from_secs(2);
+/// How old an ID token may be. As long at most as it is remembered that it was used.
+const ISSUED_WITHIN: Duration = Duration::from_hours(1);
+
+/// Why a provider vouches for nobody.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum ProviderError {
+    /// It can't be asked, or makes no sense. What exactly is for the log.
+    #[error("{0}")]
+    Unavailable(String),
+    /// Too many ask it already.
+    #[error("too many sign-ins are waiting for the provider")]
+    Busy,
+    /// What the client brings is not good.
+    #[error("{0}")]
+    Invalid(String),
+}
+
+impl From<ProviderError> for Refusal {
+    fn from(error: ProviderError) -> Self {
+        match error {
+            ProviderError::Unavailable(_) => {
+                Self::new(ErrorCode::ProviderUnavailable, "The provider is unavailable; try signing in again later.")
+            }
+            ProviderError::Busy => Self::new(ErrorCode::Overloaded, error.to_string()),
+            ProviderError::Invalid(why) => Self::new(ErrorCode::InvalidSignIn, why),
+        }
+    }
+}
+
+fn unavailable(error: impl std::fmt::Display) -> ProviderError {
+    ProviderError::Unavailable(error.to_string())
+}
+
+/// The same, with what caused it.
+fn unavailable_by(error: &dyn std::error::Error) -> ProviderError {
+    let cause = error.source().map_or_else(String::new, |cause| format!(": {cause}"));
+    ProviderError::Unavailable(format!("{error}{cause}"))
+}
+
+/// All that are configured, by their ids.
+#[derive(Default)]
+pub struct Providers(BTreeMap<String, Provider>);
+
+impl Providers {
+    /// Reads all that the configuration names; nothing is connected to.
+    ///
+    /// # Errors
+    /// What is wrong, with the field.
+    pub fn read(config: Option<&AccountsConfig>) -> Result<Self, String> {
+        let all = config.into_iter().flat_map(|config| &config.providers);
+        all.map(|(id, config)| Ok((id.clone(), Provider::read(id, config)?))).collect::<Result<_, _>>().map(Self)
+    }
+
+    /// One of them.
+    #[must_use]
+    pub fn get(&self, id: &str) -> Option<&Provider> {
+        self.0.get(id)
+    }
+
+    /// All of them, in order.
+    pub fn iter(&self) -> impl Iterator<Item = &Provider> {
+        self.0.values()
+    }
+}
+
+/// A provider.
+pub struct Provider {
+    id: String,
+    config: ProviderConfig,
+    issuer: IssuerUrl,
+    transport: Transport,
+    room: Semaphore,
+    known: Mutex<Known>,
+}
+
+/// What is known of a provider.
+#[derive(Default)]
+struct Known {
+    found: Option<Arc<Found>>,
+    failed: Option<(Instant, ProviderError)>,
+}
+
+/// What a provider says of itself, keys included, and the secret to ask it with.
+struct Found {
+    metadata: CoreProviderMetadata,
+    secret: Option<ClientSecret>,
+    at: Instant,
+}
+
+type Client =
+    CoreClient<EndpointSet, EndpointNotSet, EndpointNotSet, EndpointNotSet, EndpointMaybeSet, EndpointMaybeSet>;
+
+impl Found {
+    fn client(&self, config: &ProviderConfig) -> Client {
+        let id = ClientId::new(config.client_id.clone());
+        let client = CoreClient::from_provider_metadata(self.metadata.clone(), id, self.secret.clone());
+        // Where a provider says nothing it takes this one (OpenID Connect Discovery 1.0, section 3).
+        let takes_basic = self
+            .metadata
+            .token_endpoint_auth_methods_supported()
+            .is_none_or(|methods| methods.contains(&CoreClientAuthMethod::ClientSecretBasic));
+        client.set_auth_type(if takes_basic { AuthType::BasicAuth } else { AuthType::RequestBody })
+    }
+}
+
+fn time(at: Millis) -> SystemTime {
+    UNIX_EPOCH + Duration::from_millis(at.0)
+}
+
+impl Provider {
+    fn read(id: &str, config: &ProviderConfig) -> Result<Self, String> {
+        let field = |name: &str| format!("accounts.providers.{id}.{name}");
+        let issuer = IssuerUrl::new(config.issuer.clone()).map_err(|error| format!("{}: {error}", field("issuer")))?;
+        let transport = Transport::new(&config.issuer).map_err(|error| format!("{}: {error}", field("issuer")))?;
+        if let Some(file) = &config.client_secret_file {
+            // Read again whenever the provider is, as some secrets last for months only.
+            files::secret(file).map_err(|error| format!("{}: {error}", field("client_secret_file")))?;
+        }
+        let (room, known) = (Semaphore::new(AT_ONCE), Mutex::default());
+        Ok(Self { id: id.to_owned(), config: config.clone(), issuer, transport, room, known })
+    }
+
+    /// What it is called in paths.
+    #[must_use]
+    pub fn id(&self) -> &str {
+        &self.id
+    }
+
+    /// What people read on the button.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        self.config.name.as_deref().unwrap_or(&self.id)
+    }
+
+    /// Its issuer URL.
+    #[must_use]
+    pub fn issuer(&self) -> &str {
+        &self.config.issuer
+    }
+
+    async fn find(&self) -> Result<Found, ProviderError> {
+        let file = self.config.client_secret_file.clone();
+        let secret = blocking::run(move || file.map(|file| files::secret(&file)).transpose()).await;
+        let secret = secret.map_err(unavailable)?.map_err(unavailable)?.map(ClientSecret::new);
+        let found = CoreProviderMetadata::discover_async(self.issuer.clone(), &self.transport).await;
+        let metadata = found.map_err(|error| unavailable_by(&error))?;
+        self.transport.check(metadata.authorization_endpoint().url()).map_err(unavailable)?;
+        Ok(Found { metadata, secret, at: Instant::now() })
+    }
+
+    /// What the provider says of itself, not longer ago than that if it can be had.
+    async fn found(&self, no_older: Duration) -> Result<Arc<Found>, ProviderError> {
+        // One asks, the others wait for it.
+        let mut known = self.known.lock().await;
+        if let Some(found) = known.found.as_ref().filter(|found| found.at.elapsed() <= no_older) {
+            return Ok(Arc::clone(found));
+        }
+        let failed = known.failed.clone().filter(|(at, _)| at.elapsed() < FAILED_FOR);
+        let error = match failed {
+            Some((_, error)) => error,
+            None => match timeout(FOUND_WITHIN, self.find()).await.unwrap_or_else(|_| Err(too_late())) {
+                Ok(found) => {
+                    let found = Arc::new(found);
+                    *known = Known { found: Some(Arc::clone(&found)), failed: None };
+                    return Ok(found);
+                }
+                Err(error) => {
+                    known.failed = Some((Instant::now(), error.clone()));
+                    error
+                }
+            },
+        };
+        known.found.clone().filter(|found| found.at.elapsed() <= STALE).ok_or(error)
+    }
+
+    /// Bounds what a sign-in asks, and says in the log what is the operator's to see to.
+    async fn bounded<T>(&self, asked: impl Future<Output = Result<T, ProviderError>>) -> Result<T, ProviderError> {
+        let _room = self.room.try_acquire().map_err(|_| ProviderError::Busy)?;
+        let answer = timeout(ASKED_WITHIN, asked).await.unwrap_or_else(|_| Err(too_late()));
+        if let Err(ProviderError::Unavailable(error)) = &answer {
+            tracing::warn!(provider = self.id, %error, "sign-in provider unavailable");
+        }
+        answer
+    }
+
+    /// Where somebody signs in.
+    ///
+    /// # Errors
+    /// [`ProviderError::Unavailable`] and [`ProviderError::Busy`].
+    pub async fn authorization_url(&self, attempt: &Attempt) -> Result<String, ProviderError> {
+        let found = self.bounded(self.found(FRESH)).await?;
+        let redirect =
+            RedirectUrl::new(attempt.redirect_uri.clone()).map_err(|_| invalid("The redirect URI is invalid."))?;
+        let (state, nonce) = (CsrfToken::new(attempt.state()), Nonce::new(attempt.nonce()));
+        let verifier = PkceCodeVerifier::new(attempt.verifier());
+        let client = found.client(&self.config);
+        let url = client
+            .authorize_url(CoreAuthenticationFlow::AuthorizationCode, move || state, move || nonce)
+            .add_scopes(self.config.scopes.iter().filter(|scope| *scope != "openid").cloned().map(Scope::new))
+            .set_pkce_challenge(PkceCodeChallenge::from_code_verifier_sha256(&verifier))
+            .set_redirect_uri(Cow::Owned(redirect));
+        Ok(url.url().0.into())
+    }
+
+    /// Who came back with a code.
+    ///
+    /// # Errors
+    /// [`ProviderError`].
+    pub async fn redeem(&self, attempt: &Attempt, code: &str, now: Millis) -> Result<Person, ProviderError> {
+        self.bounded(async {
+            let found = self.found(FRESH).await?;
+            let client = found.client(&self.config);
+            let redirect =
+                RedirectUrl::new(attempt.redirect_uri.clone()).map_err(|_| invalid("The redirect URI is invalid."))?;
+            let request = client.exchange_code(AuthorizationCode::new(code.to_owned())).map_err(unavailable)?;
+            let request = request.set_pkce_verifier(PkceCodeVerifier::new(attempt.verifier()));
+            let answer = request.set_redirect_uri(Cow::Owned(redirect)).request_async(&self.transport).await;
+            let answer = answer.map_err(|error| refused(&error))?;
+            let token = answer.id_token().ok_or_else(|| unavailable("the response has no ID token"))?;
+            let claims =
+                self.verify(token, std::slice::from_ref(&self.config.client_id), &attempt.nonce(), now).await?;
+            if claims.is_complete() {
+                return Ok(claims.person());
+            }
+            // Some say more there than in the ID token (OpenID Connect Core 1.0, section 5.4).
+            let subject = Some(claims.subject.clone());
+            let Ok(request) = client.user_info(answer.access_token().clone(), subject) else {
+                return Ok(claims.person());
+            };
+            let more: Result<CoreUserInfoClaims, _> = request.request_async(&self.transport).await;
+            Ok(claims.and(&more.map_err(|error| unavailable_by(&error))?).person())
+        })
+        .await
+    }
+
+    /// Whom an ID token is about that an app got of its platform.
+    ///
+    /// # Errors
+    /// [`ProviderError`].
+    pub async fn read_token(&self, token: &str, nonce: &str, now: Millis) -> Result<Person, ProviderError> {
+        let Some((signed, _)) = token.rsplit_once('.') else { return Err(invalid("The ID token is malformed.")) };
+        // Not of the signature, which can be written in more than one way.
+        let mut mark = [0; 16];
+        mark.copy_from_slice(&Sha256::digest(signed)[..16]);
+        let token: CoreIdToken = token.parse().map_err(|_| invalid("The ID token is malformed."))?;
+        let clients = [&self.config.native_client_ids[..], std::slice::from_ref(&self.config.client_id)].concat();
+        let claims = self.bounded(self.verify(&token, &clients, nonce, now)).await?;
+        Ok(Person { id_token: Some(mark), ..claims.person() })
+    }
+
+    /// What an ID token says that is for one of these clients.
+    async fn verify(
+        &self,
+        token: &CoreIdToken,
+        clients: &[String],
+        nonce: &str,
+        now: Millis,
+    ) -> Result<Claims, ProviderError> {
+        let found = self.found(FRESH).await?;
+        let mut checked = self.check(&found, token, clients, nonce, now);
+        let unknown_key = ClaimsVerificationError::SignatureVerification(SignatureVerificationError::NoMatchingKey);
+        if checked.as_ref().is_err_and(|error| *error == unknown_key) {
+            // The provider has new keys.
+            checked = self.check(&*self.found(KEYS_AGAIN).await?, token, clients, nonce, now);
+        }
+        checked.map_err(|error| ProviderError::Invalid(told(&error).to_owned()))
+    }
+
+    fn check(
+        &self,
+        found: &Found,
+        token: &CoreIdToken,
+        clients: &[String],
+        nonce: &str,
+        now: Millis,
+    ) -> Result<Claims, ClaimsVerificationError> {
+        let mut wrong = ClaimsVerificationError::InvalidAudience(String::new());
+        for client in clients {
+            let (id, keys) = (ClientId::new(client.clone()), found.metadata.jwks().clone());
+            let verifier = match found.secret.clone().filter(|_| *client == self.config.client_id) {
+                Some(secret) => IdTokenVerifier::new_confidential_client(id, secret, self.issuer.clone(), keys),
+                None => IdTokenVerifier::new_public_client(id, self.issuer.clone(), keys),
+            };
+            let verifier = verifier
+                .set_allowed_algs(found.metadata.id_token_signing_alg_values_supported().clone())
+                .set_other_audience_verifier_fn(|other: &Audience| clients.contains(other))
+                .set_time_fn(move || time(now).into())
+                .set_issue_time_verifier_fn(move |issued| {
+                    let age = time(now).duration_since(issued.into()).unwrap_or_default();
+                    if age <= ISSUED_WITHIN { Ok(()) } else { Err("the token was issued too long ago".into()) }
+                });
+            match token.claims(&verifier, |said: Option<&Nonce>| fits(said, nonce)) {
+                Ok(claims) => return Ok(Claims::of(&self.config.issuer, claims)),
+                Err(ClaimsVerificationError::InvalidAudience(_)) => {}
+                Err(error) => {
+                    wrong = error;
+                    break;
+                }
+            }
+        }
+        Err(wrong)
+    }
+}
+
+/// Whether a token was made for this nonce. Apps give some platforms its hash in its place.
+fn fits(said: Option<&Nonce>, nonce: &str) -> Result<(), String> {
+    let hash = Sha256::digest(nonce).iter().fold(String::new(), |hex, byte| format!("{hex}{byte:02x}"));
+    let is_it = said.is_some_and(|said| !nonce.is_empty() && (said.secret() == nonce || *said.secret() == hash));
+    if is_it { Ok(()) } else { Err("the nonce does not match".into()) }
+}
+
+fn invalid(why: &str) -> ProviderError {
+    ProviderError::Invalid(why.to_owned())
+}
+
+fn too_late() -> ProviderError {
+    unavailable("the request timed out")
+}
+
+/// What is wrong with an ID token, for the client. The library's own words may repeat the token.
+fn told(error: &ClaimsVerificationError) -> &'static str {
+    match error {
+        ClaimsVerificationError::Expired(_) => "The ID token has expired; sign in again.",
+        ClaimsVerificationError::InvalidAudience(_) => "The ID token was issued for a different client.",
+        ClaimsVerificationError::InvalidIssuer(_) => "The ID token is from a different issuer.",
+        ClaimsVerificationError::InvalidNonce(_) => "The ID token's nonce does not match.",
+        ClaimsVerificationError::SignatureVerification(_) => "The ID token is not signed by the provider.",
+        _ => "The ID token can't be verified.",
+    }
+}
+
+/// Why there is no token for a code.
+fn refused(error: &CoreRequestTokenError<TransportError>) -> ProviderError {
+    match error {
+        RequestTokenError::ServerResponse(response) => match response.error() {
+            // What the configuration says of this cluster is wrong.
+            CoreErrorResponseType::InvalidClient | CoreErrorResponseType::UnauthorizedClient => {
+                unavailable(format!("the provider rejected the client: {response}"))
+            }
+            _ => invalid("The provider rejected the code: it is invalid, already used or expired. Sign in again."),
+        },
+        error => unavailable_by(error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_nonce_may_be_hashed() {
+        let said = |text: &str| Some(Nonce::new(text.to_owned()));
+        let hash = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+        for (said, nonce, fit) in
+            [(said("abc"), "abc", true), (said(hash), "abc", true), (said("abd"), "abc", false), (said(""), "", false)]
+        {
+            assert_eq!(fits(said.as_ref(), nonce).is_ok(), fit, "{nonce}");
+        }
+        assert!(fits(None, "abc").is_err());
+    }
+}

@@ -1,0 +1,276 @@
+//! Manifest of a backup.
+//!
+//! Owns: the JSON of a backup and of the list of a shard's chunks.
+//! Must not know: where they are kept.
+//! Invariants: a manifest that was altered is not read; the cluster's secret is in it, and shown by nothing.
+
+use super::chunks::ChunkName;
+use bytes::Bytes;
+use messenger_base::api::time::Rfc3339;
+use messenger_base::operator_api::Hidden;
+use messenger_proto::ids::{BackupId, ClusterId, IncarnationId};
+use messenger_proto::restore::Whole;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+/// The form of manifests in which every shard has a digest.
+const WITH_DIGESTS: u32 = 1;
+/// The form in which some have none. It has a number of its own since the first release can't restore such a backup.
+const WITHOUT_DIGESTS: u32 = 2;
+
+/// Ids as they are written.
+mod text {
+    use serde::{Deserialize, Deserializer, Serializer, de::Error};
+    use std::fmt::Display;
+    use std::str::FromStr;
+
+    pub(super) fn serialize<T: Display, S: Serializer>(value: &T, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_str(value)
+    }
+
+    pub(super) fn deserialize<'de, T: FromStr<Err: Display>, D: Deserializer<'de>>(from: D) -> Result<T, D::Error> {
+        String::deserialize(from)?.parse().map_err(D::Error::custom)
+    }
+}
+
+/// Ids that may be missing, as they are written.
+mod optional_text {
+    use serde::{Deserialize, Deserializer, Serializer, de::Error};
+    use std::fmt::Display;
+    use std::str::FromStr;
+
+    #[allow(clippy::ref_option)] // as serde calls it
+    pub(super) fn serialize<T: Display, S: Serializer>(value: &Option<T>, to: S) -> Result<S::Ok, S::Error> {
+        match value {
+            Some(value) => to.collect_str(value),
+            None => to.serialize_none(),
+        }
+    }
+
+    pub(super) fn deserialize<'de, T: FromStr<Err: Display>, D: Deserializer<'de>>(
+        from: D,
+    ) -> Result<Option<T>, D::Error> {
+        Option::<String>::deserialize(from)?.map(|text| text.parse().map_err(D::Error::custom)).transpose()
+    }
+}
+
+/// Keys as they are written.
+mod key {
+    use base64::Engine;
+    use base64::engine::general_purpose::STANDARD;
+    use bytes::Bytes;
+    use serde::{Deserialize, Deserializer, Serializer, de::Error};
+
+    pub(super) fn serialize<S: Serializer>(key: &Bytes, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_str(&STANDARD.encode(key))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Bytes, D::Error> {
+        STANDARD.decode(String::deserialize(from)?).map(Bytes::from).map_err(D::Error::custom)
+    }
+}
+
+/// The form of a manifest of these shards.
+#[must_use]
+pub fn format_of(shards: &[ShardEntry]) -> u32 {
+    if shards.iter().all(|shard| shard.digest.is_some()) { WITH_DIGESTS } else { WITHOUT_DIGESTS }
+}
+
+/// A backup.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Manifest {
+    /// See [`format_of`].
+    pub format: u32,
+    /// The backup.
+    #[serde(with = "text")]
+    pub backup_id: BackupId,
+    /// When it was begun; every shard is as it was then or later.
+    pub made_at: Rfc3339,
+    /// The version that made it.
+    pub version: String,
+    /// The cluster it is of.
+    #[serde(with = "text")]
+    pub cluster_id: ClusterId,
+    /// See [`Origin`].
+    #[serde(default, with = "optional_text", skip_serializing_if = "Option::is_none")]
+    pub incarnation: Option<IncarnationId>,
+    /// That cluster's secret, base64: the ids of threads depend on it.
+    pub secret: Hidden,
+    /// The format of the rows.
+    pub store_format: u32,
+    /// In order, all of them.
+    pub shards: Vec<ShardEntry>,
+}
+
+/// The cluster that a backup is of: another one may have been made anew under the same id, empty or from a backup, and has other
+/// rows at the same places of its log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Origin {
+    /// What it is called.
+    pub cluster: ClusterId,
+    /// What was drawn when it was made; `None` of clusters of the first release.
+    pub incarnation: Option<IncarnationId>,
+}
+
+impl Manifest {
+    /// Whose backup it is.
+    #[must_use]
+    pub fn origin(&self) -> Origin {
+        Origin { cluster: self.cluster_id, incarnation: self.incarnation }
+    }
+}
+
+/// One shard of a backup.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShardEntry {
+    /// Which.
+    pub shard: u32,
+    /// The last log entry whose effects it has.
+    pub applied: u64,
+    /// Its rows.
+    pub rows: u64,
+    /// What they are together; nothing if some were taken over from an earlier backup without being read. Their chunks are
+    /// called by their content in any case.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub digest: Option<u64>,
+    /// Bytes of its chunks.
+    pub bytes: u64,
+    /// The chunk that lists the others, as [`ChunkEntry`]s.
+    #[serde(with = "text")]
+    pub list: ChunkName,
+}
+
+impl ShardEntry {
+    /// Whether these are all its rows.
+    #[must_use]
+    pub fn is_of(&self, whole: &Whole) -> bool {
+        whole.rows == self.rows && self.digest.is_none_or(|digest| digest == whole.digest)
+    }
+}
+
+/// One chunk of a shard.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChunkEntry {
+    /// What it is called.
+    #[serde(with = "text")]
+    pub name: ChunkName,
+    /// Its bytes.
+    pub bytes: u64,
+    /// Its rows.
+    pub rows: u32,
+    /// The key of the first of them; nothing in backups of the first release.
+    #[serde(default, with = "key", skip_serializing_if = "Bytes::is_empty")]
+    pub first: Bytes,
+}
+
+/// A manifest as it is kept.
+#[derive(Serialize, Deserialize)]
+struct Sealed {
+    manifest: Box<RawValue>,
+    #[serde(with = "text")]
+    sha256: ChunkName,
+}
+
+/// The file of a manifest.
+///
+/// # Errors
+/// When it can't be written as JSON.
+pub fn seal(manifest: &Manifest) -> Result<Vec<u8>, serde_json::Error> {
+    let manifest = serde_json::value::to_raw_value(manifest)?;
+    let sha256 = ChunkName::of(manifest.get().as_bytes());
+    serde_json::to_vec(&Sealed { manifest, sha256 })
+}
+
+/// Reads [`seal`]; says why not on one line.
+///
+/// # Errors
+/// When it is damaged, or of another version.
+pub fn open(file: &[u8]) -> Result<Manifest, String> {
+    /// What every version has.
+    #[derive(Deserialize)]
+    struct Any {
+        format: u32,
+    }
+    let Sealed { manifest, sha256 } = serde_json::from_slice(file).map_err(|_| "it is damaged".to_owned())?;
+    if ChunkName::of(manifest.get().as_bytes()) != sha256 {
+        return Err("it is damaged".into());
+    }
+    let unreadable = |error: serde_json::Error| format!("it can't be read: {error}");
+    let Any { format } = serde_json::from_str(manifest.get()).map_err(unreadable)?;
+    if !(WITH_DIGESTS..=WITHOUT_DIGESTS).contains(&format) {
+        return Err(format!("it has format {format}, but this release reads {WITH_DIGESTS} and {WITHOUT_DIGESTS}"));
+    }
+    serde_json::from_str(manifest.get()).map_err(unreadable)
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use super::*;
+    use messenger_proto::ids::Millis;
+    use proptest::prelude::*;
+
+    pub(in super::super) fn manifest(backup: u128, shards: Vec<ShardEntry>) -> Manifest {
+        Manifest {
+            format: format_of(&shards),
+            backup_id: BackupId(backup),
+            made_at: Rfc3339(Millis(1_780_162_931_000)),
+            version: "1.2.3".into(),
+            cluster_id: ClusterId([7; 16]),
+            incarnation: None,
+            secret: Hidden("c2VjcmV0".into()),
+            store_format: 5,
+            shards,
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn a_manifest_survives_and_one_that_was_altered_is_refused(
+            numbers in proptest::collection::vec(any::<(u64, u64, u64)>(), 0..4),
+            at: proptest::sample::Index,
+        ) {
+            let entry = |(shard, (applied, rows, digest)): (u32, (u64, u64, u64))| {
+                let digest = Some(digest).filter(|digest| !digest.is_multiple_of(3));
+                ShardEntry { shard, applied, rows, digest, bytes: rows, list: ChunkName::of(b"x") }
+            };
+            let manifest = manifest(9, (0u32..).zip(numbers).map(entry).collect());
+            let mut file = seal(&manifest).unwrap();
+            prop_assert_eq!(open(&file).unwrap(), manifest);
+            let at = at.index(file.len());
+            file[at] ^= 1;
+            prop_assert!(open(&file).is_err());
+        }
+    }
+
+    #[test]
+    fn a_manifest_names_the_incarnation_of_its_cluster_where_it_has_one() {
+        let old = manifest(9, vec![]);
+        assert!(
+            !String::from_utf8(seal(&old).unwrap()).unwrap().contains("incarnation"),
+            "as the first release wrote it"
+        );
+        let new = Manifest { incarnation: Some(IncarnationId([3; 16])), ..old.clone() };
+        assert_eq!((open(&seal(&old).unwrap()), open(&seal(&new).unwrap())), (Ok(old.clone()), Ok(new.clone())));
+        assert_ne!(old.origin(), new.origin());
+    }
+
+    #[test]
+    fn the_secret_is_in_the_file_alone_and_another_format_is_named() {
+        let mut manifest = manifest(9, vec![]);
+        assert!(!format!("{manifest:?}").contains("c2VjcmV0"));
+        assert!(String::from_utf8(seal(&manifest).unwrap()).unwrap().contains("c2VjcmV0"));
+        manifest.format = 3;
+        assert!(open(&seal(&manifest).unwrap()).unwrap_err().contains("format 3"));
+    }
+
+    #[test]
+    fn chunks_listed_by_the_first_release_are_read() {
+        let name = ChunkName::of(b"x");
+        let old = format!(r#"{{"name":"{name}","bytes":9,"rows":2}}"#);
+        let read: ChunkEntry = serde_json::from_str(&old).unwrap();
+        assert_eq!(read, ChunkEntry { name, bytes: 9, rows: 2, first: Bytes::new() });
+        assert_eq!(serde_json::to_string(&read).unwrap(), old);
+        let new = ChunkEntry { first: Bytes::from_static(b"\xffk"), ..read };
+        assert_eq!(serde_json::from_slice::<ChunkEntry>(&serde_json::to_vec(&new).unwrap()).unwrap(), new);
+    }
+}

@@ -1,0 +1,144 @@
+//! Web Push: notifications for browsers and by `UnifiedPush` (RFC 8030).
+//!
+//! Owns: the request, and what its answer means.
+//! Must not know: what a notification says.
+//! Invariants: only the device can read what is sent; the operator's own network is not asked unless the operator says so.
+
+use super::endpoint::{Guard, PrivateHosts, SystemNames};
+use super::transport::{self, AT_ONCE, Answer, Transport};
+use super::vapid::VapidKey;
+use super::{Display, Notification, PushError, web};
+use messenger_base::config::PushConfig;
+use messenger_proto::ids::Millis;
+use messenger_proto::push::PushTarget;
+use messenger_proto::thread_id::ClusterSecret;
+use reqwest::dns::Resolve;
+use reqwest::header::{AUTHORIZATION, CONTENT_ENCODING, CONTENT_TYPE, HeaderValue};
+use reqwest::{Certificate, Method, Request, StatusCode};
+use serde::Deserialize;
+use std::sync::{Arc, OnceLock};
+
+/// What a service says whose subscription is bound to another key: of Google, Mozilla and Apple. It is of no use any more.
+const OTHER_KEY: [&str; 3] = [
+    "do not correspond to the credentials used to create the subscription",
+    "VAPID public key mismatch",
+    "VapidPkHashMismatch",
+];
+
+/// The service of Safari and of web apps on iPhones. They show each push, or lose the permission after a few that show nothing.
+const APPLE: &str = ".push.apple.com";
+
+/// How subscriptions are served.
+pub(super) struct Subscriptions {
+    /// Or why there are no connections: a system without authorities still has a node.
+    transport: Result<Transport, String>,
+    private: PrivateHosts,
+    contact: Option<String>,
+    /// The cluster's, which never changes.
+    key: OnceLock<(ClusterSecret, VapidKey)>,
+}
+
+impl Subscriptions {
+    pub(super) fn new(config: &PushConfig, authorities: &[Certificate]) -> Result<Self, String> {
+        Self::with_names(config, authorities, Arc::new(SystemNames))
+    }
+
+    /// The same, by another way to look up names.
+    pub(super) fn with_names(
+        config: &PushConfig,
+        authorities: &[Certificate],
+        names: Arc<dyn Resolve>,
+    ) -> Result<Self, String> {
+        let private = PrivateHosts::new(&config.private_hosts);
+        let guard = Arc::new(Guard { private: private.clone(), names });
+        // A proxy would look up names by itself.
+        let transport = Transport::new(transport::client(authorities).no_proxy().dns_resolver(guard), AT_ONCE);
+        if let (Err(why), false) = (&transport, authorities.is_empty()) {
+            return Err(format!("push.ca_certificates: {why}"));
+        }
+        Ok(Self { transport, private, contact: config.contact.clone(), key: OnceLock::new() })
+    }
+
+    /// Checks an endpoint that a device names.
+    pub(super) fn check(&self, endpoint: &str) -> Result<(), &'static str> {
+        self.private.check(endpoint).map(drop)
+    }
+
+    fn authorization(&self, secret: &ClusterSecret, origin: &str, now: Millis) -> String {
+        let (of, key) = self.key.get_or_init(|| (secret.clone(), VapidKey::new(secret)));
+        let contact = self.contact.as_deref();
+        if of == secret {
+            return key.authorization(origin, contact, now);
+        }
+        VapidKey::new(secret).authorization(origin, contact, now)
+    }
+
+    pub(super) async fn send(
+        &self,
+        secret: &ClusterSecret,
+        target: &PushTarget,
+        notification: &Notification,
+        now: Millis,
+    ) -> Result<(), PushError> {
+        let refused = |why: &str| PushError::Refused(why.to_owned());
+        let failed =
+            |why: &String| PushError::Failed { why: format!("the HTTP client is unavailable: {why}"), wait: None };
+        let transport = self.transport.as_ref().map_err(failed)?;
+        let url = self.private.check(&target.address).map_err(|why| refused(&format!("the endpoint {why}")))?;
+        if notification.display == Display::Hidden && url.host_str().is_some_and(|host| host.ends_with(APPLE)) {
+            return Ok(());
+        }
+        if notification.sealed.len() > web::NOTIFICATION_MAX {
+            return Err(refused("the notification is longer than 3,000 bytes"));
+        }
+        let keys = target.keys.as_ref().ok_or_else(|| refused("the subscription has no keys"))?;
+        // Nobody can send anything to such a subscription.
+        let body = web::encrypt(keys, notification.sealed.as_bytes());
+        let body = body.map_err(|_| PushError::Gone("the subscription's key is not a P-256 point".into()))?;
+        let authorization = self.authorization(secret, &url.origin().ascii_serialization(), now);
+        let mut authorization =
+            HeaderValue::try_from(authorization).map_err(|_| refused("push.contact is not a URL"))?;
+        authorization.set_sensitive(true);
+        let urgency = match notification.display {
+            Display::Sound => "high",
+            Display::Quiet => "normal",
+            Display::Hidden => "low",
+        };
+        let mut request = Request::new(Method::POST, url);
+        *request.body_mut() = Some(body.into());
+        let headers = request.headers_mut();
+        headers.insert("ttl", notification.seconds_left(now).into());
+        headers.insert("urgency", HeaderValue::from_static(urgency));
+        headers.insert("topic", notification.tag_value()?);
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
+        headers.insert(CONTENT_ENCODING, HeaderValue::from_static("aes128gcm"));
+        headers.insert(AUTHORIZATION, authorization);
+        judge(&transport.send(request, now).await?)
+    }
+}
+
+/// What services say in JSON: Mozilla's in `message`, Apple's in `reason`.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Refusal {
+    reason: String,
+}
+
+fn judge(answer: &Answer) -> Result<(), PushError> {
+    if answer.status.is_success() {
+        return Ok(());
+    }
+    let said = answer.said();
+    if matches!(answer.status, StatusCode::NOT_FOUND | StatusCode::GONE)
+        || OTHER_KEY.iter().any(|words| said.contains(words))
+    {
+        return Err(PushError::Gone(said));
+    }
+    if answer.is_passing() {
+        return Err(answer.failed());
+    }
+    // That is how Apple says so.
+    let is_nameless = answer.json::<Refusal>().reason == "BadJwtToken";
+    let advice = if is_nameless { "; push.contact must be a real email address or web page" } else { "" };
+    Err(PushError::Refused(format!("{said}{advice}")))
+}

@@ -1,0 +1,85 @@
+//! Use cases of live presence: the queries that decide who may see whose status.
+//!
+//! Owns: reading threads, privacy settings and blocks for that purpose.
+//! Must not know: who is online, or how a status reaches a device.
+//! Invariants: a function that queries several shards returns one result for each, in the order of its argument.
+
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::{MessageId, Millis, ShardId, ThreadId, UserId};
+use messenger_proto::query::{ActivityQuery, BlocksAnswer, BlocksQuery, PrivacyQuery, ThreadQuery, UserThreadsQuery};
+use messenger_proto::request::ShardQuery;
+use messenger_proto::slot::Slot;
+use messenger_router::Router;
+use std::collections::BTreeMap;
+use tokio::time::Instant;
+
+/// The results of one kind of query that was sent to several shards.
+pub type Responses<Q> = Vec<Result<<Q as ShardQuery>::Answer, Refusal>>;
+
+/// The recipients of a user's status changes.
+pub struct Audience {
+    /// The threads whose members are notified.
+    pub threads: Vec<ThreadId>,
+    /// Whether the user hides the status from everyone.
+    pub hides: bool,
+    /// The users who are blocked, and so are not notified.
+    pub away: BlocksAnswer,
+}
+
+/// Returns the recipients of a user's status changes.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn audience(router: &Router, user: &UserId, deadline: Instant) -> Result<Audience, Refusal> {
+    let threads = UserThreadsQuery { user: user.clone(), left_since: None, accepted: true };
+    let privacy = PrivacyQuery { users: vec![user.clone()], viewer: None };
+    let (index, privacy, away) = tokio::try_join!(
+        router.ask(threads, deadline),
+        router.ask_at(Slot::of_user(user), privacy, deadline),
+        blocks(router, user, deadline)
+    )?;
+    let threads = index.threads.into_iter().map(|row| row.thread).collect();
+    Ok(Audience { threads, hides: !privacy.hidden.is_empty(), away })
+}
+
+/// Returns the users whom `user` blocks.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn blocks(router: &Router, user: &UserId, deadline: Instant) -> Result<BlocksAnswer, Refusal> {
+    router.ask(BlocksQuery { user: user.clone() }, deadline).await
+}
+
+/// Returns, for each shard, which of its `users` hide their status from `viewer`, or from everyone if there is no viewer.
+pub async fn hidden(
+    router: &Router,
+    viewer: Option<&UserId>,
+    users: &BTreeMap<ShardId, Vec<UserId>>,
+    deadline: Instant,
+) -> Responses<PrivacyQuery> {
+    let query = |users: &Vec<UserId>| PrivacyQuery { users: users.clone(), viewer: viewer.cloned() };
+    router.ask_each(users.iter().map(|(shard, users)| (*shard, query(users))).collect(), deadline).await
+}
+
+/// Returns, for each shard, when its `threads` were last active.
+pub async fn activity(
+    router: &Router,
+    viewer: &UserId,
+    threads: BTreeMap<ShardId, Vec<ThreadId>>,
+    deadline: Instant,
+) -> Responses<ActivityQuery> {
+    let query =
+        |threads| ActivityQuery { viewer: viewer.clone(), threads, as_of: Millis(MessageId::MS_MAX), list: None };
+    router.ask_each(threads.into_iter().map(|(shard, threads)| (shard, query(threads))).collect(), deadline).await
+}
+
+/// Returns each of `threads` with its members.
+pub async fn threads(
+    router: &Router,
+    viewer: &UserId,
+    threads: &[(ShardId, ThreadId)],
+    deadline: Instant,
+) -> Responses<ThreadQuery> {
+    let query = |thread| ThreadQuery { thread, viewer: viewer.clone() };
+    router.ask_each(threads.iter().map(|(shard, thread)| (*shard, query(*thread))).collect(), deadline).await
+}

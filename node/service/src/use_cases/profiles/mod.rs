@@ -1,0 +1,176 @@
+//! Use cases of profiles.
+//!
+//! Owns: reading and changing what users say of themselves; giving those a profile who have none; what a text that a user
+//! wrote comes to as a name.
+//! Must not know: who is shown what; the user's shard does.
+//! Invariants: when somebody was active is told to those alone who may see the user's presence, by the same rules.
+
+mod claims;
+mod search;
+mod text;
+
+pub use claims::{begin, introduce, is_picture, of_claims};
+pub use search::{NamePlace, Search, search};
+pub use text::{name, tidy, words};
+
+use super::{Actor, threads, users};
+use futures_util::future::join_all;
+use messenger_proto::ephemeral::{AskPresence, Presence, PresenceCall, PresenceStatus};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{Millis, ShardId, ThreadId, UserId};
+use messenger_proto::limits::COMPARED_THREADS_MAX;
+use messenger_proto::model::TextChange;
+use messenger_proto::profile::{NameChange, Profile, ProfilesQuery, ShownUser, UpdateProfile};
+use messenger_proto::query::BlocksQuery;
+use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
+use std::collections::{BTreeMap, HashMap};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long the answer waits for when users were active.
+const PRESENCE_TIME: Duration = Duration::from_secs(1);
+
+/// A user as the actor sees it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SeenUser {
+    /// The user.
+    pub user: UserId,
+    /// What it says of itself, as far as the actor may know.
+    pub profile: Profile,
+    /// When it was active last, if that is known and the actor may know it.
+    pub last_active_at: Option<Millis>,
+}
+
+/// What one changes of one's own profile; what is `None` stays as it is.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct ProfileChange {
+    /// In full.
+    pub display_name: Option<TextChange>,
+    /// The given name.
+    pub first_name: Option<TextChange>,
+    /// The family name.
+    pub last_name: Option<TextChange>,
+    /// A URL.
+    pub picture: Option<TextChange>,
+    /// What one is up to.
+    pub status_message: Option<TextChange>,
+}
+
+/// Refuses while nodes that know of no profiles may take part.
+fn check_version(actor: Actor<'_>) -> Result<(), Refusal> {
+    if actor.router.version() >= Version::SEVEN {
+        return Ok(());
+    }
+    let detail = "Profiles are available once every node of the cluster runs this release; retry after the upgrade.";
+    Err(Refusal::new(ErrorCode::Unavailable, detail))
+}
+
+/// One user.
+///
+/// # Errors
+/// [`ErrorCode::NotFound`] for one without a profile; a shard's refusal.
+pub async fn one(actor: Actor<'_>, user: UserId, now: Millis) -> Result<SeenUser, Refusal> {
+    let found = several(actor, std::slice::from_ref(&user), now).await?.pop();
+    found.ok_or_else(|| Refusal::new(ErrorCode::NotFound, "The user does not exist or has never signed in."))
+}
+
+/// The actor itself, who gets a profile if it has none.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn own(actor: Actor<'_>, now: Millis) -> Result<SeenUser, Refusal> {
+    let user = &actor.identity.user;
+    if let Some(seen) = several(actor, std::slice::from_ref(user), now).await?.pop() {
+        return Ok(seen);
+    }
+    begin(actor).await?;
+    one(actor, user.clone(), now).await
+}
+
+/// Those of some users who have a profile, in the order asked; none twice, unless it is asked for twice.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn several(actor: Actor<'_>, users: &[UserId], now: Millis) -> Result<Vec<SeenUser>, Refusal> {
+    check_version(actor)?;
+    let own = &actor.identity.user;
+    let viewer = if users.iter().all(|user| user == own) { Viewer::default() } else { Viewer::of(actor).await? };
+    let mut parts: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
+    for user in users {
+        parts.entry(actor.router.shard_of(Slot::of_user(user))).or_default().push(user.clone());
+    }
+    let query = |users: &Vec<UserId>| {
+        let (users, threads) = (users.clone(), viewer.threads.clone());
+        ProfilesQuery { users, viewer: own.clone(), threads }
+    };
+    let queries = parts.iter().map(|(shard, users)| (*shard, query(users))).collect();
+    let (answers, active) = tokio::join!(actor.router.ask_each(queries, actor.deadline), active(actor, &parts, now));
+    let mut found = HashMap::with_capacity(users.len());
+    for answer in answers {
+        for ShownUser { user, profile, shows_presence } in answer?.users {
+            let is_shown = shows_presence && viewer.away.binary_search(&user).is_err();
+            let last_active_at = active.get(&user).copied().filter(|_| is_shown);
+            found.insert(user.clone(), SeenUser { user, profile, last_active_at });
+        }
+    }
+    Ok(users.iter().filter_map(|user| found.get(user).cloned()).collect())
+}
+
+/// What decides on the actor's side whose presence it is shown.
+#[derive(Default)]
+struct Viewer {
+    /// Its threads, the first of them in order; none if it hides, since it is shown nobody's then.
+    threads: Vec<ThreadId>,
+    /// Whom it keeps away, in order.
+    away: Vec<UserId>,
+}
+
+impl Viewer {
+    async fn of(actor: Actor<'_>) -> Result<Self, Refusal> {
+        let user = &actor.identity.user;
+        let blocks = actor.ask(BlocksQuery { user: user.clone() });
+        let (mut threads, hides, blocks) =
+            tokio::try_join!(threads::of_user(actor, user), users::hides(actor, user, None), blocks)?;
+        threads.truncate(if hides { 0 } else { COMPARED_THREADS_MAX });
+        Ok(Self { threads, away: blocks.users })
+    }
+}
+
+/// When users were active, as far as their shards' leaders say so in time.
+async fn active(actor: Actor<'_>, parts: &BTreeMap<ShardId, Vec<UserId>>, now: Millis) -> HashMap<UserId, Millis> {
+    let until = actor.deadline.min(Instant::now() + PRESENCE_TIME);
+    let ask = |(shard, users): (&ShardId, &Vec<UserId>)| {
+        actor.router.presence(*shard, PresenceCall::Ask(AskPresence { users: users.clone() }), until)
+    };
+    let at = |Presence { user, status, last_seen }| {
+        let at = if status == PresenceStatus::Offline { last_seen } else { Some(now) };
+        at.map(|at| (user, at))
+    };
+    let answers = join_all(parts.iter().map(ask)).await;
+    answers.into_iter().flatten().flat_map(|answer| answer.people).filter_map(at).collect()
+}
+
+/// Changes the actor's profile.
+///
+/// # Errors
+/// [`ErrorCode::InvalidRequest`] for a name that is too long; the shard's refusal.
+pub async fn update(actor: Actor<'_>, change: ProfileChange, now: Millis) -> Result<SeenUser, Refusal> {
+    check_version(actor)?;
+    // Or what its token says of it would never be looked at.
+    own(actor, now).await?;
+    let tidied = |change: TextChange| TextChange { to: change.to.as_deref().and_then(tidy) };
+    let named =
+        |change: Option<TextChange>| change.map(|change| NameChange { to: tidied(change).to.map(name).map(Box::new) });
+    let user = actor.identity.user.clone();
+    let op = UpdateProfile {
+        user: user.clone(),
+        display_name: named(change.display_name),
+        first_name: named(change.first_name),
+        last_name: named(change.last_name),
+        picture: change.picture,
+        status_message: change.status_message.map(tidied),
+    };
+    let profile = actor.do_once(op).await?.profile;
+    Ok(SeenUser { user, profile, last_active_at: Some(now) })
+}

@@ -1,0 +1,115 @@
+//! Search for people.
+//!
+//! Owns: asking every shard for its first matches, and merging them into a page.
+//! Must not know: who is found by whom; the found user's shard does.
+//! Invariants: matches come in the order of their words, each user once; a page ends where the first shard stopped looking, so
+//! that nobody is passed over.
+
+use super::{SeenUser, check_version, several};
+use crate::use_cases::Actor;
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::Millis;
+use messenger_proto::profile::{NameWord, SearchUsers, SearchUsersAnswer};
+use std::cmp::Reverse;
+
+pub use messenger_proto::profile::NamePlace;
+
+/// What is searched for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Search {
+    /// The beginnings of words, folded; at least one.
+    pub words: Vec<NameWord>,
+    /// Where the page before ended.
+    pub after: Option<NamePlace>,
+    /// Users of a page at most.
+    pub limit: u32,
+}
+
+/// A page of those who are found, and where the next one begins unless it is the last.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn search(
+    actor: Actor<'_>,
+    search: Search,
+    now: Millis,
+) -> Result<(Vec<SeenUser>, Option<NamePlace>), Refusal> {
+    check_version(actor)?;
+    let Search { mut words, after, limit } = search;
+    // The longest is shared by the fewest, and the one that is looked up.
+    words.sort_by_key(|word| Reverse(word.as_str().len()));
+    let query = SearchUsers { words, viewer: actor.identity.user.clone(), after, limit };
+    let shards = actor.router.shards().into_iter().map(|shard| (shard, query.clone())).collect();
+    let answers = actor.router.ask_each(shards, actor.deadline).await.into_iter().collect::<Result<Vec<_>, _>>()?;
+    let (found, next) = merge(answers, limit as usize);
+    let users: Vec<_> = found.into_iter().map(|place| place.user).collect();
+    Ok((several(actor, &users, now).await?, next))
+}
+
+/// The first matches of all, and where to go on.
+fn merge(answers: Vec<SearchUsersAnswer>, limit: usize) -> (Vec<NamePlace>, Option<NamePlace>) {
+    let mut next = answers.iter().filter_map(|answer| answer.searched_to.clone()).min();
+    let mut found: Vec<NamePlace> = answers.into_iter().flat_map(|answer| answer.found).collect();
+    found.sort_unstable();
+    if let Some(next) = &next {
+        found.retain(|place| place <= next);
+    }
+    if found.len() > limit {
+        found.truncate(limit);
+        next = found.last().cloned();
+    }
+    (found, next)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use messenger_proto::ids::UserId;
+    use proptest::prelude::*;
+
+    fn place((word, user): &(String, String)) -> NamePlace {
+        NamePlace { word: NameWord::new(word).unwrap(), user: UserId::new(user).unwrap() }
+    }
+
+    /// A shard that looks at a few rows of its own at a time, some of which don't match.
+    fn ask(rows: &[(NamePlace, bool)], after: Option<&NamePlace>, limit: usize, looks: usize) -> SearchUsersAnswer {
+        let (mut found, mut seen) = (Vec::new(), None);
+        let left: Vec<_> = rows.iter().filter(|(place, _)| Some(place) > after).collect();
+        for (place, matches) in left.iter().take(looks) {
+            seen = Some(place.clone());
+            found.extend(matches.then(|| place.clone()));
+            if found.len() == limit {
+                break;
+            }
+        }
+        let whole = left.last().is_none_or(|(last, _)| Some(last) == seen.as_ref());
+        SearchUsersAnswer { found, searched_to: seen.filter(|_| !whole) }
+    }
+
+    proptest! {
+        #[test]
+        fn pages_have_every_match_once_and_in_order(
+            rows in prop::collection::btree_map(("[ab]{1,3}", "[uv]{1,3}"), (0_usize..3, any::<bool>()), 0..60),
+            limit in 1_usize..6,
+            looks in 1_usize..6,
+        ) {
+            let mut shards = vec![Vec::new(); 3];
+            for (row, (shard, matches)) in &rows {
+                shards[*shard].push((place(row), *matches));
+            }
+            let (mut after, mut seen, mut pages) = (None, Vec::new(), 0);
+            loop {
+                let answers = shards.iter().map(|rows| ask(rows, after.as_ref(), limit, looks)).collect();
+                let (found, next) = merge(answers, limit);
+                prop_assert!(found.len() <= limit);
+                seen.extend(found);
+                pages += 1;
+                prop_assert!(pages <= rows.len() + 1, "every page gets on");
+                if next.is_none() { break }
+                after = next;
+            }
+            let expected: Vec<_> = rows.iter().filter(|(_, (_, matches))| *matches).map(|(row, _)| place(row)).collect();
+            prop_assert_eq!(seen, expected);
+        }
+    }
+}

@@ -1,0 +1,220 @@
+//! Scheduled backups.
+//!
+//! Owns: when a backup is due, which node makes it, how many are kept, and what is told of them.
+//! Must not know: how a backup is made.
+//! Invariants: the node that leads the meta group makes each backup, and gives it up when another one leads; whoever leads
+//! goes by the backups that are there, so that one whose node died is made by the next. One that failed is tried again after a
+//! pause that grows, and none is deleted for it.
+
+use futures_util::future::BoxFuture;
+use messenger_base::config::BackupConfig;
+use messenger_base::metric_names::{BACKUP_EVERY, BACKUP_FAILURES, BACKUP_LAST};
+use messenger_base::readiness::Readiness;
+use messenger_proto::ids::{BackupId, Millis};
+use messenger_raft::blocking;
+use messenger_raft::clock::HybridClock;
+use messenger_raft::group::host::Host;
+use messenger_raft::types::META_GROUP;
+use messenger_service::backup::manifest::Origin;
+use messenger_service::backup::{BackupStore, BackupStoreError, begun_at, fresh_id, prune};
+use metrics::{counter, gauge};
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// Between two looks at which backups there are, at most.
+const LOOKS_MAX: Duration = Duration::from_mins(1);
+/// Between two looks at whether this node leads still.
+const LEADS_EVERY: Duration = Duration::from_millis(500);
+/// Before a backup that failed is tried again, the first time; then twice as long, and so on.
+const PAUSE: Duration = Duration::from_mins(1);
+/// At most.
+const PAUSE_MAX: Duration = Duration::from_hours(1);
+const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+
+/// Makes a backup of the cluster in a place, through nodes' listeners for operators at these addresses, unless the last argument
+/// says why not; what there is to say of it.
+pub type MakeBackup = Box<
+    dyn Fn(BackupStore, Vec<String>, BoxFuture<'static, String>) -> BoxFuture<'static, Result<String, String>>
+        + Send
+        + Sync,
+>;
+
+/// When to make the next one.
+#[derive(Debug)]
+struct Rule {
+    every: Duration,
+    /// Looks that failed one after the other.
+    failures: u32,
+}
+
+impl Rule {
+    fn new(every: Duration) -> Self {
+        Self { every, failures: 0 }
+    }
+
+    fn is_due(&self, newest: Option<Millis>, now: Millis) -> bool {
+        let age = newest.map(|newest| Duration::from_millis(now.0.saturating_sub(newest.0)));
+        !self.every.is_zero() && age.is_none_or(|age| age >= self.every)
+    }
+
+    /// How long until the next look, after one that went well or failed.
+    fn pause(&mut self, went_well: bool) -> Duration {
+        let most = if self.every.is_zero() { PAUSE_MAX } else { self.every.min(PAUSE_MAX) };
+        if went_well {
+            self.failures = 0;
+            return (most / 4).min(LOOKS_MAX);
+        }
+        self.failures += 1;
+        PAUSE.saturating_mul(1 << (self.failures - 1).min(10)).min(most)
+    }
+}
+
+/// How many of these backups are kept; `None` for all.
+fn kept(config: &BackupConfig, backups: &[BackupId], now: Millis) -> Option<usize> {
+    if config.keep == 0 {
+        return None;
+    }
+    let since = now.0.saturating_sub(u64::from(config.keep_days).saturating_mul(DAY_MS));
+    let lately = backups.iter().filter(|backup| config.keep_days > 0 && begun_at(**backup).0 >= since).count();
+    Some(lately.max(config.keep as usize))
+}
+
+/// The schedule of a node.
+pub(crate) struct Backups {
+    pub(crate) config: BackupConfig,
+    pub(crate) make: MakeBackup,
+    pub(crate) host: Host,
+    pub(crate) clock: HybridClock,
+    pub(crate) readiness: Readiness,
+}
+
+impl Backups {
+    /// Makes backups for as long as its task runs.
+    pub(crate) async fn follow(self) {
+        let mut rule = Rule::new(Duration::from_secs(self.config.every_seconds.into()));
+        gauge!(BACKUP_EVERY).set(self.config.every_seconds);
+        gauge!(BACKUP_LAST).set(0);
+        counter!(BACKUP_FAILURES).increment(0);
+        loop {
+            while !self.readiness.is_serving() {
+                sleep(LEADS_EVERY).await;
+            }
+            let looked = self.look(&rule).await;
+            let pause = rule.pause(looked.is_ok());
+            match looked {
+                Ok(()) => {}
+                Err(why) if self.leads() => {
+                    counter!(BACKUP_FAILURES).increment(1);
+                    tracing::error!(why, place = self.config.place, again_in = ?pause, "scheduled backup failed");
+                }
+                Err(why) => tracing::warn!(why, again_in = ?pause, "this node cannot access the backups"),
+            }
+            sleep(pause).await;
+        }
+    }
+
+    fn leads(&self) -> bool {
+        self.host.group(META_GROUP).is_some_and(|replica| replica.leads())
+    }
+
+    async fn look(&self, rule: &Rule) -> Result<(), String> {
+        let failed = |error: BackupStoreError| error.to_string().replace('\n', " ");
+        let place = self.config.place.clone();
+        // A directory may be on a disk that does not answer.
+        let made = blocking::run(move || BackupStore::make(&place)).await.map_err(|error| error.to_string())?;
+        let store = made.map_err(failed)?;
+        let cluster = {
+            let record = self.host.record();
+            let record = record.borrow();
+            Origin { cluster: record.cluster, incarnation: record.incarnation }
+        };
+        let newest = async || Ok::<_, String>(store.newest_of(cluster).await.map_err(failed)?.map(|it| it.made_at.0));
+        let known = show_newest(newest().await?);
+        if !self.leads() || !rule.is_due(known, self.clock.agreed()) {
+            return Ok(());
+        }
+        tracing::info!(place = self.config.place, "starting scheduled backup");
+        let made = (self.make)(store.clone(), self.listeners(), Box::pin(superseded(self.host.clone()))).await?;
+        tracing::info!(made, "scheduled backup completed");
+        show_newest(newest().await?);
+        if let Err(error) = self.let_go(&store).await {
+            tracing::warn!(%error, "failed to delete old backups; retrying after the next backup");
+        }
+        Ok(())
+    }
+
+    /// Where nodes listen for operators, this one first.
+    fn listeners(&self) -> Vec<String> {
+        let record = self.host.record().borrow().clone();
+        let (own, others): (Vec<_>, Vec<_>) = record.present().partition(|node| node.id == self.host.node());
+        own.into_iter().chain(others).map(|node| node.admin_addr.clone()).collect()
+    }
+
+    /// Deletes what is not to be kept.
+    async fn let_go(&self, store: &BackupStore) -> Result<(), BackupStoreError> {
+        let now = self.clock.agreed();
+        let Some(keep) = kept(&self.config, &store.backups().await?, now) else { return Ok(()) };
+        match prune(store, keep, fresh_id(now)).await {
+            Ok(pruned) if pruned.backups.is_empty() => Ok(()),
+            Ok(pruned) => {
+                tracing::info!(backups = pruned.backups.len(), bytes = pruned.bytes, "deleted old backups");
+                Ok(())
+            }
+            // The next one does so, too.
+            Err(BackupStoreError::Busy(why)) => {
+                tracing::info!(why, "deletion of old backups postponed");
+                Ok(())
+            }
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// Has the metrics say how old the newest backup is.
+fn show_newest(newest: Option<Millis>) -> Option<Millis> {
+    gauge!(BACKUP_LAST).set(newest.map_or(0, |at| u32::try_from(at.0 / 1_000).unwrap_or(u32::MAX)));
+    newest
+}
+
+/// Resolves once another node is to make backups.
+async fn superseded(host: Host) -> String {
+    while host.group(META_GROUP).is_some_and(|replica| replica.leads()) {
+        sleep(LEADS_EVERY).await;
+    }
+    "another node has taken over scheduled backups".into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backup_is_due_when_the_newest_is_old_enough() {
+        let (rule, now) = (Rule::new(Duration::from_hours(2)), Millis(DAY_MS));
+        let aged = |hours: u64| Some(Millis(now.0 - hours * DAY_MS / 24));
+        assert!(rule.is_due(None, now) && rule.is_due(aged(2), now) && !rule.is_due(aged(1), now));
+        assert!(!rule.is_due(Some(Millis(now.0 + 1)), now), "by a clock that is ahead");
+        assert!(!Rule::new(Duration::ZERO).is_due(None, now), "nodes only watch");
+    }
+
+    #[test]
+    fn pauses_grow_with_failures_and_end_with_a_success() {
+        let minutes = |rule: &mut Rule| (0..8).map(|_| rule.pause(false).as_secs() / 60).collect::<Vec<_>>();
+        let mut rule = Rule::new(Duration::from_hours(24));
+        assert_eq!((minutes(&mut rule), rule.pause(true)), (vec![1, 2, 4, 8, 16, 32, 60, 60], LOOKS_MAX));
+        assert_eq!(rule.pause(false), PAUSE);
+        assert_eq!(minutes(&mut Rule::new(Duration::from_mins(3))), [1, 2, 3, 3, 3, 3, 3, 3], "as often as it is due");
+        assert!(Rule::new(Duration::ZERO).pause(false) >= PAUSE);
+    }
+
+    #[test]
+    fn as_many_are_kept_as_either_bound_wants() {
+        let now = Millis(100 * DAY_MS);
+        let backups: Vec<BackupId> = (90..100).map(|day| fresh_id(Millis(day * DAY_MS))).collect();
+        let kept = |keep, keep_days| {
+            let config = BackupConfig { place: "b".into(), every_seconds: 1, keep, keep_days, operator: None };
+            kept(&config, &backups, now)
+        };
+        assert_eq!([kept(3, 0), kept(3, 7), kept(8, 7), kept(0, 7)], [Some(3), Some(7), Some(8), None]);
+    }
+}

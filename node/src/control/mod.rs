@@ -1,0 +1,15 @@
+//! Background loops that keep the cluster balanced and observable.
+//!
+//! Owns: leader balancing, replica moves, failure detection, scheduled backups, peer addresses, gauges, and the statistics and
+//! session calls that other nodes request.
+//! Must not know: the order in which a node starts and stops.
+
+pub(crate) mod backups;
+pub(crate) mod failure_detector;
+pub(crate) mod gauges;
+pub(crate) mod leaders;
+pub(crate) mod led;
+pub(crate) mod moves;
+pub(crate) mod node_stats;
+pub(crate) mod peers;
+pub(crate) mod sessions;

@@ -1,0 +1,166 @@
+//! Calls of other nodes to this node's realtime side.
+//!
+//! Owns: handing them over, also while the node is still being put together.
+//! Must not know: what becomes of them.
+
+use super::node_stats::StatsSource;
+use arc_swap::ArcSwapOption;
+use futures_util::future::join_all;
+use messenger_admin::Comparison;
+use messenger_base::rpc::handler::Sessions;
+use messenger_base::rpc::transport::NodeTransport;
+use messenger_proto::audit::{AuditPage, AuditQuery, SendersAnswer, SendersQuery};
+use messenger_proto::ephemeral::{EphemeralItems, PresenceAnswer, PresenceCall};
+use messenger_proto::ids::{DeviceId, NodeId, ShardId, Term, UserId};
+use messenger_proto::meta::{ClusterState, NodeState};
+use messenger_proto::node_stats::NodeStats;
+use messenger_proto::rpc::{
+    ForgetDevice, ForgetUser, NodeCall, RegisterConnection, RowsAnswer, RowsQuery, SessionCall, SessionOutcome,
+};
+use messenger_realtime::{NodeCaller, Realtime};
+use messenger_service::access::revocations::Peers;
+use std::pin::Pin;
+use std::sync::Arc;
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout_at};
+
+/// What other nodes can ask of this one.
+#[derive(Default)]
+pub struct NodeSessions {
+    realtime: ArcSwapOption<Realtime>,
+    stats_source: ArcSwapOption<StatsSource>,
+    comparison: ArcSwapOption<Comparison>,
+}
+
+impl NodeSessions {
+    /// Has connections and their shards' leader served from now on.
+    pub fn connect(&self, realtime: Realtime) {
+        self.realtime.store(Some(Arc::new(realtime)));
+    }
+
+    /// Lets go of all: it keeps the rest of the node, which keeps this.
+    pub fn disconnect(&self) {
+        self.realtime.store(None);
+        self.stats_source.store(None);
+        self.comparison.store(None);
+    }
+
+    /// Whether a device has a connection, as far as this node knows; it does where it leads the user's shard.
+    #[must_use]
+    pub fn is_connected(&self, user: &UserId, device: &DeviceId) -> bool {
+        self.realtime.load_full().is_some_and(|realtime| realtime.is_connected(user, device))
+    }
+
+    /// Knows from now on how the node is doing.
+    pub fn count(&self, stats_source: StatsSource) {
+        self.stats_source.store(Some(Arc::new(stats_source)));
+    }
+
+    /// Compares its replicas with others' from now on.
+    pub fn compare(&self, comparison: Arc<Comparison>) {
+        self.comparison.store(Some(comparison));
+    }
+}
+
+impl Sessions for NodeSessions {
+    fn session(&self, shard: ShardId, term: Term, call: SessionCall) -> SessionOutcome {
+        // Before it is connected this node serves nobody, and a gateway elsewhere renews within seconds.
+        let nobody = SessionOutcome { replaced: false };
+        self.realtime.load_full().map_or(nobody, |realtime| realtime.session(shard, term, &call))
+    }
+
+    fn presence(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer {
+        let nothing = || PresenceAnswer { term, leader: NodeId(0), people: Vec::new() };
+        self.realtime.load_full().map_or_else(nothing, |realtime| realtime.presence(shard, term, call))
+    }
+
+    fn close_replaced(&self, session: RegisterConnection) {
+        if let Some(realtime) = self.realtime.load_full() {
+            realtime.close_replaced(&session);
+        }
+    }
+
+    fn hear(&self, items: EphemeralItems) {
+        if let Some(realtime) = self.realtime.load_full() {
+            realtime.hear(items);
+        }
+    }
+
+    fn forget_device(&self, device: ForgetDevice) {
+        if let Some(realtime) = self.realtime.load_full() {
+            realtime.forget_device(&device);
+        }
+    }
+
+    fn forget_user(&self, user: ForgetUser) {
+        if let Some(realtime) = self.realtime.load_full() {
+            realtime.forget_user(&user.user);
+        }
+    }
+
+    fn audit(&self, query: &AuditQuery) -> Option<AuditPage> {
+        let page = self.realtime.load_full()?.audit().page(query);
+        page.inspect_err(|error| tracing::warn!(%error, "the audit log can't be read")).ok()
+    }
+
+    fn stats(&self) -> Option<NodeStats> {
+        self.stats_source.load_full().map(|stats_source| stats_source.stats())
+    }
+
+    fn rows(&self, query: &RowsQuery) -> Option<RowsAnswer> {
+        self.comparison.load_full()?.rows(query)
+    }
+
+    fn differing(&self) -> Vec<ShardId> {
+        self.comparison.load_full().map(|comparison| comparison.differing()).unwrap_or_default()
+    }
+
+    fn senders(&self, query: &SendersQuery) -> SendersAnswer {
+        self.realtime
+            .load_full()
+            .map_or_else(|| SendersAnswer { senders: Vec::new() }, |realtime| realtime.senders(query))
+    }
+}
+
+/// Tells the other nodes of the cluster.
+pub struct Others {
+    /// The way to them.
+    pub transport: NodeTransport,
+    /// Who they are.
+    pub record: watch::Receiver<Arc<ClusterState>>,
+    /// This node.
+    pub this: NodeId,
+}
+
+impl Others {
+    fn tell_all(&self, call: NodeCall) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
+        let nodes: Vec<NodeId> = {
+            let record = self.record.borrow();
+            let others = record.nodes.iter().filter(|node| node.id != self.this && node.state != NodeState::Removed);
+            others.map(|node| node.id).collect()
+        };
+        Box::pin(async move {
+            let tell = |node| self.transport.tell(node, call.clone());
+            join_all(nodes.into_iter().map(tell)).await.iter().all(Result::is_ok)
+        })
+    }
+}
+
+impl Peers for Others {
+    fn forget_device(&self, device: ForgetDevice) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
+        self.tell_all(NodeCall::ForgetDevice(device))
+    }
+
+    fn forget_user(&self, user: ForgetUser) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
+        self.tell_all(NodeCall::ForgetUser(user))
+    }
+}
+
+/// Reaches other nodes' sockets.
+pub struct Caller(pub NodeTransport);
+
+impl NodeCaller for Caller {
+    fn call(&self, node: NodeId, call: NodeCall, deadline: Instant) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
+        Box::pin(async move { matches!(timeout_at(deadline, self.0.tell(node, call)).await, Ok(Ok(_))) })
+    }
+}

@@ -1,0 +1,81 @@
+//! The kinds of jobs that a node runs.
+//!
+//! Owns: the table of them: a feature that has work to be done later, and again until it succeeds, adds its kind here.
+//! Must not know: how a run is found, bounded and repeated (see [`messenger_raft::group::jobs`]).
+//! Invariants: a name that was released keeps its meaning, and so does what its payloads say: rows and backups hold them.
+
+mod assets;
+mod deletions;
+mod exports;
+
+use messenger_admin::jobs::{CHECK, check};
+use messenger_proto::asset::{ASSET, PROCESS_ASSET, RELEASED_ASSETS};
+use messenger_proto::export::EXPORT;
+use messenger_proto::leaving::ERASE_USER;
+use messenger_proto::mail::MAIL;
+use messenger_proto::push::PushPlatform;
+use messenger_proto::wake::{READ_ELSEWHERE, WAKE, WAKE_MEMBER, push_kind};
+use messenger_raft::group::jobs::kinds::{Kinds, Policy};
+use messenger_service::media::Media;
+use messenger_service::notify::account_mail::Mails;
+use messenger_service::notify::mail;
+use messenger_service::notify::wake;
+use messenger_service::notify::wake::Pushes;
+use std::sync::Arc;
+use tokio::runtime::Handle;
+
+/// All kinds; they run on `runtime`.
+pub(crate) fn kinds(runtime: Handle, mails: Mails, pushes: Pushes, media: Option<Media>) -> Kinds {
+    let cross = Arc::clone(&mails.cross);
+    let kinds = PushPlatform::ALL.iter().fold(Kinds::new(runtime), |kinds, platform| {
+        let pushes = pushes.clone();
+        kinds.with(push_kind(*platform), wake::PUSH_POLICY, move |task| pushes.clone().push(task))
+    });
+    kinds
+        .with(WAKE, wake::WAKE_POLICY, {
+            let pushes = pushes.clone();
+            move |task| pushes.clone().wake(task)
+        })
+        .with(WAKE_MEMBER, wake::WAKE_POLICY, {
+            let pushes = pushes.clone();
+            move |task| pushes.clone().wake_member(task)
+        })
+        .with(READ_ELSEWHERE, wake::WAKE_POLICY, move |task| pushes.clone().read_elsewhere(task))
+        .with(CHECK, Policy { attempts: 2, ..Policy::default() }, |task| async move { check(&task) })
+        .with(MAIL, mail::POLICY, move |task| mails.clone().send(task))
+        .with(EXPORT, exports::POLICY, {
+            let cross = Arc::clone(&cross);
+            move |task| exports::run(Arc::clone(&cross), task)
+        })
+        .with(ASSET, assets::POLICY, {
+            let (cross, media) = (Arc::clone(&cross), media.clone());
+            move |task| assets::tend(Arc::clone(&cross), media.clone(), task)
+        })
+        .with(PROCESS_ASSET, assets::PROCESSING_POLICY, {
+            let cross = Arc::clone(&cross);
+            move |task| assets::process(Arc::clone(&cross), media.clone(), task)
+        })
+        .with(RELEASED_ASSETS, assets::POLICY, {
+            let cross = Arc::clone(&cross);
+            move |task| assets::release(Arc::clone(&cross), task)
+        })
+        .with(ERASE_USER, deletions::POLICY, move |task| deletions::run(Arc::clone(&cross), task))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use messenger_raft::clock::HybridClock;
+    use messenger_service::notify::mail::Mailer;
+    use messenger_service::notify::push::{Pusher, Services};
+
+    #[tokio::test]
+    async fn no_two_kinds_share_a_name() {
+        let (cross, record) = (Arc::default(), Arc::default());
+        let mails = Mails { mailer: Mailer::new(None), clock: HybridClock::system(), cross, record };
+        let pusher = Pusher::new(Services::configured(None).unwrap());
+        let waking = Pushes::beside(&mails, pusher, Arc::new(|_, _| false));
+        // It panics otherwise.
+        drop(kinds(Handle::current(), mails, waking, None));
+    }
+}

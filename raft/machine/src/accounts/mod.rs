@@ -1,0 +1,236 @@
+//! Accounts, at their users' shards.
+//!
+//! Owns: making an account and changing it; whether it lists a name.
+//! Must not know: how names are folded, passwords hashed, tokens made.
+//! Invariants: an account is changed only as whoever asks for it saw it; a registration one of whose names was given to
+//! somebody else never becomes an account; an invitation makes one account, whatever becomes of that.
+
+mod names;
+mod sign_ins;
+
+use super::apply::Outcome;
+use super::jobs;
+use super::profiles;
+use super::rows::account::{AccountKey, AccountRow, FormerAccount};
+use super::rows::key::KeyWriter;
+use super::rows::{self};
+use super::rule::{Lookup, Rule};
+use super::step::{Step, Stop, refuse};
+use super::suspension;
+use super::tables::{Direction, TableError, Tables};
+use messenger_proto::accounts::{
+    ACCOUNT_NAMES_MAX, ACCOUNTS_PAGE_MAX, Account, AccountAnswer, AccountChange, AccountQuery, AccountsAnswer,
+    AccountsQuery, ChangeAccount, CreateAccount, ListedAccount, NameId, NameSettled, NewCode, NewEmail, SettleName,
+};
+use messenger_proto::command::{Command, OutboxBarrier, Reply, ReplyBody};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{CommandId, Millis, UserId};
+use messenger_proto::mail::{CodeMail, MailKind};
+use messenger_proto::profile::Profile;
+use messenger_proto::version::Version;
+
+/// Refuses what older nodes don't know.
+fn check_version<T: Tables>(step: &Step<'_, T>) -> Result<(), Stop> {
+    if step.shard.version >= Version::SEVEN {
+        return Ok(());
+    }
+    refuse(ErrorCode::Unavailable, "accounts require version 7, which is not active yet (messenger cluster finalize)")
+}
+
+/// What is said of a command that may safely come twice, and need not be remembered.
+fn said(body: ReplyBody) -> Outcome {
+    Outcome { reply: Reply { replayed: false, body, barrier: None }, reference: None }
+}
+
+/// A user's account.
+pub(crate) fn of(tables: &impl Tables, user: &UserId) -> Result<Option<Account>, TableError> {
+    Ok(rows::get(tables, &AccountKey { user: user.clone() })?.and_then(AccountRow::there))
+}
+
+fn put<T: Tables>(step: &mut Step<'_, T>, user: &UserId, account: Account) {
+    let version = account.version.saturating_add(1);
+    step.put(&AccountKey { user: user.clone() }, &AccountRow::There(Account { version, ..account }));
+}
+
+/// Has a user without an account for ever; gives the names that others may have now.
+pub(crate) fn abandon<T: Tables>(step: &mut Step<'_, T>, user: &UserId) -> Result<Vec<NameId>, TableError> {
+    let Account { mut names, invitation, .. } = of(&step.rows, user)?.unwrap_or_default();
+    names.retain(|name| Some(*name) != invitation);
+    step.put(&AccountKey { user: user.clone() }, &AccountRow::Abandoned(FormerAccount { invitation }));
+    Ok(names)
+}
+
+impl Rule for CreateAccount {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        check_version(step)?;
+        match step.get(&AccountKey { user: self.user.clone() })? {
+            Some(AccountRow::There(known)) if known.names == self.account.names => return Ok(Outcome::done(None)),
+            Some(AccountRow::There(_)) => return refuse(ErrorCode::Conflict, "the user already has an account"),
+            Some(AccountRow::Abandoned(_)) => {
+                return refuse(ErrorCode::Conflict, "one of the names was taken by another user in the meantime");
+            }
+            None => {}
+        }
+        let account = Account { created_at: step.now, version: 0, ..(*self.account).clone() };
+        put(step, &self.user, account);
+        profiles::put(step, &self.user, (*self.profile).clone())?;
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Rule for SettleName {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        check_version(step)?;
+        let key = AccountKey { user: self.user.clone() };
+        let listed = match step.get(&key)? {
+            Some(AccountRow::There(account)) => {
+                let listed = account.names.contains(&self.name);
+                if !listed {
+                    // A change that would list it was based on the version before.
+                    put(step, &self.user, account);
+                }
+                listed
+            }
+            Some(AccountRow::Abandoned(former)) => former.invitation == Some(self.name),
+            None => {
+                step.put(&key, &AccountRow::Abandoned(FormerAccount::default()));
+                false
+            }
+        };
+        Ok(said(ReplyBody::NameSettled(NameSettled { listed })))
+    }
+}
+
+impl Rule for ChangeAccount {
+    fn own_user(&self) -> Option<&UserId> {
+        Some(&self.user)
+    }
+
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        let Some(account) = of(&step.rows, &self.user)? else {
+            return refuse(ErrorCode::NotFound, "the user has no built-in account");
+        };
+        if account.version != self.based_on {
+            return refuse(ErrorCode::Conflict, "the account was modified concurrently; try again");
+        }
+        let barrier = change(step, command.id, self, account)?;
+        Ok(Outcome::done(barrier))
+    }
+}
+
+/// Has a code mailed, in the same write that makes it good.
+fn mail<T: Tables>(
+    step: &mut Step<'_, T>,
+    command: CommandId,
+    user: &UserId,
+    kind: MailKind,
+    code: &NewCode,
+) -> Result<(), Stop> {
+    if !code.mailed {
+        return Ok(());
+    }
+    let mail = CodeMail { kind, expires: code.challenge.expires };
+    jobs::add(step, mail.job(user.clone(), step.now), command)
+}
+
+fn change<T: Tables>(
+    step: &mut Step<'_, T>,
+    command: CommandId,
+    ChangeAccount { user, change, .. }: &ChangeAccount,
+    mut account: Account,
+) -> Result<Option<OutboxBarrier>, Stop> {
+    let mut barrier = None;
+    match change {
+        AccountChange::Password(new) => {
+            (account.password, account.reset) = (Some(new.hash.clone()), None);
+            barrier = sign_ins::end(step, user, |device| new.keep.as_ref() != Some(device))?;
+        }
+        AccountChange::Username(new) => {
+            rename(&mut account, new.name, new.old)?;
+            let profile = profiles::of(&step.rows, user)?.unwrap_or_default();
+            profiles::put(step, user, Profile { username: Some(new.username.clone()), ..profile })?;
+        }
+        AccountChange::Email(new) => {
+            let never_verified = account.next_email.take().map(|next| next.name);
+            account.verification = None;
+            if !account.email_verified {
+                rename(&mut account, new.name, new.old)?;
+                account.email = Some(new.email.clone());
+            } else if new.old == Some(new.name) {
+                account.names.retain(|name| Some(*name) != never_verified);
+            } else {
+                rename(&mut account, new.name, never_verified)?;
+                account.next_email = Some(new.clone());
+            }
+        }
+        AccountChange::Role(new) => account.role = Some(new.role),
+        AccountChange::Reset(code) => {
+            mail(step, command, user, MailKind::ResetPassword, code)?;
+            account.reset = Some(code.challenge.clone());
+        }
+        AccountChange::Verification(code) => {
+            mail(step, command, user, MailKind::VerifyEmail, code)?;
+            account.verification = Some(code.challenge.clone());
+        }
+        AccountChange::EmailVerified(_) => {
+            (account.email_verified, account.verification) = (true, None);
+            if let Some(NewEmail { email, old, .. }) = account.next_email.take() {
+                account.email = Some(email);
+                account.names.retain(|name| Some(*name) != old);
+            }
+        }
+        AccountChange::Link(identity) => {
+            rename(&mut account, identity.name, None)?;
+            account.identities.retain(|known| known.issuer != identity.issuer);
+            account.identities.push(identity.clone());
+        }
+        AccountChange::Unlink(unlink) => {
+            account.names.retain(|name| *name != unlink.name);
+            account.identities.retain(|known| known.name != unlink.name);
+        }
+    }
+    put(step, user, account);
+    Ok(barrier)
+}
+
+/// Lists a name in place of another one, if there was one.
+fn rename(account: &mut Account, new: NameId, old: Option<NameId>) -> Result<(), Stop> {
+    account.names.retain(|name| Some(*name) != old && *name != new);
+    if account.names.len() >= ACCOUNT_NAMES_MAX {
+        return refuse(ErrorCode::Conflict, "the account has too many names");
+    }
+    account.names.push(new);
+    Ok(())
+}
+
+impl Lookup for AccountQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<AccountAnswer, Stop> {
+        let suspended = suspension::of(tables, &self.user)?.since.is_some();
+        Ok(AccountAnswer {
+            account: of(tables, &self.user)?.map(Box::new),
+            suspended,
+            profile: profiles::of(tables, &self.user)?.map(Box::new),
+        })
+    }
+}
+
+impl Lookup for AccountsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<AccountsAnswer, Stop> {
+        let all = KeyWriter::of::<AccountKey>().range();
+        let range = match &self.after {
+            Some(user) => all.after(&AccountKey { user: user.clone() }),
+            None => all,
+        };
+        let limit = self.limit.min(ACCOUNTS_PAGE_MAX) as usize;
+        let mut accounts = Vec::new();
+        let found = rows::collect::<AccountKey>(tables, &range, Direction::Forward, limit)?;
+        let next = found.last().filter(|_| found.len() == limit).map(|(key, _)| key.user.clone());
+        for (AccountKey { user }, row) in found {
+            let Some(account) = row.there() else { continue };
+            let profile = profiles::of(tables, &user)?.unwrap_or_default();
+            let suspended = suspension::of(tables, &user)?.since.is_some();
+            accounts.push(ListedAccount { user, account, profile, suspended });
+        }
+        Ok(AccountsAnswer { accounts, next })
+    }
+}

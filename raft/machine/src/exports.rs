@@ -1,0 +1,80 @@
+//! Exports of users' data, at the users' shards.
+//!
+//! Owns: which export a user has, and how far it is counted.
+//! Must not know: what is in it; whoever writes it reads that as the user does.
+//! Invariants: a user has one at a time, and gets no other within [`EXPORT_PAUSE_MS`].
+
+use super::apply::Outcome;
+use super::jobs;
+use super::rows::export::ExportKey;
+use super::rows::{self};
+use super::rule::{Lookup, Rule};
+use super::step::{Step, Stop, refuse};
+use super::tables::Tables;
+use messenger_proto::command::{Command, Reply, ReplyBody};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::export::{
+    BeginExport, CountExport, EXPORT, EXPORT_PAUSE_MS, Export, ExportAnswer, ExportQuery, ExportSize, TaskId,
+};
+use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::job::NewJob;
+use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
+use messenger_proto::wire::Wire;
+
+/// Whether an export can still be had.
+fn is_there(export: &Export, now: Millis) -> bool {
+    now < export.expires_at()
+}
+
+impl Rule for BeginExport {
+    fn own_user(&self) -> Option<&UserId> {
+        Some(&self.user)
+    }
+
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        if step.shard.version < Version::SEVEN {
+            return refuse(ErrorCode::Unavailable, "exports require version 7, which is not active yet");
+        }
+        let key = ExportKey { user: self.user.clone() };
+        let is_new = |export: &Export| step.now.0 < export.id.begun_at().0.saturating_add(EXPORT_PAUSE_MS);
+        let known = step.get(&key)?;
+        let known = known.filter(|export| is_there(export, step.now) && (is_new(export) || !export.is_ready()));
+        let export = match known {
+            Some(export) => export,
+            None => begin(step, &key, command)?,
+        };
+        // A repeat finds it.
+        Ok(Outcome {
+            reply: Reply { replayed: false, body: ReplyBody::Export(export), barrier: None },
+            reference: None,
+        })
+    }
+}
+
+fn begin<T: Tables>(step: &mut Step<'_, T>, key: &ExportKey, command: &Command) -> Result<Export, Stop> {
+    let id = TaskId(step.next_message_id(Slot::of_user(&key.user), command.id)?.0);
+    let export = Export { id, size: ExportSize::default() };
+    step.put(key, &export);
+    let (subject, payload) = (key.user.clone().into(), export.to_wire().into());
+    jobs::add(step, NewJob { kind: EXPORT, subject, due: step.now, payload }, command.id)?;
+    Ok(export)
+}
+
+impl Rule for CountExport {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        let key = ExportKey { user: self.user.clone() };
+        // Another one may have taken its place.
+        if let Some(export) = step.get(&key)?.filter(|export| export.id == self.id && !export.is_ready()) {
+            step.put(&key, &Export { size: self.size.clone(), ..export });
+        }
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Lookup for ExportQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<ExportAnswer, Stop> {
+        let export = rows::get(tables, &ExportKey { user: self.user.clone() })?;
+        Ok(ExportAnswer { export: export.filter(|export| is_there(export, now)) })
+    }
+}

@@ -1,0 +1,75 @@
+//! The state machine of a shard: pure rules over rows.
+//!
+//! Owns: what each command does and what each query answers.
+//! Must not know: tokio, RocksDB, clocks, randomness, consensus; a test keeps it so.
+//! Invariants: the same log gives the same rows, replies and events on every replica, however its commands are grouped
+//! in batches; a refused command leaves nothing behind; corrupt rows are a [`tables::TableError`], never a panic.
+//!
+//! [`apply`] is the only entry for changes and [`answer`] the one for questions; the meta group has its own in [`meta`].
+//! Commands run in a [`step::Step`]: an overlay of its own, the time, and the events so far.
+
+#![forbid(unsafe_code)]
+
+mod access;
+mod accounts;
+mod api_keys;
+mod apply;
+mod apps;
+mod arrival;
+pub mod assets;
+mod backfill;
+mod begun;
+mod blocks;
+mod changes;
+mod contacts;
+mod dedupe;
+mod deletion;
+mod disappear;
+mod envelopes;
+mod exports;
+mod inbox;
+mod index;
+mod jobs;
+mod keys;
+mod member_snapshot;
+mod membership;
+mod messages;
+pub mod meta;
+mod named_assets;
+mod outbox;
+mod pins;
+mod privacy;
+mod private_data;
+mod processed_assets;
+mod profile_pictures;
+mod profiles;
+mod push;
+mod query;
+mod reactions;
+mod receipts;
+mod reports;
+mod resend;
+mod restore;
+pub mod rows;
+mod rule;
+mod search;
+mod senders;
+mod step;
+mod suspension;
+pub mod tables;
+#[cfg(test)]
+mod tests;
+mod threads;
+mod wake;
+
+pub use apply::{Applied, apply};
+pub use backfill::{Backfill, backfill};
+pub use changes::says_again;
+pub use disappear::due_messages;
+pub use jobs::{adds_timed_rows, first_jobs, job_at, job_counts};
+pub use member_snapshot::{member_snapshot_of, member_snapshots_due, threads_told};
+pub use outbox::{outbox_pending, outbox_scan};
+pub use query::list::threads_of;
+pub use query::{answer, answerable};
+pub use rows::of_message::{OfMessage, of_messages};
+pub use rows::of_user::places as places_of_user;

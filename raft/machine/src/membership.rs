@@ -1,0 +1,230 @@
+//! Membership of threads: adding, removing, leaving, and the next admin.
+//!
+//! Owns: adding, removing, leaving, and who becomes admin when none is left.
+//! Must not know: the users' indexes, which the outbox tells.
+//! Invariants: every change of one member is one event and one outbox row; a group with members has an admin; a member
+//! row is never deleted, since visibility and recipients of old messages rest on it.
+
+use super::apply::Outcome;
+use super::outbox::Word;
+use super::query::view::View;
+use super::rows::dedupe::Reference;
+use super::rows::event::{EventKey, EventRow};
+use super::rows::head::{HeadKey, HeadRow};
+use super::rows::key::KeyWriter;
+use super::rows::member::{MemberKey, MemberRow, Span, SpanEnd};
+use super::rows::thread::ThreadKey;
+use super::rows::{self};
+use super::rule::{Replay, Rule, reused};
+use super::step::{Step, Stop, refuse};
+use super::tables::{Direction, TableError, Tables};
+use super::{access, blocks, inbox, member_snapshot, outbox, threads};
+use messenger_proto::command::{AddParticipants, Command, RemoveParticipant};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::event::{ParticipantAdded, ParticipantRemoved, ThreadEventBody};
+use messenger_proto::ids::{Rev, Seq, ThreadId, UserId};
+use messenger_proto::limits::{THREAD_MEMBERS_MAX, THREAD_NAMES_MAX, THREAD_STAYS_MAX};
+use messenger_proto::model::{Participant, Role, ThreadKind};
+use std::collections::BTreeSet;
+
+/// Up to so many stays are looked up one by one: to scan all that the thread has in its outbox costs more than that.
+const LOOKED_UP: usize = 4;
+
+/// A thread's member rows, past members included, in order of name.
+pub(crate) fn members(tables: &impl Tables, thread: ThreadId) -> Result<Vec<(UserId, MemberRow)>, TableError> {
+    let range = KeyWriter::of::<MemberKey>().thread(thread).range();
+    let rows = rows::collect::<MemberKey>(tables, &range, Direction::Forward, usize::MAX)?;
+    Ok(rows.into_iter().map(|(key, row)| (key.user, row)).collect())
+}
+
+/// The member row of someone who is in the thread and writes to it, or a refusal.
+pub(crate) fn present<T: Tables>(step: &Step<'_, T>, thread: ThreadId, user: &UserId) -> Result<MemberRow, Stop> {
+    match step.get(&MemberKey { thread, user: user.clone() })? {
+        Some(row) if row.present() => {
+            access::check_member(step, (thread, user), &row)?;
+            Ok(row)
+        }
+        _ => refuse(ErrorCode::NotAMember, "only participants of the thread may do this"),
+    }
+}
+
+/// Whether the user's shard is yet to answer that the user joined the thread, in whichever of its stays.
+pub(crate) fn is_arriving(tables: &impl Tables, thread: ThreadId, user: &UserId) -> Result<bool, TableError> {
+    let row = rows::get(tables, &MemberKey { thread, user: user.clone() })?;
+    let stays = row.map_or_else(Vec::new, |row| row.spans);
+    if stays.len() > LOOKED_UP {
+        return Ok(outbox::arriving(tables, thread)?.contains(user));
+    }
+    for span in stays.iter().rev() {
+        if outbox::is_posted(tables, thread, span.joined_seq, user)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The counters of a group and its actor's row, or a refusal.
+pub(crate) fn group<T: Tables>(
+    step: &Step<'_, T>,
+    thread: ThreadId,
+    actor: &UserId,
+) -> Result<(HeadRow, MemberRow), Stop> {
+    let head = step.head(thread)?;
+    let actor = present(step, thread, actor)?;
+    if rows::expect(&step.rows, &ThreadKey { thread })?.kind != ThreadKind::Group {
+        return refuse(ErrorCode::NotAGroup, "a 1_TO_1 thread cannot be changed");
+    }
+    Ok((head, actor))
+}
+
+impl Rule for AddParticipants {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        add(step, self)
+    }
+
+    fn replay<T: Tables>(&self, step: &Step<'_, T>, _: &Command, done: Reference) -> Result<Replay, Stop> {
+        match done {
+            Reference::Thread(thread) => threads::replay(step, &thread, &self.actor, &self.users),
+            _ => reused(),
+        }
+    }
+}
+
+/// Adds members.
+fn add<T: Tables>(step: &mut Step<'_, T>, op: &AddParticipants) -> Result<Outcome, Stop> {
+    let (_, actor) = group(step, op.thread, &op.actor)?;
+    if actor.role != Role::Admin {
+        return refuse(ErrorCode::Forbidden, "only group admins may add participants");
+    }
+    blocks::hidden::show(step, op.thread, &op.actor, Some(&op.users))?;
+    let mut head = step.head(op.thread)?;
+    let mut new = Vec::new();
+    for user in op.users.iter().collect::<BTreeSet<&UserId>>() {
+        let row = step.get(&MemberKey { thread: op.thread, user: user.clone() })?;
+        if !row.as_ref().is_some_and(MemberRow::present) {
+            new.push((user, row.map_or_else(Vec::new, |row| row.spans)));
+        }
+    }
+    let members = usize::try_from(head.members).unwrap_or(usize::MAX).saturating_add(new.len());
+    if members > THREAD_MEMBERS_MAX {
+        return refuse(ErrorCode::ThreadFull, "a thread can have at most 250 participants");
+    }
+    let strangers = new.iter().filter(|(_, spans)| spans.is_empty()).count();
+    if strangers > 0 && self::members(&step.rows, op.thread)?.len() + strangers > THREAD_NAMES_MAX {
+        let detail = "a thread can have at most 2,500 current and former participants; create a new thread";
+        return refuse(ErrorCode::ThreadFull, detail);
+    }
+    if new.iter().any(|(_, spans)| spans.len() >= THREAD_STAYS_MAX) {
+        return refuse(
+            ErrorCode::ThreadFull,
+            "a user can join the same thread at most 1,000 times; create a new thread",
+        );
+    }
+    head.members = u32::try_from(members).unwrap_or(u32::MAX);
+    let (changed, mut joined) = (!new.is_empty(), Vec::new());
+    for (user, mut spans) in new {
+        let (seq, rev) = head.next_event()?;
+        spans.push(Span { joined_seq: seq, joined_rev: rev, joined_at: step.now, end: None });
+        let settings = inbox::of_newcomer(step, &op.requests, user);
+        let requested = settings.is_some();
+        let row = MemberRow { role: Role::Member, spans, look_up_to: access::of_newcomer(step), settings };
+        step.put(&MemberKey { thread: op.thread, user: user.clone() }, &row);
+        let participant = Participant { user: user.clone(), role: Role::Member, joined_at: step.now, requested };
+        let added = ParticipantAdded { by: op.actor.clone(), participant, thread: None };
+        let body = ThreadEventBody::ParticipantAdded(added);
+        record(step, op.thread, (seq, rev), user, Word::Joined { requested }, body);
+        joined.push((user.clone(), seq));
+    }
+    if changed {
+        blocks::thread::joined(step, op.thread, &mut head, &joined)?;
+        save(step, op.thread, &head)?;
+    }
+    let thread = View::open(&step.rows, op.thread, &op.actor)?.thread()?;
+    // Someone else may have added them a moment ago: their rows are waited for all the same.
+    Ok(threads::answer(thread, false, head.seq, &op.users))
+}
+
+impl Rule for RemoveParticipant {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        remove(step, self)
+    }
+}
+
+/// Removes a member, or lets it leave. Whoever had no answer asks again: of one that is gone by then the answer is the same.
+pub(crate) fn remove<T: Tables>(step: &mut Step<'_, T>, op: &RemoveParticipant) -> Result<Outcome, Stop> {
+    let key = MemberKey { thread: op.thread, user: op.user.clone() };
+    let row = step.get(&key)?;
+    let removal = row.as_ref().and_then(MemberRow::removal);
+    let done = |seq| Ok(Outcome::done(Some(outbox::barrier(op.thread, seq, std::slice::from_ref(&op.user)))));
+    if op.actor == op.user
+        && let Some(seq) = removal
+    {
+        return done(seq);
+    }
+    let (mut head, actor) = group(step, op.thread, &op.actor)?;
+    if op.actor != op.user && actor.role != Role::Admin {
+        return refuse(ErrorCode::Forbidden, "only group admins may remove other participants");
+    }
+    if let Some(seq) = removal {
+        return done(seq);
+    }
+    let Some(mut row) = row else {
+        return refuse(ErrorCode::NotFound, "the user is not a participant of the thread");
+    };
+    let (seq, rev) = head.next_event()?;
+    if let Some(span) = row.spans.last_mut() {
+        span.end = Some(SpanEnd { left_seq: seq.next(), rev });
+    }
+    row.role = Role::Member;
+    step.put(&key, &row);
+    member_snapshot::leave(step, op.thread, &op.user)?;
+    blocks::thread::left(step, op.thread, &mut head, &op.user, seq.next())?;
+    let promoted = promote(step, op.thread)?;
+    head.members = head.members.saturating_sub(1);
+    let body = ParticipantRemoved { by: op.actor.clone(), user: op.user.clone(), promoted };
+    record(step, op.thread, (seq, rev), &op.user, Word::Left, ThreadEventBody::ParticipantRemoved(body));
+    save(step, op.thread, &head)?;
+    if head.members == 0 {
+        threads::desert(step, op.thread)?;
+    }
+    done(seq)
+}
+
+/// Makes the longest-standing member admin when there is none.
+fn promote<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId) -> Result<Option<UserId>, Stop> {
+    let mut left: Vec<(UserId, MemberRow)> = members(&step.rows, thread)?;
+    left.retain(|(_, row)| row.present());
+    if left.iter().any(|(_, row)| row.role == Role::Admin) {
+        return Ok(None);
+    }
+    // Rows are in order of name, and the first of the earliest is taken.
+    let joined = |row: &MemberRow| row.current().map_or(Seq(u64::MAX), |span| span.joined_seq);
+    let Some((user, mut row)) = left.into_iter().min_by_key(|(_, row)| joined(row)) else {
+        return Ok(None);
+    };
+    row.role = Role::Admin;
+    step.put(&MemberKey { thread, user: user.clone() }, &row);
+    Ok(Some(user))
+}
+
+fn record<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    (seq, rev): (Seq, Rev),
+    user: &UserId,
+    word: Word,
+    body: ThreadEventBody,
+) {
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
+    outbox::post(step, thread, seq, user, word);
+    step.emit(thread, rev, Some(seq), step.now, body);
+}
+
+fn save<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, head: &HeadRow) -> Result<(), Stop> {
+    step.put(&HeadKey { thread }, head);
+    let key = ThreadKey { thread };
+    let mut row = rows::expect(&step.rows, &key)?;
+    row.updated_at = step.now;
+    step.put(&key, &row);
+    Ok(())
+}

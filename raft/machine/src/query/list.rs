@@ -1,0 +1,225 @@
+//! Queries for the thread list.
+//!
+//! Owns: the user's index, when threads were last active, and the rows of a page.
+//! Must not know: how the parts from many shards are put together.
+//! Invariants: activity as of an instant is the same however often and whenever it is asked for later.
+
+use super::super::rows::departure::DepartureKey;
+use super::super::rows::former_thread::FormerThreadKey;
+use super::super::rows::head::LastMessage;
+use super::super::rows::key::KeyWriter;
+use super::super::rows::message::{self, MessageKey};
+use super::super::rows::user::UserKey;
+use super::super::rows::user_thread::{UserThreadKey, UserThreadRow};
+use super::super::rows::watermark::WatermarkKey;
+use super::super::rows::{self};
+use super::super::step::Stop;
+use super::super::tables::{Direction, TableError, Tables};
+use super::view::View;
+use super::{locate, receipts};
+use crate::arrival;
+use crate::contacts;
+use crate::deletion;
+use crate::disappear;
+use crate::rule::Lookup;
+use messenger_proto::ids::{DeviceId, Millis, Seq, ThreadId, UserId};
+use messenger_proto::inbox::Contacts;
+use messenger_proto::limits::{DEPARTURES_MAX, UNREAD_MAX, USER_THREADS_MAX, USER_THREADS_MAX_FOR_PAIRS};
+use messenger_proto::model::{Message, ThreadSummary};
+use messenger_proto::query::{
+    ActivityAnswer, ActivityQuery, SummariesAnswer, SummariesQuery, ThreadActivity, ThreadCapacityAnswer,
+    ThreadCapacityQuery, UserThread, UserThreadsAnswer, UserThreadsQuery,
+};
+use std::ops::ControlFlow;
+
+/// Messages that counting the unread looks at: those of the viewer itself don't count, so this is more than
+/// [`UNREAD_MAX`]; a viewer that wrote thousands without reading gets what was found by then.
+const UNREAD_SCAN: u32 = 10_000;
+
+/// Threads that a user's list shows: more than the bound by as much as invitations at the same time might go over it.
+const LIST_MAX: usize = 2 * USER_THREADS_MAX;
+
+impl Lookup for UserThreadsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<UserThreadsAnswer, Stop> {
+        user_threads(tables, self)
+    }
+}
+
+/// Every thread the user is in, and those it left of late.
+pub(crate) fn user_threads(tables: &impl Tables, query: &UserThreadsQuery) -> Result<UserThreadsAnswer, Stop> {
+    let mut rows = index(tables, &query.user)?;
+    rows.retain(|(_, row)| !(query.accepted && row.requested));
+    let threads = rows.into_iter().map(|(key, row)| UserThread { thread: key.thread, source_seq: row.source_seq });
+    let threads = threads.collect();
+    let left = query.left_since.map_or_else(|| Ok(Vec::new()), |since| departures(tables, &query.user, since))?;
+    Ok(UserThreadsAnswer { threads, left })
+}
+
+/// The user's index, in order of thread.
+pub(crate) fn index(tables: &impl Tables, user: &UserId) -> Result<Vec<(UserThreadKey, UserThreadRow)>, TableError> {
+    let range = KeyWriter::of::<UserThreadKey>().slotted_user(user).range();
+    rows::collect::<UserThreadKey>(tables, &range, Direction::Forward, LIST_MAX)
+}
+
+/// The threads that a user's index names.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn threads_of(tables: &impl Tables, user: &UserId) -> Result<Vec<ThreadId>, TableError> {
+    Ok(index(tables, user)?.into_iter().map(|(key, _)| key.thread).collect())
+}
+
+fn departures(tables: &impl Tables, user: &UserId, since: Millis) -> Result<Vec<UserThread>, TableError> {
+    let range = DepartureKey::since(user, since);
+    let rows = rows::collect::<DepartureKey>(tables, &range, Direction::Backward, DEPARTURES_MAX)?;
+    Ok(rows.into_iter().map(|(key, row)| UserThread { thread: key.thread, source_seq: row.source_seq }).collect())
+}
+
+impl Lookup for ThreadCapacityQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<ThreadCapacityAnswer, Stop> {
+        thread_capacity(tables, self)
+    }
+}
+
+/// Which of the users have no room for a thread, or let not everybody bring them into one.
+pub(crate) fn thread_capacity(tables: &impl Tables, query: &ThreadCapacityQuery) -> Result<ThreadCapacityAnswer, Stop> {
+    let mut answer =
+        ThreadCapacityAnswer { full: Vec::new(), closed: Vec::new(), wary: Vec::new(), deleted: Vec::new() };
+    let most = if query.pair { USER_THREADS_MAX_FOR_PAIRS } else { USER_THREADS_MAX };
+    for user in &query.users {
+        if deletion::is_deleted(tables, user)? {
+            answer.deleted.push(user.clone());
+            continue;
+        }
+        let counted = rows::get(tables, &UserKey { user: user.clone() })?.unwrap_or_default();
+        let (is_full, contacts) = ((counted.threads as usize) >= most, contacts::of(tables, user)?);
+        if !is_full && contacts == Contacts::Everyone {
+            continue;
+        }
+        let (there, former) = (
+            UserThreadKey { user: user.clone(), thread: query.thread },
+            FormerThreadKey { user: user.clone(), thread: query.thread },
+        );
+        let is_known = rows::get(tables, &there)?.is_some() || (query.creates && rows::get(tables, &former)?.is_some());
+        if is_known {
+            continue;
+        }
+        if is_full {
+            answer.full.push(user.clone());
+        }
+        match contacts {
+            Contacts::Everyone => {}
+            Contacts::Known => answer.wary.push(user.clone()),
+            Contacts::Nobody => answer.closed.push(user.clone()),
+        }
+    }
+    Ok(answer)
+}
+
+impl Lookup for ActivityQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<ActivityAnswer, Stop> {
+        activity(tables, self)
+    }
+
+    /// The list of a user's threads does without.
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        let threads = arrival::shown(tables, self.threads, &self.viewer, |thread| *thread)?;
+        Ok(Some(Self { threads, ..self }))
+    }
+}
+
+/// When threads were last active: the last message in sight, or else the viewer's joining, which is the creation for
+/// those who were there from the start.
+pub(crate) fn activity(tables: &impl Tables, query: &ActivityQuery) -> Result<ActivityAnswer, Stop> {
+    let mut threads = Vec::new();
+    for thread in &query.threads {
+        let Some(view) = View::find(tables, *thread, &query.viewer)? else { continue };
+        if query.list.is_some() && query.list != view.list()? {
+            continue;
+        }
+        let last = last_as_of(&view, query.as_of)?;
+        let joined = view.member.current().map_or(Millis(0), |span| span.joined_at);
+        let at = last.map_or(joined, |last| last.id.created_at().max(joined));
+        threads.push(ThreadActivity { thread: *thread, at });
+    }
+    Ok(ActivityAnswer { threads })
+}
+
+fn last_as_of<T: Tables>(view: &View<'_, T>, as_of: Millis) -> Result<Option<LastMessage>, TableError> {
+    let last = view.last_message()?;
+    if last.as_ref().is_none_or(|last| last.id.created_at() <= as_of) {
+        return Ok(last);
+    }
+    let later = Millis(as_of.0.saturating_add(1));
+    let place = locate::last_before(view.tables, view.id, &view.head, later)?;
+    view.last_message_up_to(place.seq)
+}
+
+impl Lookup for SummariesQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<SummariesAnswer, Stop> {
+        summaries(tables, self)
+    }
+
+    fn conceal(&self, page: &mut SummariesAnswer, now: Millis) {
+        let last = page.summaries.iter_mut().filter_map(|summary| summary.last_message.as_mut());
+        last.for_each(|message| disappear::conceal(message, now));
+    }
+
+    /// The list of a user's threads does without.
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        let threads = arrival::shown(tables, self.threads, &self.viewer, |thread| *thread)?;
+        Ok(Some(Self { threads, ..self }))
+    }
+}
+
+/// The rows of a page.
+pub(crate) fn summaries(tables: &impl Tables, query: &SummariesQuery) -> Result<SummariesAnswer, Stop> {
+    let mut summaries = Vec::new();
+    for thread in &query.threads {
+        let Some(view) = View::find(tables, *thread, &query.viewer)? else { continue };
+        let marks = rows::get(tables, &WatermarkKey { thread: *thread, user: query.viewer.clone() })?;
+        let told = marks.and_then(|marks| marks.read).map(|mark| LastMessage { id: mark.id, seq: mark.seq });
+        // Of a request the others are not told.
+        let kept = view.member.settings.as_ref().and_then(|settings| settings.read.clone());
+        let read = kept.or(told);
+        summaries.push(ThreadSummary {
+            thread: view.thread()?,
+            last_message: last_message(&view, &query.viewer, &query.device)?,
+            unread: unread(&view, &query.viewer, read.as_ref().map_or(Seq(0), |read| read.seq))?,
+            last_read: read.map(|read| read.id),
+        });
+    }
+    Ok(SummariesAnswer { summaries })
+}
+
+fn last_message<T: Tables>(
+    view: &View<'_, T>,
+    viewer: &UserId,
+    device: &DeviceId,
+) -> Result<Option<Message>, TableError> {
+    let Some(last) = view.last_message()? else { return Ok(None) };
+    let key = MessageKey { thread: view.id, seq: last.seq };
+    let mut message = view.message(Some(device), key, rows::expect(view.tables, &key)?)?;
+    receipts::count_own(view.tables, viewer, std::slice::from_mut(&mut message))?;
+    Ok(Some(message))
+}
+
+/// Others' visible, undeleted messages after the read mark, but for those that only devices read.
+fn unread<T: Tables>(view: &View<'_, T>, viewer: &UserId, read: Seq) -> Result<u32, TableError> {
+    let (mut unread, mut looked_at) = (0, 0);
+    for range in view.member.visible(read, view.head.seq) {
+        let range = message::messages(view.id, range);
+        rows::scan::<MessageKey>(view.tables, &range, Direction::Forward, |key, row| {
+            let meta = message::meta_of(row)?;
+            let counts = meta.sender != *viewer && !meta.deleted && !meta.control;
+            unread += u32::from(counts && !view.visibility.hides(view.tables, &meta.sender, key.seq)?);
+            looked_at += 1;
+            let on = unread < UNREAD_MAX && looked_at < UNREAD_SCAN;
+            Ok(if on { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        })?;
+        if unread >= UNREAD_MAX || looked_at >= UNREAD_SCAN {
+            break;
+        }
+    }
+    Ok(unread)
+}

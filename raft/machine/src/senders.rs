@@ -1,0 +1,217 @@
+//! Senders of messages that several members take together.
+//!
+//! Owns: who sent the messages of one thread, read from storage once for all who acknowledge them in one command.
+//! Must not know: marks, members, who may see what.
+//! Invariants: what it holds is every message between two events; no message comes, changes or goes while it is used.
+
+use super::rows::member::SeqRange;
+use super::rows::message;
+use super::tables::{TableError, Tables};
+use messenger_proto::ids::{MessageId, Seq, ThreadId, UserId};
+use std::collections::VecDeque;
+use std::ops::ControlFlow;
+
+/// Messages beyond which it begins anew.
+const HELD_MAX: usize = 4_096;
+
+/// A message, as far as marks speak of it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Sent {
+    pub(super) seq: Seq,
+    pub(super) id: MessageId,
+    pub(super) sender: UserId,
+}
+
+/// The messages of a thread between two events.
+#[derive(Debug, Default)]
+pub(super) struct Senders {
+    known: Option<(ThreadId, SeqRange)>,
+    messages: VecDeque<Sent>,
+}
+
+impl Senders {
+    /// Calls `visit` for the messages of a range, from the newest on, until it breaks or fails.
+    pub(super) fn newest_first(
+        &mut self,
+        tables: &impl Tables,
+        thread: ThreadId,
+        range: SeqRange,
+        mut visit: impl FnMut(&Sent) -> Result<ControlFlow<()>, TableError>,
+    ) -> Result<(), TableError> {
+        let (known, held) = (self.known.take(), std::mem::take(&mut self.messages));
+        let adjoins = |known: &SeqRange| known.first <= range.last.next() && range.first <= known.last.next();
+        let known = known.filter(|(of, known)| *of == thread && adjoins(known) && held.len() <= HELD_MAX);
+        let Some((_, mut known)) = known else {
+            let (messages, first) = read(tables, thread, range, &mut visit)?;
+            self.messages = messages.into_iter().rev().collect();
+            self.known = Some((thread, SeqRange { first: first.unwrap_or(range.first), last: range.last }));
+            return Ok(());
+        };
+        self.messages = held;
+        let held_before = self.messages.partition_point(|sent| sent.seq <= range.last);
+        if range.last > known.last {
+            let newer = SeqRange { first: known.last.next().max(range.first), last: range.last };
+            let (messages, first) = read(tables, thread, newer, &mut visit)?;
+            let messages = messages.into_iter().rev();
+            if let Some(first) = first {
+                self.messages = messages.collect();
+                self.known = Some((thread, SeqRange { first, last: range.last }));
+                return Ok(());
+            }
+            self.messages.extend(messages);
+            known.last = range.last;
+        }
+        for sent in self.messages.range(..held_before).rev().take_while(|sent| sent.seq >= range.first) {
+            if visit(sent)?.is_break() {
+                self.known = Some((thread, known));
+                return Ok(());
+            }
+        }
+        if range.first < known.first {
+            let older = SeqRange { first: range.first, last: Seq(known.first.0 - 1).min(range.last) };
+            let (messages, first) = read(tables, thread, older, &mut visit)?;
+            for sent in messages {
+                self.messages.push_front(sent);
+            }
+            known.first = first.unwrap_or(range.first);
+        }
+        self.known = Some((thread, known));
+        Ok(())
+    }
+}
+
+/// Reads messages from storage, the newest first, and where `visit` broke.
+fn read(
+    tables: &impl Tables,
+    thread: ThreadId,
+    range: SeqRange,
+    visit: &mut impl FnMut(&Sent) -> Result<ControlFlow<()>, TableError>,
+) -> Result<(Vec<Sent>, Option<Seq>), TableError> {
+    let (mut messages, mut broke) = (Vec::new(), None);
+    message::newest_first(tables, thread, range, |key, row| {
+        let meta = message::meta_of(row)?;
+        let sent = Sent { seq: key.seq, id: meta.id, sender: meta.sender };
+        let flow = visit(&sent)?;
+        messages.push(sent);
+        if flow.is_break() {
+            broke = Some(key.seq);
+        }
+        Ok(flow)
+    })?;
+    Ok((messages, broke))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rows::key::Key;
+    use crate::rows::message::{MessageKey, MessageMeta, MessageRow};
+    use crate::tables::{Direction, MemoryTables, Visit};
+    use bytes::Bytes;
+    use messenger_proto::ids::{ClientSeq, Rev};
+    use messenger_proto::model::ContentType;
+    use messenger_proto::wire::Wire;
+    use proptest::prelude::*;
+    use std::cell::Cell;
+
+    const THREADS: [ThreadId; 2] = [ThreadId([1; 16]), ThreadId([2; 16])];
+
+    fn row(seq: u64) -> Bytes {
+        let meta = MessageMeta {
+            id: MessageId(u128::from(seq)),
+            rev: Rev(seq),
+            sender: UserId::new(&format!("u{}", seq % 3)).unwrap(),
+            deleted: false,
+            changed: Seq(0),
+            control: false,
+            notify: None,
+        };
+        MessageRow {
+            meta,
+            device: "d".parse().unwrap(),
+            client_seq: ClientSeq(1),
+            content_type: ContentType::Text,
+            attachments: vec![],
+            reply_to: None,
+            edited_at: None,
+            expires_at: None,
+            ciphertext: None,
+            reactions: vec![],
+            enveloped: false,
+            guarded: vec![],
+            earlier_versions: false,
+            assets: vec![],
+        }
+        .to_wire()
+        .into()
+    }
+
+    fn tables(seqs: impl IntoIterator<Item = u64>) -> MemoryTables {
+        let mut tables = MemoryTables::default();
+        for seq in seqs {
+            tables.0.extend(THREADS.map(|thread| (MessageKey { thread, seq: Seq(seq) }.encode(), row(seq))));
+        }
+        tables
+    }
+
+    fn visited(
+        senders: &mut Senders,
+        tables: &impl Tables,
+        thread: ThreadId,
+        range: SeqRange,
+        most: usize,
+    ) -> Vec<Sent> {
+        let mut visited = Vec::new();
+        senders
+            .newest_first(tables, thread, range, |sent| {
+                visited.push(sent.clone());
+                Ok(if visited.len() == most { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+            })
+            .unwrap();
+        visited
+    }
+
+    proptest! {
+        #[test]
+        fn it_tells_what_storage_does_whatever_was_asked_before(
+            seqs in proptest::collection::btree_set(1u64..40, 0..30),
+            asked in proptest::collection::vec((0usize..2, 1u64..40, 0u64..30, 1usize..12), 1..20),
+        ) {
+            let tables = tables(seqs);
+            let mut senders = Senders::default();
+            for (thread, first, more, most) in asked {
+                let range = SeqRange { first: Seq(first), last: Seq(first + more) };
+                let fresh = visited(&mut Senders::default(), &tables, THREADS[thread], range, most);
+                prop_assert_eq!(visited(&mut senders, &tables, THREADS[thread], range, most), fresh);
+            }
+        }
+    }
+
+    struct Counting(MemoryTables, Cell<usize>);
+
+    impl Tables for Counting {
+        fn get(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
+            self.1.set(self.1.get() + 1);
+            self.0.get(key)
+        }
+
+        fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
+            self.0.scan(from, to, direction, &mut |key, value| {
+                self.1.set(self.1.get() + 1);
+                visit(key, value)
+            })
+        }
+    }
+
+    #[test]
+    fn a_message_is_read_once_however_many_take_it() {
+        let tables = Counting(tables(1..=100), Cell::new(0));
+        let mut senders = Senders::default();
+        for (first, last) in [(20, 90), (20, 90), (30, 100), (1, 95), (1, 100)] {
+            let range = SeqRange { first: Seq(first), last: Seq(last) };
+            let found = visited(&mut senders, &tables, THREADS[0], range, usize::MAX);
+            assert_eq!(found.len() as u64, last - first + 1);
+        }
+        assert_eq!(tables.1.get(), 100);
+    }
+}

@@ -1,0 +1,13 @@
+//! Tests of the store and of whole groups through the public API.
+
+mod groups;
+mod store_apply;
+mod store_destroy;
+mod store_erase;
+mod store_log;
+mod store_open;
+mod store_runs;
+mod store_snapshot;
+mod store_suite;
+mod store_support;
+mod store_wal_cut;

@@ -1,0 +1,75 @@
+// Begins a conversation: with one person, or a group.
+
+import type { JSX } from "preact";
+import { useRef, useState } from "preact/hooks";
+import { t } from "../../i18n";
+import { go } from "../../state/route";
+import { call, explain } from "../../state/store";
+import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
+import { Icon } from "../shared/icons";
+import { PeoplePicker } from "../shared/people-picker";
+
+export function NewChat(): JSX.Element {
+  const [wrong, setWrong] = useState("");
+  const open = async (user: string): Promise<void> => {
+    try {
+      const { thread } = await call("direct", { user });
+      closeDialogs();
+      go({ page: "thread", thread });
+    } catch (error) {
+      setWrong(explain(error));
+    }
+  };
+  return (
+    <Dialog title={t().newChat}>
+      <button type="button" class="person" onClick={() => openDialog(<NewGroup />)}>
+        <span class="avatar m h0"><Icon name="people" /></span>
+        <span class="grow name">{t().newGroup}</span>
+        <Icon name="forward" size={18} />
+      </button>
+      {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
+      <PeoplePicker onPick={(person) => void open(person.id)} />
+    </Dialog>
+  );
+}
+
+function NewGroup(): JSX.Element {
+  const [chosen, setChosen] = useState<readonly string[]>([]);
+  const [title, setTitle] = useState("");
+  const [wrong, setWrong] = useState("");
+  const [busy, setBusy] = useState(false);
+  // The same at every try, so that one click makes one group.
+  const key = useRef(Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join(""));
+  const create = async (): Promise<void> => {
+    setBusy(true);
+    try {
+      const { thread } = await call("group", { key: key.current, title: title.trim(), members: [...chosen] });
+      closeDialogs();
+      go({ page: "thread", thread });
+    } catch (error) {
+      setWrong(explain(error));
+      setBusy(false);
+    }
+  };
+  const toggle = (id: string): void => setChosen(chosen.includes(id) ? chosen.filter((other) => other !== id) : [...chosen, id]);
+  return (
+    <Dialog
+      title={t().newGroup}
+      footer={
+        <>
+          <span class="grow quiet small">{t().chosen(chosen.length)}</span>
+          <button type="button" class="button main" disabled={busy || chosen.length === 0 || title.trim() === ""} onClick={() => void create()}>{t().create}</button>
+        </>
+      }
+    >
+      <div class="stack">
+        <label class="field">
+          <span>{t().groupName}</span>
+          <input class="input" value={title} maxLength={100} onInput={(event) => setTitle(event.currentTarget.value)} />
+        </label>
+        {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
+        <PeoplePicker chosen={chosen} onPick={(person) => toggle(person.id)} />
+      </div>
+    </Dialog>
+  );
+}

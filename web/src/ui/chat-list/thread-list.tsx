@@ -1,0 +1,343 @@
+// The list of conversations, with search and filters.
+
+import { computed, signal } from "@preact/signals";
+import type { ComponentChildren, JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { moment, t } from "../../i18n";
+import { isSaid, type Message, type Person, type Thread } from "../../model";
+import { preview } from "../../state/preview";
+import { go, route } from "../../state/route";
+import { attempt, call, connection, isMuted, me, nameOf, partner, ready, sorted, threads, titleOf, typing } from "../../state/store";
+import { kindOf } from "../../text/files";
+import { summary } from "../../text/parse";
+import { fit } from "../../text/search";
+import { Avatar, ThreadAvatar } from "../shared/avatar";
+import { openMenu, type MenuItem } from "../shared/dialog";
+import { Icon, IconButton, type IconName } from "../shared/icons";
+import { AskingBanner, Offered } from "../restore/offers";
+import { openPage } from "../open-page";
+import { MessageState } from "../shared/message-state";
+import { StartFailure } from "../shared/start-failure";
+import { muteItems } from "../shared/thread-actions";
+
+type Filter = "all" | "unread" | "favourites" | "archived" | "requests";
+const filter = signal<Filter>("all");
+const query = signal("");
+
+const accepted = computed(() => sorted.value.filter((thread) => thread.state === "accepted"));
+const requested = computed(() => sorted.value.filter((thread) => thread.state === "requested"));
+
+const shown = computed<readonly Thread[]>(() => {
+  const wanted = query.value.trim();
+  if (wanted !== "") {
+    const hasMember = (thread: Thread): boolean => thread.group && thread.members.slice(0, 30).some((member) => fit(nameOf(member.id), wanted) === 2);
+    return accepted.value.filter((thread) => fit(titleOf(thread), wanted) > 0 || hasMember(thread));
+  }
+  const open = route.value.page === "thread" ? route.value.thread : "";
+  switch (filter.value) {
+    case "unread":
+      return accepted.value.filter((thread) => !thread.archived && (thread.unread > 0 || thread.id === open));
+    case "favourites":
+      return accepted.value.filter((thread) => thread.favourite);
+    case "archived":
+      return accepted.value.filter((thread) => thread.archived);
+    case "requests":
+      return requested.value;
+    case "all":
+      return accepted.value.filter((thread) => !thread.archived);
+  }
+});
+
+const ICONS = { photo: "photo", video: "photo", voice: "microphone", sound: "clip", file: "clip" } as const;
+
+function Preview({ thread }: { thread: Thread }): JSX.Element {
+  const writing = [...(typing.value.get(thread.id)?.keys() ?? [])].filter((user) => user !== me.value?.id);
+  if (writing.length > 0) return <span class="clip typing">{thread.group ? t().typingWho(writing.map(nameOf)) : t().typing}</span>;
+  if (thread.draft !== "") {
+    return <span class="clip"><span class="draft">{t().draft}</span> {summary(thread.draft)}</span>;
+  }
+  const last = thread.last;
+  // Texts come last of all when the page opens.
+  if (last === null) return <span class="clip">{ready.value ? t().noMessages : ""}</span>;
+  const isOwn = last.sender === me.value?.id;
+  const said = isSaid(last);
+  return (
+    <>
+      {isOwn && said && <MessageState thread={thread} message={last} />}
+      {said && (isOwn || !thread.group) && last.files[0] !== undefined && <Icon name={ICONS[kindOf(last.files[0])]} size={15} />}
+      <span class={`clip ${said ? "" : "gone"}`} dir="auto">
+        {thread.group && !isOwn && said && `${nameOf(last.sender)}: `}
+        {preview(last)}
+      </span>
+    </>
+  );
+}
+
+function ThreadRow({ thread, chosen }: { thread: Thread; chosen: boolean }): JSX.Element {
+  const title = titleOf(thread);
+  const muted = isMuted(thread);
+  const change = (settings: Parameters<typeof attempt<"settings">>[1]["change"]): void => void attempt("settings", { thread: thread.id, change: settings });
+  const items = (): (MenuItem | null)[] => [
+    { icon: "star", label: thread.favourite ? t().unfavourite : t().favourite, run: () => change({ favourite: !thread.favourite }) },
+    { icon: "archive", label: thread.archived ? t().unarchive : t().archive, run: () => change({ archived: !thread.archived }) },
+    null,
+    ...muteItems(thread),
+  ];
+  return (
+    <a
+      class={`thread ${chosen ? "chosen" : ""} ${thread.unread > 0 ? "unread" : ""}`}
+      href={`#/t/${thread.id}`}
+      aria-current={chosen ? "page" : undefined}
+      onClick={(event) => {
+        if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+        event.preventDefault();
+        go({ page: "thread", thread: thread.id });
+      }}
+      onContextMenu={(event) => openMenu(event, items())}
+    >
+      <ThreadAvatar thread={thread} />
+      <span class="lines">
+        <span class="line">
+          <bdi class="clip name">{title}</bdi>
+          {thread.favourite && <Icon name="star" size={13} filled />}
+          {muted && <Icon name="muted" size={14} label={t().muted} />}
+          <time>{moment(thread.active)}</time>
+        </span>
+        <span class="line preview">
+          <Preview thread={thread} />
+          {thread.unread > 0 && (
+            <span class={`count ${muted ? "muted" : ""}`}>
+              <span aria-hidden="true">{thread.unread > 99 ? "99+" : thread.unread}</span>
+              <span class="sr">{t().unreadCount(thread.unread)}</span>
+            </span>
+          )}
+        </span>
+      </span>
+    </a>
+  );
+}
+
+/** Conversations that a search shows; more letters find the others. */
+const FOUND_THREADS = 30;
+const ROW = 72;
+const BEYOND = 8;
+
+/** Rows of one height, of which only those in view are in the page. */
+function Rows({ list, header }: { list: readonly Thread[]; header: ComponentChildren }): JSX.Element {
+  const scroller = useRef<HTMLDivElement>(null);
+  const [range, setRange] = useState<readonly [number, number]>([0, 30]);
+  const open = route.value.page === "thread" ? route.value.thread : "";
+  const look = (): void => {
+    const element = scroller.current;
+    if (element === null) return;
+    const from = Math.max(0, Math.floor(element.scrollTop / ROW) - BEYOND);
+    const to = Math.ceil((element.scrollTop + element.clientHeight) / ROW) + BEYOND;
+    if (Math.abs(from - range[0]) >= BEYOND / 2 || Math.abs(to - range[1]) >= BEYOND / 2) setRange([from, to]);
+  };
+  useEffect(() => {
+    const observer = new ResizeObserver(look);
+    observer.observe(scroller.current as HTMLDivElement);
+    return () => observer.disconnect();
+  });
+  const end = Math.min(range[1], list.length);
+  const start = Math.min(range[0], end);
+  return (
+    <div ref={scroller} class="scroller threads" onScroll={look}>
+      {header}
+      <ul aria-label={t().chats} style={{ paddingTop: `${start * ROW}px`, paddingBottom: `${(list.length - end) * ROW}px` }}>
+        {list.slice(start, end).map((thread) => (
+          <li key={thread.id}><ThreadRow thread={thread} chosen={thread.id === open} /></li>
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+function Filters(): JSX.Element {
+  const names: [Filter, string][] = [["all", t().all], ["unread", t().unread], ["favourites", t().favourites], ["archived", t().archived]];
+  const used = names.filter(([name]) => name === "all" || name === "unread" || name === filter.value || accepted.value.some((thread) => (name === "favourites" ? thread.favourite : thread.archived)));
+  return (
+    <div class="filters" role="group" aria-label={t().chats}>
+      {used.map(([name, label]) => (
+        <button key={name} type="button" class="chip" aria-pressed={filter.value === name} onClick={() => (filter.value = name)}>{label}</button>
+      ))}
+    </div>
+  );
+}
+
+function Empty({ icon, title, hint, children }: { icon: IconName; title: string; hint?: string; children?: ComponentChildren }): JSX.Element {
+  return (
+    <div class="empty">
+      <span class="mark"><Icon name={icon} size={30} /></span>
+      <h2>{title}</h2>
+      {hint !== undefined && <p class="quiet">{hint}</p>}
+      {children}
+    </div>
+  );
+}
+export { Empty };
+
+/** The one search through this device's messages that is under way: whatever is sent and received waits for it. */
+let reading: Promise<unknown> = Promise.resolve();
+
+/** People and messages that match; conversations come first, from what is here. */
+function Found({ text }: { text: string }): JSX.Element {
+  const [foundPeople, setPeople] = useState<readonly Person[]>([]);
+  const [foundMessages, setMessages] = useState<readonly Message[]>([]);
+  const [searched, setSearched] = useState("");
+  useEffect(() => {
+    let isOver = false;
+    const none = (): [] => [];
+    const search = async (): Promise<void> => {
+      const named = call("findPeople", { query: text }).catch(none).then((people) => isOver || setPeople(people));
+      await reading;
+      if (isOver) return;
+      reading = call("findMessages", { query: text }).catch(none).then((messages) => isOver || setMessages(messages));
+      await Promise.all([named, reading]);
+      if (!isOver) setSearched(text);
+    };
+    const timer = setTimeout(() => void search(), 200);
+    return () => {
+      isOver = true;
+      clearTimeout(timer);
+    };
+  }, [text]);
+  const known = new Set(shown.value.map(partner));
+  const people = foundPeople.filter((person) => !known.has(person.id));
+  const messages = foundMessages.filter((message) => threads.value.get(message.thread)?.hidden === false);
+  if (searched === text && people.length + messages.length + shown.value.length === 0) return <Empty icon="search" title={t().nothingFound(text)} />;
+  const write = async (person: Person): Promise<void> => {
+    const opened = await attempt("direct", { user: person.id });
+    if (opened === undefined) return;
+    query.value = "";
+    go({ page: "thread", thread: opened.thread });
+  };
+  return (
+    <div class="scroller found">
+      <ul>
+        {shown.value.slice(0, FOUND_THREADS).map((thread) => (
+          <li key={thread.id}><ThreadRow thread={thread} chosen={false} /></li>
+        ))}
+      </ul>
+      {people.length > 0 && <h2>{t().people}</h2>}
+      <ul>
+        {people.map((person) => (
+          <li key={person.id}>
+            <button type="button" class="thread" onClick={() => void write(person)}>
+              <Avatar id={person.id} name={person.name} />
+              <span class="lines">
+                <bdi class="clip name">{person.name}</bdi>
+                <span class="clip preview">{person.about ?? (person.username === null ? "" : `@${person.username}`)}</span>
+              </span>
+            </button>
+          </li>
+        ))}
+      </ul>
+      {messages.length > 0 && <h2>{t().messages}</h2>}
+      <ul>
+        {messages.map((message) => {
+          const thread = threads.value.get(message.thread) as Thread;
+          return (
+            <li key={message.id}>
+              <button type="button" class="thread" onClick={() => go({ page: "thread", thread: message.thread, message: message.id })}>
+                <ThreadAvatar thread={thread} />
+                <span class="lines">
+                  <span class="line">
+                    <bdi class="clip name">{titleOf(thread)}</bdi>
+                    <time>{moment(message.at)}</time>
+                  </span>
+                  <span class="clip preview" dir="auto">{around(preview(message), text)}</span>
+                </span>
+              </button>
+            </li>
+          );
+        })}
+      </ul>
+      {searched !== text && <p class="quiet none">{t().loading}</p>}
+    </div>
+  );
+}
+
+function around(text: string, wanted: string): JSX.Element {
+  const at = text.toLowerCase().indexOf(wanted.toLowerCase());
+  if (at === -1) return <>{text}</>;
+  const from = Math.max(0, at - 20);
+  return <>{from > 0 && "…"}{text.slice(from, at)}<mark>{text.slice(at, at + wanted.length)}</mark>{text.slice(at + wanted.length)}</>;
+}
+
+function Requests(): JSX.Element | null {
+  if (requested.value.length === 0 || filter.value === "requests") return null;
+  return (
+    <button type="button" class="requests" onClick={() => (filter.value = "requests")}>
+      <Icon name="person" />
+      <span class="grow">{t().requestsHint(requested.value.length)}</span>
+      <Icon name="forward" size={18} />
+    </button>
+  );
+}
+
+export function ThreadList(): JSX.Element {
+  const own = me.value;
+  const text = query.value.trim();
+  const isEmpty = ready.value && shown.value.length === 0;
+  const isNew = accepted.value.length === 0 && requested.value.length === 0;
+  // Who has answered the last request is done with them.
+  useEffect(() => {
+    if (filter.value === "requests" && requested.value.length === 0) filter.value = "all";
+  }, [requested.value.length]);
+  return (
+    <nav class="side" aria-label={t().chats}>
+      <header class="bar">
+        {filter.value === "requests" ? (
+          <>
+            <IconButton icon="back" label={t().back} onClick={() => (filter.value = "all")} />
+            <h1 class="grow">{t().requests}</h1>
+          </>
+        ) : (
+          <>
+            <button type="button" class="me" aria-label={t().settings} title={t().settings} onClick={() => openPage(({ Settings }) => <Settings />)}>
+              {own !== null && <Avatar id={own.id} name={own.name} size="m" />}
+            </button>
+            <h1 class="grow">{t().chats}</h1>
+            <IconButton icon="compose" label={t().newChat} class="strong" onClick={() => openPage(({ NewChat }) => <NewChat />)} />
+          </>
+        )}
+      </header>
+      {filter.value !== "requests" && (
+        <label class="search">
+          <Icon name="search" size={18} />
+          <input
+            type="search"
+            placeholder={t().searchHint}
+            aria-label={t().searchHint}
+            value={query.value}
+            onInput={(event) => (query.value = event.currentTarget.value)}
+            onKeyDown={(event) => event.key === "Escape" && (query.value = "")}
+          />
+          {query.value !== "" && <IconButton icon="close" label={t().cancel} onClick={() => (query.value = "")} />}
+        </label>
+      )}
+      {text === "" && filter.value !== "requests" && !isNew && <Filters />}
+      {connection.value === "offline" && <p class="notice"><Icon name="alert" size={16} />{t().offline}</p>}
+      <StartFailure />
+      <AskingBanner />
+      <Offered />
+      {text !== "" ? (
+        <Found text={text} />
+      ) : isEmpty ? (
+        <>
+          <Requests />
+          {isNew ? (
+            <Empty icon="compose" title={t().noChats} hint={t().noChatsHint}>
+              <button type="button" class="button main" onClick={() => openPage(({ NewChat }) => <NewChat />)}>{t().newChat}</button>
+            </Empty>
+          ) : (
+            <Empty icon="archive" title={t().noneHere} hint={t().noneHereHint} />
+          )}
+        </>
+      ) : (
+        <Rows list={shown.value} header={<Requests />} />
+      )}
+    </nav>
+  );
+}

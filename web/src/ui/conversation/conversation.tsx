@@ -1,0 +1,297 @@
+// An open conversation.
+
+import type { JSX } from "preact";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { startFailure } from "../../engine/link";
+import { moment, t } from "../../i18n";
+import { isPending, type Message, type Thread } from "../../model";
+import { back, go, route } from "../../state/route";
+import { attempt, call, connection, keyNews, leaveTimeline, loadOlder, me, nameOf, partner, presence, threads, timelineOf, titleOf, typing } from "../../state/store";
+import { preview, spoken } from "../../state/preview";
+import { place, rowOf, rowsOf, type Row } from "../../state/rows";
+import { ThreadAvatar } from "../shared/avatar";
+import { Composer, type Mode } from "./composer";
+import { Icon, IconButton } from "../shared/icons";
+import { MessageRow, pointed, type Actions } from "./message";
+import { BeforeRow, NoteRow } from "./notes";
+import { openPage } from "../open-page";
+import { VirtualList, type VirtualHandle } from "./virtual";
+
+/** How long a message that was jumped to is lit. */
+const LIT_MS = 1600;
+/** Messages of before this device from which on older ones are loaded by hand. */
+const MANY = 50;
+
+function Status({ thread }: { thread: Thread }): JSX.Element | null {
+  const writing = [...(typing.value.get(thread.id)?.keys() ?? [])].filter((user) => user !== me.value?.id);
+  if (writing.length > 0) return <span class="clip typing">{thread.group ? t().typingWho(writing.map(nameOf)) : t().typing}</span>;
+  if (connection.value === "connecting") return <span class="clip">{t().connecting}</span>;
+  if (thread.group) return <span class="clip">{t().members(thread.members.length)}</span>;
+  const status = presence.value.get(partner(thread) ?? "");
+  if (status === undefined) return null;
+  if (status.status === "online") return <span class="clip">{t().online}</span>;
+  if (status.status === "away") return <span class="clip">{t().away}</span>;
+  return status.lastSeen === null ? null : <span class="clip">{t().lastSeen(moment(status.lastSeen))}</span>;
+}
+
+function Pins({ thread, jump }: { thread: Thread; jump(id: string): void }): JSX.Element | null {
+  const [at, setAt] = useState(0);
+  const pins = [...thread.pins].sort().reverse();
+  const id = pins[at % Math.max(1, pins.length)];
+  const [message, setMessage] = useState<Message | null>(null);
+  useEffect(() => {
+    setMessage(null);
+    if (id !== undefined) void call("message", { thread: thread.id, id }).then(setMessage, () => undefined);
+  }, [id]);
+  if (id === undefined) return null;
+  return (
+    <button
+      type="button"
+      class="pins"
+      onClick={() => {
+        jump(id);
+        setAt((at + 1) % pins.length);
+      }}
+    >
+      <Icon name="pin" size={18} />
+      <span class="lines">
+        <span class="small name">{t().pinnedCount((at % pins.length) + 1, pins.length)}</span>
+        <span class="clip small" dir="auto">{message === null ? "…" : preview(message)}</span>
+      </span>
+    </button>
+  );
+}
+
+function Request({ thread }: { thread: Thread }): JSX.Element {
+  const other = partner(thread);
+  const adder = other ?? thread.members.find((member) => member.admin)?.id ?? "";
+  const [busy, setBusy] = useState(false);
+  const answer = async (state: "accepted" | "declined", isBlocked = false): Promise<void> => {
+    setBusy(true);
+    const isDone = !isBlocked || other === null || (await attempt("block", { user: other, on: true })) !== undefined;
+    if (isDone && (await attempt("settings", { thread: thread.id, change: { state } })) !== undefined && state === "declined") go({ page: "list" });
+    setBusy(false);
+  };
+  return (
+    <div class="request">
+      <p><strong>{thread.group ? t().requestGroup(nameOf(adder)) : t().requestOf(nameOf(adder))}</strong></p>
+      <p class="quiet small">{t().requestHint}</p>
+      <div class="row">
+        {other !== null && <button type="button" class="button danger" disabled={busy} onClick={() => void answer("declined", true)}>{t().block}</button>}
+        <button type="button" class="button" disabled={busy} onClick={() => void answer("declined")}>{t().decline}</button>
+        <button type="button" class="button main" disabled={busy} onClick={() => void answer("accepted")}>{t().accept}</button>
+      </div>
+    </div>
+  );
+}
+
+/** Changed keys, until they were looked at. */
+function KeyWarnings({ thread }: { thread: Thread }): JSX.Element | null {
+  const members = new Set(thread.members.map((member) => member.id));
+  const news = keyNews.value.findLast((item) => members.has(item.user));
+  if (news === undefined) return null;
+  const dismiss = (): void => void attempt("dismissKeys", { user: news.user });
+  return (
+    <div class="warning" role="alert">
+      <Icon name="shield" />
+      <span class="grow small">{t().keyNews[news.kind](nameOf(news.user))}</span>
+      {news.kind === "resend_held" && <button type="button" class="link small" onClick={() => void attempt("sendAgain", {}).then(dismiss)}>{t().sendAgain}</button>}
+      <button
+        type="button"
+        class="link small"
+        onClick={() => {
+          if (news.kind !== "resend_held") dismiss();
+          openPage(({ Verify }) => <Verify user={news.user} />);
+        }}
+      >
+        {t().verify}
+      </button>
+      <IconButton icon="close" label={t().close} onClick={dismiss} />
+    </div>
+  );
+}
+
+/** The height of a row that was not drawn yet, in pixels. */
+function estimate(row: Row): number {
+  if (row.kind !== "message") return 34;
+  const { message } = row;
+  const lines = message.text.split("\n").length + Math.floor(message.text.length / 60);
+  return 38 + Math.min(lines, 60) * 20 + (message.files.length > 0 ? 200 : 0);
+}
+
+export function Conversation({ id }: { id: string }): JSX.Element {
+  const thread = threads.value.get(id);
+  const timeline = timelineOf(id).value;
+  const rows = useMemo(() => rowsOf(timeline, thread?.notes ?? []), [timeline, thread?.notes]);
+  const list = useRef<VirtualHandle>(null);
+  const [mode, setMode] = useState<Mode | null>(null);
+  const [atEnd, setAtEnd] = useState(true);
+  const [lit, setLit] = useState("");
+  const [failed, setFailed] = useState(false);
+  const opened = useRef({ read: thread?.read ?? "", unread: thread?.unread ?? 0 });
+  const seen = useRef("");
+  const announced = useRef<string | null>(null);
+  const [news, setNews] = useState("");
+
+  const load = (): void => {
+    setFailed(false);
+    loadOlder(id).catch(() => setFailed(true));
+  };
+  const isStarting = startFailure.value === null;
+  useEffect(() => {
+    if (!timelineOf(id).peek().ready) load();
+    void call("members", { thread: id }).catch(() => undefined);
+    const other = thread === undefined ? null : partner(thread);
+    if (other !== null) void call("presence", { user: other }).catch(() => undefined);
+    return () => leaveTimeline(id);
+  }, [id, isStarting]);
+
+  /** For jumps, which outlive the rows that they began with. */
+  const shown = useRef(rows);
+  shown.current = rows;
+  const jump = (message: string): void => {
+    const show = async (): Promise<void> => {
+      if (!toRow(message)) {
+        await loadOlder(id, message);
+        // Drawn first, then found.
+        await new Promise(requestAnimationFrame);
+        toRow(message);
+      }
+      setLit(message);
+      setTimeout(() => setLit(""), LIT_MS);
+    };
+    void show().catch(() => undefined);
+  };
+  const toRow = (message: string): boolean => list.current?.toRow(rowOf(shown.current, message)?.key ?? "") === true;
+
+  const target = route.value.page === "thread" && route.value.thread === id ? route.value.message : undefined;
+  useEffect(() => {
+    if (target === undefined || !timeline.ready) return;
+    jump(target);
+    go({ page: "thread", thread: id });
+  }, [target, timeline.ready]);
+
+  const actions = useMemo<Actions>(
+    () => ({ reply: (message) => setMode({ kind: "reply", message }), edit: (message) => setMode({ kind: "edit", message }), jump }),
+    [id],
+  );
+
+  const markRead = (): void => {
+    const now = threads.peek().get(id);
+    if (now === undefined || now.state !== "accepted" || document.hidden || !document.hasFocus()) return;
+    if (seen.current > now.read && now.unread > 0) void call("read", { thread: id, upTo: seen.current }).catch(() => undefined);
+  };
+  useEffect(() => {
+    addEventListener("focus", markRead);
+    return () => removeEventListener("focus", markRead);
+  }, [id]);
+  useEffect(markRead, [thread?.unread, thread?.newest]);
+
+  // Screen readers hear what comes in while the conversation is open.
+  const last = timeline.messages.at(-1);
+  useEffect(() => {
+    if (last === undefined) return;
+    if (announced.current !== null && last.key !== announced.current && last.sender !== me.peek()?.id) setNews(`${nameOf(last.sender)}: ${spoken(last)}`);
+    announced.current = last.key;
+  }, [last?.key]);
+
+  if (thread === undefined) return <section class="conversation" />;
+  const firstUnread = opened.current.unread === 0 ? undefined : timeline.messages.find((message) => message.id > opened.current.read && message.sender !== me.value?.id && message.content !== "absent" && !isPending(message.id));
+  // What this device can't read is no reason to load more of it, and there may be years of it.
+  const [oldest] = rows;
+  const isBefore = timeline.more && oldest?.kind === "before" && oldest.count >= MANY;
+  const focusLast = (): void => {
+    const shown = document.querySelectorAll<HTMLElement>(".conversation .message");
+    shown[shown.length - 1]?.focus();
+  };
+  const point = (event: Event): void => {
+    const row = event.target instanceof Element ? event.target.closest<HTMLElement>(".message") : null;
+    if (row !== null) pointed.value = row.dataset["key"] ?? "";
+  };
+  const title = titleOf(thread);
+  const isOpen = thread.state === "accepted" && !thread.left;
+
+  return (
+    <section class="conversation" aria-label={title}>
+      <header class="bar">
+        <IconButton icon="back" label={t().back} class="to-list" onClick={back} />
+        <button type="button" class="title" title={t().details} onClick={() => openPage(({ Details }) => <Details id={id} />)}>
+          <ThreadAvatar thread={thread} size="m" />
+          <span class="lines">
+            <h2 class="clip"><bdi>{title}</bdi></h2>
+            <span class="status"><Status thread={thread} /></span>
+          </span>
+        </button>
+        <IconButton icon="info" label={t().details} onClick={() => openPage(({ Details }) => <Details id={id} />)} />
+      </header>
+      <Pins thread={thread} jump={jump} />
+      <KeyWarnings thread={thread} />
+      <div
+        class="timeline"
+        onMouseMove={point}
+        onFocusIn={point}
+        onKeyDown={(event) => {
+          const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+          const current = event.target instanceof HTMLElement ? event.target.closest<HTMLElement>(".message") : null;
+          if (step === undefined || current === null || event.target !== current) return;
+          event.preventDefault();
+          const shown = [...document.querySelectorAll<HTMLElement>(".conversation .message")];
+          const next = shown[shown.indexOf(current) + step];
+          if (next === undefined && step === 1) document.querySelector<HTMLElement>(".composer textarea")?.focus();
+          else next?.focus();
+        }}
+      >
+        {timeline.ready && (
+          <VirtualList
+            key={id}
+            rows={rows}
+            estimate={estimate}
+            label={t().messages}
+            handle={list}
+            startAt={firstUnread !== undefined && opened.current.unread > 5 ? firstUnread.key : null}
+            onStart={() => timeline.more && !failed && !isBefore && load()}
+            onEnd={setAtEnd}
+            onSeen={({ upTo }) => {
+              if (upTo <= seen.current) return;
+              seen.current = upTo;
+              markRead();
+            }}
+            header={
+              <div class="beginning">
+                {timeline.more ? (
+                  failed || isBefore ? <button type="button" class="button" onClick={load}>{failed ? t().retry : t().older}</button> : <span class="quiet small">{t().loading}</span>
+                ) : (
+                  <>
+                    <ThreadAvatar thread={thread} size="l" />
+                    <strong><bdi>{title}</bdi></strong>
+                    <span class="quiet small">{t().beginning}</span>
+                    <span class="seal small"><Icon name="lock" size={15} />{t().encryptedHere}</span>
+                  </>
+                )}
+              </div>
+            }
+            render={(row, index) => {
+              const { newDay, first, last: isLast } = place(rows, index);
+              if (row.kind === "before") return <BeforeRow />;
+              if (row.kind === "note") return <NoteRow note={row.note} newDay={newDay} />;
+              const { message } = row;
+              return <MessageRow thread={thread} message={message} newDay={newDay} first={first} last={isLast} isFirstUnread={message === firstUnread} highlighted={lit === message.id} actions={actions} />;
+            }}
+          />
+        )}
+        {!timeline.ready && failed && <div class="beginning"><p>{t().errors.offline}</p><button type="button" class="button" onClick={load}>{t().retry}</button></div>}
+        {!atEnd && (
+          <button type="button" class="newest" title={t().toNewest} onClick={() => list.current?.toEnd()}>
+            <Icon name="down" />
+            <span class="sr">{t().toNewest}</span>
+            {thread.unread > 0 && <span class="count">{thread.unread > 99 ? "99+" : thread.unread}</span>}
+          </button>
+        )}
+      </div>
+      <div class="sr" role="log" aria-live="polite">{news}</div>
+      {thread.left && <p class="over quiet">{t().leftGroup}</p>}
+      {thread.state === "requested" && <Request thread={thread} />}
+      {isOpen && <Composer key={id} thread={thread} mode={mode} onMode={setMode} onSent={() => list.current?.toEnd()} onUp={focusLast} />}
+    </section>
+  );
+}

@@ -1,0 +1,241 @@
+// One message of a conversation, with what belongs to it.
+
+import { signal, useComputed } from "@preact/signals";
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { day, sentence, t, time, when } from "../../i18n";
+import { isPending, isSaid, type Message, type Thread } from "../../model";
+import { preview, spoken } from "../../state/preview";
+import { attempt, call, me, nameOf, timelineOf } from "../../state/store";
+import { Attachments, parts, withParts } from "./attachments";
+import { Avatar, hueOf } from "../shared/avatar";
+import { ask, closeMenu, openMenu, openPanel, type MenuItem } from "../shared/dialog";
+import { EmojiPicker } from "./emoji";
+import { Icon, IconButton } from "../shared/icons";
+import { MessageState } from "../shared/message-state";
+import { openPage } from "../open-page";
+import { copy, RichText } from "./rich-text";
+
+/** How long own messages can be changed. */
+const CHANGE_MS = 15 * 60_000;
+/** How long a finger rests until it asks for the menu. */
+const HOLD_MS = 450;
+/** In place of a timer that has run out. */
+const HELD = -1;
+const QUICK = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
+
+export interface Actions {
+  reply(message: Message): void;
+  edit(message: Message): void;
+  jump(id: string): void;
+}
+
+function toggle(message: Message, emoji: string): void {
+  const isOn = message.reactions.some((reaction) => reaction.emoji === emoji && reaction.by.includes(me.value?.id ?? ""));
+  void attempt("react", { thread: message.thread, id: message.id, emoji, on: !isOn });
+}
+
+function pickReaction(event: MouseEvent, message: Message): void {
+  openPanel(event, t().react, <EmojiPicker onPick={(emoji) => toggle(message, emoji)} />);
+}
+
+function itemsFor(thread: Thread, message: Message, actions: Actions): (MenuItem | null)[] {
+  const isOwn = message.sender === me.value?.id;
+  const at = { thread: message.thread, id: message.id };
+  const copied = message.text !== "" && { icon: "copy" as const, label: t().copy, run: () => void copy(message.text) };
+  if (message.outgoing !== null) {
+    const discard: MenuItem = { icon: "trash", label: t().discard, danger: true, run: () => void attempt("discard", at) };
+    const retry: MenuItem = { icon: "send", label: t().retry, run: () => void attempt("resend", at) };
+    return [message.outgoing === "failed" && retry, copied, discard].filter((item) => item !== false);
+  }
+  const info: MenuItem = { icon: "info", label: t().info, run: () => openPage(({ MessageInfo }) => <MessageInfo message={message} />) };
+  if (!isSaid(message)) return [info];
+  const isPinned = thread.pins.includes(message.id);
+  const canChange = isOwn && Date.now() - message.at < CHANGE_MS;
+  const isAdmin = thread.group && thread.members.some((member) => member.admin && member.id === me.value?.id);
+  const remove = (): void => ask(t().deleteAsk, t().deleteHint, t().delete, () => void attempt("remove", at));
+  const items: (MenuItem | null | false)[] = [
+    { icon: "reply", label: t().reply, run: () => actions.reply(message) },
+    canChange && { icon: "edit", label: t().edit, run: () => actions.edit(message) },
+    copied,
+    message.files.length > 0 && { icon: "install", label: t().download, run: () => withParts(({ saveAll }) => void saveAll(message)) },
+    { icon: "pin", label: isPinned ? t().unpin : t().pin, run: () => void attempt("pin", { ...at, on: !isPinned }) },
+    info,
+    (canChange || isAdmin) && null,
+    (canChange || isAdmin) && { icon: "trash", label: t().delete, danger: true, run: remove },
+  ];
+  return items.filter((item) => item !== false);
+}
+
+function openActions(event: MouseEvent | KeyboardEvent, thread: Thread, message: Message, actions: Actions): void {
+  const quick = message.outgoing === null && isSaid(message) && !thread.left && (
+    <div class="quick" role="group" aria-label={t().react}>
+      {QUICK.map((emoji) => (
+        <button key={emoji} type="button" role="menuitem" onClick={() => {
+          closeMenu();
+          toggle(message, emoji);
+        }}>{emoji}</button>
+      ))}
+    </div>
+  );
+  openMenu(event, itemsFor(thread, message, actions), quick === false ? undefined : quick);
+}
+
+/** What a message answers; from the timeline, the store or the cluster. */
+function Quote({ thread, id, jump }: { thread: string; id: string; jump(id: string): void }): JSX.Element {
+  const loaded = timelineOf(thread).value.messages.find((message) => message.id === id);
+  const [found, setFound] = useState<Message | null>(null);
+  useEffect(() => {
+    if (loaded === undefined) void call("message", { thread, id }).then(setFound, () => undefined);
+  }, [loaded === undefined, id]);
+  const message = loaded ?? found;
+  return (
+    <button type="button" class={`quote ${message === null ? "" : hueOf(message.sender)}`} onClick={() => jump(id)}>
+      {message !== null && <Attachments message={message} small />}
+      <bdi class="clip name">{message === null ? "…" : nameOf(message.sender)}</bdi>
+      <span class="clip" dir="auto">{message === null ? "" : preview(message)}</span>
+    </button>
+  );
+}
+
+function Body({ message }: { message: Message }): JSX.Element {
+  switch (message.content) {
+    case "deleted":
+      return <span class="gone"><Icon name="block" size={15} /> {t().deleted}</span>;
+    case "expired":
+      return <span class="gone"><Icon name="timer" size={15} /> {t().expired}</span>;
+    case "absent":
+      return <span class="gone">{t().absent}</span>;
+    case "unreadable":
+      return <span class="gone"><Icon name="lock" size={15} /> {t().unreadable}</span>;
+    default:
+      return <><Attachments message={message} /><RichText text={message.text} /></>;
+  }
+}
+
+/** The message under the pointer or with the focus, which alone has buttons: most are only passed by. */
+export const pointed = signal("");
+
+function Tools({ thread, message, actions }: { thread: Thread; message: Message; actions: Actions }): JSX.Element | null {
+  const isPointed = useComputed(() => pointed.value === message.key);
+  if (!isPointed.value) return null;
+  return (
+    <span class="tools">
+      {isSaid(message) && message.outgoing === null && !thread.left && (
+        <>
+          <IconButton icon="smile" label={t().react} onClick={(event) => pickReaction(event, message)} />
+          <IconButton icon="reply" label={t().reply} onClick={() => actions.reply(message)} />
+        </>
+      )}
+      <IconButton icon="more" label={t().messageActions} onClick={(event) => openActions(event, thread, message, actions)} />
+    </span>
+  );
+}
+
+interface Props {
+  thread: Thread;
+  message: Message;
+  newDay: boolean;
+  first: boolean;
+  last: boolean;
+  /** The first one that was unread when the conversation was opened. */
+  isFirstUnread: boolean;
+  highlighted: boolean;
+  actions: Actions;
+}
+
+// Signals have a component drawn again only when one of its properties or of the signals it read is another.
+export function MessageRow({ thread, message, newDay, first, last, isFirstUnread, highlighted, actions }: Props): JSX.Element {
+  const isOwn = message.sender === me.value?.id;
+  const name = nameOf(message.sender);
+  let holding = 0;
+  const said = isSaid(message);
+  const sentAt = when(message.at);
+  const label = `${isOwn ? t().you : name}, ${sentAt}: ${spoken(message)}`;
+  const keys = (event: KeyboardEvent): void => {
+    const row = event.currentTarget;
+    if (event.target !== row || !(row instanceof HTMLElement) || event.ctrlKey || event.metaKey || event.altKey) return;
+    // Who clicked on a message and types wants to write one; the letter goes where the focus is by then.
+    if (row.dataset["clicked"] !== undefined && event.key.length === 1) {
+      document.querySelector<HTMLElement>(".composer textarea")?.focus();
+      return;
+    }
+    if (event.key === "Enter" || event.key === " " || event.key === "ContextMenu") openActions(event, thread, message, actions);
+    else if (event.key === "r" && said && !isPending(message.id)) actions.reply(message);
+    else if (event.key === "e" && said && isOwn && Date.now() - message.at < CHANGE_MS) actions.edit(message);
+    else return;
+    event.preventDefault();
+  };
+  return (
+    <>
+      {newDay && <h3 class="day"><span>{day(message.at)}</span></h3>}
+      {isFirstUnread && <div class="new" role="separator"><span>{t().newMessages}</span></div>}
+      <div
+        class={`message ${isOwn ? "own" : ""} ${first || isFirstUnread ? "first" : ""} ${last ? "last" : ""} ${highlighted ? "lit" : ""}`}
+        tabIndex={-1}
+        role="group"
+        aria-label={label}
+        data-key={message.key}
+        onKeyDown={keys}
+        onMouseDown={(event) => {
+          if (event.target instanceof Element && event.target.closest("a, button") === null) event.currentTarget.dataset["clicked"] = "";
+        }}
+        onBlur={(event) => { delete event.currentTarget.dataset["clicked"]; }}
+        onContextMenu={(event) => {
+          const isLink = event.target instanceof Element && event.target.closest("a") !== null;
+          if (!isLink && getSelection()?.isCollapsed !== false) openActions(event, thread, message, actions);
+        }}
+        onTouchStart={(event) => {
+          const { currentTarget } = event;
+          clearTimeout(holding);
+          // iOS has no event for it.
+          holding = window.setTimeout(() => {
+            holding = HELD;
+            currentTarget.dispatchEvent(new MouseEvent("contextmenu", { bubbles: true, cancelable: true }));
+          }, HOLD_MS);
+        }}
+        onTouchMove={() => clearTimeout(holding)}
+        onTouchEnd={(event) => {
+          clearTimeout(holding);
+          // The picture under the finger was not tapped.
+          if (holding === HELD) event.preventDefault();
+        }}
+      >
+        {thread.group && !isOwn && <span class="who">{last && <Avatar id={message.sender} name={name} size="s" />}</span>}
+        <div class="column">
+          <div class={`bubble ${said ? "" : "quietly"}`}>
+            {thread.group && !isOwn && (first || isFirstUnread) && <bdi class={`sender ${hueOf(message.sender)}`}>{name}</bdi>}
+            {message.replyTo !== null && said && <Quote thread={message.thread} id={message.replyTo} jump={actions.jump} />}
+            <div class="content">
+              <Body message={message} />
+              <span class="meta">
+                {message.content === "plain" && <span>{t().notEncrypted}</span>}
+                {thread.pins.includes(message.id) && <Icon name="pin" size={13} label={t().pinned} />}
+                {message.expires !== null && said && <span title={t().disappearsAt(when(message.expires))}><Icon name="timer" size={13} label={t().disappearsAt(when(message.expires))} /></span>}
+                {message.edited !== null && said && <span>{t().edited}</span>}
+                <time dateTime={new Date(message.at).toISOString()} title={sentAt}>{time(message.at)}</time>
+                {isOwn && said && <MessageState thread={thread} message={message} />}
+              </span>
+            </div>
+          </div>
+          {message.reactions.length > 0 && (
+            <div class="reactions">
+              {message.reactions.map(({ emoji, by }) => (
+                <button key={emoji} type="button" aria-pressed={by.includes(me.value?.id ?? "")} title={by.slice(0, 20).map((user) => (user === me.value?.id ? t().you : nameOf(user))).join(", ")} aria-label={t().reactionWith(emoji, by.length)} onClick={() => toggle(message, emoji)}>
+                  <span>{emoji}</span>
+                  {by.length > 1 && <span class="number">{by.length}</span>}
+                </button>
+              ))}
+            </div>
+          )}
+          {message.outgoing === "failed" && (
+            <button type="button" class="again" onClick={() => void attempt("resend", { thread: message.thread, id: message.id })}>
+              {(message.files.length > 0 ? parts.value?.fileSentence(message.error) : undefined) ?? sentence(message.error) ?? t().failed} <span class="link">{t().retry}</span>
+            </button>
+          )}
+        </div>
+        <Tools thread={thread} message={message} actions={actions} />
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,38 @@
+// Quiet lines between messages: what happened to a group, and what was said before this device.
+
+import type { JSX } from "preact";
+import { day, t, when } from "../../i18n";
+import type { Note } from "../../model";
+import { me, nameOf } from "../../state/store";
+
+function said({ kind, by, who, title }: Note): string {
+  const name = (user: string): string | null => (user === me.value?.id ? null : nameOf(user));
+  const notes = t().notes;
+  switch (kind) {
+    case "added":
+      return by === who ? notes.joined(name(who)) : notes.added(name(by), name(who));
+    case "removed":
+      return by === who ? notes.left(name(who)) : notes.removed(name(by), name(who));
+    case "title":
+      return title === "" ? notes.untitled(name(by)) : notes.titled(name(by), title);
+    case "about":
+      return notes.described(name(by));
+    case "picture":
+      return title === "" ? notes.unpictured(name(by)) : notes.pictured(name(by));
+    case "admin":
+      return notes.admin(name(who));
+  }
+}
+
+export function NoteRow({ note, newDay }: { note: Note; newDay: boolean }): JSX.Element {
+  return (
+    <>
+      {newDay && <h3 class="day"><span>{day(note.at)}</span></h3>}
+      <p class="note" title={when(note.at)}>{said(note)}</p>
+    </>
+  );
+}
+
+export function BeforeRow(): JSX.Element {
+  return <p class="note">{t().beforeDevice}</p>;
+}

@@ -1,0 +1,46 @@
+// Compares safety numbers: by eye, by phone, or by camera.
+
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { SafetyNumber } from "../../engine/calls";
+import { t } from "../../i18n";
+import { attempt, call, explain, nameOf } from "../../state/store";
+import { closeDialog, Dialog } from "../shared/dialog";
+import { Icon } from "../shared/icons";
+import { canScan, Code, Scanner } from "../shared/qr";
+
+/** Before the digits in a code, so that others' codes are told apart. */
+const PREFIX = "messenger-safety:";
+
+export function Verify({ user }: { user: string }): JSX.Element {
+  const [safety, setSafety] = useState<SafetyNumber | null>(null);
+  const [wrong, setWrong] = useState("");
+  const [scanning, setScanning] = useState(false);
+  const [matches, setMatches] = useState<boolean | null>(null);
+  useEffect(() => {
+    call("safety", { user }).then(setSafety, (error: unknown) => setWrong(explain(error)));
+  }, [user]);
+  const name = nameOf(user);
+  const number = safety?.number ?? null;
+  const code = number === null ? "" : PREFIX + number.replace(/\D/g, "");
+  const confirm = async (): Promise<void> => {
+    if (number !== null && (await attempt("verified", { user, number })) !== undefined) closeDialog();
+  };
+  return (
+    <Dialog title={t().verify} footer={number === null ? undefined : <button type="button" class="button main" onClick={() => void confirm()}><Icon name="check" size={18} />{t().markVerified}</button>}>
+      {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
+      {safety === null && wrong === "" && <p class="quiet">{t().loading}</p>}
+      {safety !== null && number === null && <p>{t().noDevice(name)}</p>}
+      {number !== null && (
+        <div class="safety">
+          {safety?.verified === true && <p class="seal"><Icon name="shield" size={18} />{t().verified}</p>}
+          <p class="quiet small">{t().safetyHint(name)}</p>
+          {scanning && matches === null ? <Scanner prefix={PREFIX} onResult={(text) => setMatches(text === code)} /> : <Code text={code} label={t().safetyNumber} />}
+          {matches !== null && <p class={matches ? "seal" : "wrong"} role="alert">{matches ? t().scanMatch : t().scanDiffers}</p>}
+          <p class="digits" aria-label={t().safetyNumber}>{number.split(" ").map((group, index) => <span key={index}>{group}</span>)}</p>
+          {canScan() && <button type="button" class="button" onClick={() => { setMatches(null); setScanning(!scanning); }}><Icon name="eye" size={18} />{scanning ? t().cancel : t().scan}</button>}
+        </div>
+      )}
+    </Dialog>
+  );
+}

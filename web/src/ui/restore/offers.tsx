@@ -1,0 +1,56 @@
+// Above the conversations: earlier messages that this device can get, and devices that ask for them.
+
+import { signal } from "@preact/signals";
+import type { JSX } from "preact";
+import { useEffect } from "preact/hooks";
+import { t } from "../../i18n";
+import type { AskingDevice } from "../../model";
+import { asking, attempt, offer } from "../../state/store";
+import { Icon, IconButton } from "../shared/icons";
+import { openPage } from "../open-page";
+
+/** Opens the step after a sign-in, and tells other devices of a backup that they can't open. */
+export function Offered(): JSX.Element | null {
+  const offered = offer.value;
+  useEffect(() => void (offered === "new" && openPage(({ GetMessages }) => <GetMessages isOffered />)), [offered]);
+  if (offered === null || offered === "new") return null;
+  return (
+    <div class="offer" role="status">
+      <Icon name="install" />
+      <span class="lines">
+        <span class="small">{t().offers[offered]}</span>
+        {offered !== "ended" && <button type="button" class="link" onClick={() => openPage(({ GetMessages }) => <GetMessages />)}>{t().getThem}</button>}
+      </span>
+      <IconButton icon="close" label={t().close} onClick={() => void attempt("decline", {})} />
+    </div>
+  );
+}
+
+/** What to call a device, if it says what it is. */
+export function deviceName({ type, platform }: AskingDevice): string | null {
+  return type !== null && platform !== null && platform !== "" ? t().browserOn(type, platform) : (type ?? platform);
+}
+
+export const deviceLabel = (device: AskingDevice): string => deviceName(device) ?? t().otherDevice;
+
+/** Devices whose question was closed in this tab. */
+const ignored = signal<readonly string[]>([]);
+
+/** Says above the conversations that a device asks. */
+export function AskingBanner(): JSX.Element {
+  const device = asking.value.find((other) => !ignored.value.includes(other.device));
+  return (
+    <div role="status">
+      {device !== undefined && (
+        <div class="offer">
+          <Icon name="device" />
+          <span class="lines">
+            <span class="name">{t().asksForMessages(deviceLabel(device))}</span>
+            <button type="button" class="link" onClick={() => openPage(({ HandOver }) => <HandOver device={device} />)}>{t().handOver}</button>
+          </span>
+          <IconButton icon="close" label={t().close} onClick={() => (ignored.value = [...ignored.value, device.device])} />
+        </div>
+      )}
+    </div>
+  );
+}

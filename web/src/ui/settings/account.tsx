@@ -1,0 +1,178 @@
+// The account's own page: password, address, apps, a copy of all data, and leaving.
+
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { AccountInfo, AppInfo, ExportInfo } from "../../engine/calls";
+import { t, when } from "../../i18n";
+import { attempt, call, explain, say } from "../../state/store";
+import { ask, closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
+import { Choices, Entry } from "../shared/entries";
+import { PasswordField, typed, useForm, Wrong } from "../shared/form";
+import { Icon, IconButton } from "../shared/icons";
+import { saveFile } from "../shared/save-file";
+
+/** Between two questions for how far an export is. */
+const PAUSE_MS = 1_000;
+
+export function AccountPage(): JSX.Element {
+  const [info, setInfo] = useState<AccountInfo | null>(null);
+  const [wrong, setWrong] = useState("");
+  useEffect(() => void call("account", {}).then(setInfo, (error: unknown) => setWrong(explain(error))), []);
+  const isSure = info?.providers.length === 0;
+  const page = (content: JSX.Element) => (): void => openDialog(content);
+  return (
+    <Dialog title={t().account}>
+      {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
+      {info !== null && (
+        <>
+          {!info.isOwn && <p class="quiet small">{t().signsInElsewhere}</p>}
+          {info.providers.length > 0 && <p class="quiet small">{t().signsInBy(info.providers.join(", "))}</p>}
+          <ul class="entries">
+            {info.isOwn && (
+              <>
+                <Entry icon="lock" label={t().changePassword} open={page(<Password isSure={isSure} />)} />
+                <Entry icon="mail" label={t().email} value={info.unconfirmed === null ? (info.email ?? "") : t().unconfirmed} open={page(<Email info={info} isSure={isSure} />)} />
+                <Entry icon="apps" label={t().apps} open={page(<Apps />)} />
+              </>
+            )}
+            <Entry icon="install" label={t().export} open={page(<Export />)} />
+            <Entry icon="trash" label={t().deleteAccount} danger open={page(<Deletion hasPassword={info.isOwn} isSure={isSure} />)} />
+          </ul>
+        </>
+      )}
+    </Dialog>
+  );
+}
+
+/** `isSure` where the account has a password for certain, as there is no other way in. */
+function Password({ isSure }: { isSure: boolean }): JSX.Element {
+  const form = useForm(async (data) => {
+    await call("changePassword", { current: typed(data, "current_password"), next: typed(data, "new_password") });
+    closeDialog();
+    say(t().passwordChanged);
+  }, { wrong_credentials: t().wrongPassword });
+  return (
+    <Dialog title={t().changePassword}>
+      <form class="stack" onSubmit={form.submit}>
+        <PasswordField name="current_password" label={t().currentPassword} {...(isSure ? {} : { hint: t().noPasswordYet })} form={form} />
+        <PasswordField name="new_password" label={t().newPassword} isNew hint={t().passwordHint} form={form} />
+        <Wrong form={form} />
+        <button class="button main" disabled={form.busy}>{t().save}</button>
+      </form>
+    </Dialog>
+  );
+}
+
+function Email({ info, isSure }: { info: AccountInfo; isSure: boolean }): JSX.Element {
+  /** Where a code was mailed that is to be entered now. */
+  const [sentTo, setSentTo] = useState(info.unconfirmed);
+  const form = useForm(async (data) => {
+    if (sentTo === null) {
+      const email = typed(data, "email").trim();
+      await call("changeEmail", { email, password: typed(data, "password") });
+      setSentTo(email);
+      return;
+    }
+    await call("verifyEmail", { code: typed(data, "code").trim() });
+    // The page behind has the address as it was.
+    closeDialogs();
+    say(t().emailConfirmed);
+  }, { wrong_credentials: t().wrongPassword });
+  return (
+    <Dialog title={t().email}>
+      <form class="stack" onSubmit={form.submit}>
+        {info.email !== null && info.email !== sentTo && <p><bdi>{info.email}</bdi></p>}
+        {sentTo !== null ? (
+          <label key="code" class="field">
+            <span>{t().code}</span>
+            <input class="input code-input" name="code" required maxLength={100} autocomplete="one-time-code" autocapitalize="characters" spellcheck={false} {...form.mark("code")} />
+            <span class="hint">{t().confirmEmailHint(sentTo)}</span>
+          </label>
+        ) : (
+          <>
+            <label key="email" class="field">
+              <span>{t().newEmail}</span>
+              <input class="input" type="email" name="email" required maxLength={254} autocomplete="email" {...form.mark("email")} />
+              <span class="hint">{t().changeEmailHint}</span>
+            </label>
+            <PasswordField label={t().password} required={isSure} {...(isSure ? {} : { hint: t().passwordIfAny })} form={form} />
+          </>
+        )}
+        <Wrong form={form} />
+        <button class="button main" disabled={form.busy}>{sentTo === null ? t().sendCode : t().confirm}</button>
+        {sentTo !== null && <button type="button" class="link small" onClick={() => setSentTo(null)}>{t().otherEmail}</button>}
+      </form>
+    </Dialog>
+  );
+}
+
+function Apps(): JSX.Element {
+  const [apps, setApps] = useState<readonly AppInfo[] | null>(null);
+  const [wrong, setWrong] = useState("");
+  const load = (): void => void call("apps", {}).then(setApps, (error: unknown) => setWrong(explain(error)));
+  useEffect(load, []);
+  const end = ({ id, name }: AppInfo): void => ask(`${t().endApp(name)}?`, t().endAppHint, t().disconnect, () => void attempt("endApp", { id }).then(load));
+  return (
+    <Dialog title={t().apps}>
+      {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
+      {apps?.length === 0 && <p class="quiet">{t().noApps}</p>}
+      <ul class="entries">
+        {apps?.map((app) => (
+          <li key={app.id} class="entry">
+            <Icon name="apps" />
+            <span class="lines">
+              <bdi class="clip">{app.name}</bdi>
+              <span class="quiet small">{app.canWrite ? t().appWrites : t().appReads} · {t().lastUsed(when(app.lastUsed))}</span>
+            </span>
+            <IconButton icon="close" label={t().endApp(app.name)} onClick={() => end(app)} />
+          </li>
+        ))}
+      </ul>
+    </Dialog>
+  );
+}
+
+function Export(): JSX.Element {
+  const [state, setState] = useState<ExportInfo | null>(null);
+  const form = useForm(async () => {
+    if (state?.ready !== true) {
+      setState(await call("export", {}));
+      return;
+    }
+    saveFile(await call("exported", { id: state.id }), `messenger-${state.id}.ndjson`);
+  });
+  const isRunning = state !== null && !state.ready;
+  useEffect(() => {
+    if (!isRunning) return undefined;
+    const timer = setInterval(() => void call("exportState", { id: state.id }).then(setState, () => undefined), PAUSE_MS);
+    return () => clearInterval(timer);
+  }, [isRunning]);
+  return (
+    <Dialog title={t().export}>
+      <form class="stack" onSubmit={form.submit}>
+        <p class="quiet">{t().exportHint}</p>
+        <p role="status">{isRunning ? t().preparing(state.done, state.of) : state?.ready === true && t().exportReady}</p>
+        <Wrong form={form} />
+        <button class="button main" disabled={form.busy || isRunning}>{state?.ready !== true ? t().prepare : form.busy ? t().downloading : t().download}</button>
+      </form>
+    </Dialog>
+  );
+}
+
+function Deletion({ hasPassword, isSure }: { hasPassword: boolean; isSure: boolean }): JSX.Element {
+  const [messages, setMessages] = useState<"keep" | "erase">("keep");
+  const form = useForm(async (data) => {
+    await call("deleteAccount", { password: typed(data, "password"), eraseMessages: messages === "erase" });
+  }, { wrong_credentials: t().wrongPassword });
+  return (
+    <Dialog title={t().deleteAccount}>
+      <form class="stack" onSubmit={form.submit}>
+        <p>{t().deleteAccountHint}</p>
+        <Choices label={t().whatOfMessages} value={messages} options={[["keep", t().keepMessages], ["erase", t().eraseMessages]]} onChange={(choice) => setMessages(choice)} />
+        {hasPassword && <PasswordField label={t().password} required={isSure} {...(isSure ? {} : { hint: t().passwordIfAny })} form={form} />}
+        <Wrong form={form} />
+        <button class="button danger" disabled={form.busy}>{t().deleteAccount}</button>
+      </form>
+    </Dialog>
+  );
+}

@@ -1,0 +1,212 @@
+// Settings: profile, appearance, privacy, devices, accounts.
+
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { Privacy, SessionInfo } from "../../engine/calls";
+import { LANGUAGES, t, when } from "../../i18n";
+import { addAccount, openAccount } from "../../state/accounts";
+import { preference } from "../../state/preferences";
+import { account, attempt, call, explain, keeps, me, nameOf, say } from "../../state/store";
+import { AccountPage } from "./account";
+import { Avatar, initials } from "../shared/avatar";
+import { Choices, Entry, Switch } from "../shared/entries";
+import { BackupPage } from "./backup";
+import { ask, closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
+import { AskingDevices } from "../restore/hand-over";
+import { Icon, IconButton } from "../shared/icons";
+import { Notifications } from "./notifications";
+import { deviceName } from "../restore/offers";
+import { explainPicture, PictureField, type Choice } from "../shared/picture-field";
+
+/** The browser's offer to install the page, while there is one. */
+interface InstallPrompt extends Event {
+  prompt(): Promise<void>;
+}
+let install: InstallPrompt | null = null;
+addEventListener("beforeinstallprompt", (event) => {
+  event.preventDefault();
+  install = event as InstallPrompt;
+});
+
+export function Settings(): JSX.Element {
+  const own = me.value;
+  const others = preference.accounts.value.filter((other) => other.id !== account.value);
+  const page = (content: JSX.Element) => (): void => openDialog(content);
+  return (
+    <Dialog title={t().settings}>
+      {own !== null && (
+        <button type="button" class="entry own" onClick={page(<Profile />)}>
+          <Avatar id={own.id} name={own.name} />
+          <span class="lines">
+            <bdi class="clip name">{own.name}</bdi>
+            <span class="clip quiet small">{own.about ?? (own.username === null ? own.id : `@${own.username}`)}</span>
+          </span>
+          <Icon name="edit" size={18} />
+        </button>
+      )}
+      {!keeps.value && <p class="wrong">{t().forgets}</p>}
+      <ul class="entries">
+        <Entry icon="person" label={t().account} open={page(<AccountPage />)} />
+        <Entry icon="eye" label={t().appearance} open={page(<Appearance />)} />
+        <Entry icon="bell" label={t().notifications} open={page(<Notifications />)} />
+        <Entry icon="lock" label={t().privacy} open={page(<PrivacyPage />)} />
+        <Entry icon="device" label={t().sessions} open={page(<Sessions />)} />
+        <Entry icon="archive" label={t().backup} open={page(<BackupPage />)} />
+        {install !== null && <Entry icon="install" label={t().install} open={() => void install?.prompt()} />}
+      </ul>
+      <h3 class="part">{t().accounts}</h3>
+      <ul class="entries">
+        {others.map((other) => (
+          <li key={other.id}>
+            <button
+              type="button"
+              class="entry"
+              onClick={() => {
+                closeDialogs();
+                void openAccount(other);
+              }}
+            >
+              <Avatar id={other.name} name={other.name} size="s" />
+              <bdi class="grow clip">{other.name}</bdi>
+            </button>
+          </li>
+        ))}
+        <Entry
+          icon="plus"
+          label={t().addAccount}
+          open={() => {
+            closeDialogs();
+            void addAccount();
+          }}
+        />
+        <li>
+          <button type="button" class="entry danger" onClick={() => ask(t().signOutAsk, t().signOutHint, t().signOut, () => void attempt("signOut", {}).then(closeDialogs))}>
+            <Icon name="leave" />
+            {t().signOut}
+          </button>
+        </li>
+      </ul>
+    </Dialog>
+  );
+}
+
+function Profile(): JSX.Element {
+  const own = me.value;
+  const [name, setName] = useState(own?.name ?? "");
+  const [about, setAbout] = useState(own?.about ?? "");
+  const [picture, setPicture] = useState<Choice>(undefined);
+  const [cutting, setCutting] = useState(false);
+  const [busy, setBusy] = useState(false);
+  const save = async (): Promise<void> => {
+    setBusy(true);
+    try {
+      await call("saveProfile", { name: name.trim(), about: about.trim(), picture: picture && picture.blob });
+      closeDialog();
+      say(t().saved);
+    } catch (error) {
+      say(picture ? explainPicture(error) : explain(error));
+      setBusy(false);
+    }
+  };
+  return (
+    <Dialog title={t().profile} footer={<button type="button" class="button main" disabled={busy || cutting} onClick={() => void save()}>{t().save}</button>}>
+      <div class="stack">
+        {own !== null && <PictureField id={own.id} letters={initials(name || own.name)} picture={own.picture} choice={picture} onChoose={setPicture} onBusy={setCutting} />}
+        <label class="field">
+          <span>{t().displayName}</span>
+          <input class="input" value={name} maxLength={100} onInput={(event) => setName(event.currentTarget.value)} />
+        </label>
+        <label class="field">
+          <span>{t().about}</span>
+          <input class="input" value={about} maxLength={200} placeholder={t().aboutHint} onInput={(event) => setAbout(event.currentTarget.value)} />
+        </label>
+        {own !== null && own.username !== null && <p class="quiet small">{t().username}: @{own.username}</p>}
+      </div>
+    </Dialog>
+  );
+}
+
+function Appearance(): JSX.Element {
+  const themes = t().themes;
+  return (
+    <Dialog title={t().appearance}>
+      <div class="stack">
+        <Choices label={t().theme} value={preference.theme.value} options={[["system", themes.system], ["light", themes.light], ["dark", themes.dark]]} onChange={(value) => (preference.theme.value = value)} />
+        <Choices label={t().language} value={preference.language.value} options={[["", themes.system], ...Object.entries(LANGUAGES).map(([tag, name]) => [tag, name] as const)]} onChange={(value) => (preference.language.value = value)} />
+      </div>
+    </Dialog>
+  );
+}
+
+function PrivacyPage(): JSX.Element {
+  const [privacy, setPrivacy] = useState<Privacy | null>(null);
+  const [blocked, setBlocked] = useState<readonly string[]>([]);
+  const [wrong, setWrong] = useState("");
+  useEffect(() => {
+    Promise.all([call("privacy", {}), call("blocks", {})]).then(
+      ([loaded, users]) => {
+        setPrivacy(loaded);
+        setBlocked(users);
+      },
+      (error: unknown) => setWrong(explain(error)),
+    );
+  }, []);
+  const change = (next: Partial<Privacy>): void => {
+    if (privacy === null) return;
+    const changed = { ...privacy, ...next };
+    setPrivacy(changed);
+    void call("savePrivacy", changed).catch((error: unknown) => {
+      setPrivacy(privacy);
+      say(explain(error));
+    });
+  };
+  const froms = t().contactFroms;
+  return (
+    <Dialog title={t().privacy}>
+      {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
+      {privacy !== null && (
+        <div class="stack">
+          <Switch checked={privacy.presence} onChange={(presence) => change({ presence })} hint={t().showPresenceHint}>{t().showPresence}</Switch>
+          <Switch checked={privacy.search} onChange={(search) => change({ search })}>{t().findable}</Switch>
+          <Choices label={t().contactFrom} value={privacy.contacts} options={[["everyone", froms.everyone], ["known", froms.known], ["nobody", froms.nobody]]} onChange={(contacts) => change({ contacts })} />
+          <h3 class="part">{t().blocked}</h3>
+          {blocked.length === 0 && <p class="quiet small">{t().noneBlocked}</p>}
+          <ul>
+            {blocked.map((user) => (
+              <li key={user} class="row">
+                <Avatar id={user} name={nameOf(user)} size="s" />
+                <bdi class="grow clip">{nameOf(user)}</bdi>
+                <button type="button" class="link small" onClick={() => void attempt("block", { user, on: false }).then(() => setBlocked(blocked.filter((other) => other !== user)))}>{t().unblock}</button>
+              </li>
+            ))}
+          </ul>
+        </div>
+      )}
+    </Dialog>
+  );
+}
+
+function Sessions(): JSX.Element {
+  const [sessions, setSessions] = useState<readonly SessionInfo[]>([]);
+  const [wrong, setWrong] = useState("");
+  const load = (): void => void call("sessions", {}).then(setSessions, (error: unknown) => setWrong(explain(error)));
+  useEffect(load, []);
+  return (
+    <Dialog title={t().sessions}>
+      <AskingDevices />
+      {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
+      <ul class="entries">
+        {sessions.map((session) => (
+          <li key={session.device} class="entry">
+            <Icon name="device" />
+            <span class="lines">
+              <span class="clip">{deviceName(session) ?? session.device}</span>
+              <span class="quiet small">{session.current ? t().thisDevice : t().lastUsed(when(session.lastUsed))}</span>
+            </span>
+            {!session.current && <IconButton icon="leave" label={t().endSession} onClick={() => void attempt("endSession", { device: session.device }).then(load)} />}
+          </li>
+        ))}
+      </ul>
+    </Dialog>
+  );
+}

@@ -1,0 +1,83 @@
+// Finds people by name, and lets one or several be chosen.
+
+import type { JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { t } from "../../i18n";
+import type { Person } from "../../model";
+import { call, explain, me, nameOf, partner, people, sorted } from "../../state/store";
+import { Avatar } from "./avatar";
+import { Icon } from "./icons";
+
+interface Props {
+  /** Several may be chosen. */
+  chosen?: readonly string[];
+  /** Who can't be chosen, being there already. */
+  without?: readonly string[];
+  onPick(person: Person): void;
+}
+
+export function PeoplePicker({ chosen, without = [], onPick }: Props): JSX.Element {
+  const [text, setText] = useState("");
+  const [found, setFound] = useState<readonly Person[] | null>(null);
+  const [wrong, setWrong] = useState("");
+  const input = useRef<HTMLInputElement>(null);
+  useEffect(() => input.current?.focus(), []);
+  useEffect(() => {
+    const query = text.trim();
+    setWrong("");
+    if (query === "") {
+      setFound(null);
+      return;
+    }
+    let isOver = false;
+    const timer = setTimeout(() => {
+      call("findPeople", { query }).then(
+        (list) => !isOver && setFound(list),
+        (error: unknown) => !isOver && setWrong(explain(error)),
+      );
+    }, 150);
+    return () => {
+      isOver = true;
+      clearTimeout(timer);
+    };
+  }, [text]);
+  const recent = sorted.value.flatMap((thread) => partner(thread) ?? []).slice(0, 12).flatMap((id) => people.value.get(id) ?? []);
+  const list = (found ?? recent).filter((person) => !without.includes(person.id) && person.id !== me.value?.id);
+  return (
+    <div class="picker">
+      <label class="search">
+        <Icon name="search" size={18} />
+        <input ref={input} type="search" placeholder={t().findPeople} aria-label={t().findPeople} value={text} onInput={(event) => setText(event.currentTarget.value)} />
+      </label>
+      {chosen !== undefined && chosen.length > 0 && (
+        <p class="chosen-people">
+          {chosen.map((id) => (
+            <button key={id} type="button" class="chip" onClick={() => onPick(people.value.get(id) ?? { id, name: id, username: null, about: null, picture: null })}>
+              <bdi>{nameOf(id)}</bdi>
+              <Icon name="close" size={14} label={t().remove} />
+            </button>
+          ))}
+        </p>
+      )}
+      {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
+      <ul class="people">
+        {list.map((person) => {
+          const isChosen = chosen?.includes(person.id);
+          return (
+            <li key={person.id}>
+              <button type="button" class="person" onClick={() => onPick(person)} {...(isChosen === undefined ? {} : { role: "checkbox" as const, "aria-checked": isChosen })}>
+                <Avatar id={person.id} name={person.name} size="m" />
+                <span class="lines">
+                  <bdi class="clip name">{person.name}</bdi>
+                  {person.username !== null && <span class="clip quiet small">@{person.username}</span>}
+                </span>
+                {isChosen === true && <Icon name="check" />}
+              </button>
+            </li>
+          );
+        })}
+      </ul>
+      {list.length === 0 && wrong === "" && <p class="quiet none">{found === null ? t().findPeopleHint : t().nothingFound(text.trim())}</p>}
+    </div>
+  );
+}

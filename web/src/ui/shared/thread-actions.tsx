@@ -1,0 +1,20 @@
+// What can be done with a conversation, from its list and its details.
+
+import { t } from "../../i18n";
+import type { Thread } from "../../model";
+import { attempt, isMuted } from "../../state/store";
+import type { MenuItem } from "./dialog";
+
+const FOREVER = Date.parse("9999-12-31T23:59:59Z");
+
+export function muteItems(thread: Thread): MenuItem[] {
+  const mute = (until: number | null): void => void attempt("settings", { thread: thread.id, change: { mutedUntil: until } });
+  if (isMuted(thread)) return [{ icon: "bell", label: t().unmute, run: () => mute(null) }];
+  const hour = 3_600_000;
+  const choices: [string, () => number][] = [
+    [t().hours(1), () => Date.now() + hour],
+    [t().hours(8), () => Date.now() + 8 * hour],
+    [t().forever, () => FOREVER],
+  ];
+  return choices.map(([label, until]) => ({ icon: "muted", label: `${t().mute}: ${label}`, run: () => mute(until()) }));
+}

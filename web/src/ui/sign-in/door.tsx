@@ -1,0 +1,235 @@
+// The page for who is not signed in: the ways in that the cluster offers.
+
+import type { Provider } from "messenger-sdk";
+import type { ComponentChildren, JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { t } from "../../i18n";
+import { openAccount } from "../../state/accounts";
+import { preference } from "../../state/preferences";
+import { go, route } from "../../state/route";
+import { askWays, leaveFor, register, returned, signIn, signInByToken, ways, type Ways } from "../../state/sign-in";
+import { explain, signedOut } from "../../state/store";
+import { PasswordField, typed, useForm, Wrong, type Form } from "../shared/form";
+import { Logo } from "../shared/logo";
+import { ForgotPassword, NewPassword } from "./new-password";
+
+type Page = "in" | "up" | "forgot" | "mailed" | "code" | "token";
+
+/** For so long the page waits to hear which form fits; it is the server that sent the page, so mostly it knows sooner. */
+const PATIENCE_MS = 1_000;
+
+function firstPage({ registration }: Ways): Page {
+  // All accounts are elsewhere.
+  if (registration === null) return "token";
+  if (route.value.page === "code") return "code";
+  if (route.value.page === "invite") return "up";
+  // Whoever a provider sent back without an account makes one.
+  if (returned.value?.error?.code === "invalid_invitation") return "up";
+  const isKnown = preference.accounts.value.length > 0 || signedOut.value !== null || returned.value !== null;
+  return isKnown || registration === "closed" || registration === "invitation" ? "in" : "up";
+}
+
+/** Why a provider's word did not let somebody in. */
+function refusal(): string | null {
+  const { attempt = null, error = null } = returned.value ?? {};
+  if (error === null) return null;
+  if (error.code === "registration_closed") return t().noAccountClosed;
+  if (error.code === "invalid_invitation" && attempt?.invitation === "") return t().noAccountYet(attempt.name);
+  return explain(error);
+}
+
+function Providers({ form, invitation }: { form: Form; invitation(): string }): JSX.Element | null {
+  const providers = ways.value?.providers ?? [];
+  if (providers.length === 0) return null;
+  const areMany = providers.length > 3;
+  const leave = (provider: Provider): void => form.run(() => leaveFor(provider, invitation()));
+  return (
+    <>
+      <div class={`providers ${areMany ? "many" : ""}`}>
+        {providers.map((provider) => (
+          <button key={provider.provider} type="button" class="button" disabled={form.busy} aria-label={t().continueWith(provider.name)} onClick={() => leave(provider)}>
+            <bdi class="clip">{areMany ? provider.name : t().continueWith(provider.name)}</bdi>
+          </button>
+        ))}
+      </div>
+      <p class="or">{t().or}</p>
+    </>
+  );
+}
+
+interface PageProps {
+  login: string;
+  onLogin(login: string): void;
+  show(page: Page): void;
+}
+
+function SignIn({ login, onLogin, show }: PageProps): JSX.Element {
+  const form = useForm((data) => signIn(typed(data, "username").trim(), typed(data, "password")));
+  const registration = ways.value?.registration;
+  return (
+    <form onSubmit={form.submit} autocomplete="on">
+      <Providers form={form} invitation={() => ""} />
+      <label class="field">
+        <span>{t().usernameOrEmail}</span>
+        <input class="input" name="username" value={login} onInput={(event) => onLogin(event.currentTarget.value)} required maxLength={254} autocomplete="username" autocapitalize="none" spellcheck={false} />
+      </label>
+      <PasswordField label={t().password} form={form} />
+      <Wrong form={form} />
+      <button class="button main" disabled={form.busy}>{t().signIn}</button>
+      <p class="choices-beside">
+        <button type="button" class="link" onClick={() => show("forgot")}>{t().forgotPassword}</button>
+        <button type="button" class="link" onClick={() => show("code")}>{t().haveCode}</button>
+      </p>
+      <hr class="rule" />
+      {registration === "closed" ? (
+        <p class="quiet small">{t().newHere} {t().registrationClosed}</p>
+      ) : (
+        <p class="quiet small">
+          {registration === "invitation" ? t().haveInvitation : t().newHere}{" "}
+          <button type="button" class="link" onClick={() => show("up")}>{t().signUp}</button>
+        </p>
+      )}
+    </form>
+  );
+}
+
+function Register({ invitation, show }: { invitation: string; show(page: Page): void }): JSX.Element {
+  const registration = ways.value?.registration;
+  const [code, setCode] = useState(invitation || (returned.value?.attempt?.invitation ?? ""));
+  const form = useForm(async (data) => {
+    const text = (name: string): string => typed(data, name).trim();
+    await register({ username: text("username"), password: typed(data, "password"), name: text("name"), email: text("email"), invitation: code.trim() });
+  });
+  // A cluster that does not say what it allows says so by its refusal.
+  const isAsked = useRef(invitation === "" && (registration === "invitation" || code !== "" || returned.value?.error?.code === "invalid_invitation"));
+  isAsked.current ||= form.wrong?.field === "invitation";
+  const signInInstead = (
+    <p class="quiet small">
+      {t().haveAccount} <button type="button" class="link" onClick={() => show("in")}>{t().signIn}</button>
+    </p>
+  );
+  if (registration === "closed") {
+    return (
+      <div class="form">
+        <p>{t().registrationClosed}</p>
+        <button type="button" class="button" onClick={() => show("code")}>{t().haveCode}</button>
+        {signInInstead}
+      </div>
+    );
+  }
+  return (
+    <form onSubmit={form.submit} autocomplete="on">
+      {isAsked.current && (
+        <label class="field">
+          <span>{t().invitation}</span>
+          <input class="input" value={code} onInput={(event) => setCode(event.currentTarget.value)} required={registration === "invitation"} autocomplete="off" autocapitalize="none" spellcheck={false} {...form.mark("invitation")} />
+          <span class="hint">{t().invitationHint}</span>
+        </label>
+      )}
+      <Providers form={form} invitation={() => code.trim()} />
+      <label class="field">
+        <span>{t().displayName}</span>
+        <input class="input" name="name" autocomplete="name" maxLength={100} {...form.mark("display_name")} />
+        <span class="hint">{t().displayNameHint}</span>
+      </label>
+      <label class="field">
+        <span>{t().username}</span>
+        <input class="input" name="username" required minLength={2} maxLength={32} autocomplete="username" autocapitalize="none" spellcheck={false} {...form.mark("username")} />
+      </label>
+      <PasswordField label={t().password} isNew hint={t().passwordHint} form={form} />
+      <label class="field">
+        <span>{t().emailOptional}</span>
+        <input class="input" type="email" name="email" autocomplete="email" maxLength={254} {...form.mark("email")} />
+        <span class="hint">{t().emailHint}</span>
+      </label>
+      <Wrong form={form} />
+      <button class="button main" disabled={form.busy}>{t().signUp}</button>
+      {signInInstead}
+    </form>
+  );
+}
+
+function Token(): JSX.Element {
+  const form = useForm((data) => signInByToken(typed(data, "token").trim()));
+  return (
+    <form onSubmit={form.submit}>
+      <label class="field">
+        <span>{t().token}</span>
+        <textarea class="input token" name="token" rows={5} required spellcheck={false} autocomplete="off" />
+        <span class="hint">{t().tokenHint} {t().tokenEnds}</span>
+      </label>
+      <Wrong form={form} />
+      <button class="button main" disabled={form.busy}>{t().signIn}</button>
+    </form>
+  );
+}
+
+function Frame({ title, children }: { title: string; children: ComponentChildren }): JSX.Element {
+  return (
+    <main class="door">
+      <div class="card">
+        <Logo size={48} />
+        <h1>{title}</h1>
+        {children}
+      </div>
+    </main>
+  );
+}
+
+export function Door(): JSX.Element {
+  const at = route.value;
+  const [chosen, setChosen] = useState<Page | null>(null);
+  const [login, setLogin] = useState(at.page === "code" ? at.login : "");
+  const [isPatient, setPatient] = useState(true);
+  useEffect(askWays, []);
+  useEffect(() => {
+    const timer = setTimeout(() => setPatient(false), PATIENCE_MS);
+    return () => clearTimeout(timer);
+  }, []);
+
+  if (returned.value !== null && returned.value.error === null) {
+    return <Frame title={t().signingInWith(returned.value.attempt?.name ?? "")}><p class="quiet">{t().loading}</p></Frame>;
+  }
+  if (ways.value === null && isPatient) return <main class="door" aria-busy="true" />;
+
+  const page = chosen ?? firstPage(ways.value ?? { providers: [] });
+  const isClosed = ways.value?.registration === "closed";
+  const hasAccounts = ways.value?.registration !== null;
+  const isDeleted = signedOut.value === "account_deleted";
+  const back = preference.accounts.value.length > 0 || (signedOut.value !== null && !isDeleted) ? t().welcome : t().signIn;
+  const titles: Record<Page, string> = { in: back, up: isClosed ? t().noRegistration : t().join, forgot: t().forgotPassword, mailed: t().setPassword, code: t().setPassword, token: back };
+  const show = (next: Page): void => {
+    returned.value = null;
+    setChosen(next);
+  };
+  const reason = refusal();
+  const other = preference.accounts.value[0];
+  return (
+    <Frame title={titles[page]}>
+      {page === "up" && at.page === "invite" && !isClosed && <p class="quiet">{t().invited}</p>}
+      {page === "in" && signedOut.value !== null && signedOut.value !== "" && <p class="quiet" role="status">{isDeleted ? t().accountDeleted : t().signedOutOnce}</p>}
+      {reason !== null && <p class="wrong" role="alert">{reason}</p>}
+      {page === "in" && <SignIn login={login} onLogin={setLogin} show={show} />}
+      {page === "up" && <Register invitation={at.page === "invite" ? at.code : ""} show={show} />}
+      {page === "forgot" && <ForgotPassword login={login} onLogin={setLogin} onSent={() => show("mailed")} onCode={() => show("code")} onBack={() => show("in")} />}
+      {(page === "code" || page === "mailed") && (
+        <NewPassword login={login} onLogin={setLogin} code={at.page === "code" ? at.code : ""} isMailed={page === "mailed"} onAgain={() => show("forgot")} onBack={() => show("in")} />
+      )}
+      {page === "token" && <Token />}
+      {(page === "in" || page === "up") && <button type="button" class="link small" onClick={() => show("token")}>{t().useToken}</button>}
+      {page === "token" && hasAccounts && <button type="button" class="link small" onClick={() => show("in")}>{t().usePassword}</button>}
+      {other !== undefined && signedOut.value === null && (
+        <button
+          type="button"
+          class="link small"
+          onClick={() => {
+            go({ page: "list" });
+            void openAccount(other);
+          }}
+        >
+          {t().back}
+        </button>
+      )}
+    </Frame>
+  );
+}
