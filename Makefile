@@ -50,8 +50,8 @@ endif
 check: ## before a commit: format, lint, and test the crates that changed (BASE=commit: since that commit)
 	@.ci/check
 
-test: $(if $(CRATE),setup web) ## run all tests (CRATE=gateway FILTER=pins: only some Rust tests)
-	@$(if $(CRATE),.ci/rust-tests $(CRATE) -- $(FILTER),.ci/test)
+test: $(if $(CRATE)$(FILTER),setup web) ## run all tests (CRATE=gateway FILTER=pins: only some Rust tests)
+	@$(if $(CRATE)$(FILTER),.ci/rust-tests $(CRATE) -- $(FILTER),.ci/test)
 
 test-clients: build ## test the TypeScript SDK and the web client, in Node.js and Chromium
 	@.ci/tools
