@@ -48,7 +48,8 @@ async function freePorts() {
 async function runCluster(base, data, store) {
   const binary = process.env.MESSENGER_BIN;
   assert.ok(binary, "MESSENGER_BIN has to name the server's binary");
-  const args = ["dev", "--base-port", String(base), "--data", data, ...store.args];
+  // Idle shards use processor time that the browsers need. Six still give every node leaders.
+  const args = ["dev", "--shards", "6", "--base-port", String(base), "--data", data, ...store.args];
   const child = spawn(binary, args, { env: { ...process.env, ...store.env }, stdio: ["ignore", "pipe", "pipe"] });
   let said = "";
   await new Promise((resolve, reject) => {
