@@ -100,8 +100,9 @@ release-pgo: web ## the same with profile-guided optimization: about 10 % faster
 deb: $(if $(BINARY),,release) ## build a Debian package (BINARY=path: from an existing binary)
 	@deploy/debian/build.sh "$(or $(BINARY),$(OPTIMISED))" "$(CARGO_TARGET_DIR)/debian"
 
-bench: release ## compare sending with etcd and NATS (three minutes)
-	@exec node/scripts/bench.sh "$(OPTIMISED)"
+bench: $(if $(BINARY),,release) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md (14 minutes)
+	@exec node/scripts/bench.py "$(or $(BINARY),$(OPTIMISED))" $(if $(BASELINE),--baseline "$(BASELINE)") \
+	  $(if $(PARTS),--parts $(PARTS)) $(if $(UPDATE),--update)
 
 bench-grow: release ## measure a cluster with a million messages while it grows and shrinks under load
 	@exec node/scripts/grow.py "$(OPTIMISED)"

@@ -15,7 +15,7 @@ use crate::report::{self, Played, Verdict};
 use crate::round::{self, Plan, Planned};
 use crate::scenarios::{SCENARIOS, Scenario, scenario};
 use crate::shrink::{Chosen, shrink};
-use crate::sim::{self, Story, cost};
+use crate::sim::{self, Story, cost, regions};
 use crate::workload::Seed;
 use clap::{Args, Parser, Subcommand};
 use messenger_proto::bug_injection::Bug;
@@ -85,6 +85,17 @@ enum Commands {
         directory: PathBuf,
         #[command(flatten)]
         load: cost::Load,
+    },
+    /// Simulate three distant zones, and measure elections, delivery times and the recovery from losing a zone
+    #[command(after_help = help::REGIONS_HELP)]
+    Regions(regions::Options),
+    /// Run the simulation of `regions` in this process
+    #[command(hide = true)]
+    SimulateRegions {
+        /// Working directory
+        directory: PathBuf,
+        #[command(flatten)]
+        options: regions::Options,
     },
     /// List the scenarios
     List,
@@ -213,6 +224,10 @@ pub fn main() -> ExitCode {
             cost::send(&directory, load);
             Ok(Verdict::Kept)
         }
+        Commands::Regions(options) => regions::report(&options),
+        Commands::SimulateRegions { directory, options } => {
+            regions::simulate(&directory, options).map(|()| Verdict::Kept).map_err(Into::into)
+        }
         Commands::List => {
             for Scenario { name, about, kinds } in &SCENARIOS {
                 println!("{name:<10} {about} ({})", kinds.join(", "));
@@ -248,6 +263,7 @@ fn run(args: &RunArgs) -> Result<Verdict, Box<dyn Error>> {
             fs::write(args.place.report.join("report.md"), report::write(&about, &played))?;
         }
     }
+    println!("\n{}", report::summary(&about, &played));
     Ok(conclude(&args.place.report.join("report.md"), &played))
 }
 

@@ -132,6 +132,7 @@ fn counts(record: &Record) -> Vec<(&'static str, usize)> {
         ("looks at them", expiry.looks.len()),
         ("searches", search.searches.len()),
         ("search results checked", search.searches.iter().map(|search| search.hits.len()).sum()),
+        ("shard splits", record.splits),
         ("shards whose replicas were compared", oracle::replicas::compared(&record.replicas)),
         ("shards whose replicas were compared row by row", oracle::replicas::compared(&record.holdings)),
     ]

@@ -7,7 +7,7 @@
 
 use crate::links::Links;
 use crate::power::Disks;
-use crate::{churn, damage};
+use crate::{churn, damage, splits};
 use messenger_tests::cluster::trouble::{self, Trouble};
 use messenger_tests::cluster::{Cluster, process};
 use nix::sys::signal::Signal;
@@ -42,6 +42,12 @@ pub enum Fault<'a> {
     Guest(&'a Links),
     /// The same while everything goes down.
     GuestInTheDark(&'a Disks),
+    /// A busy shard splits.
+    Split,
+    /// A busy shard splits while one node has a fault.
+    SplitDuringFault(&'a Links),
+    /// A busy shard splits while all nodes are killed or lose power.
+    SplitDuringOutage(&'a Disks),
 }
 
 /// What is wrong with a machine; its cluster has to run on [`trouble::machines_in`].
@@ -139,6 +145,16 @@ pub async fn blow(cluster: &Cluster, fault: Fault<'_>, random: &mut StdRng, say:
         Fault::Flood => flood(cluster, say),
         Fault::Damage => damage::strike(cluster, node, random, say).await,
         Fault::Guest(links) => churn::visit(cluster, &churn::bearable(links), &churn::slight(links), random, say).await,
+        Fault::Split => splits::strike(cluster, &[], random, say).await,
+        Fault::SplitDuringFault(links) => {
+            let cuts = [Cut::Apart, Cut::Deaf, Cut::Mute, Cut::Slow].map(|cut| Fault::Network(links, cut));
+            let stops = [Fault::KillOne, Fault::KillOne, Fault::Restart, Fault::Freeze];
+            let stall = [Fault::Machine(MachineFault::StalledDisk)];
+            splits::strike(cluster, &[&cuts[..], &stops, &stall].concat(), random, say).await;
+        }
+        Fault::SplitDuringOutage(disks) => {
+            splits::strike(cluster, &[Fault::PowerLoss(disks), Fault::KillAll], random, say).await;
+        }
         Fault::GuestInTheDark(disks) => {
             let dark = [Fault::PowerLoss(disks), Fault::KillAll];
             churn::visit(cluster, &dark, &dark, random, say).await;

@@ -231,6 +231,8 @@ pub struct Record {
     pub replicas: Vec<Replica>,
     /// The same with all it holds, read row by row.
     pub holdings: Vec<Replica>,
+    /// The number of splits that were completed.
+    pub splits: usize,
     /// How long threads kept messages waiting, where that is judged.
     pub waits: Vec<(Thread, Span)>,
     /// Times in which most nodes were well, and nothing that happened to any changed.

@@ -29,5 +29,6 @@ pub mod scenarios;
 pub mod sender;
 pub mod shrink;
 pub mod sim;
+mod splits;
 pub mod testbed;
 pub mod workload;

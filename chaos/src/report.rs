@@ -6,7 +6,7 @@
 use crate::history::Tick;
 use crate::oracle::{INVARIANTS, waits};
 use crate::round::{Planned, Round};
-use crate::scenarios::kind;
+use crate::scenarios::{KINDS, kind};
 use crate::workload::Seed;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -116,18 +116,48 @@ pub fn planned(file: &Value) -> Option<(String, Seed, Vec<Planned>)> {
     Some((file["scenario"].as_str()?.to_owned(), Seed(file["seed"].as_u64()?), faults))
 }
 
+/// The totals of some rounds, and the downtime for each kind of fault. CHAOS.md quotes this text.
+#[must_use]
+pub fn summary(about: &str, played: &[Played]) -> String {
+    let conclusions = || played.iter().filter_map(|played| played.round.conclusion.as_ref().ok());
+    let total = |wanted: &str| -> usize {
+        conclusions().flat_map(|it| &it.counts).filter(|(what, _)| *what == wanted).map(|(_, count)| count).sum()
+    };
+    let with = |verdict: Verdict| played.iter().filter(|played| played.verdict() == verdict).count();
+    let mut lines = vec![
+        format!("{about}\n\n| Total | Count |\n|---|--:|"),
+        format!("| Rounds | {} |", played.len()),
+        format!("| Rounds that violated an invariant or aborted | {} |", with(Verdict::Broken)),
+        format!("| Rounds that exceeded a downtime limit | {} |", with(Verdict::Late)),
+        format!("| Inconclusive rounds | {} |", with(Verdict::Void)),
+        format!("| Faults | {} |", played.iter().map(|played| played.round.faults.len()).sum::<usize>()),
+        format!("| Shard splits | {} |", total("shard splits")),
+        format!("| Messages acknowledged | {} |", total("messages acknowledged")),
+        format!("| Messages delivered | {} |", total("messages heard by them")),
+        "\n| Fault | Count | Median downtime | Maximum downtime | Limit |\n|---|--:|--:|--:|--:|".to_owned(),
+    ];
+    let struck = played.iter().flat_map(|played| played.round.faults.iter().zip(played.round.longest_gaps()));
+    let struck: Vec<_> = struck.map(|(fault, gap)| (fault.kind.name, gap.as_secs_f64())).collect();
+    for kind in &KINDS {
+        let mut gaps: Vec<f64> = struck.iter().filter(|(name, _)| *name == kind.name).map(|(_, gap)| *gap).collect();
+        gaps.sort_by(f64::total_cmp);
+        let Some(longest) = gaps.last() else { continue };
+        let (count, median) = (gaps.len(), gaps[gaps.len() / 2]);
+        let limit = kind.bound.map_or("None".to_owned(), |bound| format!("{} s", bound.as_secs()));
+        lines.push(format!("| `{}` | {count} | {median:.1} s | {longest:.1} s | {limit} |", kind.name));
+    }
+    lines.join("\n") + "\n"
+}
+
 /// The report of some rounds; `about` says of what and where.
 #[must_use]
 pub fn write(about: &str, played: &[Played]) -> String {
-    let worst = played.iter().map(Played::verdict).max().unwrap_or(Verdict::Void);
-    let faults: usize = played.iter().map(|played| played.round.faults.len()).sum();
     let mut text = String::new();
     let mut say = |line: std::fmt::Arguments<'_>| {
         // Text can always be added to text.
         let _written = writeln!(text, "{line}");
     };
-    say(format_args!("# Chaos test report\n\n{about}\n"));
-    say(format_args!("{} rounds, {faults} faults. Invariants: {}.\n", played.len(), worst.text()));
+    say(format_args!("# Chaos test report\n\n{}\n## Rounds\n", summary(about, played)));
     say(format_args!(
         "| scenario | faults | longest wait for a thread | invariants | reproduce with |\n|---|---|---|---|---|"
     ));

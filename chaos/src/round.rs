@@ -192,7 +192,7 @@ async fn caught_up(cluster: &Cluster) {
         let most = due.entry(replica.shard).or_default();
         *most = replica.applied.max(*most);
     }
-    let all = cluster.size().shards as usize * usize::from(cluster.size().nodes.min(3));
+    let all = run::expected_replicas(cluster).await;
     wait::eventually("every replica has caught up", || {
         let now = run::replicas(&cluster.status(1));
         let level = now.iter().all(|replica| due.get(&replica.shard).is_none_or(|due| replica.applied >= *due));

@@ -94,6 +94,7 @@ pub async fn record_while(
         record.receipts.reached(&user, reach);
     }
     record.told = told(cluster, &users[0], &threads).await;
+    record.splits = cluster.slot_table().await.shards().count() - cluster.size().shards as usize;
     record.replicas = settled(cluster).await;
     record.holdings = holdings(cluster).await;
     let (events, receipts) = (ends_of(&record, &threads), record.due_receipts());
@@ -197,18 +198,23 @@ pub async fn told(
     told
 }
 
+/// The number of replicas that the cluster has when nothing splits or moves.
+pub(crate) async fn expected_replicas(cluster: &Endpoints) -> usize {
+    cluster.slot_table().await.shards().count() * cluster.nodes().count().min(3)
+}
+
 /// Every replica as its node says it is, again and again until those of each shard have applied the same: what changes
 /// after a run (acknowledgements, mostly) comes to rest by itself.
 ///
 /// # Panics
 /// When it does not.
 pub async fn settled(cluster: &Endpoints) -> Vec<Replica> {
-    let seen = Mutex::new(Vec::new());
+    let (seen, all) = (Mutex::new(Vec::new()), expected_replicas(cluster).await);
     wait::eventually("all replicas have applied the same", || async {
         let now = replicas(&cluster.overview(1).await);
         let level =
             now.iter().all(|one| now.iter().all(|other| one.shard != other.shard || one.applied == other.applied));
-        let whole = now.len() == cluster.size().shards as usize * usize::from(cluster.size().nodes.min(3));
+        let whole = now.len() == all;
         seen.lock().unwrap_or_else(PoisonError::into_inner).extend(now);
         (level && whole).then_some(())
     })

@@ -42,7 +42,7 @@ const SILENT: Option<Duration> = Some(Duration::from_secs(5));
 const CROWDED: Option<Duration> = Some(Duration::from_secs(10));
 
 /// Every fault.
-pub const KINDS: [Kind; 20] = [
+pub const KINDS: [Kind; 23] = [
     Kind { name: "kill", bound: GONE, fault: |_| Fault::KillOne },
     Kind { name: "kill-all", bound: None, fault: |_| Fault::KillAll },
     Kind { name: "restart", bound: GONE, fault: |_| Fault::Restart },
@@ -63,6 +63,9 @@ pub const KINDS: [Kind; 20] = [
     Kind { name: "damage", bound: GONE, fault: |_| Fault::Damage },
     Kind { name: "guest", bound: SILENT, fault: |testbed| Fault::Guest(&testbed.links) },
     Kind { name: "guest-power", bound: None, fault: |testbed| Fault::GuestInTheDark(&testbed.disks) },
+    Kind { name: "split", bound: GONE, fault: |_| Fault::Split },
+    Kind { name: "split-fault", bound: SILENT, fault: |testbed| Fault::SplitDuringFault(&testbed.links) },
+    Kind { name: "split-power", bound: None, fault: |testbed| Fault::SplitDuringOutage(&testbed.disks) },
 ];
 
 /// A fault by its name.
@@ -83,7 +86,7 @@ pub struct Scenario {
 }
 
 /// Every scenario.
-pub const SCENARIOS: [Scenario; 11] = [
+pub const SCENARIOS: [Scenario; 12] = [
     Scenario { name: "kill", about: "nodes are killed, one at a time and all at once", kinds: &["kill", "kill-all"] },
     Scenario { name: "restart", about: "nodes are restarted one by one, as for an upgrade", kinds: &["restart"] },
     Scenario { name: "power", about: "power fails and unsynced data is lost", kinds: &["power"] },
@@ -111,6 +114,11 @@ pub const SCENARIOS: [Scenario; 11] = [
         kinds: &["guest", "guest-power"],
     },
     Scenario {
+        name: "split",
+        about: "shards split, also while nodes are killed, partitioned or lose power",
+        kinds: &["split", "split-fault", "split-power"],
+    },
+    Scenario {
         name: "mixed",
         about: "all fault kinds, one after another",
         kinds: &[
@@ -134,6 +142,9 @@ pub const SCENARIOS: [Scenario; 11] = [
             "damage",
             "guest",
             "guest-power",
+            "split",
+            "split-fault",
+            "split-power",
         ],
     },
 ];

@@ -133,6 +133,8 @@ pub enum Actor {
     SearchRestrictor,
     /// A user who searches.
     Searcher,
+    /// The operator who splits shards in a simulation.
+    Splitter,
 }
 
 /// How many rounds of faults: `CHAOS_ROUNDS`, or `default`.

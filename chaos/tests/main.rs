@@ -8,7 +8,9 @@ mod links;
 mod oracle;
 mod power;
 mod proof;
+mod regions;
 mod sim;
+mod split;
 
 use tokio::sync::RwLock;
 

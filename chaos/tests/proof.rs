@@ -49,6 +49,14 @@ fn ids_that_go_back_with_a_clock_are_noticed() {
     is_noticed(Bug::IdsGoBack);
 }
 
+#[test]
+fn a_split_that_loses_idempotency_records_is_detected_and_a_correct_one_passes() {
+    let _shared = crate::MACHINE.blocking_read();
+    is_noticed(Bug::SplitLosesDedupe);
+    let scene = proof::scene(Bug::SplitLosesDedupe).expect("every bug has a scenario");
+    scene.passes(&logs("sound-split")).expect("correct nodes satisfy every invariant");
+}
+
 /// A sound one once did what is a mistake on purpose above.
 #[test]
 fn a_leader_that_was_replaced_answers_nothing_that_is_out_of_date() {

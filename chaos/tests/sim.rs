@@ -25,5 +25,6 @@ fn a_seed_tells_the_same_story_each_time_and_no_promise_is_broken_in_it() {
     });
     assert_eq!(first["broken"], json!([]), "`messenger-chaos sim --seeds 2 --for 1s`: {:#}", first["violations"]);
     assert_eq!(first["idle"], json!([]));
+    assert_eq!(first["splits"], 1, "a shard splits during the first fault");
     assert_eq!(first["trace"], again["trace"]);
 }

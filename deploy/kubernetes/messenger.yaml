@@ -22,8 +22,10 @@ data:
     [cluster]
     id = "c3a1f04e5b7d4926a8e0d1b2c3f4a5e6"   # generate your own: openssl rand -hex 16
     bootstrap = true
-    shards = 64
     replication = 3
+    # For nodes in several regions (see docs/regions.md): the longest round trip between two nodes, and the zones for leaders.
+    #round_trip_ms = 150
+    #leader_zones = ["0"]
     nodes = [
         { id = 1, zone = "0", client_addr = "messenger-0.messenger:7401", peer_addr = "messenger-0.messenger:7501", admin_addr = "messenger-0.messenger:7601" },
         { id = 2, zone = "1", client_addr = "messenger-1.messenger:7401", peer_addr = "messenger-1.messenger:7501", admin_addr = "messenger-1.messenger:7601" },

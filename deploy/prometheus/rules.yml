@@ -47,6 +47,15 @@ groups:
           summary: "{{ $value }} settings differ between nodes"
           description: "Users get different results from different nodes. `messenger cluster status` lists the settings and their values."
           runbook: docs/configuration.md
+      - alert: MessengerRoundTripExceeded
+        expr: messenger_peer_round_trip_exceeded{job="messenger"} == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is farther from another node than the configuration allows for"
+          description: "Heartbeats can time out and cause elections. Set cluster.round_trip_ms to the measured messenger_peer_round_trip_seconds."
+          runbook: docs/regions.md
       - alert: MessengerShardsWithoutLeader
         expr: messenger_replicas_without_leader{job="messenger"} > 0
         for: 1m
@@ -256,6 +265,15 @@ groups:
           summary: "Shard moves have been paused for a day"
           description: "Run `messenger cluster resume` to resume them."
           runbook: docs/grow.md
+      - alert: MessengerSplitStuck
+        expr: max(messenger_split_age_seconds{job="messenger"}) > 3600
+        for: 5m
+        labels:
+          severity: info
+        annotations:
+          summary: "A shard split has been in progress for more than an hour"
+          description: "No other shard can split meanwhile. `messenger cluster status` shows the nodes that it is waiting for."
+          runbook: docs/split.md
       - alert: MessengerRateLimitsNotShared
         expr: >-
           sum by (instance) (rate(messenger_rate_limit_reports_total{job="messenger", result!="sent"}[5m]))

@@ -69,7 +69,13 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// A command and the bot that registered it.
-    pub struct OfferedCommand { 1 => bot: UserId, 2 => username: Option<String>, 3 => command: BotCommand }
+    pub struct OfferedCommand {
+        1 => bot: UserId,
+        2 => username: Option<String>,
+        3 => command: BotCommand,
+        /// Whether the bot has an API key that has not expired. Only operators issue keys.
+        4 => has_api_key: bool,
+    }
 }
 
 #[cfg(test)]

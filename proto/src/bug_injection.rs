@@ -39,11 +39,13 @@ pub enum Bug {
     SubscriptionSkips,
     /// Neither nodes nor shards hear of it when a device is deleted.
     DeletedDeviceWrites,
+    /// A split leaves every deduplication row in the lower half.
+    SplitLosesDedupe,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::AckBeforeFsync,
         Self::AckBeforeMajority,
         Self::StaleRead,
@@ -58,6 +60,7 @@ impl Bug {
         Self::IdsCollide,
         Self::SubscriptionSkips,
         Self::DeletedDeviceWrites,
+        Self::SplitLosesDedupe,
     ];
 
     /// Its name.
@@ -78,6 +81,7 @@ impl Bug {
             Self::IdsCollide => "ids-collide",
             Self::SubscriptionSkips => "subscription-skips",
             Self::DeletedDeviceWrites => "deleted-device-writes",
+            Self::SplitLosesDedupe => "split-loses-dedupe",
         }
     }
 

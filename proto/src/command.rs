@@ -169,7 +169,13 @@ impl Op {
         match self {
             Self::UpdateMemberSnapshot(op) => op.snapshot.in_force,
             Self::OutboxDelivered(op) => op.members.iter().map(|new| new.snapshot.in_force).max().unwrap_or_default(),
-            Self::UpdatePrivacy(_) | Self::BeginTask(_) | Self::CancelTask(_) | Self::SendMessages(_) => Version::EIGHT,
+            Self::UpdatePrivacy(_)
+            | Self::BeginTask(_)
+            | Self::CancelTask(_)
+            | Self::SendMessages(_)
+            | Self::PrepareSplit(_)
+            | Self::CommitSplit(_)
+            | Self::AbortSplit(_) => Version::EIGHT,
             Self::IndexMembership(op) if op.readable => Version::EIGHT,
             Self::CreateThread(op) if op.encryption.is_readable() => Version::EIGHT,
             Self::SendMessage(op) if op.readable => Version::EIGHT,

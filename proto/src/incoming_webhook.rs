@@ -27,6 +27,8 @@ crate::wire_struct! {
         5 => created_at: Millis,
         /// The API key that created it, if any. The webhook is valid only as long as that key.
         6 => api_key: Option<CreatingKey>,
+        /// The [`crate::accounts::password_mark`] of a person who created it. The webhook is valid only as long as that password.
+        7 => password_mark: Option<u64>,
     }
 }
 

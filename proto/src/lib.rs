@@ -52,6 +52,7 @@ pub mod private_data;
 pub mod profile;
 pub mod push;
 pub mod query;
+pub mod reach;
 pub mod request;
 pub mod restore;
 #[cfg(feature = "rpc")]
@@ -59,6 +60,7 @@ pub mod rpc;
 pub mod send_check;
 pub mod since;
 pub mod slot;
+pub mod split;
 pub mod task;
 pub mod thread_id;
 pub mod thread_update;

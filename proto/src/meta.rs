@@ -5,6 +5,7 @@
 //! Invariants: placement is intent, a group's own membership is truth; the epoch grows with every change.
 
 use crate::ids::{BackupId, ClusterId, IncarnationId, Millis, NodeId, RunId, ShardId, StoreId};
+use crate::split::Split;
 use crate::version::{Version, Versions};
 use crate::wire::{Field, WireError};
 use bytes::Bytes;
@@ -12,6 +13,8 @@ use prost::encoding::WireType;
 
 /// What a refusal names as wrong that is about the versions a node speaks.
 pub const VERSIONS_FIELD: &str = "versions";
+/// The most shards that a cluster can be created with or split into.
+pub const SHARDS_MAX: u32 = 4_096;
 
 crate::wire_code! {
     /// Where a node is in its life.
@@ -102,6 +105,12 @@ crate::wire_struct! {
         97 => incarnation: Option<IncarnationId>,
         /// What the cluster signs with for people who have accounts here, the newest last; from version 7 on, and in no backup.
         98 => signing_secrets: Vec<SigningSecret>,
+        /// The completed splits, oldest first. They created the last shards. Since version 8.
+        99 => splits: Vec<Split>,
+        /// The split in progress. Its child is not in `shards` yet. Since version 8.
+        100 => splitting: Option<Split>,
+        /// Whether shards split without an operator's command. Since version 8.
+        101 => auto_split: bool,
     }
 }
 
@@ -172,7 +181,36 @@ crate::wire_enum! {
         96 => EndRestore(EndRestore),
         /// A new secret to sign with; the one before the last is worth nothing any more.
         98 => AddSigningSecret(AddSigningSecret),
+        /// Starts a split. This command and the next three require version 8: an older program cannot read them in its log.
+        200 => BeginSplit(BeginSplit),
+        /// Lists the child. Sent only after the parent's log has committed the split.
+        201 => FinishSplit(EndSplit),
+        /// Removes the split in progress. Sent only after the parent's log has aborted it.
+        202 => ClearSplit(EndSplit),
+        /// Switches automatic splitting on or off.
+        203 => AutoSplit(ChangeAutoSplit),
     }
+}
+
+crate::wire_struct! {
+    /// See [`MetaCommand::BeginSplit`].
+    pub struct BeginSplit {
+        1 => parent: ShardId,
+        /// The child's first slot. Together with `parent`, it identifies a repeated command.
+        2 => at: u32,
+        /// The command is rejected if automatic splitting has been switched off.
+        3 => automatic: bool,
+    }
+}
+
+crate::wire_struct! {
+    /// See [`MetaCommand::FinishSplit`] and [`MetaCommand::ClearSplit`].
+    pub struct EndSplit { 1 => split: Split }
+}
+
+crate::wire_struct! {
+    /// See [`MetaCommand::AutoSplit`].
+    pub struct ChangeAutoSplit { 1 => enabled: bool }
 }
 
 crate::wire_struct! {
@@ -184,6 +222,8 @@ crate::wire_struct! {
         /// As many shards as that cluster had.
         3 => shards: Vec<ShardPlacement>,
         4 => replication: u32,
+        /// The splits that created the last of `shards`. Since version 8.
+        5 => splits: Vec<Split>,
     }
 }
 
@@ -302,6 +342,12 @@ impl ClusterState {
         if by_all > self.version { by_all } else { newest().max().unwrap_or(self.version).max(self.version) }
     }
 
+    /// The split of a shard at a slot, whether it is complete or in progress.
+    #[must_use]
+    pub fn split_at(&self, parent: ShardId, at: u32) -> Option<Split> {
+        self.splits.iter().chain(&self.splitting).find(|split| split.parent == parent && split.at == at).copied()
+    }
+
     /// The node that was registered with a data directory.
     #[must_use]
     pub fn node_on(&self, store: StoreId) -> Option<&NodeInfo> {
@@ -345,5 +391,11 @@ mod tests {
         assert_eq!(absent.to_wire(), [0x08, 4, 0x10, 4]);
         let replace = ReplacePlacement { based_on: 0, nodes: vec![], shards: vec![], replication: 3 };
         assert_eq!(replace.to_wire(), [0xd0, 0x05, 3]);
+        let begin = BeginSplit { parent: ShardId(1), at: 9, automatic: true };
+        assert_eq!(MetaCommand::BeginSplit(begin).to_wire(), [0xc2, 0x0c, 6, 0x08, 1, 0x10, 9, 0x18, 1]);
+        let end = EndSplit { split: Split { number: 7, parent: ShardId(1), child: ShardId(2), at: 9 } };
+        assert_eq!(MetaCommand::FinishSplit(end.clone()).to_wire()[..2], [0xca, 0x0c]);
+        assert_eq!(MetaCommand::ClearSplit(end).to_wire()[..2], [0xd2, 0x0c]);
+        assert_eq!(MetaCommand::AutoSplit(ChangeAutoSplit { enabled: true }).to_wire(), [0xda, 0x0c, 2, 0x08, 1]);
     }
 }

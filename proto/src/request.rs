@@ -8,6 +8,7 @@
 //!
 //! Routing keys: `thread`, `user`, `reporter`, `name`, `app`, `asset`, `message`, `subject` and `job` name the member of the request that its slot
 //! comes from; `webhooks` is the slot of the registry of webhooks. A request `for_shard` is about several threads or users of one shard, which its sender names.
+//! It must declare its slots in [`crate::reach`].
 
 use crate::command::{Bearer, Command, Op, ReplyBody, Retention};
 use crate::ids::CommandId;
@@ -84,6 +85,7 @@ macro_rules! query_table {
             253 => DueParcels($crate::delivery::DueParcelsQuery) -> DueParcels($crate::delivery::Parcels), for_shard;
             254 => Queues($crate::delivery::QueuesQuery) -> Queues($crate::delivery::Queues), for_shard;
             290 => ImportStatus($crate::import::ImportStatusQuery) -> ImportStatus($crate::import::ImportStatus), thread, |query| query.ids.len() * ITEM;
+            300 => Extent($crate::split::ExtentQuery) -> Extent($crate::split::ExtentAnswer), for_shard;
             120 => Contacts(ContactsQuery) -> Contacts(ContactsAnswer), user;
             121 => Strangers(StrangersQuery) -> Strangers(StrangersAnswer), for_shard, |query| {
                 (query.users.len() + query.threads.len()) * ITEM
@@ -210,6 +212,9 @@ macro_rules! command_table {
             };
             256 => SweepDeliveries($crate::delivery::SweepDeliveries) -> Done, for_shard;
             257 => Redeliver($crate::delivery::Redeliver) -> Option<$crate::delivery::Queued>, job;
+            300 => PrepareSplit($crate::split::PrepareSplit) -> Done, for_shard;
+            301 => CommitSplit($crate::split::CommitSplit) -> Done, for_shard;
+            302 => AbortSplit($crate::split::AbortSplit) -> Done, for_shard;
             258 => QueueTestEvent($crate::delivery::QueueTestEvent) -> Option<$crate::delivery::Queued>, webhooks;
         }
     };

@@ -28,6 +28,9 @@ crate::wire_struct! {
         /// Milliseconds the caller still waits.
         2 => deadline_ms: u32,
         3 => call: ShardCall,
+        /// The number of shards in the caller's slot table. A shard that has split since rejects requests about all of its slots.
+        /// Since version 8.
+        4 => known_shards: u32,
     }
 }
 
@@ -123,6 +126,7 @@ crate::wire_struct! {
 
 crate::wire_enum! {
     /// A call to a node itself.
+    #[allow(clippy::large_enum_variant, reason = "a call is decoded and handled at once")]
     pub enum NodeCall {
         /// Close this connection with 4409: a newer one of its device is registered.
         1 => CloseReplaced(RegisterConnection),
@@ -242,6 +246,23 @@ crate::wire_struct! {
         90 => members: Option<GroupMembers>,
         /// What those lack that only follow, as a leader knows.
         91 => learners: Vec<LearnerLag>,
+        /// Since version 8.
+        92 => load: Option<ReplicaLoad>,
+    }
+}
+
+crate::wire_struct! {
+    /// What decides whether a shard should split, and whether it can yet.
+    #[derive(Copy, Default)]
+    pub struct ReplicaLoad {
+        /// The approximate size of the rows on disk.
+        1 => bytes: u64,
+        /// The number of commands applied since the replica started.
+        2 => commands: u64,
+        /// The number of the split that the replica is preparing, or 0.
+        3 => preparing: u64,
+        /// The approximate percentage of rows that it has copied for that split. 100 means that it can commit without a pause.
+        4 => prepared_percent: u32,
     }
 }
 

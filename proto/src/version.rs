@@ -54,6 +54,7 @@ pub const VERSIONS: [(Version, &str); 3] = [
   - server-readable threads and message search
   - webhooks, incoming webhooks and slash commands
   - atomic batches, background tasks, and imports from Slack and Mattermost
+  - shard splits
   - edit history, and the time of each reaction
   - separate privacy settings for last seen, online status and read receipts",
     ),

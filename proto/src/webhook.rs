@@ -134,6 +134,8 @@ crate::wire_struct! {
         /// The maximum number of waiting deliveries in each shard, and of dead letters.
         16 => backlog_max: u32,
         17 => notices: Notices,
+        /// The owner's [`crate::accounts::password_mark`], if the webhook depends on a password instead of an API key.
+        18 => password_mark: Option<u64>,
     }
 }
 
@@ -213,8 +215,8 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// A new API key, or none.
-    pub struct KeyChange { 1 => to: Option<DeviceId> }
+    /// A new API key, or none and a [`Webhook::password_mark`].
+    pub struct KeyChange { 1 => to: Option<DeviceId>, 2 => password_mark: Option<u64> }
 }
 
 crate::wire_struct! {

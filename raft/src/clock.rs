@@ -11,7 +11,7 @@ use messenger_proto::limits::CLOCK_SKEW_MAX;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// `CLOCK_SKEW_MAX` in milliseconds: 500.
 const SKEW_MS: u64 = CLOCK_SKEW_MAX.as_millis() as u64;
@@ -53,7 +53,7 @@ impl Default for SystemSource {
 
 impl TimeSource for SystemSource {
     fn read(&self) -> Reading {
-        let millis = |duration: std::time::Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+        let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
         // A wall clock before 1970 reads as 1970; peers will find it mad.
         let wall = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         Reading { wall_ms: millis(wall), mono_ms: millis(self.started.elapsed()) }
@@ -115,6 +115,8 @@ pub struct ClockCore {
     /// The last stamp, likewise.
     stamped: Option<(u64, u64)>,
     peers: BTreeMap<NodeId, Distance>,
+    /// Milliseconds that each peer's stamps need to arrive. Without this correction, a distant peer appears to be behind.
+    transit: BTreeMap<NodeId, i64>,
 }
 
 impl ClockCore {
@@ -143,10 +145,17 @@ impl ClockCore {
     /// Milliseconds by which each peer heard of lately is ahead of this node's wall clock.
     pub fn offsets(&self, at: Reading) -> impl Iterator<Item = (NodeId, i64)> {
         let own = signed(at.wall_ms).saturating_sub(signed(at.mono_ms));
-        self.peers
-            .iter()
-            .filter(move |(_, distance)| at.mono_ms.saturating_sub(distance.heard) < EXPIRY_MS)
-            .map(move |(peer, distance)| (*peer, distance.best().saturating_sub(own)))
+        self.peers.iter().filter(move |(_, distance)| at.mono_ms.saturating_sub(distance.heard) < EXPIRY_MS).map(
+            move |(peer, distance)| {
+                let transit = self.transit.get(peer).copied().unwrap_or(0);
+                (*peer, distance.best().saturating_add(transit).saturating_sub(own))
+            },
+        )
+    }
+
+    /// Sets the time that a peer's stamps need to arrive.
+    pub fn set_transit(&mut self, peer: NodeId, transit: Duration) {
+        self.transit.insert(peer, i64::try_from(transit.as_millis()).unwrap_or(i64::MAX));
     }
 
     /// Whether this node's wall clock is neither ahead of the majority of its peers' clocks by more than the bound, nor
@@ -230,6 +239,7 @@ impl ClockCore {
     /// Drops what is known of a peer.
     pub fn forget(&mut self, peer: NodeId) {
         self.peers.remove(&peer);
+        self.transit.remove(&peer);
     }
 }
 
@@ -349,6 +359,11 @@ impl HybridClock {
         self.core().offsets(at).collect()
     }
 
+    /// Sets the time that a peer's stamps need to arrive, which is not part of its clock's offset.
+    pub fn set_transit(&self, peer: NodeId, transit: Duration) {
+        self.core().set_transit(peer, transit);
+    }
+
     /// Drops what is known of a node that left the cluster.
     pub fn forget(&self, peer: NodeId) {
         self.core().forget(peer);
@@ -369,6 +384,21 @@ mod tests {
 
     fn at(wall_ms: u64, mono_ms: u64) -> Reading {
         Reading { wall_ms, mono_ms }
+    }
+
+    #[test]
+    fn the_transit_time_of_a_stamp_does_not_count_as_skew() {
+        // This clock is 400 ms ahead, and stamps take 150 ms to arrive.
+        let (mut core, now) = (ClockCore::default(), at(NOON + 400, 0));
+        for peer in [NodeId(2), NodeId(3)] {
+            core.observe(now, peer, NOON - 150, NOON - 150);
+        }
+        assert!(!core.leads_ok(now));
+        for peer in [NodeId(2), NodeId(3)] {
+            core.set_transit(peer, Duration::from_millis(150));
+        }
+        assert!(core.leads_ok(now) && core.offsets(now).all(|(_, offset)| offset == -400));
+        assert!(!core.leads_ok(at(NOON + 501, 0)));
     }
 
     /// What happens to a clock: time passes, the wall clock steps, a peer's stamp arrives.

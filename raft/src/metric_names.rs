@@ -33,6 +33,13 @@ pub const CONNECTIONS_REFUSED: &str = "messenger_connections_refused_total";
 /// `client`, `admin` or `peer`.
 pub const LISTENER: &str = "listener";
 
+/// The measured round trip to the most distant connected peer.
+pub const ROUND_TRIP_SECONDS: &str = "messenger_peer_round_trip_seconds";
+/// 1 while a peer is farther away than `cluster.round_trip_ms` allows for.
+pub const ROUND_TRIP_EXCEEDED: &str = "messenger_peer_round_trip_exceeded";
+/// Requests for votes that this node sent in elections and leadership transfers. Pre-votes are not counted.
+pub const VOTE_REQUESTS: &str = "messenger_vote_requests_total";
+
 /// Jobs that run at the shards led here. Label: [`KIND`].
 pub const JOBS_RUNNING: &str = "messenger_jobs_running";
 /// Runs of jobs that ended. Labels: [`KIND`], [`OUTCOME`].
@@ -70,6 +77,9 @@ pub fn describe() {
     describe_histogram!(SEND_PHASE_SECONDS, Unit::Seconds, "Duration of each phase of a send");
     describe_counter!(SNAPSHOT_BYTES, Unit::Bytes, "Bytes of snapshots sent to other nodes");
     describe_histogram!(SNAPSHOT_SECONDS, Unit::Seconds, "Time from sending a snapshot until it is installed");
+    describe_gauge!(ROUND_TRIP_SECONDS, Unit::Seconds, "Measured round trip to the most distant peer");
+    describe_gauge!(ROUND_TRIP_EXCEEDED, Unit::Count, "1 while a round trip exceeds cluster.round_trip_ms");
+    describe_counter!(VOTE_REQUESTS, Unit::Count, "Vote requests sent in elections and leadership transfers");
     describe_gauge!(JOBS_RUNNING, Unit::Count, "Running jobs on the shards this node leads, by kind");
     describe_counter!(JOB_RUNS, Unit::Count, "Finished job runs, by kind and outcome");
     describe_counter!(

@@ -1,46 +1,41 @@
 //! ② Forwarding of calls to shard leaders, with retries until a deadline.
 //!
-//! Owns: the router's handle, and the loop of one call: find whom to ask, try, judge, pause, until an outcome or the
-//! deadline.
+//! Owns: the router's handle, and its calls to the shard of one slot.
 //! Must not know: what commands and queries mean, how they travel.
 //! Invariants: a command is tried again under the same id; one attempt of a call is under way at a time; calls are one
 //! to a request, since a request's answers come together and a fast one would wait for a slow one (links to peers batch
 //! below the transport).
 
-use crate::admission::{Gate, Limits, Pass};
-use crate::directory::{Directory, RouteCell};
-use crate::metric_names as names;
-use crate::retry::{AttemptResult, RetryState, Verdict};
-use crate::subscribe::{self, Interest, Subscription};
-use crate::transport::{CallError, ShardTransport};
-use crate::weight;
+use crate::admission::{Gate, Limits};
+use crate::directory::{Directory, SlotWatch};
+use crate::subscribe::{self, Interest, Subscription, Topic};
+use crate::transport::ShardTransport;
 use messenger_proto::command::{Command, CommandResult, Reply};
-use messenger_proto::ephemeral::{PresenceAnswer, PresenceCall};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::query::{Query, QueryResult};
 use messenger_proto::request::{CommandHeader, Operation, Replied, ReplyType, Routed, ShardQuery};
-use messenger_proto::rpc::{
-    CommandOutcome, CommandRun, SessionCall, SessionOutcome, ShardCall, ShardOutcome, ShardRequest,
-};
+use messenger_proto::rpc::{CommandOutcome, CommandRun, SessionCall, SessionOutcome, ShardCall, ShardOutcome};
 use messenger_proto::slot::Slot;
+use messenger_proto::split::SlotTable;
 use messenger_proto::version::Version;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::Instant;
 
 /// The way to every shard; a cheap handle to clone.
 #[derive(Clone)]
 pub struct Router {
-    shared: Arc<Shared>,
+    pub(crate) shared: Arc<Shared>,
 }
 
 /// What the clones of a router share.
 pub(crate) struct Shared {
     pub(crate) transport: Arc<dyn ShardTransport>,
-    pub(crate) directory: Directory,
-    gate: Arc<Gate>,
+    pub(crate) directory: Arc<Directory>,
+    pub(crate) gate: Arc<Gate>,
 }
 
 impl Router {
@@ -57,7 +52,8 @@ impl Router {
         cluster: watch::Receiver<Arc<ClusterState>>,
         limits: Limits,
     ) -> Self {
-        let (transport, directory) = (Arc::new(transport), Directory::new(cluster));
+        let directory = Arc::new(Directory::new(cluster, transport.round_trip()));
+        let transport = Arc::new(transport);
         Self { shared: Arc::new(Shared { transport, directory, gate: Gate::new(limits) }) }
     }
 
@@ -70,7 +66,25 @@ impl Router {
     /// Every shard; none while the cluster has none.
     #[must_use]
     pub fn shards(&self) -> Vec<ShardId> {
-        self.shared.directory.shards()
+        (0..self.shard_count()).map(ShardId).collect()
+    }
+
+    /// The number of shards. It grows with each split.
+    #[must_use]
+    pub fn shard_count(&self) -> u32 {
+        self.shared.directory.shard_count()
+    }
+
+    /// The slots of each shard; `None` while the cluster has no shards.
+    #[must_use]
+    pub fn slot_table(&self) -> Option<Arc<SlotTable>> {
+        self.shared.directory.slot_table()
+    }
+
+    /// Watches for slot tables that are newer than the current one.
+    #[must_use]
+    pub fn watch_slots(&self) -> SlotWatch {
+        SlotWatch::new(&self.shared.directory, self.shard_count())
     }
 
     /// Who leads a shard, as far as this node knows.
@@ -206,22 +220,6 @@ impl Router {
         async move { replied::<O>(done.await) }
     }
 
-    /// [`Router::scatter`] for questions of one kind.
-    pub async fn ask_each<Q: ShardQuery>(
-        &self,
-        queries: Vec<(ShardId, Q)>,
-        deadline: Instant,
-    ) -> Vec<Result<Q::Answer, Refusal>> {
-        let queries = queries.into_iter().map(|(shard, query)| (shard, query.into())).collect();
-        let answers = self.scatter(queries, deadline).await.into_iter();
-        answers.map(|answer| Q::answer_in(answer?).ok_or_else(mismatch)).collect()
-    }
-
-    /// Asks many shards with one call per node where possible; answers stand in the order asked.
-    pub async fn scatter(&self, queries: Vec<(ShardId, Query)>, deadline: Instant) -> Vec<QueryResult> {
-        self.shared.scatter(queries, deadline).await
-    }
-
     /// Tells the leader of a user's shard about a connection.
     ///
     /// # Errors
@@ -229,22 +227,6 @@ impl Router {
     pub async fn session(&self, slot: Slot, call: SessionCall, deadline: Instant) -> Result<SessionOutcome, Refusal> {
         match self.shared.forward(slot, ShardCall::Session(call), deadline).await? {
             ShardOutcome::Session(outcome) => Ok(outcome),
-            _ => Err(mismatch()),
-        }
-    }
-
-    /// Asks the leader of a user's shard who is there.
-    ///
-    /// # Errors
-    /// As [`Router::query`].
-    pub async fn presence(
-        &self,
-        shard: ShardId,
-        call: PresenceCall,
-        deadline: Instant,
-    ) -> Result<PresenceAnswer, Refusal> {
-        match self.shared.forward_to(shard, ShardCall::Presence(call), deadline).await? {
-            ShardOutcome::Presence(answer) => Ok(answer),
             _ => Err(mismatch()),
         }
     }
@@ -261,14 +243,27 @@ impl Router {
         self.shared.directory.version()
     }
 
+    /// The longest round trip between two nodes that the configuration allows for.
+    #[must_use]
+    pub fn round_trip(&self) -> Duration {
+        self.shared.directory.round_trip
+    }
+
     /// Subscribes to a shard's stream.
     #[must_use]
     pub fn subscribe(&self, shard: ShardId) -> (Interest, Subscription) {
-        subscribe::open(Arc::clone(&self.shared), shard)
+        subscribe::open(Arc::clone(&self.shared), shard, None)
+    }
+
+    /// Subscribes to topics that a split has moved to `shard`. Events may have been missed, so the stream yields a
+    /// [`subscribe::SubscriptionItem::Reset`] as soon as its source has confirmed the topics.
+    #[must_use]
+    pub fn resubscribe(&self, shard: ShardId, topics: Vec<Topic>) -> (Interest, Subscription) {
+        subscribe::open(Arc::clone(&self.shared), shard, Some(topics))
     }
 }
 
-fn replied<O: Operation>(result: CommandResult) -> Result<Replied<O::Reply>, Refusal> {
+pub(crate) fn replied<O: Operation>(result: CommandResult) -> Result<Replied<O::Reply>, Refusal> {
     let Reply { replayed, body, .. } = result?;
     Ok(Replied { replayed, body: O::Reply::reply_in(body).ok_or_else(mismatch)? })
 }
@@ -295,101 +290,4 @@ fn still_unknown(refusal: Refusal) -> Refusal {
 /// An answer of another kind than the call.
 pub(crate) fn mismatch() -> Refusal {
     Refusal::new(ErrorCode::Internal, "the shard returned an unexpected response type")
-}
-
-/// Counts a refusal that is the router's own.
-fn refuse(refusal: Refusal) -> Refusal {
-    metrics::counter!(names::REFUSALS, names::CODE => refusal.code.as_str()).increment(1);
-    refusal
-}
-
-impl Shared {
-    async fn forward(&self, slot: Slot, call: ShardCall, deadline: Instant) -> Result<ShardOutcome, Refusal> {
-        let _pass = self.admit(1, weight::of_call(&call))?;
-        let retry = RetryState::new(&call, deadline);
-        if !self.directory.ready(deadline).await {
-            return Err(refuse(retry.give_up()));
-        }
-        self.persist(self.directory.shard_of(slot), &call, retry).await
-    }
-
-    /// [`Shared::forward`] for a caller that knows the shard, and so the cluster has some.
-    async fn forward_to(&self, shard: ShardId, call: ShardCall, deadline: Instant) -> Result<ShardOutcome, Refusal> {
-        let _pass = self.admit(1, weight::of_call(&call))?;
-        let retry = RetryState::new(&call, deadline);
-        self.persist(shard, &call, retry).await
-    }
-
-    /// Room for calls.
-    pub(crate) fn admit(&self, calls: usize, bytes: usize) -> Result<Pass, Refusal> {
-        let refusal = || refuse(Refusal::new(ErrorCode::Overloaded, "this node has too many requests in flight"));
-        self.gate.admit(calls, bytes).ok_or_else(refusal)
-    }
-
-    /// Tries until there is an outcome or no time left.
-    pub(crate) async fn persist(
-        &self,
-        shard: ShardId,
-        call: &ShardCall,
-        mut retry: RetryState,
-    ) -> Result<ShardOutcome, Refusal> {
-        loop {
-            let Some((route, node)) = self.target(shard, &retry).await else {
-                return Err(refuse(retry.give_up()));
-            };
-            let sent_at = Instant::now();
-            let Some(until) = retry.begin(sent_at) else {
-                return Err(refuse(retry.give_up()));
-            };
-            let result = self.attempt(node, shard, call, until).await;
-            if let Verdict::Done(outcome) = settle(&mut retry, &route, node, sent_at, result) {
-                return outcome;
-            }
-        }
-    }
-
-    /// Where to make the next attempt, and when: returns once it is time.
-    async fn target(&self, shard: ShardId, retry: &RetryState) -> Option<(Arc<RouteCell>, NodeId)> {
-        if let Some(then) = retry.not_before() {
-            sleep_until(then.min(retry.deadline())).await;
-        }
-        // Looked up every time, since this is what picks up a changed placement.
-        let route = self.directory.route(shard)?;
-        let node = route.target(retry.deadline()).await?;
-        Some((route, node))
-    }
-
-    async fn attempt(&self, node: NodeId, shard: ShardId, call: &ShardCall, until: Instant) -> AttemptResult {
-        let requests = vec![request(shard, call.clone(), until)];
-        let no_answer = || Err(CallError::Lost("no response".into()));
-        match timeout_at(until, self.transport.call(node, requests, until)).await {
-            Ok(mut results) => results.pop().unwrap_or_else(no_answer),
-            Err(_) => no_answer(),
-        }
-    }
-}
-
-/// A request that may take until then.
-pub(crate) fn request(shard: ShardId, call: ShardCall, until: Instant) -> ShardRequest {
-    let remaining = until.saturating_duration_since(Instant::now()).as_millis();
-    ShardRequest { shard, deadline_ms: u32::try_from(remaining).unwrap_or(u32::MAX).max(1), call }
-}
-
-/// Draws the conclusions from an attempt.
-pub(crate) fn settle(
-    retry: &mut RetryState,
-    route: &RouteCell,
-    node: NodeId,
-    sent_at: Instant,
-    result: AttemptResult,
-) -> Verdict {
-    if let Err(error) = &result {
-        tracing::debug!(%node, %error, "shard call failed");
-    }
-    let (verdict, feedback) = retry.judge(result, Instant::now(), rand::random());
-    route.learn(node, feedback, sent_at);
-    if let Verdict::Again(reason) = verdict {
-        metrics::counter!(names::RETRIES, names::REASON => reason).increment(1);
-    }
-    verdict
 }

@@ -9,9 +9,11 @@
 #![forbid(unsafe_code)]
 
 mod admission;
+mod attempts;
 mod backoff;
 mod directory;
 pub mod forward;
+mod grouped;
 mod interest;
 pub mod metric_names;
 pub mod placement;
@@ -20,6 +22,7 @@ pub mod ring;
 mod route;
 mod scatter;
 mod source;
+mod splits;
 pub mod subscribe;
 pub mod transport;
 mod weight;
@@ -28,6 +31,8 @@ mod weight;
 mod tests;
 
 pub use admission::Limits;
+pub use directory::SlotWatch;
 pub use forward::Router;
+pub use grouped::Group;
 pub use subscribe::{Interest, Subscription, SubscriptionItem, Topic};
 pub use transport::{CallError, ShardStream, ShardTransport};

@@ -9,7 +9,7 @@ use crate::backoff::Backoff;
 use crate::route::RouteFeedback;
 use crate::transport::CallError;
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::rpc::{ShardCall, ShardOutcome};
+use messenger_proto::rpc::{CommandOutcome, RunOutcome, ShardCall, ShardOutcome};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -30,7 +30,7 @@ pub(crate) type AttemptResult = Result<ShardOutcome, CallError>;
 #[derive(Debug, PartialEq, Eq)]
 #[allow(clippy::large_enum_variant)] // a value is moved once or twice, never kept in number
 pub(crate) enum Verdict {
-    /// The caller's answer.
+    /// The caller's answer. After [`Refusal::wrong_shard`], the call can continue in another shard with the same history.
     Done(Result<ShardOutcome, Refusal>),
     /// Try again; why is for metrics.
     Again(&'static str),
@@ -40,6 +40,8 @@ pub(crate) enum Verdict {
 #[derive(Debug, Clone)]
 pub(crate) struct RetryState {
     deadline: Instant,
+    /// The time limit of the first attempt.
+    patience: Duration,
     has_effects: bool,
     may_have_had_effects: bool,
     attempts: u32,
@@ -63,6 +65,7 @@ impl RetryState {
         };
         Self {
             deadline,
+            patience: PATIENCE,
             has_effects,
             may_have_had_effects: false,
             attempts: 0,
@@ -73,6 +76,11 @@ impl RetryState {
             not_before: None,
             refusal: None,
         }
+    }
+
+    /// Allows each attempt more time, for nodes that are up to `round_trip` apart.
+    pub(crate) fn across(self, round_trip: Duration) -> Self {
+        Self { patience: PATIENCE + 4 * round_trip, ..self }
     }
 
     /// The caller's deadline.
@@ -86,7 +94,7 @@ impl RetryState {
             return None;
         }
         self.attempts += 1;
-        let patience = PATIENCE.saturating_mul(1 << self.timeouts.min(8));
+        let patience = self.patience.saturating_mul(1 << self.timeouts.min(8));
         let until = self.deadline.min(now + patience);
         self.until = Some((until, until < now + patience));
         Some(until)
@@ -100,6 +108,10 @@ impl RetryState {
     /// Judges an attempt's result, and says what it teaches about the shard's leader.
     pub(crate) fn judge(&mut self, result: AttemptResult, now: Instant, jitter: f64) -> (Verdict, RouteFeedback) {
         self.not_before = None;
+        let result = match result {
+            Ok(ShardOutcome::Run(run)) => Ok(self.weigh_run(run)),
+            other => other,
+        };
         let (why, feedback) = match result {
             Ok(
                 outcome @ (ShardOutcome::Reply(_)
@@ -143,9 +155,22 @@ impl RetryState {
         (Verdict::Again(why), feedback)
     }
 
+    /// A run that met a split is repeated whole in the new shard, which keeps its commands in order. That shard deduplicates any
+    /// that ran before the split.
+    fn weigh_run(&mut self, run: RunOutcome) -> ShardOutcome {
+        let has_moved =
+            |outcome: &CommandOutcome| matches!(outcome, CommandOutcome::Refused(why) if why.is_wrong_shard());
+        if !run.outcomes.iter().any(has_moved) {
+            return ShardOutcome::Run(run);
+        }
+        self.may_have_had_effects |= !run.outcomes.iter().all(has_moved);
+        ShardOutcome::Refused(Refusal::wrong_shard())
+    }
+
     /// A refusal to try again after, or one that is final.
     fn weigh(&mut self, refusal: Refusal) -> Result<(&'static str, RouteFeedback), (Refusal, RouteFeedback)> {
         match refusal.code {
+            ErrorCode::Unavailable if refusal.is_wrong_shard() => Err((refusal, RouteFeedback::Leads)),
             // The leader itself waits for something; whoever does not lead says so in other words.
             ErrorCode::Unavailable => {
                 self.refusal = Some(refusal);
@@ -165,12 +190,17 @@ impl RetryState {
         }
     }
 
+    /// Ends a call that the router itself rejects, which may have been tried before in another shard.
+    pub(crate) fn reject(&self, refusal: Refusal) -> Refusal {
+        if self.has_effects && self.may_have_had_effects { self.give_up() } else { refusal }
+    }
+
     /// What to tell the caller of a call without an outcome.
-    pub(crate) fn give_up(self) -> Refusal {
+    pub(crate) fn give_up(&self) -> Refusal {
         if self.has_effects && self.may_have_had_effects {
             return Refusal::new(ErrorCode::OutcomeUnknown, "the request timed out and may have taken effect");
         }
-        let refusal = self.refusal.filter(|refusal| refusal.code == ErrorCode::Unavailable);
+        let refusal = self.refusal.clone().filter(|refusal| refusal.code == ErrorCode::Unavailable);
         refusal.unwrap_or_else(|| Refusal::new(ErrorCode::Unavailable, "no leader accepted the request in time"))
     }
 }
@@ -249,6 +279,13 @@ mod tests {
             "cut short by the caller"
         );
         assert_eq!(retry.begin(now + PATIENCE * 3), None);
+    }
+
+    #[test]
+    fn distant_nodes_get_more_time() {
+        let (now, round_trip) = (Instant::now(), Duration::from_millis(150));
+        let mut retry = RetryState::new(&query(), now + PATIENCE * 3).across(round_trip);
+        assert_eq!(retry.begin(now), Some(now + PATIENCE + 4 * round_trip));
     }
 
     #[test]

@@ -52,6 +52,8 @@ pub(crate) struct Route {
     /// The other nodes of the cluster.
     others: Vec<NodeId>,
     leader: Leader,
+    /// How long an unreachable node is avoided.
+    shunned: Duration,
 }
 
 #[derive(Debug)]
@@ -72,7 +74,7 @@ struct Search {
     followed: u32,
     /// The node that was asked again after it knew no leader: a leader whose lease ran out says so once.
     asked_again: Option<NodeId>,
-    /// Nodes that could not be reached, and when; one entry per node.
+    /// Nodes that could not be reached, and until when they are avoided; one entry per node.
     unreachable: Vec<(NodeId, Instant)>,
 }
 
@@ -82,19 +84,32 @@ impl Search {
     }
 
     fn shuns(&self, node: NodeId, now: Instant) -> bool {
-        self.unreachable.iter().any(|&(id, when)| id == node && now < when + SHUNNED)
+        self.unreachable.iter().any(|&(id, until)| id == node && now < until)
     }
 
-    fn shun(&mut self, node: NodeId, now: Instant) {
+    fn shun(&mut self, node: NodeId, until: Instant) {
         self.unreachable.retain(|&(id, _)| id != node);
-        self.unreachable.push((node, now));
+        self.unreachable.push((node, until));
     }
 }
 
 impl Route {
     /// A route whose leader has to be found, beginning with the preferred one.
     pub(crate) fn new(replicas: Vec<NodeId>, others: Vec<NodeId>, now: Instant) -> Self {
-        Self { replicas, others, leader: Leader::Sought(Search::new(now)) }
+        Self { replicas, others, leader: Leader::Sought(Search::new(now)), shunned: SHUNNED }
+    }
+
+    /// Avoids an unreachable node for longer, because an election takes longer between nodes that are `round_trip` apart.
+    pub(crate) fn across(self, round_trip: Duration) -> Self {
+        Self { shunned: SHUNNED + 8 * round_trip, ..self }
+    }
+
+    /// Starts the search for the leader at `node`.
+    pub(crate) fn guessing(mut self, node: Option<NodeId>) -> Self {
+        if let Leader::Sought(search) = &mut self.leader {
+            search.hint = node;
+        }
+        self
     }
 
     /// Takes over a changed placement; a known leader stays, unless its node left the cluster.
@@ -143,8 +158,9 @@ impl Route {
             RouteFeedback::Leads => return self.found(node, sent_at, now),
             RouteFeedback::Nothing => {}
             RouteFeedback::Unreachable => {
+                let until = now + self.shunned;
                 if let Some(search) = self.doubt(node, now) {
-                    search.shun(node, now);
+                    search.shun(node, until);
                 }
             }
             RouteFeedback::Redirects(hint) => {
@@ -288,6 +304,16 @@ mod tests {
         now += SHUNNED;
         route.learn(C, RouteFeedback::Redirects(Some(A)), now, now);
         assert_eq!(ask(&mut route, &mut now), A, "it may be back");
+    }
+
+    #[test]
+    fn a_lost_node_is_avoided_for_longer_between_regions() {
+        let mut now = Instant::now();
+        let mut route = route(now).across(Duration::from_millis(150));
+        route.learn(A, RouteFeedback::Unreachable, now, now);
+        now += SHUNNED;
+        route.learn(B, RouteFeedback::Redirects(Some(A)), now, now);
+        assert_eq!(ask(&mut route, &mut now), B);
     }
 
     #[test]

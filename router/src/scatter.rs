@@ -3,10 +3,12 @@
 //! Owns: grouping of queries by the node that should answer them.
 //! Must not know: what is asked.
 //! Invariants: a node gets one call for all queries it should answer (beyond [`GROUP_MAX`], a few); what a group leaves
-//! unanswered is grouped again at most [`ROUNDS`] times, then goes its own way; answers stand in the order asked.
+//! unanswered is grouped again at most [`ROUNDS`] times, then goes its own way; answers stand in the order asked. The slot
+//! table is updated before `wrong_shard` is returned, unless the deadline comes first.
 
-use crate::directory::RouteCell;
-use crate::forward::{Shared, mismatch, request, settle};
+use crate::attempts::{request, settle};
+use crate::directory::{Destination, RouteCell};
+use crate::forward::{Shared, mismatch};
 use crate::retry::{AttemptResult, RetryState, Verdict};
 use crate::transport::CallError;
 use futures_util::future::BoxFuture;
@@ -27,7 +29,7 @@ const ROUNDS: u32 = 3;
 /// One query on its way.
 struct Item {
     index: usize,
-    shard: ShardId,
+    to: Destination,
     call: ShardCall,
     retry: RetryState,
     round: u32,
@@ -43,7 +45,13 @@ enum Part {
 type Work<'a> = FuturesUnordered<BoxFuture<'a, Part>>;
 
 impl Shared {
-    pub(crate) async fn scatter(&self, queries: Vec<(ShardId, Query)>, deadline: Instant) -> Vec<QueryResult> {
+    /// Queries shards of the slot table that has `known_shards` shards.
+    pub(crate) async fn scatter(
+        &self,
+        queries: Vec<(ShardId, Query)>,
+        known_shards: u32,
+        deadline: Instant,
+    ) -> Vec<QueryResult> {
         let bytes = queries.iter().map(|(_, query)| query.weight()).sum();
         let _pass = match self.admit(queries.len(), bytes) {
             Ok(pass) => pass,
@@ -54,8 +62,8 @@ impl Shared {
         self.directory.ready(deadline).await;
         let item = |(index, (shard, query))| {
             let call = ShardCall::Query(query);
-            let retry = RetryState::new(&call, deadline);
-            Item { index, shard, call, retry, round: 0 }
+            let retry = self.history(&call, deadline);
+            Item { index, to: Destination::shard(shard, known_shards), call, retry, round: 0 }
         };
         let mut work = Work::new();
         self.dispatch(queries.into_iter().enumerate().map(item).collect(), &mut work);
@@ -68,6 +76,9 @@ impl Shared {
                     let mut left = Vec::new();
                     for ((mut item, route), result) in items.into_iter().zip(results) {
                         match settle(&mut item.retry, &route, node, sent_at, result) {
+                            Verdict::Done(Err(refusal)) if refusal.is_wrong_shard() => {
+                                work.push(Box::pin(self.outdated(item)));
+                            }
                             Verdict::Done(outcome) => answers[item.index] = Some(answer(outcome)),
                             Verdict::Again(_) => left.push(item),
                         }
@@ -88,7 +99,7 @@ impl Shared {
         for mut item in items {
             let may_group = item.round < ROUNDS && item.retry.not_before().is_none();
             let target = if may_group {
-                targets.entry(item.shard).or_insert_with(|| self.poll_target(item.shard)).clone()
+                targets.entry(item.to.shard).or_insert_with(|| self.poll_target(item.to.shard)).clone()
             } else {
                 None
             };
@@ -115,13 +126,21 @@ impl Shared {
         let sent_at = Instant::now();
         let begin = |(item, _): &mut (Item, Arc<RouteCell>)| item.retry.begin(sent_at).unwrap_or(sent_at);
         let until = items.iter_mut().map(begin).min().unwrap_or(sent_at);
-        let requests = items.iter().map(|(item, _)| request(item.shard, item.call.clone(), until)).collect();
+        let requests = items.iter().map(|(item, _)| request(item.to, item.call.clone(), until)).collect();
         let results = timeout_at(until, self.transport.call(node, requests, until)).await.unwrap_or_default();
         Part::Group { items, node, sent_at, results }
     }
 
-    async fn alone(&self, item: Item) -> Part {
-        Part::Single { index: item.index, outcome: self.persist(item.shard, &item.call, item.retry).await }
+    async fn alone(&self, mut item: Item) -> Part {
+        match self.persist(&mut item.to, &item.call, &mut item.retry).await {
+            Err(refusal) if refusal.is_wrong_shard() => self.outdated(item).await,
+            outcome => Part::Single { index: item.index, outcome },
+        }
+    }
+
+    async fn outdated(&self, item: Item) -> Part {
+        self.learn_split(item.to, item.retry.deadline()).await;
+        Part::Single { index: item.index, outcome: Err(Refusal::wrong_shard()) }
     }
 }
 

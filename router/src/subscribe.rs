@@ -84,12 +84,17 @@ pub enum SubscriptionItem {
 /// waits for its next item does all of the work, within a Tokio runtime; what nobody takes stays where it comes from.
 pub type Subscription = BoxStream<'static, SubscriptionItem>;
 
-/// Opens a subscription, which finds its source once somebody waits for an item.
-pub(crate) fn open(router: Arc<Shared>, shard: ShardId) -> (Interest, Subscription) {
+/// Opens a subscription, which finds its source once somebody waits for an item. `moved` are topics that another subscription
+/// carried until now.
+pub(crate) fn open(router: Arc<Shared>, shard: ShardId, moved: Option<Vec<Topic>>) -> (Interest, Subscription) {
     let (covered, in_force) = watch::channel(0);
     let topics = Arc::new(SharedTopics::default());
+    let opened = moved.is_some();
+    for topic in moved.into_iter().flatten() {
+        topics.wanted().add(topic);
+    }
     let service = Service { shared: router, shard, topics: Arc::clone(&topics), covered };
-    let sources = Sources { service, current: None, turn: 0, failures: 0, opened: false };
+    let sources = Sources { service, current: None, turn: 0, failures: 0, opened };
     let items = stream::unfold(sources, |mut sources| async move { Some((sources.next().await, sources)) });
     (Interest { topics, in_force }, items.boxed())
 }

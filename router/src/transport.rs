@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use futures_util::stream::BoxStream;
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::rpc::{InterestChange, ShardOutcome, ShardRequest, StreamItem};
+use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -31,6 +32,11 @@ pub type ShardStream = (mpsc::Sender<InterestChange>, BoxStream<'static, StreamI
 pub trait ShardTransport: Send + Sync + 'static {
     /// This node.
     fn local(&self) -> NodeId;
+
+    /// The longest round trip between two nodes that the configuration allows for. It is read once.
+    fn round_trip(&self) -> Duration {
+        Duration::ZERO
+    }
 
     /// Carries requests to a node; one result per request, in order. All are answered together, so slow company delays
     /// an answer. Nothing needs to be answered after `deadline`; each request carries the time that is left of it.

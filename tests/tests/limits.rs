@@ -254,6 +254,25 @@ async fn sends_and_history_reads_count_toward_the_service_levels_and_every_phase
     send_frame().await;
     wait::until("the frame is counted", wait::PATIENCE, || (count("send", "ok") == 2).then_some(()));
 
+    let group = alice.readable_group("ops", &[&eve.user]).await;
+    let item = |text: &str| json!({"idempotency_key": text, "client_seq": alice.next_client_seq(), "content": text});
+    let hook =
+        alice.post(&format!("/v1/threads/{group}/incoming-webhooks"), &[], &json!({"name": "CI"})).await.expect(201);
+    let mutation =
+        format!(r#"mutation {{ sendMessage(input: {{conversationId: "{group}", content: "x"}}) {{ replayed }} }}"#);
+    let others = [
+        (format!("/v1/threads/{group}/messages/batch"), json!({"items": [item("a"), item("b")]})),
+        (hook["url"].as_str().expect("it has a URL").to_owned(), json!({"text": "x"})),
+        ("/v1/graphql".to_owned(), json!({"query": mutation})),
+    ];
+    let admitted = || sample(&cluster.told(1, "/metrics"), "messenger_send_phase_seconds_count{phase=\"admit\"}");
+    for (path, body) in &others {
+        let (sends, before) = (|| count("send", "ok") + count("send", "error"), admitted());
+        let counted = sends();
+        assert!(!alice.post(path, &[], body).await.status.is_client_error(), "{path}");
+        assert_eq!((sends(), admitted()), (counted + 1, before + 1), "{path}");
+    }
+
     let history = format!("/v1/threads/{thread}/messages");
     let _page = alice.get(&history).await.expect(200);
     let errors = count("history", "error");
@@ -279,4 +298,6 @@ async fn sends_and_history_reads_count_toward_the_service_levels_and_every_phase
     assert_eq!(count("send", "error"), errors + 1);
     send_frame().await;
     wait::until("the failed frame is counted", wait::PATIENCE, || (count("send", "error") == errors + 2).then_some(()));
+    let _failed = alice.post(&others[0].0, &[], &json!({"items": [item("c"), item("d")]})).await;
+    assert_eq!(count("send", "error"), errors + 3, "a batch counts once");
 }

@@ -24,6 +24,13 @@ async fn get(device: &Device, path: &str) -> Answer {
     call(device, Method::GET, path, &Value::Null).await
 }
 
+/// Runs an operator command and returns its output.
+fn operate(cluster: &Cluster, arguments: &[&str]) -> String {
+    let output = cluster.messenger(&[arguments, &["--admin", &format!("http://{}", cluster.admin_addr(1))]].concat());
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8_lossy(&output.stdout).trim().to_owned()
+}
+
 /// Waits until a task satisfies a condition, and returns it.
 async fn task_when(device: &Device, task: &Value, reached: impl Fn(&Value) -> bool) -> Value {
     let path = format!("/v1/tasks/{}", text(task, "id"));
@@ -61,7 +68,8 @@ async fn a_signed_callback_reports_the_end_of_a_task_and_is_retried() {
         let webhooks: toml::Table = "allowed_hosts = ['127.0.0.1']\nretry_base_ms = 100".parse().unwrap();
         config.insert("webhooks".into(), webhooks.into());
     });
-    let ann = cluster.device(1, "ann", "phone");
+    let ann = register(&cluster, "ann", None).await;
+    operate(&cluster, &["user", "role", "ann", "admin"]);
     let thread = ann.readable_group("minutes", &["ben"]).await;
     ann.send_text(&thread, "a <b> c").await;
     receiver.respond("/thread", 500, "");
@@ -83,6 +91,41 @@ async fn a_signed_callback_reports_the_end_of_a_task_and_is_retried() {
     if let Some(valid) = verify_signatures(&[(&one, &delivered), (&other, &of_account), (&other, &delivered)]) {
         assert_eq!(valid, [true, true, false]);
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_allowed_host_receives_only_the_callbacks_of_those_who_may_manage_webhooks() {
+    let (cluster, receiver) = (Cluster::start(Size { nodes: 1, shards: 1 }), Receiver::start());
+    cluster.reload(1, |config| {
+        let webhooks: toml::Table =
+            "allowed_hosts = ['127.0.0.1', 'crm.internal']\nretry_base_ms = 100".parse().unwrap();
+        config.insert("webhooks".into(), webhooks.into());
+    });
+    let ann = cluster.device(1, "ann", "phone");
+    let path = format!("/v1/threads/{}/exports", ann.readable_group("minutes", &["ben"]).await);
+    let [chat_key, webhook_key] = ["chat.read,chat.write", "chat.read,chat.write,webhooks"].map(|scopes| {
+        Device::new(
+            cluster.client_addr(1),
+            "ann",
+            "key",
+            operate(&cluster, &["key", "create", "--id", "ann", "--scopes", scopes]),
+        )
+    });
+    let body = |url: &str| json!({ "format": "html", "callback_url": url });
+    for url in [&receiver.url("/done"), "https://CRM.internal./done", "http://0x7f.1/done"] {
+        let of_account = format!("/v1/exports?{}", form(&[("callback_url", url)]));
+        for (caller, path) in [(&ann, &path), (&chat_key, &path), (&ann, &of_account)] {
+            let problem = call(caller, Method::POST, path, &body(url)).await.expect(400);
+            assert!(text(&problem["errors"][0], "message").contains("only admins"), "{problem}");
+        }
+    }
+
+    receiver.respond("/done", 500, "");
+    let _task = call(&webhook_key, Method::POST, &path, &body(&receiver.url("/done"))).await.expect(202);
+    receiver.wait_for("/done", |_| true);
+    operate(&cluster, &["key", "revoke", webhook_key.token()]);
+    let is_dead = async || operate(&cluster, &["jobs", "dead"]).contains("only admins").then_some(());
+    eventually("the retry is not sent", is_dead).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,6 +1,6 @@
 //! Webhook delivery through real nodes: signatures, retries across failures, isolation, alerts, and deleted text.
 
-use messenger_tests::accounts::{register, username, verify};
+use messenger_tests::accounts::{PASSWORD, register, username, verify};
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, number, text, unique};
 use messenger_tests::readable::shard_of_thread;
@@ -263,6 +263,46 @@ async fn a_webhook_is_disabled_when_its_owner_or_key_loses_access() {
     for hook in unaffected {
         assert_eq!(once(&root, &hook.path, |_| true).await["enabled"], true);
     }
+}
+
+#[tokio::test]
+async fn a_new_password_disables_a_persons_webhook_until_the_owner_enables_it() {
+    let (cluster, receiver) = (cluster_with(SINGLE, "check_every_ms = 100"), Receiver::start());
+    let (address, url) = ("root@example.org", receiver.url("/crm"));
+    let root = admin(&cluster, Some(address)).await;
+    let key = operate(&cluster, &["key", "create", "--id", &root.user, "--scopes", "webhooks"]);
+    let program = Device::new(cluster.client_addr(1), &root.user, "program", key.clone());
+    let (own, of_key) = (subscribe(&root, &url).await, subscribe(&program, &url).await);
+    let change = json!({ "current_password": PASSWORD, "new_password": "staple battery horse" });
+    // A retry is rejected if the first attempt succeeded, so the webhook's state shows the outcome.
+    let attempt = async || (root.post("/v1/auth/password", &[], &change).await.status != 503).then_some(());
+    eventually("the password is changed", attempt).await;
+    assert_eq!(once(&root, &own.path, |it| it["enabled"] == false).await["disabled_reason"], "unauthorized");
+    mail_about(&cluster, address, &own, "no longer authorized");
+    assert_eq!(once(&root, &of_key.path, |_| true).await["enabled"], true);
+
+    let enable = async || root.patch(&own.path, &json!({ "enabled": true })).await.status.is_success().then_some(());
+    eventually("the webhook is enabled", enable).await;
+    // The check that disables the key's webhook also judges the other.
+    operate(&cluster, &["key", "revoke", &key]);
+    once(&root, &of_key.path, |it| it["enabled"] == false).await;
+    assert_eq!(once(&root, &own.path, |_| true).await["enabled"], true);
+}
+
+#[tokio::test]
+async fn a_slow_request_does_not_hold_back_later_events() {
+    let (cluster, receiver) = (cluster_with(SINGLE, "timeout_ms = 15000"), Receiver::start());
+    let (admin, (ann, thread)) = (admin(&cluster, None).await, author(&cluster).await);
+    let hook = subscribe(&admin, &receiver.url("/slow")).await;
+    receiver.behave("/slow", Behavior::Hold);
+    let mut sent = Vec::new();
+    for index in 0..2 {
+        sent.extend(send(&ann, &thread, 1).await);
+        receiver.wait_for("/slow", |request| message_id(request) == sent[index]);
+    }
+    assert_eq!(receiver.received("/slow").iter().map(message_id).collect::<Vec<_>>(), sent, "each is sent once");
+    let log = once(&admin, &format!("{}/deliveries", hook.path), |_| true).await;
+    assert_eq!(log["deliveries"][1]["state"], "pending", "the first request is still in flight");
 }
 
 #[test]

@@ -16,7 +16,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::task::JoinHandle;
 
-const PUBLISHER: &str = "publisher";
+/// The user whose keys are claimed.
+pub const PUBLISHER: &str = "publisher";
 /// The device that has a last resort, and the one that has none.
 const DEVICES: [(&str, Option<u64>); 2] = [("spare", Some(1_000_000)), ("bare", None)];
 const TAKERS: usize = 4;
@@ -102,6 +103,19 @@ impl PrekeyActors {
         }
         record
     }
+}
+
+/// Claims keys once, and repeats the request with the same idempotency key after `event`. The stage is stopped.
+pub async fn repeat_after(stage: &Stage, event: impl Future) -> Keys {
+    stage.stop();
+    let (actors, mut taker) = (PrekeyActors::start(stage).await, Taker::new(stage, TAKERS));
+    let first = taker.take("repeated".into(), None, 0.0).await;
+    event.await;
+    let repeat = taker.take(first.under.clone(), None, 0.0).await;
+    let mut record = actors.finish(stage).await;
+    record.takings.insert(0, first);
+    record.repeats.push(repeat);
+    record
 }
 
 fn device_id(device: &str) -> DeviceId {

@@ -50,3 +50,13 @@ pub(super) const SIM_EXAMPLES: &str = "\
 Examples:
   messenger-chaos sim --seeds 0..100
   messenger-chaos sim --seeds 17 --for 5m";
+
+pub(super) const REGIONS_HELP: &str = "\
+Examples:
+  messenger-chaos regions
+  messenger-chaos regions --leader-zones 1,2 --near-ms 30 --far-ms 200 --round-trip-ms 200
+
+Exit status:
+  0  all targets were met
+  2  invalid command line, no C compiler, or the simulation aborted
+  4  a target was missed";

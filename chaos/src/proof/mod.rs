@@ -7,6 +7,7 @@
 mod clients;
 mod leaders;
 mod play;
+mod splits;
 mod storage;
 
 use crate::history::Tick;
@@ -172,6 +173,14 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
         within: AT_ONCE,
         size: SMALL,
         play: |play| Box::pin(clients::device_is_deleted(play)),
+    },
+    Scene {
+        bug: Bug::SplitLosesDedupe,
+        mistake: "a split leaves all idempotency records in the old shard",
+        promise: KEYS,
+        within: MINUTE,
+        size: SMALL,
+        play: |play| Box::pin(splits::request_is_repeated_after_a_split(play)),
     },
 ];
 

@@ -20,6 +20,7 @@ use messenger_tests::wait;
 use rand::RngExt;
 use rand::rngs::StdRng;
 use std::time::Duration;
+use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
 /// Between two faults where they are least rare, in milliseconds.
@@ -32,6 +33,12 @@ const FELT: Duration = Duration::from_secs(8);
 const PATIENT: f64 = 0.67;
 /// The ways between nodes may be cut like this.
 const CUTS: [Cut; 6] = [Cut::Apart, Cut::Deaf, Cut::Mute, Cut::OneWay, Cut::Slow, Cut::Forgotten];
+/// A shard splits near the start of every fault whose number is a multiple of this, unless a split is still in progress.
+const SPLIT_EVERY: usize = 3;
+/// A split is requested up to this long before or after its fault starts, in milliseconds.
+const SPLIT_OFFSET: u64 = 600;
+/// No more shards split once the cluster has this many, so that long simulations stay fast.
+const SHARDS_MAX: usize = 16;
 const SECOND: i64 = 1_000_000_000;
 
 /// Whoever has things go wrong.
@@ -63,6 +70,7 @@ impl Director {
         let end = Instant::now() + length;
         let mut health = NodeHealth::none_of(self.endpoints.nodes().count(), self.clock);
         let mut numbers = self.numbers();
+        let mut split: Option<JoinHandle<()>> = None;
         while Instant::now() < end {
             let Some(number) = numbers.next() else { break };
             tell(number);
@@ -70,6 +78,9 @@ impl Director {
             // Whoever is gone is not gone for minutes: clients would give up.
             let rarity = if health.is_complete() { self.rarity } else { 1 };
             let rest = Duration::from_millis(random.random_range(REST.start * rarity..REST.end * rarity));
+            if number.is_multiple_of(SPLIT_EVERY) && split.as_ref().is_none_or(JoinHandle::is_finished) {
+                finish(split.replace(self.split_near(number, rest))).await;
+            }
             sleep(rest.min(FELT)).await;
             probe.rest();
             sleep(rest.saturating_sub(FELT)).await;
@@ -82,7 +93,26 @@ impl Director {
         }
         self.start(&mut health);
         ready(&self.endpoints).await;
+        finish(split).await;
         health.calm()
+    }
+
+    /// Splits a random shard in the background, shortly before or after the fault that starts in `rest`.
+    fn split_near(&self, number: usize, rest: Duration) -> JoinHandle<()> {
+        let mut random = self.seed.actor(Actor::Splitter, number);
+        let delay = rest + Duration::from_millis(random.random_range(0..2 * SPLIT_OFFSET));
+        let (endpoints, clock) = (self.endpoints.clone(), self.clock);
+        tokio::spawn(async move {
+            sleep(delay.saturating_sub(Duration::from_millis(SPLIT_OFFSET))).await;
+            let table = endpoints.slot_table().await;
+            let shards: Vec<_> = table.shards().collect();
+            let shard = shards[random.random_range(0..shards.len())];
+            if shards.len() < SHARDS_MAX && table.slots_of(shard).len() > 1 {
+                println!("{:>9.3} s  shard {shard} starts to split", clock.now().seconds());
+                let child = endpoints.split(shard.0).await;
+                println!("{:>9.3} s  shard {shard} has split off shard {child}", clock.now().seconds());
+            }
+        })
     }
 
     fn numbers(&self) -> Box<dyn Iterator<Item = usize> + '_> {
@@ -164,6 +194,15 @@ impl Director {
         for node in health.bring_back() {
             self.orders.give(node, Order::Start);
         }
+    }
+}
+
+/// Waits for a split, and passes its failure on.
+async fn finish(split: Option<JoinHandle<()>>) {
+    if let Some(split) = split
+        && let Err(error) = split.await
+    {
+        std::panic::resume_unwind(error.into_panic());
     }
 }
 

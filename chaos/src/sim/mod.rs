@@ -14,6 +14,7 @@ mod node;
 mod node_health;
 mod part;
 pub mod play;
+pub mod regions;
 mod world;
 
 use crate::called;
@@ -58,6 +59,7 @@ struct Lived {
     /// Those that were acknowledged.
     messages: u64,
     faults: usize,
+    splits: u64,
 }
 
 impl AddAssign for Lived {
@@ -65,6 +67,7 @@ impl AddAssign for Lived {
         self.seconds += other.seconds;
         self.messages += other.messages;
         self.faults += other.faults;
+        self.splits += other.splits;
     }
 }
 
@@ -104,6 +107,7 @@ impl Told {
             seconds: outcome["seconds"].as_f64().unwrap_or(0.0),
             messages: outcome["counts"][0][1].as_u64().unwrap_or(0),
             faults: self.struck.0.len(),
+            splits: outcome["splits"].as_u64().unwrap_or(0),
         }
     }
 
@@ -112,11 +116,11 @@ impl Told {
             Ok(outcome) => outcome,
             Err(why) => return println!("seed {} aborted: {why}", story.seed.0),
         };
-        let Lived { messages, faults, .. } = self.lived();
+        let Lived { messages, faults, splits, .. } = self.lived();
         let trace = outcome["trace"].as_str().unwrap_or("?");
         let wait = outcome["longest_wait"].as_f64().unwrap_or(0.0);
         println!(
-            "seed {}: {messages} messages, {faults} faults, longest wait {wait:.1} s, trace {trace}",
+            "seed {}: {messages} messages, {faults} faults, {splits} splits, longest wait {wait:.1} s, trace {trace}",
             story.seed.0
         );
         for what in outcome["violations"].as_array().into_iter().flatten() {
@@ -173,8 +177,8 @@ pub fn play_all(seeds: Range<u64>, length: Duration, only: Option<&Chosen>, repo
         io::Result::Ok(())
     })?;
     let took = begun.elapsed().as_secs_f64();
-    let Lived { seconds, messages, faults } = all;
-    println!("{count} seeds, {messages} messages, {faults} faults");
+    let Lived { seconds, messages, faults, splits } = all;
+    println!("{count} seeds, {messages} messages, {faults} faults, {splits} splits");
     println!("simulated {seconds:.0} s in {took:.0} s: {:.0} s per minute", seconds / took * 60.0);
     Ok(worst)
 }

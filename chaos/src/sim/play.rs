@@ -102,6 +102,7 @@ pub fn play(home: &Path, story: Story) -> Value {
     json!({
         "trace": format!("{:016x}", hasher.finish()),
         "seconds": world.now.as_secs_f64(),
+        "splits": record.splits,
         "longest_wait": oracle::waits::longest(&record).as_secs_f64(),
         "broken": conclusion.broken(),
         "violations": conclusion.shown(),

@@ -9,13 +9,13 @@
 //! cut off, and so known to be.
 
 use super::AdminContext;
-use super::answer::{Problem, json};
+use super::answer::{Asked, Problem, json};
 use super::auth::Named;
 use super::moves::shard_of;
 use super::routes::Route;
 use axum::body::{Body, Bytes};
 use axum::extract::{DefaultBodyLimit, RawPathParams, State};
-use axum::http::header;
+use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use base64::Engine;
@@ -23,7 +23,8 @@ use base64::engine::general_purpose::STANDARD;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::auth::Role;
-use messenger_base::operator_api::{BackupSource, Hidden};
+use messenger_base::operator_api::{BackupSource, BackupSplit, Hidden};
+use messenger_machine::split;
 use messenger_machine::tables::{Direction, Tables};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{LogIndex, ShardId};
@@ -69,17 +70,26 @@ const AHEAD: usize = 4;
 /// How long whoever asked may take for a frame.
 const TAKEN_WITHIN: Duration = Duration::from_secs(30);
 
-/// `GET /admin/backup`
-pub(super) async fn source(State(context): State<Arc<AdminContext>>, _: Named) -> Result<Response, Problem> {
+/// `GET /admin/backup`; `splits=true` declares that the caller records splits.
+pub(super) async fn source(State(context): State<Arc<AdminContext>>, _: Named, uri: Uri) -> Result<Response, Problem> {
+    let mut asked = Asked::of(&uri)?;
+    let records_splits = asked.take("splits", "must be true or false", |text| text.parse().ok()).unwrap_or(false);
+    asked.finish()?;
     let record = context.meta.record(AdminContext::deadline()).await?;
     if record.restore.is_some() {
         return Err(ApiError::new(ErrorCode::Conflict, "The cluster is restoring a backup.").into());
+    }
+    if !records_splits && !record.splits.is_empty() {
+        let why =
+            "The cluster's shards have split, which this release of `messenger backup` cannot record. Upgrade it.";
+        return Err(ApiError::new(ErrorCode::Conflict, why).into());
     }
     json(&BackupSource {
         cluster_id: record.cluster.to_string(),
         incarnation: record.incarnation.map(|incarnation| incarnation.to_string()),
         now: Rfc3339(context.now()),
         shards: record.shards.len() as u32,
+        splits: record.splits.iter().map(|split| BackupSplit { parent: split.parent.0, at: split.at }).collect(),
         store_format: record.version.0,
         secret: Hidden(STANDARD.encode(&record.secret)),
     })
@@ -92,7 +102,7 @@ pub(super) async fn shard(
     params: RawPathParams,
     body: Bytes,
 ) -> Result<Response, Problem> {
-    send(&context, shard_of(&params)?, Held { applied: LogIndex(0), chunks: vec![], names: body }).await
+    send(&context, shard_of(&params)?, Held { applied: LogIndex(0), chunks: vec![], names: body, end_slot: 0 }).await
 }
 
 /// `POST /admin/backup/shards/{shard_id}/changes`; the body is [`Held`], and says what an earlier backup has.
@@ -121,8 +131,8 @@ async fn send(context: &Arc<AdminContext>, shard: ShardId, held: Held) -> Result
         return Err(elsewhere());
     }
     let (out, frames) = mpsc::channel(AHEAD);
-    let (applied, chunks) = (held.applied, held.chunks);
-    let reading = Reading { replica, applied, chunks, known, pace: Pace::of(context), out, runtime: Handle::current() };
+    let (applied, chunks, end_slot, pace) = (held.applied, held.chunks, held.end_slot, Pace::of(context));
+    let reading = Reading { replica, applied, chunks, end_slot, known, pace, out, runtime: Handle::current() };
     tokio::task::spawn_blocking(move || reading.run(permit));
     let headers = [(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, "no-store")];
     Ok((headers, Body::from_stream(ReceiverStream::new(frames))).into_response())
@@ -165,6 +175,8 @@ struct Reading {
     applied: LogIndex,
     /// And its chunks.
     chunks: Vec<KnownChunk>,
+    /// The slot after the last one that the shard had then.
+    end_slot: u32,
     /// Chunks that are not sent.
     known: HashSet<ChunkName>,
     pace: Pace,
@@ -187,7 +199,13 @@ impl Reading {
         replica.reader().note_changes();
         let Some(view) = replica.whole_view() else { return Err(io::Error::other("the replica was stopped")) };
         let applied = view.applied().map_err(io::Error::other)?.map_or(0, |at| at.index);
-        let prior = match replica.reader().changes_since(self.applied) {
+        // The extent comes from the same view as the rows, so it describes them even if the shard splits now.
+        let extent = split::extent(&view).map_err(io::Error::other)?.filter(|extent| extent.committed.is_some());
+        if let Some(extent) = extent {
+            self.send(&ShardFrame::Extent(extent))?;
+        }
+        let has_same_slots = extent.is_none_or(|extent| extent.to == self.end_slot);
+        let prior = match replica.reader().changes_since(self.applied).filter(|_| has_same_slots) {
             Some(changes) => Prior::new(std::mem::take(&mut self.chunks), |from, to| changes.touch(from, to)),
             None => Prior::default(),
         };

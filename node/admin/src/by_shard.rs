@@ -23,13 +23,12 @@ pub(super) async fn page<Q: ShardQuery, Row>(
     let seen: Option<(u32, Option<String>)> = asked.cursor();
     asked.finish()?;
     let (mut shard, mut after) = seen.unwrap_or_default();
-    let shards = context.record.borrow().shards.len();
     let mut rows = Vec::new();
-    while (shard as usize) < shards && rows.len() < limit as usize {
+    // The count is read for each shard: the child of a split has a higher id than its parent, so none of its rows is skipped.
+    while shard < context.router.shard_count() && rows.len() < limit as usize {
         let query = ask(after.as_deref(), limit - rows.len() as u32);
         let query = query.ok_or_else(|| ApiError::field("cursor", "is not a valid cursor for this list"))?;
-        let answers = context.router.ask_each(vec![(ShardId(shard), query)], AdminContext::deadline()).await;
-        let Some(answer) = answers.into_iter().next().transpose()? else { break };
+        let answer = context.router.ask_on(ShardId(shard), query, AdminContext::deadline()).await?;
         let (found, next) = read(answer);
         rows.extend(found);
         after = next;
@@ -37,6 +36,6 @@ pub(super) async fn page<Q: ShardQuery, Row>(
             shard += 1;
         }
     }
-    let more = (shard as usize) < shards;
+    let more = shard < context.router.shard_count();
     Ok((rows, more.then(|| cursor(&(shard, after)))))
 }

@@ -195,6 +195,7 @@ mod tests {
 
     fn answer(node: u64, replicas: &[(u32, ReplicaRole, u64, u64)]) -> (NodeId, NodeStatus) {
         let replica = |(shard, role, applied, digest): &(u32, ReplicaRole, u64, u64)| ReplicaStatus {
+            load: None,
             shard: Some(ShardId(*shard)),
             role: *role,
             leader: None,

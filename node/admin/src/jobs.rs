@@ -70,21 +70,14 @@ fn check_version(in_force: Version) -> Result<(), ApiError> {
 /// Asks all shards; those that did not answer beside the answers.
 async fn ask<Q: ShardQuery + Clone>(context: &AdminContext, query: Q) -> Result<(Vec<Q::Answer>, Vec<u64>), ApiError> {
     check_version(context.router.version())?;
-    let shards = shards(context);
-    let queries = shards.iter().map(|shard| (*shard, query.clone())).collect();
-    let answers = context.router.ask_each(queries, AdminContext::deadline()).await;
     let (mut answered, mut silent) = (Vec::new(), Vec::new());
-    for (shard, answer) in shards.into_iter().zip(answers) {
+    for (shard, answer) in context.router.ask_all(&query, AdminContext::deadline()).await {
         match answer {
             Ok(answer) => answered.push(answer),
             Err(_) => silent.push(u64::from(shard.0)),
         }
     }
     Ok((answered, silent))
-}
-
-fn shards(context: &AdminContext) -> Vec<ShardId> {
-    context.record.borrow().shards.iter().map(|placed| placed.shard).collect()
 }
 
 /// `GET /admin/jobs`
@@ -205,7 +198,7 @@ pub(super) async fn try_all(State(context): State<Arc<AdminContext>>, _: Named, 
 
 /// For each shard a thread that it would own. There need be none.
 fn threads(context: &AdminContext) -> BTreeMap<ShardId, ThreadId> {
-    let (shards, mut found) = (shards(context).len(), BTreeMap::new());
+    let (shards, mut found) = (context.router.shard_count() as usize, BTreeMap::new());
     let mut number = 0_u128;
     while found.len() < shards {
         let thread = ThreadId(number.to_be_bytes());

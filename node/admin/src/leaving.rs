@@ -232,7 +232,8 @@ fn held(record: &ClusterState, node: NodeId, observed: &BTreeMap<ShardId, Observ
     let counts =
         |shard| observed.get(&shard).is_some_and(|seen| seen.voters.contains(&node) || seen.learners.contains(&node));
     let placed = record.shards.iter().filter(|placed| placed.replicas.contains(&node) || counts(placed.shard));
-    placed.map(|placed| placed.shard).collect()
+    let unlisted_child = record.splitting.map(|split| split.child).filter(|child| counts(*child));
+    placed.map(|placed| placed.shard).chain(unlisted_child).collect()
 }
 
 fn why_not(

@@ -31,6 +31,7 @@ mod restore;
 mod routes;
 mod rows;
 mod senders;
+mod splits;
 pub mod status;
 mod users;
 mod webhooks;

@@ -184,6 +184,7 @@ pub(super) async fn transfer(
     let until = AdminContext::deadline();
     loop {
         let record = Arc::new(context.meta.record(until).await?);
+        check_leader_zones(&record, &context.host.leader_zones(), shard, NodeId(to)).map_err(conflict)?;
         let from = Arc::clone(&record);
         let wished = blocking::run(move || prefer::prefer(&from, shard, NodeId(to)));
         let wished = wished.await.map_err(|error| ApiError::internal(error.to_string()))?;
@@ -193,6 +194,16 @@ pub(super) async fn transfer(
             return json(&ShardChanged { shard: shard.0, replicas: replicas.unwrap_or_default() });
         }
     }
+}
+
+/// Rejects a leader outside the leader zones if the shard has a replica inside them, which would stay its leader.
+fn check_leader_zones(record: &ClusterState, zones: &[String], shard: ShardId, to: NodeId) -> Result<(), String> {
+    let is_inside = |id: &NodeId| record.node(*id).is_some_and(|node| zones.contains(&node.zone));
+    let placed = record.shards.iter().find(|placed| placed.shard == shard);
+    if placed.is_some_and(|placed| placed.replicas.iter().any(is_inside)) && !is_inside(&to) {
+        return Err(format!("node {to} is not in cluster.leader_zones ({})", zones.join(", ")));
+    }
+    Ok(())
 }
 
 /// `POST /admin/moves/pause`

@@ -13,6 +13,7 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use axum::routing::get;
+use futures_util::future::join_all;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Role;
 use messenger_base::operator_api::{People, PersonRow};
@@ -70,8 +71,9 @@ async fn rows(context: &AdminContext, users: &[UserId]) -> Vec<Result<PersonRow,
     if context.router.version() < Version::SEVEN {
         return users.iter().map(|user| Ok(PersonRow { user_id: user.to_string(), ..PersonRow::default() })).collect();
     }
-    let query = |user: &UserId| (context.router.shard_of(Slot::of_user(user)), AccountQuery { user: user.clone() });
-    let answers = context.router.ask_each(users.iter().map(query).collect(), AdminContext::deadline()).await;
+    let deadline = AdminContext::deadline();
+    let ask = |user: &UserId| context.router.ask_at(Slot::of_user(user), AccountQuery { user: user.clone() }, deadline);
+    let answers = join_all(users.iter().map(ask)).await;
     users.iter().zip(answers).map(|(user, answer)| Ok(row(user, &answer?))).collect()
 }
 

@@ -99,6 +99,7 @@ mod tests {
 
     fn says(members: GroupMembers, lag: Option<u64>, sending: Option<SendingSnapshot>) -> BTreeMap<NodeId, NodeStatus> {
         let replica = ReplicaStatus {
+            load: None,
             shard: Some(ShardId(0)),
             role: ReplicaRole::Leader,
             leader: Some(NodeId(1)),

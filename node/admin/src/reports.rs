@@ -15,7 +15,7 @@ use axum::routing::get;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Role;
 use messenger_base::operator_api::{ReportRow, Reports};
-use messenger_proto::ids::{ReportId, ShardId};
+use messenger_proto::ids::ReportId;
 use messenger_proto::moderation::ReportsQuery;
 use messenger_service::use_cases::reports;
 use std::sync::Arc;
@@ -37,8 +37,7 @@ pub(super) async fn page(State(context): State<Arc<AdminContext>>, uri: Uri) -> 
     let from = since.map_or(ReportId(0), |since| ReportId(since.0.saturating_sub(1)));
     let query =
         ReportsQuery { after: seen.unwrap_or_default().max(from), before: until.unwrap_or(ReportId(u128::MAX)), limit };
-    let shards: Vec<ShardId> = context.record.borrow().shards.iter().map(|placed| placed.shard).collect();
-    let page = reports::page(&context.router, shards, &query, AdminContext::deadline()).await;
+    let page = reports::page(&context.router, &query, AdminContext::deadline()).await;
     let last = page.reports.last().map(|kept| kept.id.to_string());
     json(&Reports {
         reports: page.reports.into_iter().map(ReportRow::of).collect(),

@@ -20,13 +20,13 @@ use base64::engine::general_purpose::STANDARD;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Role;
-use messenger_base::operator_api::{RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
+use messenger_base::operator_api::{BackupSplit, RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{BackupId, CommandId, Millis, ShardId};
 use messenger_proto::meta::{BeginRestore, ClusterState, EndRestore, MetaCommand};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::restore::{LoadRows, Loaded, Whole};
-use messenger_proto::slot::{Slot, SlotMap};
+use messenger_proto::slot::Slot;
 use messenger_proto::version::{Version, Versions};
 use messenger_router::placement;
 use messenger_service::notify::webhooks;
@@ -102,7 +102,14 @@ pub(super) async fn begin(
     }
     let placed = placement::first(&record.nodes, asked.shards, record.wished);
     let (shards, replication) = placed.map_err(|error| conflict(error.to_string()))?;
-    let begin = BeginRestore { backup, secret: secret.into(), shards, replication };
+    if BackupSplit::table(asked.shards, &asked.splits).is_none() {
+        return Err(ApiError::field("splits", "must each divide an earlier shard").into());
+    }
+    if !asked.splits.is_empty() && record.version < Version::EIGHT {
+        return Err(conflict("the backup has split shards, which require data version 8".into()));
+    }
+    let splits = BackupSplit::restored(asked.shards, &asked.splits);
+    let begin = BeginRestore { backup, secret: secret.into(), shards, replication, splits };
     context.meta.decide(MetaCommand::BeginRestore(begin), AdminContext::deadline()).await?;
     begun(backup, &record)
 }
@@ -135,8 +142,7 @@ fn sent(uri: &Uri) -> Result<Sent, Problem> {
 }
 
 async fn load(context: &AdminContext, shard: ShardId, load: LoadRows) -> Result<Loaded, Problem> {
-    let shards = context.record.borrow().shards.len() as u32;
-    let Some(map) = SlotMap::new(shards) else {
+    let Some(map) = context.record.borrow().slot_table() else {
         return Err(ApiError::new(ErrorCode::Unavailable, "This node has not received the shard map yet.").into());
     };
     let slots = map.slots_of(shard);

@@ -9,7 +9,7 @@ use super::console::OverviewCache;
 use super::recorded::record;
 use super::{
     AdminContext, AdminState, accounts, api_keys, apps, audit, backup, console, files, jobs, leaving, moves, nodes,
-    people, reports, restore, rows, senders, users, webhooks,
+    people, reports, restore, rows, senders, splits, users, webhooks,
 };
 use axum::Router;
 use axum::extract::FromRef;
@@ -54,7 +54,7 @@ impl FromRef<Shared> for Arc<OverviewCache> {
 }
 
 /// Every feature's routes.
-const FEATURES: [&[Route]; 19] = [
+const FEATURES: [&[Route]; 20] = [
     super::ROUTES,
     console::ROUTES,
     audit::ROUTES,
@@ -70,6 +70,7 @@ const FEATURES: [&[Route]; 19] = [
     nodes::ROUTES,
     leaving::ROUTES,
     moves::ROUTES,
+    splits::ROUTES,
     rows::ROUTES,
     backup::ROUTES,
     files::ROUTES,

@@ -5,10 +5,11 @@
 //! Invariants: a node that doesn't answer within the bound is listed as unreachable, and delays nobody longer.
 
 use super::progress::{self, Pace};
+use super::splits;
 use futures_util::future::join_all;
 use messenger_base::operator_api::{
-    ClusterStatus, MetaRow, MissingSections, MoveRow, MovesRow, NodeRow, NodeStanding, ReplicaRow, Role, SettingsRow,
-    ShardRow,
+    ClusterStatus, MetaRow, MissingSections, MoveRow, MovesRow, NodeRow, NodeStanding, RegionsRow, ReplicaRow, Role,
+    SettingsRow, ShardRow, SplitsRow,
 };
 use messenger_base::readiness::Readiness;
 use messenger_base::rpc::handler::NodeHandler;
@@ -20,7 +21,6 @@ use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::{ClusterState, NodeInfo, NodeState};
 use messenger_proto::node_settings::NodeSettings;
 use messenger_proto::rpc::{NodeCall, NodeStatus, ReplicaRole, ReplicaStatus, StatusQuery};
-use messenger_proto::slot::SlotMap;
 use messenger_proto::wire::Wire;
 use messenger_raft::blocking;
 use messenger_raft::group::fitness::Troubles;
@@ -82,7 +82,11 @@ impl StatusSource {
         });
         let under_way = progress::moves(&record, &answers);
         let under_way = self.pace.lock().unwrap_or_else(PoisonError::into_inner).estimate(under_way, Instant::now());
-        with_settings(assemble(&record, &answers, progress.await.unwrap_or_default(), under_way), &reports)
+        let status =
+            with_settings(assemble(&record, &answers, progress.await.unwrap_or_default(), under_way), &reports);
+        let host = self.handler.host();
+        let round_trip_ms = host.round_trip().as_millis() as u64;
+        ClusterStatus { regions: RegionsRow { round_trip_ms, leader_zones: host.leader_zones() }, ..status }
     }
 
     async fn ask(&self, node: NodeId) -> Option<NodeStatus> {
@@ -114,17 +118,17 @@ fn assemble(
     under_way: Vec<MoveRow>,
 ) -> ClusterStatus {
     let nodes = record.nodes.iter().map(|node| node_row(node, answers.get(&node.id))).collect();
-    let map = SlotMap::new(record.shards.len() as u32);
+    let slots = splits::slots(record);
     let meta = MetaRow {
         leader: leader(answers, None),
         replicas: record.present().map(|node| replica_row(node.id, replica_of(answers, node.id, None))).collect(),
     };
     let shards = record.shards.iter().map(|placed| {
         let of = |node: &NodeId| replica_of(answers, *node, Some(placed.shard));
-        let slots = map.map_or(0..0, |map| map.slots_of(placed.shard));
         ShardRow {
             id: placed.shard.0,
-            slots: [slots.start, slots.end.saturating_sub(1)],
+            slots: slots.get(placed.shard.0 as usize).copied().unwrap_or_default(),
+            bytes: placed.replicas.iter().filter_map(|node| Some(of(node)?.load?.bytes)).max(),
             leader: leader(answers, Some(placed.shard)),
             replicas: placed.replicas.iter().map(|node| replica_row(*node, of(node))).collect(),
         }
@@ -136,13 +140,16 @@ fn assemble(
     let moves = MovesRow { paused, in_flight, unknown, to_move, waits_for, shards: under_way, not_spread };
     let differing: BTreeSet<u32> = answers.values().flat_map(|status| &status.differing).map(|shard| shard.0).collect();
     let differing = differing.into_iter().collect();
+    let current = record.splitting.map(|split| splits::in_progress(split, answers));
     ClusterStatus {
         version: record.version.0,
         nodes,
         meta,
         moves,
+        splits: SplitsRow { auto_split: record.auto_split, current },
         differing,
         settings: SettingsRow::default(),
+        regions: RegionsRow::default(),
         shards: shards.collect(),
     }
 }
@@ -280,9 +287,13 @@ mod tests {
             restored: None,
             incarnation: None,
             signing_secrets: Vec::new(),
+            splits: Vec::new(),
+            splitting: None,
+            auto_split: false,
         };
         let says = |id: u64, term: u64, leader: u64, role: ReplicaRole| {
             let replica = ReplicaStatus {
+                load: None,
                 shard: Some(ShardId(0)),
                 role,
                 leader: Some(NodeId(leader)),

@@ -82,6 +82,12 @@ pub const CLUSTER_NODES: &str = "messenger_cluster_nodes";
 pub const NOT_SPREAD: &str = "messenger_shards_not_spread";
 /// 1 while an operator lets no shard begin to move.
 pub const MOVES_PAUSED: &str = "messenger_moves_paused";
+/// The number of shards in the cluster. It grows by one with each split.
+pub const CLUSTER_SHARDS: &str = "messenger_cluster_shards";
+/// For how long this node has seen the current split in progress; 0 if there is none.
+pub const SPLIT_AGE_SECONDS: &str = "messenger_split_age_seconds";
+/// Splits that this node completed as the meta group's leader.
+pub const SPLITS: &str = "messenger_splits_total";
 
 /// Jobs at the shards led here that wait for their time or run; of a shard and kind at most 1,000 are counted. Label: [`KIND`].
 pub const JOBS_WAITING: &str = "messenger_jobs_waiting";
@@ -212,6 +218,13 @@ pub fn describe() {
     describe_gauge!(BACKUP_LAST, Unit::Seconds, "Start of the newest backup as a Unix timestamp; 0 if there is none");
     describe_gauge!(BACKUP_EVERY, Unit::Seconds, "Seconds between scheduled backups");
     describe_counter!(BACKUP_FAILURES, Unit::Count, "Scheduled backups that failed");
+    describe_placement();
+}
+
+fn describe_placement() {
+    describe_gauge!(CLUSTER_SHARDS, Unit::Count, "Shards in the cluster");
+    describe_gauge!(SPLIT_AGE_SECONDS, Unit::Seconds, "How long the current split has been in progress, or 0");
+    describe_counter!(SPLITS, Unit::Count, "Shard splits that this node completed");
     describe_gauge!(MOVES_PAUSED, Unit::Count, "1 while shard moves are paused by an operator");
 }
 

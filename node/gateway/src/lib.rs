@@ -34,7 +34,7 @@ use messenger_base::config::ThreadsConfig;
 use messenger_base::readiness::Phase;
 use messenger_proto::ephemeral::Ephemeral;
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{Millis, ShardId};
+use messenger_proto::ids::Millis;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::thread_id::ClusterSecret;
 use messenger_proto::version::Version;
@@ -220,11 +220,6 @@ impl GatewayState {
     #[must_use]
     pub fn phase(&self) -> Phase {
         *self.0.parts.phase.borrow()
-    }
-
-    /// Every shard there is.
-    fn shards(&self) -> Vec<ShardId> {
-        self.0.parts.cluster.borrow().shards.iter().map(|placed| placed.shard).collect()
     }
 
     /// How devices are woken.

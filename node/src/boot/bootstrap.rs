@@ -8,7 +8,8 @@
 use messenger_base::config::{ClusterConfig, Config};
 use messenger_proto::ids::{ClusterId, IncarnationId};
 use messenger_proto::meta::{ClusterState, Restore};
-use messenger_proto::version::Versions;
+use messenger_proto::version::Version;
+use messenger_router::placement::auto_split::FIRST_SHARDS_PER_NODE;
 use messenger_router::placement::{self, PlacementError};
 
 /// The record a cluster starts with; its secret is drawn here. One that is to take a backup in has that one's shards and secret
@@ -16,9 +17,10 @@ use messenger_router::placement::{self, PlacementError};
 ///
 /// # Errors
 /// [`PlacementError`] when the nodes can't hold the shards as asked.
-pub fn first_record(config: &Config, cluster: ClusterId) -> Result<ClusterState, PlacementError> {
+pub fn first_record(config: &Config, cluster: ClusterId, version: Version) -> Result<ClusterState, PlacementError> {
     let (nodes, wished) = (config.first_nodes(), config.cluster.replication);
-    let (mut shards, replication) = placement::first(&nodes, config.cluster.shards, wished)?;
+    let count = config.cluster.shards.unwrap_or(FIRST_SHARDS_PER_NODE * nodes.len() as u32);
+    let (mut shards, replication) = placement::first(&nodes, count, wished)?;
     let restore = config.cluster.restore.then_some(Restore { backup: None });
     if restore.is_some() {
         shards.clear();
@@ -33,11 +35,14 @@ pub fn first_record(config: &Config, cluster: ClusterId) -> Result<ClusterState,
         replication,
         wished,
         moves_paused: false,
-        version: Versions::SPOKEN.newest,
+        version,
         restore,
         restored: None,
         incarnation: Some(IncarnationId(rand::random())),
         signing_secrets: Vec::new(),
+        splits: Vec::new(),
+        splitting: None,
+        auto_split: config.cluster.shards.is_none() && !config.cluster.restore && version >= Version::EIGHT,
     })
 }
 
@@ -46,8 +51,9 @@ pub fn differs(configured: &ClusterConfig, record: &ClusterState) -> Option<Stri
     if record.restore.is_some() {
         return None;
     }
+    let first_shards = record.shards.len().saturating_sub(record.splits.len());
     let settings = [
-        ("cluster.shards", configured.shards as usize, record.shards.len()),
+        ("cluster.shards", configured.shards.map_or(first_shards, |shards| shards as usize), first_shards),
         ("cluster.replication", configured.replication as usize, record.wished as usize),
     ];
     let other = settings.into_iter().filter(|(_, here, made)| here != made);
@@ -63,6 +69,8 @@ mod tests {
     use bytes::Bytes;
     use messenger_proto::ids::ShardId;
     use messenger_proto::meta::ShardPlacement;
+    use messenger_proto::split::Split;
+    use serde_json::json;
 
     #[test]
     fn a_configuration_that_is_not_the_cluster_s_is_told() {
@@ -82,19 +90,24 @@ mod tests {
             replication: 1,
             wished: 3,
             moves_paused: false,
-            version: Versions::SPOKEN.newest,
+            version: Version::EIGHT,
             restore: None,
             restored: None,
             incarnation: None,
             signing_secrets: Vec::new(),
+            splits: Vec::new(),
+            splitting: None,
+            auto_split: false,
         };
         let configured = |shards, replication| ClusterConfig {
             id: "1".into(),
             bootstrap: false,
             restore: false,
-            shards,
+            shards: Some(shards),
             replication,
             replace_after_seconds: 600,
+            round_trip_ms: 0,
+            leader_zones: Vec::new(),
             nodes: Vec::new(),
         };
         assert_eq!(differs(&configured(4, 3), &record), None);
@@ -102,5 +115,24 @@ mod tests {
         assert!(said.contains("cluster.shards is 16 here, but 4") && !said.contains("replication"), "{said}");
         let said = differs(&configured(16, 1), &record).unwrap();
         assert!(said.contains("cluster.replication is 1 here, but 3"), "{said}");
+        assert_eq!(differs(&ClusterConfig { shards: None, ..configured(16, 3) }, &record), None);
+        let split = Split { number: 2, parent: ShardId(0), child: ShardId(4), at: 100 };
+        let grown = ClusterState { shards: (0..5).map(placed).collect(), splits: vec![split], ..record };
+        assert_eq!(differs(&configured(4, 3), &grown), None);
+    }
+
+    #[test]
+    fn only_a_cluster_of_version_8_without_a_shard_count_splits_automatically() {
+        let first = |shards: Option<u32>, version| {
+            let node = json!({"id": 1, "client_addr": "a:1", "peer_addr": "a:2", "admin_addr": "a:3"});
+            let cluster = json!({"id": "c", "shards": shards, "nodes": [node]});
+            let config = json!({"node": {"id": 1, "data_dir": "d"}, "auth": {"keys": "k"}, "cluster": cluster});
+            let config: Config = serde_json::from_value(config).unwrap();
+            let record = first_record(&config, ClusterId([1; 16]), version).unwrap();
+            (record.shards.len(), record.auto_split)
+        };
+        assert_eq!(first(None, Version::EIGHT), (2, true));
+        assert_eq!(first(Some(2), Version::EIGHT), (2, false));
+        assert_eq!(first(None, Version::SEVEN), (2, false));
     }
 }

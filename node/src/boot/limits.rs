@@ -7,6 +7,7 @@ use messenger_base::config::LimitsConfig;
 use messenger_gateway::Room;
 use messenger_raft::setting::Setting;
 use messenger_raft::store::StoreOptions;
+use messenger_router::placement::auto_split::Thresholds;
 use messenger_router::placement::plan::Caps;
 use std::time::Duration;
 
@@ -21,6 +22,8 @@ pub struct Limits {
     pub move_bytes_per_second: Setting<u64>,
     /// How many shards may be on the move.
     pub moves: Setting<Caps>,
+    /// When a shard splits automatically.
+    pub splits: Setting<Thresholds>,
     /// Client connections.
     pub connections: Room,
 }
@@ -33,14 +36,23 @@ fn moves(config: &LimitsConfig) -> Caps {
     Caps { total: config.moves as usize, per_node: config.moves_per_node as usize }
 }
 
+fn splits(config: &LimitsConfig) -> Thresholds {
+    Thresholds {
+        bytes: config.shard_bytes,
+        commands_per_second: config.shard_commands_per_second.into(),
+        busy_for: Duration::from_secs(config.shard_busy_seconds.into()),
+    }
+}
+
 impl Limits {
-    /// Shares a node's storage memory out: write buffers, block cache, recent entries, and what waits for the disk.
+    /// Shares a node's storage memory out: write buffers, block cache, row cache, recent entries, and what waits for the disk.
     pub(super) fn store_options(&self, config: &LimitsConfig) -> StoreOptions {
         let bytes = config.store_bytes;
         let part = |eighths: u64| usize::try_from(bytes / 8 * eighths).unwrap_or(usize::MAX);
         StoreOptions {
             memtable_bytes: part(3),
-            block_cache_bytes: part(3),
+            block_cache_bytes: part(2),
+            row_cache_bytes: part(1),
             log_cache_bytes: part(1),
             queue_bytes: part(1),
             snapshot_bytes_per_second: self.move_bytes_per_second.clone(),
@@ -57,6 +69,7 @@ impl Limits {
             erase_every: erase_every(config).into(),
             move_bytes_per_second: config.move_bytes_per_second.into(),
             moves: moves(config).into(),
+            splits: splits(config).into(),
             connections: Room::new(config.connections as usize),
         }
     }
@@ -67,6 +80,7 @@ impl Limits {
         self.erase_every.set(erase_every(config));
         self.move_bytes_per_second.set(config.move_bytes_per_second);
         self.moves.set(moves(config));
+        self.splits.set(splits(config));
         self.connections.resize(config.connections as usize);
     }
 }

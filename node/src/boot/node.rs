@@ -18,6 +18,7 @@ use crate::control::leaders::Leaders;
 use crate::control::moves::Moves;
 use crate::control::sessions::NodeSessions;
 use crate::control::settings::{OwnSettings, SettingsCheck};
+use crate::control::splits::Splits;
 use crate::control::{file_claim, gauges, led};
 use messenger_base::config::{ClusterConfig, Config};
 use messenger_base::readiness::Readiness;
@@ -35,7 +36,7 @@ use messenger_raft::group::registry::Registry;
 use messenger_raft::group::timing::Timing;
 use messenger_raft::search::SearchOptions;
 use messenger_raft::store::{Store, StoreOptions};
-use messenger_raft::transport::{Links, PeerServer, Peers, Runs, TransportConfig};
+use messenger_raft::transport::{Links, PeerServer, Peers, Runs, TransportConfig, measure_round_trips};
 use messenger_raft::types::Identity;
 use messenger_router::Router;
 use messenger_service::media::{Forbidden, Media};
@@ -166,9 +167,8 @@ struct Checked {
 
 fn first_record_of(config: &Config, versions: Versions) -> Result<Option<ClusterState>, BootError> {
     let cluster = config.cluster_id()?;
-    let first = config.cluster.bootstrap.then(|| first_record(config, cluster)).transpose();
     // Nobody was there before who would have to be waited for.
-    let first = first.map(|first| first.map(|record| ClusterState { version: versions.newest, ..record }));
+    let first = config.cluster.bootstrap.then(|| first_record(config, cluster, versions.newest)).transpose();
     first.map_err(|error| BootError::Config(format!("cluster: {error}")))
 }
 
@@ -183,7 +183,8 @@ async fn live(
 ) -> Result<(), BootError> {
     let secured = checked.secured.with_peers(&config.tls, data.identity)?;
     let tls = secured.peer.clone();
-    let wire = TransportConfig { tls, versions: data.store.format().spoken(), ..TransportConfig::default() };
+    let wire = TransportConfig::for_round_trip(config.cluster.round_trip());
+    let wire = TransportConfig { tls, versions: data.store.format().spoken(), ..wire };
     let node =
         assemble(config, checked.limits, (checked.senders, checked.media), &raft, data, wire.clone(), &readiness)?;
     let Listeners { client, peer, admin } = listeners;
@@ -192,6 +193,7 @@ async fn live(
     let measuring = gauges::follow(node.host.clone(), Arc::clone(&node.sessions), readiness.clone());
     let _measured = AbortOnDropHandle::new(tokio::spawn(measuring));
     let _led = AbortOnDropHandle::new(tokio::spawn(led::follow(node.host.clone(), node.links.clone(), readiness)));
+    let _pinged = AbortOnDropHandle::new(raft.spawn(measure_round_trips(node.links.clone(), node.clock.clone())));
     let _claimed = AbortOnDropHandle::new(tokio::spawn(file_claim::follow(node.media.clone(), node.host.clone())));
     let _backed_up = config.backup.clone().zip(checked.backup).map(|(config, make)| {
         let (host, clock, readiness) = (node.host.clone(), node.clock.clone(), node.readiness.clone());
@@ -289,7 +291,7 @@ fn assemble(
         clock: clock.clone(),
         links: links.clone(),
         registry: registry.clone(),
-        timing: Timing::default(),
+        timing: Timing::for_round_trip(config.cluster.round_trip()),
         admission_bytes: config.limits.proposal_bytes,
         disk_reserve_bytes: limits.disk_reserve_bytes.clone(),
         tail_bytes: config.limits.tail_bytes as usize,
@@ -356,6 +358,7 @@ impl Node {
         let (host, transport) = (self.host.clone(), self.transport.clone());
         let (meta, caps, replace_after) = (self.meta.clone(), self.limits.moves.clone(), self.replace_after);
         let moves = Moves { host, transport, meta, caps, replace_after };
+        let splits = Splits::beside(&moves, self.router.clone(), self.limits.splits.clone());
         let life = async {
             self.start(first, configured).await?;
             let mut check =
@@ -380,8 +383,9 @@ impl Node {
             why = self.links.supplanted() => Err(BootError::Outdated(why)),
             ended = life => ended,
             // Also while it starts: what it leads by then it may not be able to serve.
-            () = leaders.balance(self.readiness.clone()) => Ok(()),
+            () = leaders.balance(self.readiness.clone(), &self.settings) => Ok(()),
             () = moves.steer() => Ok(()),
+            () = splits.drive() => Ok(()),
         }
     }
 

@@ -265,6 +265,7 @@ impl Shared {
 
     fn share_rates(&self, node: &Node) -> impl Future<Output = ()> + use<> {
         node.sessions.limit(self.rates.clone());
+        self.rates.allow_for(node.host.round_trip());
         rate_sharing::follow(self.rates.clone(), node.transport.clone(), node.host.record())
     }
 

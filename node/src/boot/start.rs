@@ -127,6 +127,10 @@ impl Node {
         let state = self.meta.known_record().await?;
         let mut expected = BTreeSet::new();
         for placed in state.shards.iter().filter(|placed| placed.replicas.contains(&this)) {
+            // Its parent creates it while catching up.
+            if self.host.awaits_split(&state, placed.shard)? {
+                continue;
+            }
             let replica = self.host.start_shard(placed.shard).await?;
             let is_first = !placed.moved && placed.first_members.contains(&this);
             if is_first || replica.is_known() {

@@ -5,9 +5,10 @@
 
 use super::sessions::NodeSessions;
 use messenger_base::metric_names::{
-    ACKS_WRITTEN, AUDIT_LOST, CLOCK_OFF, CLUSTER_NODES, DIFFERING, DISK_FREE_BYTES, DISK_STALLED, ENTRIES_BEHIND_MAX,
-    FRAMES_REFUSED, JOBS_DEAD, JOBS_DUE, JOBS_OLDEST_SECONDS, JOBS_WAITING, KIND, LEADERLESS, MOVES_PAUSED, NOT_SPREAD,
-    PLATFORM, PUSHES, READY, REGISTERED_SESSIONS, REPLICAS, RESULT, ROLE, SHORT_OF_DISK,
+    ACKS_WRITTEN, AUDIT_LOST, CLOCK_OFF, CLUSTER_NODES, CLUSTER_SHARDS, DIFFERING, DISK_FREE_BYTES, DISK_STALLED,
+    ENTRIES_BEHIND_MAX, FRAMES_REFUSED, JOBS_DEAD, JOBS_DUE, JOBS_OLDEST_SECONDS, JOBS_WAITING, KIND, LEADERLESS,
+    MOVES_PAUSED, NOT_SPREAD, PLATFORM, PUSHES, READY, REGISTERED_SESSIONS, REPLICAS, RESULT, ROLE, SHORT_OF_DISK,
+    SPLIT_AGE_SECONDS, SPLITS,
 };
 use messenger_base::readiness::Readiness;
 use messenger_base::rpc::handler::Sessions;
@@ -24,7 +25,7 @@ use metrics::{counter, gauge};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::{Instant, MissedTickBehavior, interval};
 
 /// Between two looks.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
@@ -39,7 +40,7 @@ const ROLES: [(&str, ReplicaRole); 5] = [
 
 /// Counters that alerts and dashboards are about, and that are counted elsewhere: one that was never counted would not be
 /// there, and nobody could tell that from a name that is wrong.
-const FROM_THE_START: [&str; 3] = [AUDIT_LOST, ACKS_WRITTEN, FRAMES_REFUSED];
+const FROM_THE_START: [&str; 4] = [AUDIT_LOST, ACKS_WRITTEN, FRAMES_REFUSED, SPLITS];
 
 /// What the replicas of a node come to.
 #[derive(Debug, PartialEq, Eq)]
@@ -82,6 +83,7 @@ fn show(host: &Host, sessions: &NodeSessions, readiness: &Readiness) {
     let record = record.borrow();
     let present = record.nodes.iter().filter(|node| node.state != NodeState::Removed);
     gauge!(CLUSTER_NODES).set(present.count() as u32);
+    gauge!(CLUSTER_SHARDS).set(record.shards.len() as u32);
     gauge!(NOT_SPREAD).set(not_spread(&record).len() as u32);
     gauge!(MOVES_PAUSED).set(u8::from(record.moves_paused));
 }
@@ -102,9 +104,15 @@ pub(crate) async fn follow(host: Host, sessions: Arc<NodeSessions>, readiness: R
 
 async fn follow_node(host: &Host, sessions: &NodeSessions, readiness: &Readiness) {
     let mut tick = interval(LOOK_EVERY);
+    let (mut split, mut since) = (None, Instant::now());
     loop {
         tick.tick().await;
         show(host, sessions, readiness);
+        let current = host.record().borrow().splitting;
+        if current != split {
+            (split, since) = (current, Instant::now());
+        }
+        gauge!(SPLIT_AGE_SECONDS).set(split.map_or(0.0, |_| since.elapsed().as_secs_f64()));
     }
 }
 
@@ -160,6 +168,7 @@ mod tests {
     #[test]
     fn replicas_are_counted_by_what_they_are() {
         let replica = |role, leader: Option<u64>, applied, last| ReplicaStatus {
+            load: None,
             shard: None,
             role,
             leader: leader.map(NodeId),

@@ -5,13 +5,18 @@
 //! Invariants: leadership goes only to a node that just said how it is, and never to one on its way out: a node says that it
 //! is before it asks, so no two of them pass leaders back and forth; one that starts gets only what a node gives away that
 //! should not lead, since nobody may be ready before that; one whose disk is almost full gets only what nobody else can take
-//! from a node that must not lead; one whose disk does not answer gets none.
+//! from a node that must not lead; one whose disk does not answer gets none. A node with leader zones balances only towards nodes
+//! that have the same zones, because any other node could hand the leadership back.
 
+use super::settings::OwnSettings;
 use futures_util::future::join_all;
 use messenger_base::readiness::Readiness;
+use messenger_base::rpc::settings::is_outdated;
 use messenger_base::rpc::transport::NodeTransport;
+use messenger_base::settings::LEADER_ZONES;
 use messenger_proto::ids::NodeId;
-use messenger_proto::rpc::{NodeCall, NodeStatus, StatusQuery};
+use messenger_proto::node_settings::{NodeSettings, NodeSettingsQuery};
+use messenger_proto::rpc::{NodeCall, NodeStatus, ReplicaLoad, StatusQuery};
 use messenger_proto::wire::Wire;
 use messenger_raft::group::fitness::{Fitness, Troubles};
 use messenger_raft::group::host::Host;
@@ -48,14 +53,14 @@ impl Leaders {
     /// Keeps leaders where they should be: a node whose clock is off leads nothing, and one whose disk is almost full or
     /// does not answer nothing that another can lead whose disk is well. The same applies to a node that lacks one of the cluster's
     /// features, because leaders run the jobs of those features.
-    pub async fn balance(self, readiness: Readiness) {
+    pub async fn balance(self, readiness: Readiness, settings: &OwnSettings) {
         let (mut tick, mut clock_was_off) = (interval(BALANCE_EVERY), false);
         loop {
             tick.tick().await;
             let troubles = self.host.troubles();
             let Troubles { clock_off, .. } = troubles;
             let fitness = match troubles.fitness() {
-                Fitness::Fit if readiness.is_misconfigured() => Fitness::LastResort,
+                Fitness::Fit if readiness.is_misconfigured() || self.host.is_blocked_by_split() => Fitness::LastResort,
                 fitness => fitness,
             };
             if clock_off && !clock_was_off {
@@ -67,6 +72,7 @@ impl Leaders {
                 tracing::info!("this node's clock is back in sync");
             }
             clock_was_off = clock_off;
+            self.host.set_leader_zones(settings.leader_zones());
             self.host.campaigns(fitness);
             self.host.dismiss_listeners();
             self.look(fitness).await;
@@ -113,7 +119,11 @@ impl Leaders {
 
     async fn look(&self, fitness: Fitness) -> Look {
         let yielding = fitness != Fitness::Fit;
-        let candidates = self.candidates(self.host.successors(yielding)).await;
+        let mut successors = self.host.successors(yielding);
+        if !yielding && !successors.is_empty() && !self.host.leader_zones().is_empty() {
+            successors = self.with_the_same_zones(successors).await;
+        }
+        let candidates = self.candidates(successors).await;
         let of = |standing| candidates.iter().filter(move |(_, is)| **is == standing).map(|(node, _)| *node);
         let mut named: BTreeSet<NodeId> = of(Standing::Ready).collect();
         let mut led = self.host.balance(yielding, &named).await;
@@ -126,6 +136,25 @@ impl Leaders {
             }
         }
         Look { led, candidates: candidates.len() }
+    }
+
+    /// Those of `nodes` that report the same leader zones as this node.
+    async fn with_the_same_zones(&self, nodes: BTreeSet<NodeId>) -> BTreeSet<NodeId> {
+        let Some(own) = self.reported_zones(self.host.node()).await else { return BTreeSet::new() };
+        let own = &own;
+        let agrees = |node| async move { (self.reported_zones(node).await.as_ref() == Some(own)).then_some(node) };
+        join_all(nodes.into_iter().map(agrees)).await.into_iter().flatten().collect()
+    }
+
+    /// A node's leader zones in the form that nodes compare; `None` if it does not respond or runs an earlier release.
+    async fn reported_zones(&self, node: NodeId) -> Option<String> {
+        if self.host.record().borrow().node(node).is_none_or(is_outdated) {
+            return None;
+        }
+        let response =
+            timeout(ANSWER_WITHIN, self.transport.tell(node, NodeCall::Settings(NodeSettingsQuery {}))).await;
+        let report = NodeSettings::decode_from(response.ok()?.ok()?).ok()?;
+        report.settings.into_iter().find(|setting| setting.name == LEADER_ZONES).map(|setting| setting.value)
     }
 
     /// Those of `nodes` that could lead, and how they stand.
@@ -143,7 +172,7 @@ impl Leaders {
 enum Standing {
     /// It takes requests, and has room.
     Ready,
-    /// It has room, and is not ready yet.
+    /// It has disk space, but is starting or preparing a split.
     Starting,
     /// Its disk is almost full.
     ShortOfDisk,
@@ -154,7 +183,10 @@ fn standing(status: &NodeStatus) -> Option<Standing> {
     if status.draining || status.disk_stalled || status.clock_off {
         return None;
     }
-    Some(match (status.short_of_disk, status.ready) {
+    // A replica that reaches the commit of a split before it has copied its rows would stop its shard as the leader.
+    let is_copying = |load: ReplicaLoad| load.preparing != 0 && load.prepared_percent < 100;
+    let is_copying = status.replicas.iter().any(|replica| replica.load.is_some_and(is_copying));
+    Some(match (status.short_of_disk, status.ready && !is_copying) {
         (true, _) => Standing::ShortOfDisk,
         (false, true) => Standing::Ready,
         (false, false) => Standing::Starting,

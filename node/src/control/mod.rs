@@ -1,7 +1,7 @@
 //! Background loops that keep the cluster balanced and observable.
 //!
-//! Owns: leader balancing, replica moves, failure detection, scheduled backups, the name upgrade, peer addresses, gauges, the
-//! comparison of settings, and the statistics and session calls that other nodes request.
+//! Owns: leader balancing, replica moves, shard splits, failure detection, scheduled backups, the name upgrade, peer addresses,
+//! gauges, the comparison of settings, and the statistics and session calls that other nodes request.
 //! Must not know: the order in which a node starts and stops.
 
 pub(crate) mod backups;
@@ -17,3 +17,4 @@ pub(crate) mod peers;
 pub(crate) mod rate_sharing;
 pub(crate) mod sessions;
 pub(crate) mod settings;
+pub(crate) mod splits;

@@ -83,14 +83,16 @@ impl Moves {
             let record = self.host.record().borrow().clone();
             let placed = placed_on(&record, self.host.node());
             for shard in &placed {
-                if self.host.shard(*shard).is_none() {
+                if self.host.shard(*shard).is_none() && !self.host.awaits_split(&record, *shard)? {
                     tracing::info!(%shard, "starting a new, empty replica");
                     self.host.start_shard(*shard).await?;
                 }
             }
             for replica in self.host.replicas() {
                 let Some(shard) = replica.group().shard().filter(|shard| !placed.contains(shard)) else { continue };
-                if self.has_no_part(&record, shard).await {
+                // The child of a split exists before the record lists it.
+                let is_listed = (shard.0 as usize) < record.shards.len();
+                if is_listed && self.has_no_part(&record, shard).await {
                     self.host.retire(shard, self.surely_has_no_part(shard)).await?;
                 }
             }

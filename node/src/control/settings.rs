@@ -49,6 +49,11 @@ impl OwnSettings {
         self.reloaded.notify_one();
     }
 
+    /// The zones in which leaders should be.
+    pub fn leader_zones(&self) -> Vec<String> {
+        self.active.load().leader_zones().to_vec()
+    }
+
     /// The report for other nodes; `None` until the node has the cluster's secret, which keys the digests.
     pub fn report(&self) -> Option<NodeSettings> {
         let secret = self.record.borrow().secret.clone();

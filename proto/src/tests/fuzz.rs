@@ -139,7 +139,7 @@ fn a_send() -> Vec<u8> {
     };
     let mut bytes = batch.to_wire();
     let call = ShardCall::Command(command);
-    bytes.extend(ShardRequest { shard: ShardId(1), deadline_ms: 9, call }.to_wire());
+    bytes.extend(ShardRequest { shard: ShardId(1), known_shards: 0, deadline_ms: 9, call }.to_wire());
     bytes
 }
 

@@ -10,14 +10,15 @@ use super::rows::dedupe::{DoneRef, Reference};
 use super::rule::{Replay, Rule};
 use super::step::{Step, Stop, refuse, run_one};
 use super::tables::{Overlay, TableError, Tables};
-use super::{access, dedupe, disappear, restore, webhooks};
+use super::{access, dedupe, disappear, restore, split, webhooks};
 use messenger_proto::command::{
     ClaimKey, Command, CommandBatch, CommandResult, Done, Op, OutboxBarrier, Reply, ReplyBody, Retention,
 };
-use messenger_proto::error::ErrorCode;
+use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::event::Event;
 use messenger_proto::ids::{LogIndex, UserId};
 use messenger_proto::meta::MetaCommand;
+use messenger_proto::split::Split;
 use messenger_proto::trace::SpanName;
 
 /// What a batch gave.
@@ -27,6 +28,10 @@ pub struct Applied {
     pub results: Vec<CommandResult>,
     /// For the shard's stream, in order.
     pub events: Vec<Event>,
+    /// The split that the batch committed. The rows must be divided before the next batch; see [`split`].
+    pub split: Option<Split>,
+    /// Whether the shard's extent changed.
+    pub reshaped: bool,
 }
 
 /// What a rule did.
@@ -54,12 +59,20 @@ pub fn apply(
     index: LogIndex,
     batch: &CommandBatch,
 ) -> Result<Applied, TableError> {
-    let mut applied = Applied { results: Vec::with_capacity(batch.commands.len()), events: Vec::new() };
+    let mut applied = Applied { results: Vec::with_capacity(batch.commands.len()), ..Applied::default() };
     for (position, command) in (0..).zip(&batch.commands) {
         let before = applied.events.len();
+        let may_reshape = matches!(command.op, Op::PrepareSplit(_) | Op::CommitSplit(_) | Op::AbortSplit(_));
+        let extent = if may_reshape { split::extent(tables)? } else { None };
         let result = run_one(tables, batch, &mut applied.events, |step| run(step, command))
             .map_err(|TableError(error)| TableError(format!("applying log entry {index}: {error}")))?;
         applied.results.push(result);
+        if may_reshape && split::extent(tables)? != extent {
+            applied.reshaped = true;
+            if let Op::CommitSplit(op) = &command.op {
+                applied.split = Some(op.split);
+            }
+        }
         if let Some(traced) = batch.traced.iter().find(|traced| traced.position == position) {
             name_cause(&mut applied.events[before..], &traced.span);
         }
@@ -77,6 +90,10 @@ fn name_cause(events: &mut [Event], span: &SpanName) {
 }
 
 fn run<T: Tables>(step: &mut Step<'_, T>, command: &Command) -> Result<Reply, Stop> {
+    // This precedes deduplication: both halves remember the command, but only one has the rows that its reply is made from.
+    if step.shard.extent.is_some_and(|extent| !command.op.is_within(&extent)) {
+        return Err(Refusal::wrong_shard().into());
+    }
     step.bearer.clone_from(&command.bearer);
     let mut reply = answer(step, command)?;
     disappear::conceal_in_reply(&mut reply, step.now);

@@ -10,6 +10,7 @@ use super::rule::{Lookup, Rule};
 use super::step::{Step, Stop, refuse_field};
 use super::tables::Tables;
 use super::{profiles, suspension};
+use messenger_proto::api_key::{API_KEYS_PAGE_MAX, ApiKeysQuery};
 use messenger_proto::bot_commands::{
     BotCommandsAnswer, BotCommandsQuery, COMMANDS_LISTED_MAX, COMMANDS_MAX, OfferedCommand, SetBotCommands,
 };
@@ -46,7 +47,7 @@ impl Rule for SetBotCommands {
 }
 
 impl Lookup for BotCommandsQuery {
-    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<BotCommandsAnswer, Stop> {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<BotCommandsAnswer, Stop> {
         let mut commands = Vec::new();
         for bot in &self.users {
             let Some(row) = rows::get(tables, &BotCommandsKey { user: bot.clone() })? else { continue };
@@ -54,10 +55,12 @@ impl Lookup for BotCommandsQuery {
                 continue;
             }
             let username = profiles::of(tables, bot)?.and_then(|profile| profile.username).map(|name| name.text);
+            let keys = ApiKeysQuery { user: Some(bot.clone()), after: None, limit: API_KEYS_PAGE_MAX };
+            let keys = keys.look_up(tables, now)?.keys;
+            let has_api_key = keys.iter().any(|listed| listed.key.expires_at.is_none_or(|end| now < end));
             let wanted = row.commands.into_iter().filter(|it| self.name.as_ref().is_none_or(|name| *name == it.name));
-            let offered =
-                wanted.map(|command| OfferedCommand { bot: bot.clone(), username: username.clone(), command });
-            commands.extend(offered.take(COMMANDS_LISTED_MAX - commands.len()));
+            let offer = |command| OfferedCommand { bot: bot.clone(), username: username.clone(), command, has_api_key };
+            commands.extend(wanted.map(offer).take(COMMANDS_LISTED_MAX - commands.len()));
         }
         Ok(BotCommandsAnswer { commands })
     }

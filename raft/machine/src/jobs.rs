@@ -13,13 +13,13 @@ use super::disappear::due_messages;
 use super::rows::dead_jobs::{DeadJobsKey, DeadJobsRow};
 use super::rows::due::DueKey;
 use super::rows::job::{JobKey, NEVER};
-use super::rows::key::{KeyRange, KeyWriter};
+use super::rows::key::{Key, KeyRange, KeyWriter};
 use super::rows::shard::ShardKey;
 use super::rows::subject_jobs::{SubjectJobsKey, SubjectJobsRow};
 use super::rows::{self};
 use super::rule::{Lookup, Rule};
 use super::step::{Step, Stop, refuse};
-use super::tables::{Direction, TableError, Tables, Writes};
+use super::tables::{Direction, Overlay, TableError, Tables, Writes};
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{CommandId, Millis};
@@ -158,6 +158,23 @@ fn raise<T: Tables>(step: &mut Step<'_, T>, id: JobId) -> Result<(JobKind, Job),
         return Ok((key.kind, job));
     }
     refuse(ErrorCode::Conflict, "there is no dead job with this id: it may have been retried or dropped")
+}
+
+/// Counts the dead jobs again, after a split has moved some of them.
+pub(crate) fn recount_dead(rows: &mut Overlay<'_, impl Tables>) -> Result<(), TableError> {
+    for (key, _) in kinds_with_dead(rows)? {
+        let mut count = 0;
+        rows.scan(&dead_of(&key.kind).from, &dead_of(&key.kind).to, Direction::Forward, &mut |_, _| {
+            count += 1;
+            ControlFlow::Continue(())
+        })?;
+        if count == 0 {
+            rows.delete(key.encode());
+        } else {
+            rows::put(rows, &key, &DeadJobsRow { count });
+        }
+    }
+    Ok(())
 }
 
 fn kinds_with_dead(tables: &impl Tables) -> Result<Vec<(DeadJobsKey, DeadJobsRow)>, TableError> {

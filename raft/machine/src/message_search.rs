@@ -26,9 +26,10 @@ use messenger_proto::event::ThreadEventBody;
 use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::message_search::{ReadableThreads, ReadableThreadsQuery, SearchMessages, SearchMessagesAnswer};
 use messenger_proto::model::Message;
+use messenger_proto::slot::Slot;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 /// The number of bytes that reading a row counts for, in addition to its text.
 pub const ROW_COST: usize = 400;
@@ -81,6 +82,19 @@ pub fn readable_threads(
     }
     let found = rows::collect::<ReadableThreadKey>(tables, &range, Direction::Forward, limit)?;
     Ok(found.into_iter().map(|(key, _)| key.thread).collect())
+}
+
+/// The smallest range of slots that holds all of the shard's readable threads, if it has any.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn readable_slots(tables: &impl Tables) -> Result<Option<Range<u16>>, TableError> {
+    let all = KeyWriter::of::<ReadableThreadKey>().range();
+    let outermost = |direction| {
+        let found = rows::collect::<ReadableThreadKey>(tables, &all, direction, 1)?;
+        Ok::<_, TableError>(found.first().map(|(key, _)| Slot::of_thread(key.thread).get()))
+    };
+    Ok(outermost(Direction::Forward)?.zip(outermost(Direction::Backward)?).map(|(first, last)| first..last + 1))
 }
 
 /// The number of a thread's last event, or `None` unless the thread is readable.

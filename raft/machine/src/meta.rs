@@ -8,6 +8,7 @@
 mod nodes;
 mod restore;
 mod signing;
+mod splits;
 mod version;
 
 use super::apply::Applied;
@@ -50,6 +51,10 @@ pub fn apply(
             Op::Meta(MetaCommand::BeginRestore(begin)) => restore::begin(step, begin),
             Op::Meta(MetaCommand::EndRestore(end)) => restore::end(step, end),
             Op::Meta(MetaCommand::AddSigningSecret(add)) => signing::add(step, add),
+            Op::Meta(MetaCommand::BeginSplit(begin)) => splits::begin(step, begin),
+            Op::Meta(MetaCommand::FinishSplit(end)) => splits::finish(step, end),
+            Op::Meta(MetaCommand::ClearSplit(end)) => splits::clear(step, end),
+            Op::Meta(MetaCommand::AutoSplit(change)) => splits::switch(step, change),
             _ => refuse(ErrorCode::Internal, "the meta group does not store threads"),
         });
         let fail = |TableError(error)| TableError(format!("applying meta log entry {index}: {error}"));
@@ -180,7 +185,7 @@ fn replace<T: Tables>(step: &mut Step<'_, T>, op: &ReplacePlacement) -> Result<R
     if op.nodes.is_empty() || !in_order(&op.shards) || op.shards.len() != state.shards.len() {
         return refuse(
             ErrorCode::InvalidRequest,
-            "the number of shards is fixed, and a placement needs at least one node",
+            "a placement cannot change the number of shards, and needs at least one node",
         );
     }
     if state.wished == 0 {

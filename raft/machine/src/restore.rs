@@ -162,7 +162,8 @@ fn put<T: Tables>(step: &mut Step<'_, T>, skip: u64, row: Row) -> Result<(), Sto
     Ok(())
 }
 
-/// The shard's time and its sweep go on from where they were.
+/// The shard's time and its sweep go on from where they were. Its extent is dropped, because the splits that it names belong to
+/// the old cluster.
 fn go_on(shard: &mut ShardRow, was: ShardRow) {
     if was.last > shard.last {
         (shard.last, shard.counter) = (was.last, was.counter);

@@ -4,8 +4,9 @@
 //! Must not know: marks, members, who may see what.
 //! Invariants: what it holds is every message between two events; no message comes, changes or goes while it is used.
 
+use super::rows::key::Key;
 use super::rows::member::SeqRange;
-use super::rows::message;
+use super::rows::message::{self, MessageKey};
 use super::tables::{TableError, Tables};
 use messenger_proto::ids::{MessageId, Seq, ThreadId, UserId};
 use std::collections::VecDeque;
@@ -88,7 +89,7 @@ fn read(
     visit: &mut impl FnMut(&Sent) -> Result<ControlFlow<()>, TableError>,
 ) -> Result<(Vec<Sent>, Option<Seq>), TableError> {
     let (mut messages, mut broke) = (Vec::new(), None);
-    message::newest_first(tables, thread, range, |key, row| {
+    let mut visit_row = |key: MessageKey, row: &[u8]| -> Result<ControlFlow<()>, TableError> {
         let meta = message::meta_of(row)?;
         let sent = Sent { seq: key.seq, id: meta.id, sender: meta.sender };
         let flow = visit(&sent)?;
@@ -97,15 +98,25 @@ fn read(
             broke = Some(key.seq);
         }
         Ok(flow)
-    })?;
+    };
+    // Most acknowledgements follow their messages closely, so storage still has the metadata in memory.
+    for seq in (range.first.0..=range.last.0).rev().map(Seq) {
+        let key = MessageKey { thread, seq };
+        let Some(meta) = tables.cached_first_field(&key.encode()) else {
+            message::newest_first(tables, thread, SeqRange { last: seq, ..range }, visit_row)?;
+            break;
+        };
+        if visit_row(key, &meta)?.is_break() {
+            break;
+        }
+    }
     Ok((messages, broke))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rows::key::Key;
-    use crate::rows::message::{MessageKey, MessageMeta, MessageRow};
+    use crate::rows::message::{MessageMeta, MessageRow};
     use crate::tables::{Direction, MemoryTables, Visit};
     use bytes::Bytes;
     use messenger_proto::ids::{ClientSeq, Rev};
@@ -202,6 +213,40 @@ mod tests {
                 self.1.set(self.1.get() + 1);
                 visit(key, value)
             })
+        }
+    }
+
+    /// Has the first field of the messages in the set in memory.
+    struct Caching(Counting, std::collections::BTreeSet<u64>);
+
+    impl Tables for Caching {
+        fn get(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
+            self.0.get(key)
+        }
+
+        fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
+            self.0.scan(from, to, direction, visit)
+        }
+
+        fn cached_first_field(&self, key: &[u8]) -> Option<Bytes> {
+            let row = self.0.0.0.get(key).filter(|_| self.1.contains(&MessageKey::decode(key).unwrap().seq.0))?;
+            crate::caching::first_field(row).map(Bytes::copy_from_slice)
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn cached_metadata_gives_the_same_senders_without_reading_rows(
+            seqs in proptest::collection::btree_set(1u64..12, 0..11),
+            cached in proptest::collection::btree_set(1u64..12, 0..11),
+            (first, more, most) in (1u64..12, 0u64..6, 1usize..8),
+        ) {
+            let range = SeqRange { first: Seq(first), last: Seq(first + more) };
+            let all_cached = (first..=first + more).all(|seq| seqs.contains(&seq) && cached.contains(&seq));
+            let caching = Caching(Counting(tables(seqs), Cell::new(0)), cached);
+            let expected = visited(&mut Senders::default(), &caching.0.0, THREADS[0], range, most);
+            prop_assert_eq!(visited(&mut Senders::default(), &caching, THREADS[0], range, most), expected);
+            prop_assert!(!all_cached || caching.0.1.get() == 0);
         }
     }
 

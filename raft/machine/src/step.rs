@@ -77,6 +77,8 @@ const FRESH: ShardRow = ShardRow {
     access_from: Bytes::new(),
     names_from: Bytes::new(),
     has_webhooks: false,
+    extent: None,
+    child_to: None,
     ahead: 0,
     load: None,
 };

@@ -40,6 +40,11 @@ pub trait Tables {
     /// # Errors
     /// [`TableError`] when storage fails.
     fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError>;
+
+    /// The row at `key` through at least its first field, if that is in memory. `None` does not mean that there is no row.
+    fn cached_first_field(&self, _key: &[u8]) -> Option<Bytes> {
+        None
+    }
 }
 
 /// Rows in memory.
@@ -160,6 +165,13 @@ impl<'a, T: Tables> Overlay<'a, T> {
 }
 
 impl<T: Tables> Tables for Overlay<'_, T> {
+    fn cached_first_field(&self, key: &[u8]) -> Option<Bytes> {
+        match self.writes.get(key) {
+            Some(value) => value.clone(),
+            None => self.base.cached_first_field(key),
+        }
+    }
+
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
         match self.writes.get(key) {
             Some(value) => Ok(value.clone()),

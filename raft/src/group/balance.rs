@@ -13,7 +13,7 @@ const LAG_MAX: u64 = 8;
 /// As much may one lack that takes over from a node that must not lead.
 const YIELDING_LAG_MAX: u64 = 64;
 /// A follower that was silent longer is not handed leadership.
-const SILENCE_MAX_MS: u64 = 1_500;
+pub(super) const SILENCE_MAX_MS: u64 = 1_500;
 
 /// What a leader knows of one voter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,15 +37,10 @@ pub struct Leader {
     pub occupied: bool,
 }
 
-/// Whom `leader` should hand over to, if anyone: `preferred` is the placement's wish, and `ready` are the nodes that take
-/// requests.
+/// Whom `leader` should hand over to, if anyone: `ranking` lists the nodes that should lead, best first, and `ready` are
+/// the nodes that take requests.
 #[must_use]
-pub fn successor(
-    leader: Leader,
-    voters: &[Voter],
-    preferred: Option<NodeId>,
-    ready: &BTreeSet<NodeId>,
-) -> Option<NodeId> {
+pub fn successor(leader: Leader, voters: &[Voter], ranking: &[NodeId], ready: &BTreeSet<NodeId>) -> Option<NodeId> {
     let Leader { node: this, yielding, occupied } = leader;
     if occupied && !yielding {
         return None;
@@ -56,10 +51,8 @@ pub fn successor(
         voter.node != this && ready.contains(&voter.node) && answered && voter.lag <= lag_max
     };
     let fit = || voters.iter().filter(fit);
-    if let Some(preferred) = preferred
-        && preferred != this
-        && fit().any(|voter| voter.node == preferred)
-    {
+    let mut better = ranking.iter().copied().take_while(|node| yielding || *node != this);
+    if let Some(preferred) = better.find(|node| fit().any(|voter| voter.node == *node)) {
         return Some(preferred);
     }
     if !yielding {
@@ -70,8 +63,9 @@ pub fn successor(
 
 /// The nodes that [`successor`] may name if they are ready.
 #[must_use]
-pub fn candidates(this: NodeId, voters: &[Voter], preferred: Option<NodeId>, yielding: bool) -> Vec<NodeId> {
-    let wanted = |node: &NodeId| *node != this && (yielding || preferred == Some(*node));
+pub fn candidates(this: NodeId, voters: &[Voter], ranking: &[NodeId], yielding: bool) -> Vec<NodeId> {
+    let is_better = |node: &NodeId| ranking.iter().take_while(|other| **other != this).any(|other| other == node);
+    let wanted = |node: &NodeId| *node != this && (yielding || is_better(node));
     voters.iter().map(|voter| voter.node).filter(wanted).collect()
 }
 
@@ -99,54 +93,66 @@ mod tests {
     fn leadership_goes_to_the_preferred_when_it_is_fit() {
         let voters = [voter(1, 0, None), voter(2, 3, Some(10)), voter(3, 0, Some(10))];
         let all = ready(&[1, 2, 3]);
-        assert_eq!(successor(leader(1), &voters, Some(NodeId(2)), &all), Some(NodeId(2)));
-        assert_eq!(successor(leader(2), &voters, Some(NodeId(2)), &all), None);
-        assert_eq!(successor(leader(1), &voters, None, &all), None);
+        assert_eq!(successor(leader(1), &voters, &[NodeId(2)], &all), Some(NodeId(2)));
+        assert_eq!(successor(leader(2), &voters, &[NodeId(2)], &all), None);
+        assert_eq!(successor(leader(1), &voters, &[], &all), None);
     }
 
     #[test]
     fn whoever_is_occupied_leads_on_unless_it_must_not() {
         let (voters, all) = ([voter(2, 0, Some(1))], ready(&[1, 2]));
         let occupied = |leader| Leader { occupied: true, ..leader };
-        assert_eq!(successor(occupied(leader(1)), &voters, Some(NodeId(2)), &all), None);
-        assert_eq!(successor(occupied(yielding(1)), &voters, Some(NodeId(2)), &all), Some(NodeId(2)));
+        assert_eq!(successor(occupied(leader(1)), &voters, &[NodeId(2)], &all), None);
+        assert_eq!(successor(occupied(yielding(1)), &voters, &[NodeId(2)], &all), Some(NodeId(2)));
+    }
+
+    #[test]
+    fn the_next_node_of_the_ranking_stands_in_and_leadership_never_moves_down() {
+        let voters = [voter(1, 5, Some(1)), voter(2, 5, Some(1)), voter(3, 0, Some(1))];
+        let (ranking, all) = ([NodeId(1), NodeId(2)], ready(&[1, 2, 3]));
+        assert_eq!(successor(leader(3), &voters, &ranking, &all), Some(NodeId(1)));
+        assert_eq!(successor(leader(3), &voters, &ranking, &ready(&[2, 3])), Some(NodeId(2)));
+        assert_eq!(successor(leader(3), &voters, &ranking, &ready(&[3])), None);
+        assert_eq!(successor(leader(1), &voters, &ranking, &all), None);
+        assert_eq!(successor(yielding(1), &voters, &ranking, &all), Some(NodeId(2)));
+        assert_eq!(candidates(NodeId(2), &voters, &ranking, false), [NodeId(1)]);
     }
 
     #[test]
     fn an_unfit_voter_gets_nothing() {
         let (all, lag) = (ready(&[1, 2]), YIELDING_LAG_MAX + 1);
         for unfit in [voter(2, lag, Some(0)), voter(2, 0, Some(SILENCE_MAX_MS + 1)), voter(2, 0, None)] {
-            assert_eq!(successor(yielding(1), &[unfit], Some(NodeId(2)), &all), None);
+            assert_eq!(successor(yielding(1), &[unfit], &[NodeId(2)], &all), None);
         }
     }
 
     #[test]
     fn one_that_lacks_some_entries_takes_over_only_when_it_must() {
         let voters = [voter(2, LAG_MAX + 1, Some(0))];
-        assert_eq!(successor(leader(1), &voters, Some(NodeId(2)), &ready(&[2])), None);
-        assert_eq!(successor(yielding(1), &voters, Some(NodeId(2)), &ready(&[2])), Some(NodeId(2)));
+        assert_eq!(successor(leader(1), &voters, &[NodeId(2)], &ready(&[2])), None);
+        assert_eq!(successor(yielding(1), &voters, &[NodeId(2)], &ready(&[2])), Some(NodeId(2)));
     }
 
     #[test]
     fn a_node_that_takes_no_requests_gets_nothing() {
         let voters = [voter(2, 0, Some(1)), voter(3, 1, Some(1))];
-        assert_eq!(successor(leader(1), &voters, Some(NodeId(2)), &ready(&[1, 3])), None);
-        assert_eq!(successor(yielding(1), &voters, Some(NodeId(2)), &ready(&[1, 3])), Some(NodeId(3)));
-        assert_eq!(successor(yielding(1), &voters, Some(NodeId(2)), &ready(&[])), None);
+        assert_eq!(successor(leader(1), &voters, &[NodeId(2)], &ready(&[1, 3])), None);
+        assert_eq!(successor(yielding(1), &voters, &[NodeId(2)], &ready(&[1, 3])), Some(NodeId(3)));
+        assert_eq!(successor(yielding(1), &voters, &[NodeId(2)], &ready(&[])), None);
     }
 
     #[test]
     fn a_yielding_leader_picks_the_one_that_lacks_least() {
         let voters = [voter(2, 9, Some(1)), voter(3, 1, Some(1)), voter(1, 0, Some(0))];
         let all = ready(&[1, 2, 3]);
-        assert_eq!(successor(yielding(1), &voters, Some(NodeId(1)), &all), Some(NodeId(3)));
+        assert_eq!(successor(yielding(1), &voters, &[NodeId(1)], &all), Some(NodeId(3)));
     }
 
     #[test]
     fn only_those_are_asked_that_may_get_something() {
         let voters = [voter(1, 0, None), voter(2, 0, Some(1)), voter(3, 500, None)];
-        assert_eq!(candidates(NodeId(1), &voters, Some(NodeId(1)), false), []);
-        assert_eq!(candidates(NodeId(1), &voters, Some(NodeId(2)), false), [NodeId(2)]);
-        assert_eq!(candidates(NodeId(1), &voters, Some(NodeId(1)), true), [NodeId(2), NodeId(3)]);
+        assert_eq!(candidates(NodeId(1), &voters, &[NodeId(1)], false), []);
+        assert_eq!(candidates(NodeId(1), &voters, &[NodeId(2)], false), [NodeId(2)]);
+        assert_eq!(candidates(NodeId(1), &voters, &[NodeId(1)], true), [NodeId(2), NodeId(3)]);
     }
 }

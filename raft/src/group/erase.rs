@@ -135,6 +135,11 @@ impl Erasures {
         }
     }
 
+    /// Any row of a group may have an older version on the disk.
+    pub(super) fn note_all(&self, group: GroupId) {
+        self.lock().entry(group).or_default().merge(Due { all: true, ..Due::default() });
+    }
+
     /// Something is in a group's log, or in rows that it had before a snapshot, that is gone elsewhere.
     pub(super) fn note_log(&self, group: GroupId) {
         self.lock().entry(group).or_default();

@@ -17,6 +17,7 @@ use messenger_machine::tables::TableError;
 use messenger_proto::event::Event;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::query::{Answer, ClusterStateQuery, Query};
+use messenger_proto::split::Split;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use tokio::sync::watch;
@@ -31,6 +32,8 @@ pub(super) struct ShardHook {
     pub(super) jobs: Jobs,
     /// See [`super::rules::ShardRules`].
     pub(super) news: Arc<BatchEffects>,
+    /// Starts the child that a split has created on this node.
+    pub(super) start_child: Box<dyn Fn(Split) + Send + Sync>,
 }
 
 impl ApplyHook for ShardHook {
@@ -71,6 +74,20 @@ impl ApplyHook for ShardHook {
         self.jobs.wake();
         self.outbox.wake();
         self.outbox.removed();
+    }
+
+    fn divided(&self, split: Split, is_created: bool) {
+        tracing::info!(shard = %split.parent, child = %split.child, at = split.at, is_created, "split the shard");
+        // Text that was erased during the copy can be in the files of either half.
+        self.erasures.note_all(self.group);
+        self.erasures.note_all(GroupId::of_shard(split.child));
+        self.search.rescan(split.parent);
+        self.jobs.divided(split.at);
+        self.outbox.wake();
+        self.outbox.removed();
+        if is_created {
+            (self.start_child)(split);
+        }
     }
 }
 

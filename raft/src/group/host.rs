@@ -1,13 +1,15 @@
 //! Host of a node's Raft groups, the meta group included.
 //!
-//! Owns: which replicas run here, the meta group among them, and calls to them.
+//! Owns: which replicas run here, the meta group among them.
 //! Must not know: gateways; who routes a call here.
 //! Invariants: a group is initialized solely with its first members, each time the same, and only while its log is
 //! empty and never was destroyed here; placement is intent, so a replica that runs here is kept until its group is sure to
 //! do without it (see [`retire`]); one that was destroyed here and is back is guarded (see [`super::rejoin_guard`]).
 
+mod calls;
 mod lead;
 mod retire;
+mod split;
 mod steer;
 
 pub use super::fitness::Troubles;
@@ -20,7 +22,6 @@ use super::jobs::Jobs;
 use super::jobs::kinds::Kinds;
 use super::leader_liveness::LeaderLiveness;
 use super::outbox::{CrossShard, Outbox};
-use super::outcome::Lost;
 use super::port::Port;
 use super::proposer::Admission;
 use super::quiescence::{Quiescence, rounds};
@@ -29,7 +30,7 @@ use super::rejoin_guard::RejoinGuard;
 use super::replica::{Parts, Replica};
 use super::rules::{MetaRules, ShardRules};
 use super::stall::Stall;
-use super::tail::{Subscriber, Tail};
+use super::tail::Tail;
 use super::timing::Timing;
 use super::{erase, proposer, trim};
 use crate::blocking;
@@ -39,13 +40,9 @@ use crate::setting::Setting;
 use crate::store::{GroupReader, SnapshotProgress, StateMachine, Store, StoreError, tells_of_corruption};
 use crate::transport::{Agreements, GroupNetwork, Links};
 use crate::types::{GroupId, META_GROUP};
-use futures_util::stream::BoxStream;
-use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::ClusterState;
-use messenger_proto::rpc::{
-    InterestChange, Redirect, SendingSnapshot, ShardCall, ShardOutcome, ShardRequest, StreamItem,
-};
+use messenger_proto::rpc::SendingSnapshot;
 use messenger_proto::version::Version;
 use openraft::BasicNode;
 use openraft::errors::{InitializeError, RaftError};
@@ -53,7 +50,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 use tokio::runtime::Handle;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -68,6 +65,9 @@ pub enum HostError {
     /// Storage failed.
     #[error(transparent)]
     Store(#[from] StoreError),
+    /// The node is shutting down.
+    #[error("the node is shutting down")]
+    Stopped,
     /// The consensus core refused to start.
     #[error("group {group}: {message}")]
     Raft {
@@ -85,6 +85,7 @@ impl HostError {
         match self {
             Self::Store(StoreError::Stopped(fatal)) => fatal.is_corruption(),
             Self::Store(error) => matches!(error, StoreError::Corrupt(_)),
+            Self::Stopped => false,
             Self::Raft { message, .. } => tells_of_corruption(message),
         }
     }
@@ -144,13 +145,17 @@ struct Inner {
     config: Arc<openraft::Config>,
     admission: Admission,
     /// Look at storage, at the logs, and at quiet groups, and update the search index.
-    watches: [AbortOnDropHandle<()>; 6],
+    watches: [AbortOnDropHandle<()>; 7],
     search: Search,
     stall: Stall,
     /// What is to leave the disk.
     erasures: Erasures,
     groups: RwLock<BTreeMap<GroupId, Replica>>,
+    /// Held while a shard starts. False once the host has stopped.
+    may_start: tokio::sync::Mutex<bool>,
     record: watch::Sender<Arc<ClusterState>>,
+    /// The zones in which leaders should be; empty for no preference.
+    leader_zones: Mutex<Vec<String>>,
     /// When each group that this node leads, or led, was last handed over.
     moving: Mutex<BTreeMap<GroupId, Instant>>,
     /// Replicas that were destroyed and whose disk is yet to be given back; held by whoever does that.
@@ -165,7 +170,7 @@ pub fn stored_record(store: &Store) -> Result<Option<ClusterState>, StoreError> 
     hook::record(&store.reader(META_GROUP)?).map_err(|error| StoreError::Corrupt(error.to_string()))
 }
 
-fn no_record() -> ClusterState {
+pub(super) fn no_record() -> ClusterState {
     ClusterState {
         cluster: messenger_proto::ids::ClusterId([0; 16]),
         epoch: 0,
@@ -180,6 +185,9 @@ fn no_record() -> ClusterState {
         restored: None,
         incarnation: None,
         signing_secrets: Vec::new(),
+        splits: Vec::new(),
+        splitting: None,
+        auto_split: false,
     }
 }
 
@@ -206,9 +214,10 @@ impl Host {
         let rounds = rounds::follow(parts.registry.clone(), parts.links.clone(), parts.timing);
         let rounds = parts.runtime.spawn(rounds);
         let (search, record) = (Search::new(parts.search.clone()), watch::Sender::new(Arc::new(no_record())));
-        let index = search.clone().follow(parts.store.clone(), record.subscribe(), parts.erase_every.clone());
+        let index = search.clone().follow(parts.store.clone(), parts.erase_every.clone());
         let (pressure, erase) = (watch.spawn(disk_pressure.follow()), watch.spawn(erase));
-        let watches = [pressure, erase, parts.runtime.spawn(trim), stalls, rounds, watch.spawn(index)];
+        let sizes = watch.spawn(split::measure(parts.store.clone()));
+        let watches = [pressure, erase, parts.runtime.spawn(trim), stalls, rounds, watch.spawn(index), sizes];
         let inner = Inner {
             config: Arc::new(config),
             admission,
@@ -218,6 +227,8 @@ impl Host {
             erasures,
             groups: RwLock::new(BTreeMap::new()),
             record,
+            leader_zones: Mutex::default(),
+            may_start: tokio::sync::Mutex::new(true),
             moving: Mutex::default(),
             reclaims: Arc::default(),
             parts,
@@ -264,8 +275,12 @@ impl Host {
     /// [`HostError`].
     pub async fn start_shard(&self, shard: ShardId) -> Result<Replica, HostError> {
         let group = GroupId::of_shard(shard);
+        let may_start = self.inner.may_start.lock().await;
         if let Some(replica) = self.group(group) {
             return Ok(replica);
+        }
+        if !*may_start {
+            return Err(HostError::Stopped);
         }
         let reader = self.inner.parts.store.reader(group)?;
         let (tail, outbox) = (Tail::new(self.inner.parts.tail_bytes), Outbox::new(reader.clone()));
@@ -281,6 +296,7 @@ impl Host {
             outbox: outbox.clone(),
             jobs: jobs.clone(),
             news,
+            start_child: self.child_starter(),
         });
         let machine = self.inner.parts.store.state_machine(group, Arc::new(rules), hook)?;
         self.start(machine, Around { group, reader, tail, outbox, jobs }).await
@@ -289,7 +305,7 @@ impl Host {
     async fn start(&self, machine: StateMachine, around: Around) -> Result<Replica, HostError> {
         let Around { group, reader, tail, outbox, jobs } = around;
         let parts = &self.inner.parts;
-        let log = parts.store.log(group)?;
+        let mut log = parts.store.log(group)?;
         let rejoin_guard = RejoinGuard(parts.store.forgotten(group)?);
         let may_campaign =
             rejoin_guard.is_lifted(reader.view().applied()?) && self.troubles().fitness() == Fitness::Fit;
@@ -299,6 +315,7 @@ impl Host {
         let snapshots = parts.registry.stored_snapshots();
         let network = GroupNetwork::new(parts.links.clone(), group, agreements.clone(), snapshots);
         let failed = |message: String| HostError::Raft { group, message };
+        split::defer_commit(&parts.store, group, &mut log).await.map_err(|error| failed(error.to_string()))?;
         let raft = parts
             .runtime
             .spawn(proposer::Raft::new(parts.node.0, Arc::new(config), network, log, machine))
@@ -309,7 +326,7 @@ impl Host {
         let admission =
             if group == META_GROUP { Admission::new(parts.admission_bytes) } else { self.inner.admission.clone() };
         let _on_raft_threads = parts.runtime.enter();
-        let liveness = LeaderLiveness::begin();
+        let liveness = LeaderLiveness::begin().with_timing(parts.timing);
         let quiescence = Quiescence::new(raft.clone(), liveness.clone(), agreements, parts.timing);
         let port = Port::new(raft.clone(), rejoin_guard, liveness.clone(), quiescence.clone());
         parts.registry.insert(group, port);
@@ -381,52 +398,12 @@ impl Host {
         Some(SendingSnapshot { shard: group.shard()?, sent, whole, elapsed_ms: begun.elapsed().as_millis() as u64 })
     }
 
-    /// The live events of a shard, if it has a replica here.
-    #[must_use]
-    pub fn subscribe(&self, shard: ShardId) -> Option<Subscriber> {
-        self.voice(shard).map(|replica| replica.tail().subscribe())
-    }
-
-    /// [`Host::subscribe`] for a caller that has the channel for changes.
-    #[must_use]
-    pub fn follow(
-        &self,
-        shard: ShardId,
-        changes: mpsc::Receiver<InterestChange>,
-    ) -> Option<BoxStream<'static, StreamItem>> {
-        self.voice(shard).map(|replica| replica.tail().follow(changes))
-    }
-
-    /// A shard's replica, if it runs here and hears of what happens.
-    fn voice(&self, shard: ShardId) -> Option<Replica> {
-        self.shard(shard).filter(|replica| replica.votes() && replica.is_level() && !self.inner.stall.is_stuck())
-    }
-
-    /// ③ Carries out a call to a group that this node may lead.
-    ///
-    /// # Errors
-    /// [`Lost`] when it may have had effects.
-    pub async fn call(&self, group: GroupId, request: &ShardRequest) -> Result<ShardOutcome, Lost> {
-        let deadline = Instant::now() + Duration::from_millis(request.deadline_ms.into());
-        let Some(replica) = self.group(group) else {
-            return Ok(ShardOutcome::Redirect(Redirect { leader: None }));
-        };
-        match &request.call {
-            ShardCall::Command(command) => replica.command(command, deadline).await,
-            ShardCall::Run(run) => replica.run(&run.commands, deadline).await,
-            ShardCall::Query(query) => Ok(replica.query(query, deadline).await),
-            ShardCall::Session(_) | ShardCall::Presence(_) => {
-                let detail = "session and presence calls are handled by the node, not by a replica";
-                Ok(ShardOutcome::Refused(Refusal::new(ErrorCode::Internal, detail)))
-            }
-        }
-    }
-
     /// Stops every replica, and spares the next start most of its work. Ends in time, whether the disk answers or not.
     pub async fn stop(&self) {
         self.inner.watches.iter().for_each(AbortOnDropHandle::abort);
-        let replicas = std::mem::take(&mut *self.inner.groups.write().unwrap_or_else(PoisonError::into_inner));
         let stop = async {
+            *self.inner.may_start.lock().await = false;
+            let replicas = std::mem::take(&mut *self.inner.groups.write().unwrap_or_else(PoisonError::into_inner));
             for replica in replicas.into_values() {
                 self.inner.parts.registry.remove(replica.group());
                 replica.stop().await;

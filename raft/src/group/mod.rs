@@ -27,6 +27,7 @@ mod caller;
 mod disk_pressure;
 mod erase;
 mod hook;
+mod leader_zones;
 mod pace;
 mod port;
 mod rules;

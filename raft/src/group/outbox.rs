@@ -13,16 +13,18 @@ mod backoff;
 mod dispatcher;
 mod member_updates;
 
+use super::outcome::Proposed;
 use super::proposer::Proposer;
 
 use crate::store::GroupReader;
 use dispatcher::Dispatcher;
 use futures_util::future::BoxFuture;
 use member_updates::MemberUpdates;
-use messenger_proto::command::{IndexMembership, OutboxBarrier};
+use messenger_proto::command::{IndexMembership, Op, OutboxBarrier};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{ShardId, ThreadId, UserId};
 use messenger_proto::member_snapshot::MemberSnapshot;
+use messenger_proto::request::CommandHeader;
 use std::sync::Arc;
 use tokio::sync::{Notify, watch};
 
@@ -43,6 +45,28 @@ impl NotArrived {
     fn is_strange(&self) -> bool {
         matches!(self, Self::Refused(refusal) if !refusal.code.retryable())
     }
+
+    /// Whether the shard has split, and this node does not have the new slot table yet.
+    fn is_wrong_shard(&self) -> bool {
+        matches!(self, Self::Refused(refusal) if refusal.is_wrong_shard())
+    }
+}
+
+/// The result of recording in this group's log that something was delivered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Recorded {
+    Yes,
+    /// The shard has split, and some of the rows belong to the child, whose leader delivers them again.
+    Moved,
+    No,
+}
+
+async fn record(proposer: &Proposer, op: impl Into<Op>) -> Recorded {
+    match proposer.propose(&CommandHeader::INTERNAL.with(op)).await {
+        Ok(Proposed::Applied(Ok(_))) => Recorded::Yes,
+        Ok(Proposed::Applied(Err(refusal))) if refusal.is_wrong_shard() => Recorded::Moved,
+        _ => Recorded::No,
+    }
 }
 
 /// The way to other shards' leaders.
@@ -58,7 +82,8 @@ pub trait CrossShard: Send + Sync + 'static {
     /// The thread's shard; `None` while it is not known.
     fn shard_of_thread(&self, thread: ThreadId) -> Option<ShardId>;
 
-    /// Has a user's member snapshot applied at these threads, which are all of one shard.
+    /// Has a user's member snapshot applied at these threads, which are all of one shard. If that shard has split, this may
+    /// fail with [`Refusal::wrong_shard`], and the caller groups the threads again.
     ///
     /// Resolves to an error as [`CrossShard::deliver`].
     fn tell(

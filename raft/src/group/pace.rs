@@ -5,6 +5,9 @@
 //! would split them in two halves that take turns for good; a moment's patience brings them together. A caller on its
 //! own, and whoever comes to an idle group, never waits.
 //!
+//! Between regions, waiting for the previous batch would add up to a round trip to every command. There, batches leave at even
+//! intervals instead, [`PIPELINED`] per round trip.
+//!
 //! Owns: the rule.
 //! Must not know: what is batched, how time passes.
 //! Invariants: no command waits longer than [`PATIENCE`] while nothing is under way.
@@ -18,6 +21,9 @@ const IN_FLIGHT: usize = 3;
 const WORTH_A_BATCH: usize = 64 * 1024;
 /// How long commands may wait for others once the batch before them was answered.
 const PATIENCE: Duration = Duration::from_millis(2);
+
+/// Batches per round trip between regions.
+const PIPELINED: u32 = 4;
 
 /// What the next batch would be.
 #[derive(Debug, Clone, Copy, Default)]
@@ -45,9 +51,32 @@ pub(crate) struct Pace {
     left: usize,
     /// Commands to wait for, and how long.
     expected: Option<(usize, Instant)>,
+    /// The interval between two batches in flight; zero within one data center, where they wait for each other.
+    spacing: Duration,
+    /// When the next batch may follow those in flight; `None` within one data center.
+    next_at: Option<Instant>,
 }
 
 impl Pace {
+    /// The rule for replicas that are up to `round_trip` apart.
+    pub(crate) fn for_round_trip(round_trip: Duration) -> Self {
+        Self { spacing: round_trip / PIPELINED, ..Self::default() }
+    }
+
+    /// Records when the last batch left.
+    pub(crate) fn left_at(&mut self, now: Instant) {
+        self.next_at = (!self.spacing.is_zero()).then(|| now + self.spacing);
+    }
+
+    /// The advice for a small batch behind others. The limit keeps a group without a majority from filling its log.
+    fn behind_others(&self, now: Instant) -> Advice {
+        match self.next_at.filter(|_| self.in_flight <= PIPELINED as usize) {
+            Some(at) if now < at => Advice::WaitUntil(at),
+            Some(_) => Advice::Go,
+            None => Advice::Wait,
+        }
+    }
+
     /// A batch of so many commands has left.
     pub(crate) fn left(&mut self, commands: usize) {
         self.in_flight += 1;
@@ -58,8 +87,8 @@ impl Pace {
     pub(crate) fn answered(&mut self, waiting: usize, now: Instant) {
         self.in_flight = self.in_flight.saturating_sub(1);
         if self.in_flight == 0 {
-            let answered = std::mem::take(&mut self.left);
-            self.expected = Some((answered + waiting, now + PATIENCE));
+            let expected = std::mem::take(&mut self.left) + waiting;
+            self.expected = Some((expected, now + PATIENCE));
         }
     }
 
@@ -71,7 +100,7 @@ impl Pace {
             }
             (0, _) => Advice::Go,
             (1..IN_FLIGHT, _) if next.bytes >= WORTH_A_BATCH => Advice::Go,
-            _ => Advice::Wait,
+            _ => self.behind_others(now),
         }
     }
 }
@@ -127,5 +156,24 @@ mod tests {
         assert_eq!(pace.advise(of(1, WORTH_A_BATCH), now), Advice::Wait, "enough are under way");
         pace.answered(1, now);
         assert_eq!(pace.advise(of(1, 1), now), Advice::Wait);
+    }
+
+    #[test]
+    fn between_regions_a_limited_number_of_batches_leave_at_even_intervals() {
+        let spacing = Duration::from_millis(40);
+        let (mut pace, mut now) = (Pace::for_round_trip(spacing * PIPELINED), Instant::now());
+        for _ in 0..PIPELINED {
+            pace.left(1);
+            pace.left_at(now);
+            assert_eq!(pace.advise(of(1, 1), now), Advice::WaitUntil(now + spacing));
+            now += spacing;
+            assert_eq!(pace.advise(of(1, 1), now), Advice::Go);
+        }
+        pace.left(1);
+        assert_eq!(pace.advise(of(1, 1), now), Advice::Wait);
+        let mut local = Pace::for_round_trip(Duration::ZERO);
+        local.left(1);
+        local.left_at(now);
+        assert_eq!(local.advise(of(1, 1), now + spacing), Advice::Wait);
     }
 }

@@ -82,6 +82,12 @@ impl Admission {
         if self.closed.load(Ordering::Relaxed) {
             return Err(NotDone::Overloaded);
         }
+        self.reserve(bytes)
+    }
+
+    /// Room for so many bytes, whatever the state of storage.
+    #[allow(clippy::result_large_err)] // as above
+    fn reserve(&self, bytes: u32) -> Result<OwnedSemaphorePermit, NotDone> {
         Arc::clone(&self.bytes).try_acquire_many_owned(bytes).map_err(|_| NotDone::Overloaded)
     }
 }
@@ -123,7 +129,7 @@ impl Proposer {
         S: openraft::storage::RaftStateMachine<TypeConfig>,
     {
         let (queue, waiting) = mpsc::channel(QUEUE);
-        let (in_flight, pace) = (FuturesUnordered::new(), Pace::default());
+        let (in_flight, pace) = (FuturesUnordered::new(), Pace::for_round_trip(quiescence.round_trip()));
         tokio::spawn(Worker { raft, clock, format: format.clone(), waiting, in_flight, pace, quiescence }.run());
         Self { queue, admission, format }
     }
@@ -163,7 +169,11 @@ impl Proposer {
             messenger_proto::wire::write_delimited(2, &mut encoded, |buf| command.write(1, buf));
         }
         let bytes = u32::try_from(encoded.len()).unwrap_or(u32::MAX);
-        let admitted = match self.admission.admit(bytes) {
+        // Ending a split frees the copy that may have filled the disk.
+        let frees_space = |command: &Command| matches!(command.op, Op::CommitSplit(_) | Op::AbortSplit(_));
+        let admission = &self.admission;
+        let admitted = if commands.iter().all(frees_space) { admission.reserve(bytes) } else { admission.admit(bytes) };
+        let admitted = match admitted {
             Ok(admitted) => admitted,
             Err(refused) => return Ok(refused.of()),
         };
@@ -335,6 +345,7 @@ impl<S: openraft::storage::RaftStateMachine<TypeConfig>> Worker<S> {
         match self.raft.client_write_ff(BatchBytes(batch.into()), Some(responder)).await {
             Ok(()) => {
                 self.pace.left(waiting);
+                self.pace.left_at(proposed);
                 self.in_flight.push(Box::pin(finish(done, callers, admitted, this, (sends, proposed))));
             }
             Err(fatal) => settle(callers, || Err(Lost(fatal.to_string()))),

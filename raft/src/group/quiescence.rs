@@ -150,6 +150,12 @@ impl Quiescence {
         Self(Arc::new(Inner { timers, timing, liveness, agreements, may_be_stopped, state }))
     }
 
+    /// The round trip that the replica's timers allow for.
+    #[must_use]
+    pub fn round_trip(&self) -> Duration {
+        self.0.timing.round_trip
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -91,7 +91,8 @@ async fn confirm<S: RaftStateMachine<TypeConfig>>(raft: &Raft<S>, group: GroupId
     // The leadership that gave the position, whatever has become of it since: this process may have slept.
     let vote = Vote::new_committed(linearizer.read_log_id().committed_leader_id().term, *raft.node_id());
     let configurations = raft.metrics().borrow_watched().membership_config.membership().get_joint_config().clone();
-    if !still_leads(links, group, vote, &configurations, Instant::now() + CONFIRM_WITHIN).await {
+    let deadline = Instant::now() + CONFIRM_WITHIN + links.round_trip();
+    if !still_leads(links, group, vote, &configurations, deadline).await {
         return Readable::NotLeader(None);
     }
     match linearizer.try_await_ready(raft, Some(APPLY_WAIT)).await {

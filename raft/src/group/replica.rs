@@ -36,6 +36,7 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{LogIndex, NodeId, Term};
 use messenger_proto::query::{Query, QueryResult};
 use messenger_proto::rpc::{GroupMembers, Redirect, ReplicaRole, ReplicaStatus, ShardOutcome};
+use messenger_proto::split::Extent;
 use openraft::{RaftMetrics, ServerState, async_runtime::watch::WatchReceiver};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -232,6 +233,12 @@ impl Replica {
         &self.0.reader
     }
 
+    /// The shard's slots, as far as this replica has applied. `None` if it has never been part of a split.
+    #[must_use]
+    pub fn extent(&self) -> Option<Extent> {
+        self.0.store.extent(self.0.group)
+    }
+
     /// The replica's events.
     pub(super) fn tail(&self) -> &Tail {
         &self.0.tail
@@ -275,6 +282,7 @@ impl Replica {
             digest: applied.map(|applied| applied.digest),
             members: if self.leads() { self.applied_members() } else { None },
             learners: if self.leads() { learners } else { Vec::new() },
+            load: self.0.store.load(self.0.group),
         }
     }
 
@@ -365,7 +373,7 @@ impl Replica {
             Ok(Readable::Yes) => {}
         }
         let mut progress = self.0.outbox.progress();
-        let limit = deadline.checked_sub(ANSWER_TAKES).unwrap_or(deadline);
+        let limit = deadline.checked_sub(ANSWER_TAKES + self.0.quiescence.round_trip()).unwrap_or(deadline);
         loop {
             progress.mark_unchanged();
             let (replica, copy) = (self.clone(), query.clone());
@@ -413,6 +421,7 @@ impl Replica {
         if let Err(error) = self.0.raft.shutdown().await {
             tracing::warn!(group = %self.0.group, %error, "the group did not stop cleanly");
         }
+        self.0.store.stop_splitting(self.0.group);
     }
 }
 

@@ -7,6 +7,7 @@
 
 use crate::store::{GroupRows, LogPosition, Machine, Outcome};
 use bytes::Bytes;
+use messenger_machine::Applied;
 use messenger_machine::tables::{Overlay, TableError};
 use messenger_proto::command::{Command, CommandBatch, CommandResult, Op};
 use messenger_proto::event::Event;
@@ -80,7 +81,8 @@ impl Machine for ShardRules {
         {
             self.news.said_again.store(true, Ordering::Relaxed);
         }
-        Ok(Outcome { results: applied.results, events: applied.events })
+        let Applied { results, events, reshaped, split } = applied;
+        Ok(Outcome { results, events, reshaped, split })
     }
 
     fn version(&self, batch: &Bytes) -> Version {
@@ -99,7 +101,7 @@ impl Machine for MetaRules {
         batch: &Bytes,
     ) -> Result<Outcome, TableError> {
         let applied = messenger_machine::meta::apply(tables, position.index, &decode(batch, position)?)?;
-        Ok(Outcome { results: applied.results, events: applied.events })
+        Ok(Outcome { results: applied.results, events: applied.events, ..Outcome::default() })
     }
 
     fn version(&self, batch: &Bytes) -> Version {

@@ -4,6 +4,7 @@
 //! Must not know: which groups there are.
 //! Invariants: `heartbeat + suppression + one tick + timer slack < election minimum`, so that suppressing redundant heartbeats
 //! never starts an election. A leader's death opens a write gap of about `election_max + U(election_min, election_max)`.
+//! Both hold for every round trip up to [`Timing::ROUND_TRIP_MAX`].
 
 use openraft::{Config, ConfigError, SnapshotPolicy};
 use std::time::Duration;
@@ -14,6 +15,8 @@ const LAG_SLACK: u64 = 1_000;
 /// The timing of a node's groups, and how much log they keep.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
+    /// The longest round trip between two nodes that the other durations allow for. Zero within one data center.
+    pub round_trip: Duration,
     /// Between two heartbeats of an idle leader.
     pub heartbeat: Duration,
     /// A follower that answered within this is not sent another.
@@ -36,6 +39,7 @@ pub struct Timing {
 impl Default for Timing {
     fn default() -> Self {
         Self {
+            round_trip: Duration::ZERO,
             heartbeat: Duration::from_millis(240),
             suppression: Duration::from_millis(80),
             election_min: Duration::from_millis(400),
@@ -49,6 +53,33 @@ impl Default for Timing {
 }
 
 impl Timing {
+    /// The longest supported round trip. Beyond it, a failover no longer fits into a request's deadline of five seconds, and a
+    /// healthy follower can be silent for longer than leader balancing and replica moves accept.
+    pub const ROUND_TRIP_MAX: Duration = Duration::from_millis(300);
+
+    /// The timing for nodes that are up to `round_trip` apart. For zero, this is the default.
+    ///
+    /// The consensus library uses the heartbeat interval as the timeout of a heartbeat, so the interval must grow with the round
+    /// trip. The election timeout follows the interval. The lease starts when a heartbeat is sent and is extended only when the
+    /// next response arrives, so it needs one more round trip.
+    #[must_use]
+    pub fn for_round_trip(round_trip: Duration) -> Self {
+        let local = Self::default();
+        Self {
+            round_trip,
+            heartbeat: local.heartbeat + round_trip * 2,
+            election_min: local.election_min + round_trip * 5 / 2,
+            election_max: local.election_max + round_trip * 4,
+            ..local
+        }
+    }
+
+    /// How much longer a failover can take than in one data center: the longer lease and election timeout, a pre-vote, a vote, and
+    /// the new leader's first entry.
+    pub(super) fn failover_allowance(self) -> Duration {
+        self.round_trip * 12
+    }
+
     /// A member that did not answer for so long is away.
     pub(super) fn lost_after(self) -> Duration {
         2 * self.election_max
@@ -103,5 +134,33 @@ mod tests {
         assert_eq!(config.purge_batch_size, timing.keep_entries / 5);
         let backwards = Timing { election_min: timing.election_max * 2, ..timing };
         assert!(backwards.to_config().is_err());
+    }
+
+    #[test]
+    fn every_supported_round_trip_keeps_the_margins_of_one_data_centre() {
+        // The oldest that a healthy follower's last response can be.
+        let silence = |timing: Timing| {
+            timing.heartbeat + timing.suppression + timing.heartbeat * 13 / 64 + TIMER_SLACK + timing.round_trip
+        };
+        let margins = |timing: Timing| {
+            let heartbeat_timeout = timing.heartbeat * 3 / 4;
+            let gap = silence(timing).saturating_sub(timing.round_trip);
+            [
+                heartbeat_timeout.saturating_sub(timing.round_trip),
+                timing.election_min.saturating_sub(gap),
+                timing.election_max.saturating_sub(silence(timing)),
+            ]
+        };
+        let failover = |timing: Timing| 2 * timing.election_max + timing.heartbeat * 13 / 64 + 3 * timing.round_trip;
+        let local = Timing::default();
+        assert_eq!(Timing::for_round_trip(Duration::ZERO), local);
+        for round_trip in (0..).map(Duration::from_millis).take_while(|it| *it <= Timing::ROUND_TRIP_MAX) {
+            let timing = Timing::for_round_trip(round_trip);
+            timing.to_config().unwrap();
+            assert!(margins(timing).iter().zip(margins(local)).all(|(wide, local)| *wide >= local), "{timing:?}");
+            assert!(silence(timing) < Duration::from_millis(super::super::balance::SILENCE_MAX_MS), "{timing:?}");
+            assert!(failover(timing) <= failover(local) + timing.failover_allowance(), "{timing:?}");
+            assert!(failover(timing) < Duration::from_secs(5), "{timing:?}");
+        }
     }
 }

@@ -11,11 +11,13 @@ use crate::metric_names::{SEARCH_PARTIAL, SEARCH_QUERY_SECONDS};
 use crate::store::{GroupReader, GroupTables};
 use messenger_machine::message_search::{self as rows, ViewerAccess};
 use messenger_machine::rows::member::SeqRange;
+use messenger_machine::split;
 use messenger_machine::tables::TableError;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Millis, Seq, ShardId, ThreadId};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
 use messenger_proto::message_search::{Hit, Rank, SearchMessages, SearchMessagesAnswer};
+use messenger_proto::reach::Reach;
 use messenger_proto::weight;
 use messenger_search::{Candidate, Document, IndexError, Query, Request, Snapshot};
 use std::collections::{BTreeMap, BTreeSet};
@@ -50,6 +52,15 @@ struct Job {
     targets: Option<Vec<(ThreadId, Seq)>>,
 }
 
+/// The result of one attempt at a search.
+enum Attempt {
+    Found(SearchMessagesAnswer),
+    /// The index is too far behind, and the search can still wait for it.
+    Behind,
+    /// The shard has split since the search was admitted, and no longer has all of its threads.
+    WrongShard,
+}
+
 impl Search {
     /// Finds the best matches. The caller has confirmed that the replica is current and that the search is allowed.
     pub(crate) async fn answer(
@@ -81,12 +92,13 @@ impl Search {
             })?;
             job = returned;
             match outcome {
-                Ok(Some(answer)) => {
+                Ok(Attempt::Found(answer)) => {
                     metrics::histogram!(SEARCH_QUERY_SECONDS).record(begun.elapsed());
                     metrics::counter!(SEARCH_PARTIAL).increment(answer.partial.into());
                     return Ok(answer);
                 }
-                Ok(None) => {
+                Ok(Attempt::WrongShard) => return Err(Refusal::wrong_shard()),
+                Ok(Attempt::Behind) => {
                     self.0.wake.notify_one();
                     let _ = timeout_at(patience, rounds.changed()).await;
                 }
@@ -106,13 +118,15 @@ impl Search {
 }
 
 impl Job {
-    /// Returns `None` if the index is too far behind and the search `can_wait` for it.
-    fn attempt(&mut self, can_wait: bool) -> Result<Option<SearchMessagesAnswer>, TableError> {
+    fn attempt(&mut self, can_wait: bool) -> Result<Attempt, TableError> {
         let (snapshot, behind) = {
             let state = self.search.state();
             (state.snapshot.clone(), state.backlog.behind(self.source.shard, &self.message.threads))
         };
         let view = self.source.reader.view();
+        if split::extent(&view)?.is_some_and(|extent| !self.message.slots().all(|slot| extent.contains(slot))) {
+            return Ok(Attempt::WrongShard);
+        }
         let mut targets = if let Some(targets) = self.targets.take() {
             targets
         } else {
@@ -130,7 +144,7 @@ impl Job {
         let mut outcome = page.add_unindexed(&view, snapshot.as_ref(), &targets);
         if outcome.is_ok() && page.partial && can_wait {
             self.targets = Some(targets);
-            return Ok(None);
+            return Ok(Attempt::Behind);
         }
         if let Some(snapshot) = &snapshot {
             outcome = outcome.and_then(|()| page.add_indexed(snapshot));
@@ -143,7 +157,7 @@ impl Job {
                 page.partial = true;
             }
         }
-        page.finish(limit).map(Some)
+        page.finish(limit).map(Attempt::Found)
     }
 }
 

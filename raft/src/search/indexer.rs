@@ -19,12 +19,11 @@ use messenger_machine::message_search::{self as rows, ROW_COST};
 use messenger_machine::rows::member::SeqRange;
 use messenger_machine::tables::TableError;
 use messenger_proto::ids::{Seq, ShardId, ThreadId};
-use messenger_proto::meta::ClusterState;
-use messenger_proto::slot::SlotMap;
+use messenger_proto::slot::SLOT_COUNT;
 use messenger_search::{Document, Index, IndexError};
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::ops::Range;
 use std::time::{Duration, Instant};
-use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 /// The time between rounds. A commit is expensive, and searches read newer changes from the rows.
@@ -47,18 +46,12 @@ enum Failure {
 
 impl Search {
     /// Keeps the index current until the task is aborted.
-    pub(crate) async fn follow(
-        self,
-        store: Store,
-        record: watch::Receiver<Arc<ClusterState>>,
-        erase_every: Setting<Duration>,
-    ) {
+    pub(crate) async fn follow(self, store: Store, erase_every: Setting<Duration>) {
         let (mut index, mut retry, mut failed_at) = (None, RETRY_MIN, None::<Instant>);
         loop {
-            let slots = SlotMap::new(record.borrow().shards.len() as u32);
             let mut indexer = Indexer { search: self.clone(), store: store.clone(), index: index.take() };
             let erase_after = erase_every.get();
-            let outcome = blocking::run(move || (indexer.round(slots, erase_after), indexer.index)).await;
+            let outcome = blocking::run(move || (indexer.round(erase_after), indexer.index)).await;
             let (why, broken) = match outcome {
                 Ok((Ok(has_more), open)) => {
                     index = open;
@@ -117,7 +110,7 @@ struct Indexer {
 
 impl Indexer {
     /// Returns whether work remains that the round had no budget for.
-    fn round(&mut self, slots: Option<SlotMap>, erase_after: Duration) -> Result<bool, Failure> {
+    fn round(&mut self, erase_after: Duration) -> Result<bool, Failure> {
         let (begun, search) = (Instant::now(), self.search.clone());
         let is_suspect = std::mem::take(&mut search.state().is_suspect);
         if let Some(index) = self.index.take_if(|_| is_suspect) {
@@ -142,9 +135,7 @@ impl Indexer {
             progress.push((shard, done));
             budget = budget.saturating_sub(share - unused);
         }
-        if let Some(slots) = slots {
-            self.sweep(slots)?;
-        }
+        self.sweep()?;
         if let Some(index) = &mut self.index {
             index.commit()?;
             index.maintain(Instant::now(), erase_after)?;
@@ -192,17 +183,21 @@ impl Indexer {
         Ok(self.index.insert(index))
     }
 
-    /// Removes the slots of the shards that this node does not store.
-    fn sweep(&mut self, slots: SlotMap) -> Result<(), Failure> {
+    /// Removes the slots in which this node stores no readable thread. The rows decide this, because the cluster record can be
+    /// behind a replica or ahead of it. A thread that arrives after they were read is indexed in a later round.
+    fn sweep(&mut self) -> Result<(), Failure> {
         let Some(index) = &mut self.index else { return Ok(()) };
         if !std::mem::take(&mut self.search.state().needs_sweep) {
             return Ok(());
         }
-        let stored = self.store.groups()?;
-        let shards = (0..).map(ShardId).take_while(|shard| !slots.slots_of(*shard).is_empty());
-        for shard in shards.filter(|shard| !stored.contains(&GroupId::of_shard(*shard))) {
-            index.remove_slots(slots.slots_of(shard))?;
+        let (mut read, mut kept) = (BTreeSet::new(), Vec::new());
+        // The groups are listed twice, to find a child that was created before its parent's rows were read.
+        for _ in 0..2 {
+            for group in self.store.groups()?.into_iter().filter(|group| read.insert(*group)) {
+                kept.extend(rows::readable_slots(&self.store.reader(group)?.view())?);
+            }
         }
+        gaps(kept).into_iter().try_for_each(|slots| index.remove_slots(slots))?;
         Ok(())
     }
 
@@ -286,5 +281,38 @@ impl Indexer {
             index.mark(thread, changes.through)?;
         }
         Ok(changes.through)
+    }
+}
+
+/// The slots that are in none of the ranges.
+fn gaps(mut ranges: Vec<Range<u16>>) -> Vec<Range<u16>> {
+    ranges.push(SLOT_COUNT..SLOT_COUNT);
+    ranges.sort_unstable_by_key(|range| range.start);
+    let (mut gaps, mut next) = (Vec::new(), 0);
+    for range in ranges {
+        gaps.extend((next < range.start).then_some(next..range.start));
+        next = next.max(range.end);
+    }
+    gaps
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    proptest! {
+        #[test]
+        fn a_slot_is_swept_exactly_if_no_replica_has_it(
+            ends in prop::collection::vec((0..SLOT_COUNT, 0..SLOT_COUNT), 0..6),
+        ) {
+            let kept: Vec<_> = ends.iter().map(|&(a, b)| Range { start: a.min(b), end: a.max(b) + 1 }).collect();
+            let swept = gaps(kept.clone());
+            let edges = ends.iter().flat_map(|&(a, b)| [a, b]).flat_map(|end| [end.saturating_sub(1), end, end + 1]);
+            for slot in edges.chain([0, SLOT_COUNT - 1]).filter(|slot| *slot < SLOT_COUNT) {
+                let is_in = |ranges: &[Range<u16>]| ranges.iter().any(|range| range.contains(&slot));
+                prop_assert_ne!(is_in(&kept), is_in(&swept));
+            }
+        }
     }
 }

@@ -70,7 +70,7 @@ struct Shared {
 struct State {
     backlog: Backlog,
     snapshot: Option<Snapshot>,
-    /// The index may contain the documents of a replica that was removed.
+    /// The index may contain the documents of threads that this node no longer stores.
     needs_sweep: bool,
     /// A search failed, so the files must be validated.
     is_suspect: bool,
@@ -106,7 +106,10 @@ impl Search {
 
     /// Compares all of a shard's threads with the index, because its replica starts or its rows were replaced.
     pub(crate) fn rescan(&self, shard: ShardId) {
-        self.state().backlog.rescan(shard);
+        let mut state = self.state();
+        state.backlog.rescan(shard);
+        // A snapshot from after a split lacks the child's threads, and the child may never be stored here.
+        state.needs_sweep = true;
         self.0.wake.notify_one();
     }
 

@@ -17,6 +17,7 @@ use super::keys::{self, Standing};
 use super::log::LogStore;
 use super::metrics;
 use super::snapshot::{LocalSnapshot, SnapshotData};
+use super::split::{Splitter, Undivided};
 use super::tables::GroupRows;
 use super::writer::Task;
 use super::{LogId, Snapshot, SnapshotMeta, StoredMembership};
@@ -31,6 +32,7 @@ use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::command::CommandResult;
 use messenger_proto::event::Event;
 use messenger_proto::ids::{LogIndex, Term};
+use messenger_proto::split::Split;
 use messenger_proto::version::Version;
 use openraft::EntryPayload;
 use openraft::storage::{ApplyResponder, EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
@@ -71,6 +73,10 @@ pub struct Outcome {
     pub results: Vec<CommandResult>,
     /// What followers of the group are told, in order.
     pub events: Vec<Event>,
+    /// Whether the shard's extent changed.
+    pub reshaped: bool,
+    /// The split that this entry committed.
+    pub split: Option<Split>,
 }
 
 /// The rules of a group; pure.
@@ -99,6 +105,8 @@ pub trait ApplyHook: Send + Sync + 'static {
 
     /// A snapshot was installed: anything may have changed. Must not wait.
     fn installed(&self);
+    /// The rows of the child's slots have left this group. `is_created` is false if the child had run on this node before. Must not wait.
+    fn divided(&self, _split: Split, _is_created: bool) {}
 }
 
 /// The state machine of one group.
@@ -109,6 +117,7 @@ pub struct StateMachine {
     hot: Arc<HotRows>,
     machine: Arc<dyn Machine>,
     pub(super) hook: Arc<dyn ApplyHook>,
+    pub(super) splitter: Arc<Splitter>,
 }
 
 /// Entries applied together.
@@ -125,7 +134,7 @@ impl Run {
     }
 }
 
-/// What a run comes to.
+/// What a run comes to, up to its end or to the first entry that commits a split.
 struct Evaluated {
     batch: WriteBatch,
     writes: Writes,
@@ -133,13 +142,19 @@ struct Evaluated {
     membership: Option<StoredMembership>,
     results: Vec<BatchResults>,
     events: Vec<Event>,
+    reshaped: bool,
+    split: Option<Split>,
 }
 
 impl StateMachine {
     pub(super) fn new(log: LogStore, machine: Arc<dyn Machine>, hook: Arc<dyn ApplyHook>) -> Result<Self, StoreError> {
         let writes = Arc::clone(&log.group.writers).try_read_owned();
         let writes = writes.map_err(|_| StoreError::Misuse(format!("group {} is being destroyed", log.group.id)))?;
-        Ok(Self { log, writes: Arc::new(writes), hot: Arc::new(HotRows::new()), machine, hook })
+        let hot = Arc::new(HotRows::new(&log.store.engine.row_cache));
+        let writes = Arc::new(writes);
+        let splitter = Arc::new(Splitter::new(log.clone(), Arc::clone(&writes)));
+        splitter.follow()?;
+        Ok(Self { log, writes, hot, machine, hook, splitter })
     }
 
     fn evaluate(&self, run: &Run) -> Result<Evaluated, StoreError> {
@@ -149,7 +164,7 @@ impl StateMachine {
         let rows = GroupRows::new(engine, &self.hot, group, generation);
         let mut overlay = Overlay::with_digest(&rows, digest);
         let (mut log_id, mut membership, mut events) = (log_id, None, Vec::new());
-        let mut results = Vec::with_capacity(run.entries.len());
+        let (mut results, mut reshaped, mut split) = (Vec::with_capacity(run.entries.len()), false, None);
         for (entry, _) in &run.entries {
             let at = entry.log_id;
             overlay.mark(&codec::encode_log_id(&at));
@@ -170,6 +185,11 @@ impl StateMachine {
             results.push(BatchResults(outcome.results));
             events.extend(outcome.events);
             log_id = Some(at);
+            reshaped |= outcome.reshaped;
+            split = outcome.split;
+            if split.is_some() {
+                break;
+            }
         }
         let applied = AppliedRow { log_id, generation, digest: overlay.digest() };
         let state = engine.family(keys::STATE);
@@ -182,39 +202,63 @@ impl StateMachine {
         if let Some(membership) = &membership {
             batch.put_cf(state, keys::standing(group, Standing::Membership), codec::encode_membership(membership));
         }
-        Ok(Evaluated { batch, writes, applied, membership, results, events })
+        Ok(Evaluated { batch, writes, applied, membership, results, events, reshaped, split })
     }
 
-    async fn apply_run(&self, run: Run) -> Result<(), StoreError> {
-        let Some(last) = run.entries.last().map(|(entry, _)| entry.log_id.index) else { return Ok(()) };
-        let begun = Instant::now();
-        let (engine, group) = (&self.log.store.engine, &self.log.group);
+    /// Applies the entries of a run, and removes them from it. Entries after a split are left for the next call.
+    async fn apply_run(&self, run: &mut Run) -> Result<(), StoreError> {
+        let (begun, group) = (Instant::now(), &self.log.group);
         let spans = trace::of_entries("apply", group.id, run.entries.iter().map(|(entry, _)| entry));
-        let Evaluated { batch, writes, applied, membership, results, events } = self.evaluate(&run)?;
-        group.wait_written(engine, last).await?;
-        // Before: whoever sees a row finds it here.
-        group.touched().note(last, writes.keys().map(Vec::as_slice));
-        engine.write(batch)?;
-        let writer = &self.log.store.writer;
-        // Where the writer has something to do it syncs anyway.
-        if engine.owes_a_sync() && writer.queued_bytes() == 0 {
-            group.hand_over(writer, writer.admit(0).await, Task::Sync)?;
-        }
-        self.hot.written(applied.generation, writes.iter().map(|(key, value)| (key.as_slice(), value.as_ref())));
-        {
-            let mut state = group.machine();
-            state.applied = applied;
-            if let Some(membership) = membership {
-                state.membership = membership;
+        let Evaluated { batch, writes, applied, membership, results, events, reshaped, split } = self.evaluate(run)?;
+        group.wait_written(&self.log.store.engine, applied.log_id.map_or(0, |at| at.index)).await?;
+        let mut divided = None;
+        if let Some(split) = split {
+            let membership = membership.unwrap_or_else(|| group.machine().membership.clone());
+            let is_created = self.splitter.commit(split, Undivided { writes: &writes, applied, membership }).await?;
+            divided = Some((split, is_created));
+        } else {
+            self.store(batch, &writes, applied, membership).await?;
+            if reshaped {
+                self.splitter.follow()?;
             }
         }
+        group.machine().commands += results.iter().map(|batch| batch.0.len() as u64).sum::<u64>();
         drop(spans);
-        metrics::applied(run.entries.len(), &events, begun.elapsed());
+        metrics::applied(results.len(), &events, begun.elapsed());
         self.hook.applied(events);
-        for ((_, responder), results) in run.entries.into_iter().zip(results) {
+        if let Some((split, is_created)) = divided {
+            self.hook.divided(split, is_created);
+        }
+        for ((_, responder), results) in run.entries.drain(..results.len()).zip(results) {
             if let Some(responder) = responder {
                 responder.send(results);
             }
+        }
+        Ok(())
+    }
+
+    /// Writes the rows of entries that commit no split.
+    async fn store(
+        &self,
+        batch: WriteBatch,
+        writes: &Writes,
+        applied: AppliedRow,
+        membership: Option<StoredMembership>,
+    ) -> Result<(), StoreError> {
+        let (engine, queue, group) = (&self.log.store.engine, &self.log.store.writer, &self.log.group);
+        // Before the write, so that whoever sees a row finds it here.
+        group.touched().note(applied.log_id.map_or(0, |at| at.index), writes.keys().map(Vec::as_slice));
+        engine.write(batch)?;
+        self.splitter.note(writes);
+        // A writer that has work syncs anyway.
+        if engine.owes_a_sync() && queue.queued_bytes() == 0 {
+            group.hand_over(queue, queue.admit(0).await, Task::Sync)?;
+        }
+        self.hot.written(applied.generation, writes.iter().map(|(key, value)| (key.as_slice(), value.as_ref())));
+        let mut state = group.machine();
+        state.applied = applied;
+        if let Some(membership) = membership {
+            state.membership = membership;
         }
         Ok(())
     }
@@ -252,7 +296,9 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                     None => break,
                 }
             }
-            self.apply_run(run).await?;
+            while !run.entries.is_empty() {
+                self.apply_run(&mut run).await?;
+            }
             // A replica that is behind has much to apply: other groups go on meanwhile.
             tokio::task::yield_now().await;
         }
@@ -266,6 +312,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             hot: Arc::clone(&self.hot),
             machine: Arc::clone(&self.machine),
             hook: Arc::clone(&self.hook),
+            splitter: Arc::clone(&self.splitter),
         })
     }
 

@@ -9,6 +9,7 @@ use super::codec;
 use super::erase::Replaced;
 use super::error::{FatalSignal, OpenError, StoreError};
 use super::format::{self, Format};
+use super::hot::RowCache;
 use super::keys::{self, Generation};
 use super::lock;
 use super::mark::SyncedMark;
@@ -21,6 +22,7 @@ use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 const DATABASE: &str = "db";
@@ -35,6 +37,7 @@ pub(crate) struct Engine {
     pub(crate) fatal: FatalSignal,
     pub(crate) format: Format,
     pub(crate) options: StoreOptions,
+    pub(super) row_cache: Arc<RowCache>,
     root: PathBuf,
     pub(super) replaced: Replaced,
     /// Bytes written since the last sync began.
@@ -68,6 +71,7 @@ impl Engine {
             db,
             fatal: FatalSignal::new(),
             format,
+            row_cache: Arc::new(RowCache::new(options.row_cache_bytes)),
             options,
             root: root.to_owned(),
             replaced: Replaced::default(),
@@ -179,9 +183,12 @@ impl Engine {
     /// About how many bytes a generation of a group's rows takes.
     pub(crate) fn row_bytes(&self, group: GroupId, generation: Generation) -> u64 {
         let start = keys::state_prefix(group, generation);
-        let end = keys::successor(&start);
-        let sizes = self.db.get_approximate_sizes_cf(self.family(keys::STATE), &[Range::new(&start, &end)]);
-        sizes.into_iter().sum()
+        self.state_bytes(&start, &keys::successor(&start))
+    }
+
+    /// The approximate size of the files that hold the state keys `from..to`.
+    pub(crate) fn state_bytes(&self, from: &[u8], to: &[u8]) -> u64 {
+        self.db.get_approximate_sizes_cf(self.family(keys::STATE), &[Range::new(from, to)]).into_iter().sum()
     }
 
     /// Where files of a snapshot under way go.
@@ -222,7 +229,7 @@ impl Engine {
             let (group, generation) =
                 keys::parse_state(key).ok_or_else(|| StoreError::Corrupt("a state key is too short".into()))?;
             if generation != Generation::STANDING && self.applied(group)?.generation != generation {
-                tracing::info!(%group, generation = generation.0, "dropping rows of an unfinished snapshot");
+                tracing::info!(%group, generation = generation.0, "dropping rows of an unfinished snapshot or split");
                 self.drop_generation(group, generation)?;
             }
             seek = keys::successor(&keys::state_prefix(group, generation));

@@ -10,15 +10,17 @@ use super::entries::{GroupLog, Submission};
 use super::error::StoreError;
 use super::keys::{self, Generation, Standing};
 use super::snapshot::Shortage;
+use super::split::Preparation;
 use super::touched::Touched;
 use super::writer::{LogWriter, Permit, Task};
 use super::{LogId, SnapshotMeta, StoredMembership};
 use crate::entry::Entry;
 use crate::trace;
 use crate::types::GroupId;
+use messenger_proto::split::Extent;
 use std::ops::Range;
 use std::pin::pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use tokio::sync::{Notify, RwLock};
 
 /// How far a group's machine is.
@@ -32,6 +34,17 @@ pub(crate) struct MachineState {
     pub(crate) reserved: Option<Generation>,
     /// What is known of snapshots for which the disk had no room.
     pub(crate) shortage: Shortage,
+    /// Whether the group has had a state machine in this process.
+    pub(super) has_run: bool,
+    /// Whether the consensus core of its last state machine has stopped.
+    pub(super) has_stopped: bool,
+    /// The extent in the rows, while the group runs.
+    pub(super) extent: Option<Extent>,
+    pub(super) preparation: Weak<Preparation>,
+    /// The size of the rows when they were last measured.
+    pub(super) bytes: u64,
+    /// The number of commands applied in this process.
+    pub(super) commands: u64,
 }
 
 impl MachineState {

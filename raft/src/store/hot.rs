@@ -1,126 +1,170 @@
-//! Cache of recently read rows, for a group's applying task.
+//! Row cache of a node, used by the applying task of each group.
 //!
-//! Owns: a bounded cache in front of the database for a group's applying task.
+//! Owns: the division of the cache's memory, and which part answers a lookup of each [`AccessPattern`].
 //! Must not know: what rows mean.
-//! Invariants: a row here is what the database holds, in the generation it is kept for; only rows that exist are kept;
-//! a group's are bounded by count, some 2 MiB at the very most, and a large row is not kept at all.
+//! Invariants: a lookup returns exactly what the database holds, provided that every change within a generation is reported to
+//! [`HotRows::written`]; nothing is carried over to another state machine or another generation, which a snapshot or a split
+//! starts; all groups together stay within one byte limit.
+
+mod ids;
+mod pool;
+mod recent;
+#[cfg(test)]
+mod tests;
 
 use super::keys::Generation;
 use bytes::Bytes;
-use lru::LruCache;
-use std::num::NonZeroUsize;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use ids::{FilterBudget, IdFilter};
+use messenger_machine::caching::{AccessPattern, first_field};
+use messenger_machine::tables::{TableError, Tables};
+use pool::{Pool, Weighted};
+use recent::RecentValues;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// Rows per group. Those that every command of a busy thread reads are its counters and its sender's membership.
-const ROWS: NonZeroUsize = NonZeroUsize::new(2_048).unwrap();
 /// Larger rows are read from the database each time.
-const ROW_BYTES: usize = 1_024;
+const ROW_BYTES: usize = 4_096;
+/// Each shared table has this many locks, so that groups rarely wait for each other.
+const STRIPES: usize = 16;
+/// Recent values are read within seconds, so a larger table would only occupy the processor's caches.
+const RECENT_BYTES_MAX: usize = 4 << 20;
 
-/// A group's hot rows.
-pub(crate) struct HotRows(Mutex<Kept>);
+/// Identifies the rows of one group until they are invalidated. Entries of an earlier owner are unreachable and age out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Owner(u64);
 
-struct Kept {
+impl Owner {
+    fn hash(self, key: &[u8]) -> u64 {
+        xxh3_64_with_seed(key, self.0)
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Weighted for Option<Bytes> {
+    fn heap_bytes(&self) -> usize {
+        self.as_ref().map_or(0, Bytes::len)
+    }
+}
+
+/// The memory that the groups of a node share.
+pub(crate) struct RowCache {
+    owners: AtomicU64,
+    /// Rows that were read; `None` for one that does not exist.
+    rows: Pool<Option<Bytes>>,
+    recent: RecentValues,
+    filters: FilterBudget,
+}
+
+impl RowCache {
+    pub(crate) fn new(bytes: usize) -> Self {
+        Self {
+            owners: AtomicU64::new(0),
+            rows: Pool::new(bytes / 2),
+            recent: RecentValues::new((bytes / 8).min(RECENT_BYTES_MAX)),
+            filters: FilterBudget::new(bytes / 4),
+        }
+    }
+
+    fn empty_group(&self, generation: Generation) -> GroupCache {
+        let owner = Owner(self.owners.fetch_add(1, Ordering::Relaxed));
+        GroupCache { generation, owner, ids: IdFilter::default() }
+    }
+}
+
+struct GroupCache {
     generation: Generation,
-    rows: LruCache<Vec<u8>, Bytes>,
+    owner: Owner,
+    ids: IdFilter,
+}
+
+/// One group's access to the cache.
+pub(crate) struct HotRows {
+    cache: Arc<RowCache>,
+    group: Mutex<GroupCache>,
 }
 
 impl HotRows {
-    pub(crate) fn new() -> Self {
-        // Grows with use: an idle group keeps nothing.
-        let rows = LruCache::unbounded();
-        Self(Mutex::new(Kept { generation: Generation::FIRST, rows }))
+    pub(crate) fn new(cache: &Arc<RowCache>) -> Self {
+        Self { cache: Arc::clone(cache), group: Mutex::new(cache.empty_group(Generation::FIRST)) }
     }
 
-    /// The rows kept for a generation; those of another one are gone.
-    fn of(&self, generation: Generation) -> MutexGuard<'_, Kept> {
-        // A panic in here leaves at worst a row that is not kept.
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if kept.generation != generation {
-            kept.rows.clear();
-            kept.generation = generation;
+    fn of(&self, generation: Generation) -> MutexGuard<'_, GroupCache> {
+        let mut group = lock(&self.group);
+        if group.generation != generation {
+            *group = self.cache.empty_group(generation);
         }
-        kept
+        group
     }
 
-    pub(crate) fn get(&self, generation: Generation, key: &[u8]) -> Option<Bytes> {
-        self.of(generation).rows.get(key).cloned()
-    }
-
-    /// Keeps a row that was just read.
-    pub(crate) fn keep(&self, generation: Generation, key: &[u8], row: &Bytes) {
-        if row.len() > ROW_BYTES {
-            return;
+    /// The row at `key`, from memory if possible and otherwise from `stored`.
+    pub(crate) fn get(
+        &self,
+        generation: Generation,
+        key: &[u8],
+        stored: &impl Tables,
+    ) -> Result<Option<Bytes>, TableError> {
+        let (cache, mut group) = (&*self.cache, self.of(generation));
+        let owner = group.owner;
+        match AccessPattern::of(key) {
+            AccessPattern::CommandId if group.ids.is_new(key, &cache.filters, stored)? => Ok(None),
+            AccessPattern::CommandId | AccessPattern::WriteOnly => stored.get(key),
+            AccessPattern::Recent => {
+                if let Some(row) = cache.recent.get(owner, key) {
+                    return Ok(Some(row));
+                }
+                let row = stored.get(key)?;
+                cache.recent.set(owner, key, row.as_deref());
+                Ok(row)
+            }
+            AccessPattern::Repeated | AccessPattern::RecentFirstField => {
+                if let Some(row) = cache.rows.get(owner, key) {
+                    return Ok(row);
+                }
+                let row = stored.get(key)?;
+                if row.heap_bytes() <= ROW_BYTES {
+                    cache.rows.insert(owner, key, row.clone());
+                }
+                Ok(row)
+            }
         }
-        let rows = &mut self.of(generation).rows;
-        rows.put(key.to_vec(), row.clone());
-        while rows.len() > ROWS.get() {
-            rows.pop_lru();
-        }
     }
 
-    /// Takes note of rows that were written; those that nobody read lately are not kept.
+    /// See [`Tables::cached_first_field`].
+    pub(crate) fn first_field(&self, generation: Generation, key: &[u8]) -> Option<Bytes> {
+        if AccessPattern::of(key) != AccessPattern::RecentFirstField {
+            return None;
+        }
+        self.cache.recent.get(self.of(generation).owner, key)
+    }
+
+    /// Records rows that were put (`Some`) or deleted (`None`) in the database.
     pub(crate) fn written<'w>(
         &self,
         generation: Generation,
         writes: impl Iterator<Item = (&'w [u8], Option<&'w Bytes>)>,
     ) {
-        let rows = &mut self.of(generation).rows;
+        let (cache, mut group) = (&*self.cache, self.of(generation));
+        let owner = group.owner;
         for (key, value) in writes {
-            match (rows.peek_mut(key), value) {
-                (None, _) => {}
-                (Some(row), Some(value)) if value.len() <= ROW_BYTES => *row = value.clone(),
-                (Some(_), _) => drop(rows.pop(key)),
+            let value = value.map(|value| &value[..]);
+            // The value is copied because it may be part of a larger allocation.
+            let update = |_: &Option<Bytes>| {
+                value.is_none_or(|value| value.len() <= ROW_BYTES).then(|| value.map(Bytes::copy_from_slice))
+            };
+            match AccessPattern::of(key) {
+                AccessPattern::Repeated => cache.rows.update(owner, key, update),
+                AccessPattern::Recent => cache.recent.set(owner, key, value),
+                AccessPattern::RecentFirstField => {
+                    cache.rows.update(owner, key, update);
+                    cache.recent.set(owner, key, value.and_then(first_field));
+                }
+                AccessPattern::CommandId => group.ids.written(key, value.is_some()),
+                AccessPattern::WriteOnly => {}
             }
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn row(text: &'static str) -> Bytes {
-        Bytes::from_static(text.as_bytes())
-    }
-
-    #[test]
-    fn what_was_read_follows_what_is_written() {
-        let (hot, at) = (HotRows::new(), Generation::FIRST);
-        hot.keep(at, b"a", &row("1"));
-        hot.keep(at, b"b", &row("1"));
-        let two = row("2");
-        hot.written(at, [(&b"a"[..], Some(&two)), (b"b", None), (b"c", Some(&two))].into_iter());
-        assert_eq!(hot.get(at, b"a"), Some(two));
-        assert_eq!(hot.get(at, b"b"), None);
-        assert_eq!(hot.get(at, b"c"), None, "written, and not read");
-    }
-
-    #[test]
-    fn a_row_that_grew_too_large_is_forgotten() {
-        let (hot, at) = (HotRows::new(), Generation::FIRST);
-        hot.keep(at, b"a", &row("1"));
-        let large = Bytes::from(vec![0; ROW_BYTES + 1]);
-        hot.written(at, [(&b"a"[..], Some(&large))].into_iter());
-        hot.keep(at, b"b", &large);
-        assert_eq!((hot.get(at, b"a"), hot.get(at, b"b")), (None, None));
-    }
-
-    #[test]
-    fn another_generation_has_other_rows() {
-        let hot = HotRows::new();
-        hot.keep(Generation::FIRST, b"a", &row("1"));
-        assert_eq!(hot.get(Generation(7), b"a"), None);
-        assert_eq!(hot.get(Generation::FIRST, b"a"), None, "and never comes back");
-    }
-
-    #[test]
-    fn the_ones_read_longest_ago_go_first() {
-        let (hot, at) = (HotRows::new(), Generation::FIRST);
-        for number in 0..=ROWS.get() as u64 {
-            hot.keep(at, &number.to_be_bytes(), &row("1"));
-            hot.get(at, &0_u64.to_be_bytes());
-        }
-        assert!(hot.get(at, &0_u64.to_be_bytes()).is_some());
-        assert_eq!(hot.get(at, &1_u64.to_be_bytes()), None);
     }
 }

@@ -24,6 +24,7 @@ mod pressure;
 mod runs;
 mod sizes;
 pub(crate) mod snapshot;
+mod split;
 mod tables;
 mod touched;
 mod wal;
@@ -90,6 +91,8 @@ pub(crate) struct Inner {
     engine: Arc<Engine>,
     batches: runs::Batches,
     groups: Mutex<HashMap<GroupId, Arc<Group>>>,
+    /// Held while a group gets its state machine, and while a split creates a group.
+    starts: Mutex<()>,
     sends: Arc<Semaphore>,
     sending: Mutex<Option<SnapshotProgress>>,
     receipts: Arc<Semaphore>,
@@ -111,6 +114,7 @@ impl Store {
             engine,
             batches,
             groups: Mutex::default(),
+            starts: Mutex::default(),
             // One at a time, so that a node that lags in every group does not fill its disk and its links at once.
             sends: Arc::new(Semaphore::new(1)),
             sending: Mutex::default(),
@@ -317,6 +321,11 @@ impl Store {
         hook: Arc<dyn ApplyHook>,
     ) -> Result<StateMachine, StoreError> {
         let log = self.log(group)?;
+        {
+            let _no_split = self.0.starts.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut state = log.group.machine();
+            (state.has_run, state.has_stopped) = (true, false);
+        }
         log.group.check()?;
         StateMachine::new(log, machine, hook)
     }
@@ -366,7 +375,7 @@ impl Store {
         let writer = &self.0.writer;
         log.carry_out(|group, permit, done| group.destroy(writer, permit, done)).await?;
         let mut machine = log.group.machine();
-        *machine = MachineState { reserved: machine.reserved, ..MachineState::default() };
+        *machine = MachineState { reserved: machine.reserved, has_run: true, ..MachineState::default() };
         *log.group.touched() = Touched::default();
         self.0.engine.replaced.forget(log.group.id);
         Ok(())

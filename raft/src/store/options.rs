@@ -54,7 +54,13 @@ pub enum Moment {
     RowsIngested,
     /// A received snapshot's rows are in force, and the old ones are still there.
     SnapshotInForce,
-    /// The rows that a received snapshot replaced are gone.
+    /// Some rows of a split's two halves are in the database, and nothing refers to them.
+    HalvesIngested,
+    /// The halves of a split are complete, and the entry that commits it is not applied yet.
+    HalvesComplete,
+    /// A split is on disk, and the parent's undivided rows are still there.
+    SplitStored,
+    /// The rows that a received snapshot or a split replaced are gone.
     OldRowsDropped,
 }
 
@@ -76,6 +82,8 @@ pub trait Observer: Send + Sync + 'static {
 pub struct StoreOptions {
     /// Bytes of blocks cached for reading, index and filters included.
     pub block_cache_bytes: usize,
+    /// Bytes of rows and filters that all groups together cache for applying commands.
+    pub row_cache_bytes: usize,
     /// Bytes of rows not yet in sorted files.
     pub memtable_bytes: usize,
     /// Bytes of write-ahead log, and so of what a start has to replay, and of what may be deleted at once: a file system that
@@ -115,6 +123,7 @@ impl Default for StoreOptions {
     fn default() -> Self {
         Self {
             block_cache_bytes: 64 * MIB,
+            row_cache_bytes: 32 * MIB,
             memtable_bytes: 96 * MIB,
             wal_bytes: 64 * MIB as u64,
             queue_bytes: 32 * MIB,

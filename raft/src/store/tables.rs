@@ -85,21 +85,32 @@ impl<'a> GroupRows<'a> {
 
 impl Tables for GroupRows<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
-        if let Some(row) = self.hot.get(self.generation, key) {
-            return Ok(Some(row));
-        }
-        let row = owned(self.engine.db().get_pinned_cf(self.engine.family(keys::STATE), self.key(key)))?;
-        if let Some(row) = &row {
-            self.hot.keep(self.generation, key, row);
-        }
-        Ok(row)
+        self.hot.get(self.generation, key, &Uncached(self))
+    }
+
+    fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
+        Uncached(self).scan(from, to, direction, visit)
+    }
+
+    fn cached_first_field(&self, key: &[u8]) -> Option<Bytes> {
+        self.hot.first_field(self.generation, key)
+    }
+}
+
+/// The same rows, read from the database.
+struct Uncached<'a>(&'a GroupRows<'a>);
+
+impl Tables for Uncached<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
+        let engine = self.0.engine;
+        owned(engine.db().get_pinned_cf(engine.family(keys::STATE), self.0.key(key)))
     }
 
     fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
         if from >= to {
             return Ok(());
         }
-        walk(self.engine.iterate(keys::STATE, self.key(from), self.key(to)), direction, visit)
+        walk(self.0.engine.iterate(keys::STATE, self.0.key(from), self.0.key(to)), direction, visit)
     }
 }
 
@@ -160,6 +171,12 @@ impl<'a> GroupTables<'a> {
             .map_err(|error| read_error(&error))
             .and_then(|row| row.map_or_else(|| Ok(AppliedRow::default()), |row| codec::decode_applied(&row)));
         Self { engine, snapshot, group, applied }
+    }
+
+    /// A view of a generation that is not in use yet.
+    pub(super) fn of_generation(engine: &'a Engine, group: GroupId, generation: Generation) -> Self {
+        let applied = Ok(AppliedRow { generation, ..AppliedRow::default() });
+        Self { engine, snapshot: engine.db().snapshot(), group, applied }
     }
 
     /// The last entry whose effects are seen.

@@ -50,6 +50,8 @@ pub(crate) enum Task {
     Install { applied: AppliedRow, membership: StoredMembership, gone: Option<Range<u64>>, done: Done },
     /// Nothing: what was applied is to reach the disk.
     Sync,
+    /// Like `Sync`, and answers once everything written before it is on disk.
+    Barrier { done: Done },
     /// The group is gone but for its vote, and where its log ended.
     Destroy { forgotten: Option<LogId>, done: Done },
 }
@@ -58,7 +60,12 @@ impl Task {
     fn waits_for_disk(&self) -> bool {
         match self {
             Self::Append { .. } if bug_injection::is(Bug::AckBeforeFsync) => false,
-            Self::Append { .. } | Self::Vote { .. } | Self::Install { .. } | Self::Sync | Self::Destroy { .. } => true,
+            Self::Append { .. }
+            | Self::Vote { .. }
+            | Self::Install { .. }
+            | Self::Sync
+            | Self::Barrier { .. }
+            | Self::Destroy { .. } => true,
             Self::Truncate { .. } | Self::Purge { .. } => false,
         }
     }
@@ -76,7 +83,7 @@ impl Task {
                 // Whoever asked may be gone; the vote stands all the same.
                 let _ = done.send(result);
             }
-            Self::Install { done, .. } | Self::Destroy { done, .. } => {
+            Self::Install { done, .. } | Self::Barrier { done } | Self::Destroy { done, .. } => {
                 let _ = done.send(result);
             }
             Self::Truncate { .. } | Self::Purge { .. } | Self::Sync => {}
@@ -315,7 +322,7 @@ impl Worker {
                     batch.put_cf(meta, keys::meta(group, Kind::Purged), codec::encode_log_id(at));
                 }
             }
-            Task::Sync => {}
+            Task::Sync | Task::Barrier { .. } => {}
             Task::Destroy { forgotten, .. } => {
                 // All of it, whatever memory says is left.
                 batch.delete_range_cf(log, keys::log(group, 0).to_vec(), keys::log_end(group));

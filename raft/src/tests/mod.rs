@@ -8,6 +8,7 @@ mod store_log;
 mod store_open;
 mod store_runs;
 mod store_snapshot;
+mod store_split;
 mod store_suite;
 mod store_support;
 mod store_wal_cut;

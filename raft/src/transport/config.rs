@@ -17,6 +17,8 @@ pub(crate) const FRAME_OVERHEAD: usize = 64;
 /// Bounds of a node's links. The defaults suit a data centre and a laptop.
 #[derive(Debug, Clone)]
 pub struct TransportConfig {
+    /// The longest round trip to a peer that the other bounds allow for. Zero within one data center.
+    pub round_trip: Duration,
     /// To a TCP connection, a handshake and open lanes.
     pub connect_timeout: Duration,
     /// Between pings on a connection; a reset shows at once, this is for hosts that vanish.
@@ -75,6 +77,7 @@ pub struct TransportConfig {
 impl Default for TransportConfig {
     fn default() -> Self {
         Self {
+            round_trip: Duration::ZERO,
             connect_timeout: Duration::from_secs(3),
             keepalive_interval: Duration::from_secs(2),
             keepalive_timeout: Duration::from_secs(4),
@@ -101,6 +104,45 @@ impl Default for TransportConfig {
             tls: None,
             connections: 1_024,
             preface_timeout: Duration::from_secs(5),
+        }
+    }
+}
+
+impl TransportConfig {
+    /// The bounds for peers that are up to `round_trip` away. For zero, these are the defaults.
+    #[must_use]
+    pub fn for_round_trip(round_trip: Duration) -> Self {
+        let local = Self::default();
+        // A stream carries one window per round trip. The cap bounds memory, and keeps a window of appends within a lane's queue.
+        let windows = 1 + round_trip.as_millis().div_ceil(100).min(3) as u32;
+        Self {
+            round_trip,
+            // TCP, TLS, the HTTP/2 settings, the handshake and three lanes, one after the other.
+            connect_timeout: local.connect_timeout + round_trip * 8,
+            preface_timeout: local.preface_timeout + round_trip * 2,
+            keepalive_timeout: local.keepalive_timeout + round_trip,
+            append_stall: local.append_stall + round_trip,
+            append_window_bytes: local.append_window_bytes * windows as usize,
+            lane_window: local.lane_window * windows,
+            subscription_window: local.subscription_window * windows,
+            connection_window: local.connection_window * windows,
+            ..local
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn windows_grow_with_the_round_trip_and_stay_within_their_queues() {
+        let of = |ms| TransportConfig::for_round_trip(Duration::from_millis(ms));
+        assert_eq!(format!("{:?}", of(0)), format!("{:?}", TransportConfig::default()));
+        assert!(of(150).lane_window > of(80).lane_window && of(80).lane_window > of(0).lane_window);
+        for config in [0, 1, 150, 300, 10_000].map(of) {
+            assert!(config.connection_window > 3 * config.lane_window);
+            assert!(config.append_window_bytes <= config.queued_bytes);
         }
     }
 }

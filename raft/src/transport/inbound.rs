@@ -208,6 +208,9 @@ impl<G: Groups, H: LinkHandler> Inbound<G, H> {
                 });
                 tokio::spawn(work_on(frame.call, answer, deadline, answers, (work, bytes)));
             }
+            Method::Ping => {
+                tokio::spawn(work_on(frame.call, async { Ok(Bytes::new()) }, deadline, answers, (work, bytes)));
+            }
             Method::Shard | Method::Node | Method::Admin => {
                 let context = trace::context_of(&frame);
                 let answer = Box::pin(async move { handler.handle(from, method, group, frame.body).await });

@@ -220,6 +220,12 @@ impl Links {
         self.0.shared.identity.node
     }
 
+    /// The longest round trip between two nodes that the configuration allows for.
+    #[must_use]
+    pub fn round_trip(&self) -> Duration {
+        self.0.shared.config.round_trip
+    }
+
     /// Queues an append or whatever else may wait for room until its deadline.
     pub(crate) async fn submit(&self, node: NodeId, lane: Lane, call: Call) -> Result<Answer, LinkError> {
         let connection = self.connection(node)?;

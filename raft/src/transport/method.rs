@@ -26,6 +26,8 @@ pub enum Method {
     Admin = 9,
     /// A node vouches for the quiescent groups that it leads.
     Quiesce = 10,
+    /// Has no effect; the caller measures the round trip.
+    Ping = 11,
 }
 
 impl Method {
@@ -48,6 +50,7 @@ impl Method {
             8 => Self::Node,
             9 => Self::Admin,
             10 => Self::Quiesce,
+            11 => Self::Ping,
             _ => return None,
         })
     }
@@ -80,7 +83,7 @@ mod tests {
     #[test]
     fn codes_and_methods_answer_to_each_other() {
         let known: Vec<u32> = (0..100).filter(|code| Method::of(*code).is_some()).collect();
-        assert_eq!(known, [1, 2, 3, 4, 5, 7, 8, 9, 10], "6 had a meaning once");
+        assert_eq!(known, [1, 2, 3, 4, 5, 7, 8, 9, 10, 11], "6 had a meaning once");
         assert!(known.iter().all(|code| Method::of(*code).map(Method::code) == Some(*code)));
         assert!(Lane::ALL.iter().enumerate().all(|(index, lane)| lane.index() == index));
     }

@@ -15,6 +15,7 @@ use super::links::Links;
 use super::method::{Lane, Method};
 use super::pipeline::{Pipeline, PipelineError};
 use super::snapshot::{self, SendError, SnapshotStore};
+use crate::metric_names::VOTE_REQUESTS;
 use crate::types::{GroupId, TypeConfig, Vote};
 use bytes::Bytes;
 use futures_util::{FutureExt, Stream, StreamExt, stream};
@@ -121,7 +122,9 @@ impl<S> Network<S> {
     /// One append by itself: a heartbeat, or what would be the only one of its stream. An empty one is not sent if the peer's agreement
     /// answers it.
     async fn lone_append(&self, request: &Append, time: Duration) -> Result<(AppendResult, bool), RpcError> {
-        if request.entries.is_empty() && self.agreements.comes(self.target, time / 2).await {
+        // An agreement takes a full round trip. Half of `time` includes three quarters of one.
+        let wait = time / 2 + self.links.round_trip() / 4;
+        if request.entries.is_empty() && self.agreements.comes(self.target, wait).await {
             return Ok((Ok(request.prev_log_id), true));
         }
         let mut parts = encode_parts(0, request, self.links.config().append_bytes);
@@ -196,6 +199,7 @@ impl<S: SnapshotStore> RaftNetworkV2<TypeConfig> for Network<S> {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RpcError> {
+        metrics::counter!(VOTE_REQUESTS).increment(1);
         let body = encode_vote_request(&rpc);
         let answer = self.urgent(Method::Vote, body, RPCTypes::Vote, option.soft_ttl()).await?;
         decode_vote_response(answer).map_err(|error| malformed(&error))

@@ -7,12 +7,14 @@
 //! Invariants: pure and deterministic, whatever the order of the input; a placement in force that meets the bounds is
 //! given back unchanged.
 
+pub mod auto_split;
 mod flow;
 mod leaders;
 pub mod plan;
 pub mod prefer;
 mod replicas;
 mod shares;
+pub mod splits;
 
 use crate::ring::Ring;
 use messenger_proto::ids::{NodeId, ShardId};

@@ -7,7 +7,8 @@
 //! move; nothing begins to move to a node that does not answer, nor is a shard left to replicas of which most do not: one
 //! that was about to be stays where its group is; what waits for a node holds up nothing else; no more move at once than the
 //! caps allow, of all and of each node; a move that was cancelled does not begin again by itself, unless a node goes that the
-//! shard is on; nothing is remembered between two steps, and one that was taken twice changes nothing.
+//! shard is on, and the same applies to a shard that is splitting; nothing is remembered between two steps, and one that was taken
+//! twice changes nothing.
 
 use super::{PlacementError, place};
 use messenger_proto::ids::{NodeId, ShardId};
@@ -104,6 +105,7 @@ pub fn next(
             let mut comes = wanted.replicas.iter().filter(|node| !shard.replicas.contains(node));
             if (moves_already && !is_stranded(record, shard, seen))
                 || is_held(record, shard)
+                || waits_for_split(record, shard)
                 || comes.any(|node| silent.contains(node))
                 || !most_answer(&wanted.replicas, silent)
             {
@@ -145,6 +147,12 @@ fn most_answer(replicas: &[NodeId], silent: &BTreeSet<NodeId>) -> bool {
 #[must_use]
 pub fn is_held(record: &ClusterState, placed: &ShardPlacement) -> bool {
     placed.held && placed.replicas.iter().all(|id| !goes(record, *id))
+}
+
+/// Whether a shard stays until its split has ended. A stuck split must not prevent the replacement of a node.
+fn waits_for_split(record: &ClusterState, placed: &ShardPlacement) -> bool {
+    let is_splitting = record.splitting.is_some_and(|split| split.parent == placed.shard);
+    is_splitting && placed.replicas.iter().all(|id| !goes(record, *id))
 }
 
 /// Whether all is where it should be but for moves that were cancelled.
@@ -319,6 +327,9 @@ mod tests {
             restored: None,
             incarnation: None,
             signing_secrets: Vec::new(),
+            splits: Vec::new(),
+            splitting: None,
+            auto_split: false,
         };
         record.replication = replication(&record);
         record.shards = place(&record.nodes, shards, record.replication, &[]).unwrap();

@@ -128,6 +128,9 @@ mod tests {
             restored: None,
             incarnation: None,
             signing_secrets: Vec::new(),
+            splits: Vec::new(),
+            splitting: None,
+            auto_split: false,
         }
     }
 

@@ -1,6 +1,8 @@
 //! Tests of the router through its public API.
 
+mod auto_split;
 mod forward;
 mod scatter;
+mod splits;
 mod subscribe;
 mod support;

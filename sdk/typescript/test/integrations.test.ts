@@ -117,7 +117,7 @@ void test("integrations: a bot registers commands, reads events, and posts throu
 });
 
 void test("integrations: a batch is sent once, and its thread is exported with a callback", async (context) => {
-  const [ann, endpoint] = [clientOf(unique("ann")), await receiver(context)];
+  const [ann, endpoint] = [await admin(), await receiver(context)];
   const thread = await groupOf(ann, unique("ben"));
   const messages = ["one", "<two>"].map((content, index) => ({ client_seq: index + 1, content, idempotency_key: unique("key") }));
   assert.equal((await settled(() => ann.sendBatch(thread, messages, { atomic: true }))).succeeded, 2);

@@ -16,6 +16,7 @@ pub mod ports;
 pub mod preload;
 pub mod process;
 mod reload;
+mod splits;
 pub mod trouble;
 
 pub use endpoints::Endpoints;

@@ -13,15 +13,35 @@ impl Cluster {
     /// When it does not come up.
     #[must_use]
     pub fn start_alone(shards: u32, replication: u32) -> Self {
+        Self::start_alone_with(shards, |config| {
+            let wishing = config.replace("replication = 1", &format!("replication = {replication}"));
+            assert_ne!(wishing, config, "the configuration names no replication");
+            wishing
+        })
+    }
+
+    /// Starts a cluster of one node with the default number of shards and replicas, so that its shards split as nodes join.
+    ///
+    /// # Panics
+    /// When it does not start.
+    #[must_use]
+    pub fn start_growing() -> Self {
+        Self::start_alone_with(2, |config| {
+            let mut config: toml::Table = config.parse().expect("it is TOML");
+            let cluster = config["cluster"].as_table_mut().expect("it has a [cluster] section");
+            cluster.retain(|name, _| !matches!(name, "shards" | "replication"));
+            config.to_string()
+        })
+    }
+
+    fn start_alone_with(shards: u32, change: impl FnOnce(&str) -> String) -> Self {
         let cluster = Self::start(Size { nodes: 1, shards });
         // What is to be known of the cluster's key and addresses is there now; the wish is made anew.
         cluster.kill(1);
         let _ended = cluster.wait_dev();
         std::fs::remove_dir_all(cluster.node_directory(1).join("data")).expect("the node had a directory");
         let config = std::fs::read_to_string(cluster.config(1)).expect("it has a configuration");
-        let wishing = config.replace("replication = 1", &format!("replication = {replication}"));
-        assert_ne!(wishing, config, "the configuration names no replication");
-        std::fs::write(cluster.config(1), wishing).expect("the directory is writable");
+        std::fs::write(cluster.config(1), change(&config)).expect("the directory is writable");
         cluster.restart(1);
         cluster
     }

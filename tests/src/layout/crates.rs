@@ -96,6 +96,7 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
         &[
             "messenger_proto",
             "messenger_client",
+            "messenger_router",
             "messenger_raft",
             "messenger_base",
             "messenger_service",

@@ -143,6 +143,71 @@ async fn an_import_resumes_after_a_kill_and_downloads_only_permitted_links() {
 }
 
 #[tokio::test]
+async fn a_cancelled_import_keeps_its_data_and_a_second_one_completes_it() {
+    const COUNT: usize = 250;
+    let ((cluster, admin), receiver) = (cluster().await, Receiver::start());
+    let message = |at| json!({"user": "U1", "ts": format!("{}.000000", 1_600_000_000 + at), "text": format!("m{at}")});
+    let mut day: Vec<Value> = (0..COUNT).map(message).collect();
+    day[COUNT - 1]["files"] = json!([{"id": "F1", "name": "a.txt", "url_private_download": receiver.url("/held")}]);
+    let archive = zip(&[
+        (b"users.json", file(&json!([{"id": "U1", "name": "ann"}]))),
+        (b"channels.json", file(&json!([{"id": "C1", "name": "ops", "members": ["U1"]}]))),
+        (b"ops/2020-09-13.json", file(&json!(day))),
+    ]);
+    receiver.behave("/held", Behavior::Hold);
+    let task =
+        start(&admin, &archive, json!({"download_files": true, "users": [{"name": "ann", "user_id": "ann"}]})).await;
+    receiver.wait_for("/held", |_| true);
+    let cancelled = call(&admin, Method::DELETE, &task, Vec::new()).await;
+    assert_eq!((&cancelled["state"], &cancelled["result"]["users_matched"]), (&json!("cancelled"), &json!(1)));
+    let ann = cluster.device(1, "ann", "phone");
+    assert_eq!(get(&ann, "/v1/threads").await["threads"], json!([]), "an incomplete group is not visible");
+
+    let (result, output) = import(&admin, &archive, json!({})).await;
+    assert_eq!([&result["messages_already_imported"], &result["messages"]], [200, 50], "{result}");
+    let history = ann.history(&ids_of(&output, "thread", "C1")[0]).await;
+    assert_eq!(contents(&history[..COUNT - 1]), (0..COUNT - 1).map(|at| format!("m{at}")).collect::<Vec<_>>());
+    assert_eq!((history.len(), get(&admin, &task).await), (COUNT, cancelled));
+}
+
+#[tokio::test]
+async fn users_are_matched_by_the_first_rule_that_applies() {
+    let (cluster, admin) = cluster().await;
+    let mut accounts = Vec::new();
+    for name in ["ann", "bob", "cy"] {
+        let address = format!("{name}@example.org");
+        let account = register(&cluster, name, Some(&address)).await;
+        assert!(verify(&cluster, &account, &address, 1).await.status.is_success());
+        accounts.push(account.user);
+    }
+    let person =
+        |id, name, email| json!({"id": id, "name": name, "profile": {"email": format!("{email}@example.org")}});
+    let mut people = [
+        person("U1", "ann", "ann"),
+        person("U2", "ann2", "BOB"),
+        person("U3", "cy", "other"),
+        person("U4", "root", "ann"),
+        person("U5", "bob", "cy"),
+        person("U6", "bob", "cy"),
+    ];
+    (people[4]["deleted"], people[5]["is_bot"]) = (true.into(), true.into());
+    let archive = zip(&[(b"users.json", file(&json!(people))), (b"channels.json", file(&json!([])))]);
+    let assigned = async |options: Value| {
+        let (result, output) = import(&admin, &archive, options).await;
+        (["U1", "U2", "U3", "U4", "U5", "U6"].map(|id| ids_of(&output, "user", id).remove(0)), skipped(&result))
+    };
+    let (users, _) = assigned(json!({"match_usernames": true, "users": [{"name": "u1", "user_id": "mapped"}]})).await;
+    // The map precedes the address, and the address precedes the username.
+    assert_eq!(users[..4], ["mapped", &accounts[1], &accounts[2], &accounts[0]]);
+    assert!(users[4..].iter().all(|user| !accounts.contains(user)), "a deactivated user or a bot was matched");
+
+    let remapped = json!([{"name": "U1", "user_id": "other"}, {"name": "unknown", "user_id": "other"}]);
+    assert_eq!(assigned(json!({"users": remapped})).await, (users, json!({"mapping_ignored": 2})));
+    let (users, _) = assigned(json!({"source": "second"})).await;
+    assert!(users[0] == accounts[0] && !accounts.contains(&users[2]), "a username matches only on request");
+}
+
+#[tokio::test]
 async fn a_large_channel_keeps_its_most_active_members_and_late_history_gets_a_separate_thread() {
     let (cluster, admin) = cluster().await;
     let names: Vec<String> = (0..252).map(|at| format!("p{at}")).collect();

@@ -115,6 +115,8 @@ export interface WebhookInfo {
   name: string;
   sender: string;
   created: Millis;
+  /** A new password of `sender` has ended it. */
+  ended: boolean;
 }
 
 export interface ThreadSettings {

@@ -5,10 +5,10 @@
 //! Invariants: a pure rule. Each node's counts are held against its own clock, so that a late answer changes no rate; one
 //! that started anew counts from there. Percentiles are of all nodes' messages together, never a mean of percentiles.
 
-use messenger_base::operator_api::{Live, NodeLive, ThreadRow};
+use messenger_base::operator_api::{Live, NodeLive, ShardRow, ThreadRow};
 use messenger_proto::ids::NodeId;
 use messenger_proto::node_stats::NodeStats;
-use messenger_proto::slot::{Slot, SlotMap};
+use messenger_proto::slot::Slot;
 use std::collections::BTreeMap;
 
 /// Busy threads that are shown.
@@ -98,20 +98,19 @@ pub(super) fn live(then: &Sample, now: &Sample) -> (Live, Vec<NodeLive>) {
 }
 
 /// Where the most is said: what a thread's messages came to at each node, added up.
-pub(super) fn threads(now: &Sample, shards: u32) -> Vec<ThreadRow> {
+pub(super) fn threads(now: &Sample, shards: &[ShardRow]) -> Vec<ThreadRow> {
     let mut sums = BTreeMap::new();
     for busy in now.values().flat_map(|stats| &stats.threads) {
         *sums.entry(busy.thread).or_insert(0_u64) += busy.hourly;
     }
     let mut all: Vec<_> = sums.into_iter().collect();
     all.sort_by(|(a, more), (b, less)| less.cmp(more).then(a.cmp(b)));
-    let Some(map) = SlotMap::new(shards) else { return Vec::new() };
-    let row = |(thread, hourly): (messenger_proto::ids::ThreadId, u64)| ThreadRow {
-        thread_id: thread.to_string(),
-        shard: map.shard_of(Slot::of_thread(thread)).0,
-        per_minute: number(hourly) / 60.0,
+    let row = |(thread, hourly): (messenger_proto::ids::ThreadId, u64)| {
+        let slot = Slot::of_thread(thread).get();
+        let shard = shards.iter().find(|shard| (shard.slots[0]..=shard.slots[1]).contains(&slot))?;
+        Some(ThreadRow { thread_id: thread.to_string(), shard: shard.id, per_minute: number(hourly) / 60.0 })
     };
-    all.into_iter().take(THREADS).map(row).collect()
+    all.into_iter().take(THREADS).filter_map(row).collect()
 }
 
 #[cfg(test)]
@@ -151,7 +150,9 @@ mod tests {
         assert_eq!(live.devices, 6);
         assert_eq!((live.file_bytes_per_s, live.file_errors_per_s), (20_000.0, 0.0));
         assert_eq!(super::live(&Sample::new(), &now).0, Live { devices: 6, ..Live::default() }, "of a first look");
-        let threads = threads(&now, 4);
-        assert_eq!((threads.len(), threads[0].per_minute), (1, 6.0));
+        let slot = Slot::of_thread(ThreadId([1; 16])).get();
+        let shard = |id, slots| ShardRow { id, slots, bytes: None, leader: None, replicas: vec![] };
+        let threads = threads(&now, &[shard(0, [0, slot - 1]), shard(1, [slot + 1, 16_383]), shard(2, [slot, slot])]);
+        assert_eq!((threads.len(), threads[0].shard, threads[0].per_minute), (1, 2, 6.0));
     }
 }

@@ -63,7 +63,7 @@ impl OverviewCache {
             troubles: troubles(&cluster, &sample, &live, at),
             live,
             nodes,
-            threads: threads(&sample, u32::try_from(cluster.shards.len()).unwrap_or(u32::MAX)),
+            threads: threads(&sample, &cluster.shards),
             cluster,
         };
         seen.samples.push_back((now, sample));

@@ -54,7 +54,8 @@ export class Ring {
   }
 
   draw(cluster) {
-    this.#cluster = cluster;
+    // After a split, the order of ids is not the order of slots.
+    this.#cluster = { ...cluster, shards: [...cluster.shards].sort((a, b) => a.slots[0] - b.slots[0]) };
     this.#render();
   }
 
@@ -70,8 +71,13 @@ export class Ring {
     const ends = { Home: 0, End: last };
     if (step === undefined && !(event.key in ends)) return;
     event.preventDefault();
-    const next = step === undefined ? ends[event.key] : this.#chosen === null ? 0 : this.#chosen + step;
-    this.#choose(Math.min(last, Math.max(0, next)));
+    const next = step === undefined ? ends[event.key] : this.#chosen === null ? 0 : this.#position() + step;
+    this.#choose(this.#cluster.shards[Math.min(last, Math.max(0, next))]?.id ?? null);
+  }
+
+  /** The chosen shard's position on the ring; 0 if none is chosen. */
+  #position() {
+    return Math.max(0, this.#cluster.shards.findIndex((shard) => shard.id === this.#chosen));
   }
 
   #point(event) {
@@ -126,7 +132,7 @@ export class Ring {
     );
     const words = chosen ? describe(chosen) : "Point at a shard, or select one with the arrow keys.";
     this.#picture.setAttribute("aria-valuemax", Math.max(0, shards.length - 1));
-    this.#picture.setAttribute("aria-valuenow", this.#chosen ?? 0);
+    this.#picture.setAttribute("aria-valuenow", this.#position());
     this.#picture.setAttribute("aria-valuetext", chosen ? words : "none selected");
     show(this.#told, words);
   }

@@ -250,7 +250,7 @@ mod tests {
 
     fn shard(id: u32) -> ShardRow {
         let replicas = (1..=3).map(|node| replica(node, Some(9))).collect();
-        ShardRow { id, slots: [0, 1], leader: Some(1), replicas }
+        ShardRow { id, slots: [0, 1], bytes: None, leader: Some(1), replicas }
     }
 
     fn good() -> ClusterStatus {
@@ -279,8 +279,10 @@ mod tests {
                 shards: vec![],
                 not_spread: vec![],
             },
+            splits: messenger_base::operator_api::SplitsRow::default(),
             differing: vec![],
             settings: SettingsRow::default(),
+            regions: messenger_base::operator_api::RegionsRow::default(),
             shards: (0..12).map(shard).collect(),
         }
     }

@@ -99,7 +99,13 @@ export const nodes = ({ cluster, nodes: doing }) => {
 
 const STEPS = { begins: "starting", copies: "copying", catches_up: "catching up", switches: "switching", ends: "finishing" };
 
-export const moves = ({ cluster: { moves } }) => {
+const split = ({ shard, child, at, state, percent, waits_for: waits }) => {
+  const waiting = waits.length > 0 ? `, waiting for ${waits.length === 1 ? "node" : "nodes"} ${list(waits)}` : "";
+  const progress = state === "preparing" ? `${percent}% copied${waiting}` : "finishing";
+  return html("li", {}, html("strong", {}, `Shard ${shard}: splitting at slot ${at} into new shard ${child}`), " ", progress);
+};
+
+export const moves = ({ cluster: { moves, splits } }) => {
   const rows = moves.shards.map((move) => {
     const left = [
       move.bytes_left === null ? "" : `${bytes(move.bytes_left)} left`,
@@ -109,9 +115,11 @@ export const moves = ({ cluster: { moves } }) => {
     const way = `Shard ${move.shard}: ${list(move.from)} → ${list(move.to)}`;
     return html("li", {}, html("strong", {}, way), " ", [STEPS[move.step] ?? "moving", ...left].filter(Boolean).join(", "));
   });
+  if (splits.current) rows.unshift(split(splits.current));
+  const auto = html("p", { class: "quiet" }, `Automatic splitting is ${splits.auto_split ? "on" : "off"}.`);
   const rest = moves.to_move > 0 ? `${count(moves.to_move, "replica")} still to move${moves.paused ? "; moves are paused" : ""}.` : "";
-  if (rows.length === 0) return html("p", { class: "quiet" }, rest || "No replicas need to move.");
-  return [html("ul", { class: "moves" }, rows), html("p", { class: "quiet" }, rest)];
+  if (rows.length === 0) return [html("p", { class: "quiet" }, rest || "No replicas need to move."), auto];
+  return [html("ul", { class: "moves" }, rows), html("p", { class: "quiet" }, rest), auto];
 };
 
 export const threads = ({ threads, cluster }) => {
@@ -136,11 +144,12 @@ export const shards = ({ cluster }) => {
   const left = cluster.shards.length - rows.length;
   return [
     html("table", {},
-      html("thead", {}, html("tr", {}, ["Shard", "Slots", "Leader", "Replicas", "Lag"].map((name) => html("th", { scope: "col" }, name)))),
+      html("thead", {}, html("tr", {}, ["Shard", "Slots", "Size", "Leader", "Replicas", "Lag"].map((name) => html("th", { scope: "col" }, name)))),
       html("tbody", {}, rows.map((shard) =>
         html("tr", { class: ill(shard) ? "wrong" : null },
           html("th", { scope: "row" }, String(shard.id)),
           html("td", {}, `${shard.slots[0]}–${shard.slots[1]}`),
+          html("td", {}, shard.bytes === null ? "–" : bytes(shard.bytes)),
           html("td", {}, shard.leader === null ? "none" : `node ${shard.leader}`),
           html("td", {}, shard.replicas.map(({ node, applied }) => (applied === null ? `${node} (unreachable)` : node)).join(", ")),
           html("td", {}, lag(shard) > 0 ? count(lag(shard), "entry", "entries") : "–"))))),

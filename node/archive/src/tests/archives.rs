@@ -95,3 +95,56 @@ fn an_archive_that_expands_too_much_is_rejected() {
         assert!(matches!(read_within(&archive, limits), Err(Error::TooLarge(detail)) if detail.contains("10 times")));
     }
 }
+
+/// An archive of one entry in Zip64 form: every size, offset and count is in an extended record.
+fn zip64(name: &str, method: u16, compressed: &[u8], content: &[u8]) -> Vec<u8> {
+    let wide = |numbers: &[usize]| numbers.iter().flat_map(|it| (*it as u64).to_le_bytes()).collect::<Vec<u8>>();
+    let header = |numbers: &[usize]| {
+        let size = u8::try_from(8 * numbers.len()).unwrap();
+        let lengths = [u8::try_from(name.len()).unwrap(), 0, size + 4, 0];
+        let crc = rawzip::crc32(content).to_le_bytes();
+        let fixed = [&[45, 0, 0, 0][..], &method.to_le_bytes(), &[0, 0, 33, 0], &crc, &[0xff; 8], &lengths].concat();
+        (fixed, [name.as_bytes(), &[1, 0, size, 0], &wide(numbers)].concat())
+    };
+    let (fixed, rest) = header(&[content.len(), compressed.len()]);
+    let file = [&b"PK\x03\x04"[..], &fixed, &rest, compressed].concat();
+    let (fixed, rest) = header(&[content.len(), compressed.len(), 0]);
+    let directory = [&b"PK\x01\x02\x2d\0"[..], &fixed, &[0; 10], &[0xff; 4], &rest].concat();
+    let places = wide(&[1, 1, directory.len(), file.len()]);
+    let end = [&b"PK\x06\x06"[..], &wide(&[44]), &[45, 0, 45, 0], &[0; 8], &places].concat();
+    let locator = [&b"PK\x06\x07\0\0\0\0"[..], &wide(&[file.len() + directory.len()]), &[1, 0, 0, 0]].concat();
+    [&file[..], &directory, &end, &locator, b"PK\x05\x06\0\0\0\0", &[0xff; 12], &[0, 0]].concat()
+}
+
+const STORE: u16 = 0;
+const DEFLATE64: u16 = 9;
+const BZIP2: u16 = 12;
+
+#[test]
+fn a_zip64_archive_is_read_and_its_sizes_count_toward_the_limits() {
+    let mut archive = zip64("channels.json", STORE, CHANNELS.as_bytes(), CHANNELS.as_bytes());
+    assert_eq!(read(&archive).conversations.len(), 1);
+    // The directory's extra field follows its fixed part and the name, and begins with the expanded size.
+    let directory = archive.windows(4).position(|bytes| bytes == b"PK\x01\x02").unwrap();
+    archive[directory + 46 + "channels.json".len() + 4..][..8].copy_from_slice(&(1_u64 << 50).to_le_bytes());
+    assert!(error(&archive).contains("expands to more than"), "{}", error(&archive));
+}
+
+#[test]
+fn deflate64_is_read_and_other_methods_are_named() {
+    let (text, content) = (format!("{CHANNELS} "), format!("{CHANNELS}{}", " ".repeat(1_004)));
+    let length = u16::try_from(text.len()).unwrap();
+    // A stored block, and a final block that repeats its last byte 1,003 times. Deflate has no such length code.
+    let repeat = [0x1b, 0x45, 0x1f, 0x00, 0x00];
+    let packed = [&[0][..], &length.to_le_bytes(), &(!length).to_le_bytes(), text.as_bytes(), &repeat].concat();
+    let archive = |method, packed: &[u8]| zip64("channels.json", method, packed, content.as_bytes());
+    assert_eq!(read(&archive(DEFLATE64, &packed)).conversations.len(), 1);
+    for (archive, expected) in [
+        (archive(DEFLATE64, &packed[..20]), "the compressed data is damaged"),
+        (archive(DEFLATE64, &[0xff; 20]), "the compressed data is damaged"),
+        (archive(BZIP2, &packed), "zip it with Deflate"),
+    ] {
+        let error = error(&archive);
+        assert!(error.starts_with("channels.json") && error.contains(expected), "{error}");
+    }
+}

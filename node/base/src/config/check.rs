@@ -90,9 +90,12 @@ impl Config {
         } else {
             self.check_first(&mut found);
         }
-        found.add(within("cluster.shards", self.cluster.shards.into(), 1..=4096));
+        if let Some(shards) = self.cluster.shards {
+            found.add(within("cluster.shards", shards.into(), 1..=messenger_proto::meta::SHARDS_MAX.into()));
+        }
         let replace_after = self.cluster.replace_after_seconds.into();
         found.add(within("cluster.replace_after_seconds", replace_after, 0..=30 * 86_400));
+        self.cluster.check_regions(&mut found);
         self.check_limits(&mut found);
         self.rate_limits.check(&mut found);
         self.accounts.iter().for_each(|accounts| accounts.check(&mut found));
@@ -205,6 +208,9 @@ impl Config {
             ("limits.moves", limits.moves.into(), 1..=1_000),
             ("limits.moves_per_node", limits.moves_per_node.into(), 1..=1_000),
             ("limits.move_bytes_per_second", limits.move_bytes_per_second, 64 << 10..=16 << 30),
+            ("limits.shard_bytes", limits.shard_bytes, if limits.shard_bytes == 0 { 0..=0 } else { MIB..=1 << 50 }),
+            ("limits.shard_commands_per_second", limits.shard_commands_per_second.into(), 0..=10_000_000),
+            ("limits.shard_busy_seconds", limits.shard_busy_seconds.into(), 5..=86_400),
             ("limits.erase_every_seconds", limits.erase_every_seconds.into(), 1..=86_400),
             ("limits.store_bytes", limits.store_bytes, 32 * MIB..=1 << 40),
         ];
@@ -241,8 +247,26 @@ keys = "keys.json"
     #[test]
     fn a_good_file_loads_with_defaults_and_paths_beside_it() {
         let config = load(GOOD).unwrap();
-        assert_eq!(config.cluster.shards, 64);
+        assert_eq!(config.cluster.shards, None);
         assert!(config.node.data_dir.is_absolute());
+    }
+
+    #[test]
+    fn the_settings_for_regions_are_bounded() {
+        let with = |line: &str| load(&GOOD.replace("[cluster]", &format!("[cluster]\n{line}")));
+        let cluster = with("round_trip_ms = 300\nleader_zones = ['eu', 'us']").unwrap().cluster;
+        assert_eq!((cluster.round_trip().as_millis(), cluster.leader_zones.len()), (300, 2));
+        let many = format!("leader_zones = {:?}", (0..17).map(|zone| zone.to_string()).collect::<Vec<_>>());
+        for (line, expected) in [
+            ("round_trip_ms = 301", "cluster.round_trip_ms: 301 is outside the range 0 to 300"),
+            ("round_trip_ms = '150ms'", "cluster.round_trip_ms"),
+            ("leader_zones = ['eu', 'eu']", "\"eu\" is listed twice"),
+            ("leader_zones = ['']", "in bytes per zone"),
+            (many.as_str(), "17 is outside the range 0 to 16"),
+        ] {
+            let error = with(line).unwrap_err();
+            assert!(error.contains(expected), "{line}: {error}");
+        }
     }
 
     #[test]

@@ -37,6 +37,16 @@ pub struct LimitsConfig {
     /// Bytes of snapshots that this node sends in a second, most of what a move takes: 64 KiB to 16 GiB.
     #[serde(skip_serializing_if = "is_default_move_bytes")]
     pub move_bytes_per_second: u64,
+    /// With automatic splitting, a shard splits when its rows take more bytes on disk: 1 MiB to 1 PiB, or 0 for no limit.
+    #[serde(skip_serializing_if = "is_default_shard_bytes")]
+    pub shard_bytes: u64,
+    /// With automatic splitting, a shard splits when it applies more commands per second for `shard_busy_seconds`: up to
+    /// 10,000,000, or 0 for no limit.
+    #[serde(skip_serializing_if = "is_default_shard_commands")]
+    pub shard_commands_per_second: u32,
+    /// For how long a shard must exceed `shard_commands_per_second` without interruption: 5 to 86,400.
+    #[serde(skip_serializing_if = "is_default_shard_busy")]
+    pub shard_busy_seconds: u32,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
@@ -59,6 +69,21 @@ fn is_default_erase(seconds: &u32) -> bool {
     *seconds == LimitsConfig::default().erase_every_seconds
 }
 
+#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
+fn is_default_shard_bytes(bytes: &u64) -> bool {
+    *bytes == LimitsConfig::default().shard_bytes
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
+fn is_default_shard_commands(rate: &u32) -> bool {
+    *rate == LimitsConfig::default().shard_commands_per_second
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
+fn is_default_shard_busy(seconds: &u32) -> bool {
+    *seconds == LimitsConfig::default().shard_busy_seconds
+}
+
 /// Files made before there was a choice name none.
 #[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
 fn is_default_reserve(bytes: &u64) -> bool {
@@ -79,6 +104,9 @@ impl Default for LimitsConfig {
             moves: 8,
             moves_per_node: 1,
             move_bytes_per_second: 32 << 20,
+            shard_bytes: 8 << 30,
+            shard_commands_per_second: 10_000,
+            shard_busy_seconds: 300,
         }
     }
 }

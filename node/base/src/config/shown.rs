@@ -54,6 +54,8 @@ impl Config {
         if let Some(cluster) = table.get_mut("cluster").and_then(Value::as_table_mut) {
             let replace_after = Value::try_from(config.cluster.replace_after_seconds)?;
             cluster.insert("replace_after_seconds".into(), replace_after);
+            cluster.insert("round_trip_ms".into(), Value::try_from(config.cluster.round_trip_ms)?);
+            cluster.insert("leader_zones".into(), Value::try_from(&config.cluster.leader_zones)?);
         }
         let limits = &config.limits;
         let left_out = [
@@ -62,6 +64,9 @@ impl Config {
             ("moves", limits.moves.into()),
             ("moves_per_node", limits.moves_per_node.into()),
             ("move_bytes_per_second", limits.move_bytes_per_second),
+            ("shard_bytes", limits.shard_bytes),
+            ("shard_commands_per_second", limits.shard_commands_per_second.into()),
+            ("shard_busy_seconds", limits.shard_busy_seconds.into()),
         ];
         if let Some(limits) = table.get_mut("limits").and_then(Value::as_table_mut) {
             for (name, value) in left_out {
@@ -91,7 +96,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("node.toml");
         let text = "[node]\nid = 1\ndata_dir = \"data\"\nlisten_ip = \"::\"\n[cluster]\nid = \"000102030405060708090a0b0c0d0e0f\"\n\
-                    nodes = [{ id = 1, client_addr = \"a:1\", peer_addr = \"a:2\", admin_addr = \"a:3\" }]\n\
+                    shards = 4\nnodes = [{ id = 1, client_addr = \"a:1\", peer_addr = \"a:2\", admin_addr = \"a:3\" }]\n\
                     [auth]\nkeys = \"keys.json\"\n[backup]\nplace = \"backups\"\noperator = \"backups.own\"\n\
                     [media]\nplace = \"media\"\n[mail]\nfrom = \"a@b\"\nhost = \"b\"\nuser = \"a\"\npassword_file = \"p\"\n\
                     [push]\ncontact = \"mailto:a@b\"\nca_certificates = \"c\"\n[push.fcm]\nservice_account = \"s\"\n\
@@ -122,7 +127,7 @@ mod tests {
         ] {
             assert!(all.iter().any(|known| known == name), "{name} in {shown}");
         }
-        assert_eq!(table["limits"].as_table().unwrap().len(), 11, "a limit that is not shown");
+        assert_eq!(table["limits"].as_table().unwrap().len(), 14, "a limit that is not shown");
         // A secret has no place in the configuration itself: it would be shown.
         for name in all.iter().filter(|name| !name.ends_with("_file")) {
             let secret = ["secret", "password", "token", "private", "credential"];

@@ -5,6 +5,8 @@
 //! Invariants: the cluster's secret is shown by nothing that writes these for people.
 
 use crate::api::time::Rfc3339;
+use messenger_proto::ids::ShardId;
+use messenger_proto::split::{SlotTable, Split};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -16,6 +18,36 @@ pub struct Hidden(pub String);
 impl fmt::Debug for Hidden {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("(hidden)")
+    }
+}
+
+/// A completed split. A list of them is oldest first, and they created the last shards.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupSplit {
+    /// The shard that was split.
+    pub parent: u32,
+    /// The first slot of the new shard.
+    pub at: u32,
+}
+
+impl BackupSplit {
+    /// The splits as a restored cluster of `shards` shards records them. Their number is 0, because they never happened there.
+    #[must_use]
+    pub fn restored(shards: u32, splits: &[Self]) -> Vec<Split> {
+        let first_child = shards.saturating_sub(splits.len() as u32);
+        let split = |(child, split): (u32, &Self)| Split {
+            number: 0,
+            parent: ShardId(split.parent),
+            child: ShardId(child),
+            at: split.at,
+        };
+        (first_child..shards).zip(splits).map(split).collect()
+    }
+
+    /// The slot table of `shards` shards after these splits; `None` if the splits do not fit the shards.
+    #[must_use]
+    pub fn table(shards: u32, splits: &[Self]) -> Option<SlotTable> {
+        SlotTable::new(shards as usize, &Self::restored(shards, splits))
     }
 }
 
@@ -31,6 +63,9 @@ pub struct BackupSource {
     pub now: Rfc3339,
     /// How many shards it has.
     pub shards: u32,
+    /// The splits that created the last shards.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub splits: Vec<BackupSplit>,
     /// The format of their rows.
     pub store_format: u32,
     /// The cluster's secret, base64.
@@ -47,6 +82,9 @@ pub struct RestoreRequest {
     pub made_at: Rfc3339,
     /// How many shards it has.
     pub shards: u32,
+    /// The splits that created the last shards.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub splits: Vec<BackupSplit>,
     /// The format of their rows.
     pub store_format: u32,
     /// The secret of the cluster that it is of, base64.

@@ -16,9 +16,11 @@ mod moves;
 mod nodes;
 mod overview;
 mod people;
+mod regions;
 mod reports;
 mod senders;
 mod settings;
+mod splits;
 mod status;
 mod users;
 
@@ -26,7 +28,7 @@ pub use accounts::{AccountCode, AccountList, AccountRequest, AccountRow, Invitat
 pub use api_keys::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRevoked, ApiKeyRow};
 pub use apps::{AppDeleted, AppList, AppMade, AppRequest, AppRow};
 pub use audit::{AuditEnd, AuditRecords};
-pub use backup::{BackupSource, Hidden, RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
+pub use backup::{BackupSource, BackupSplit, Hidden, RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
 pub use files::{
     FILES_PER_REQUEST, FileParts, MissingFiles, MissingFilesRequest, OrphanDeletion, OrphanPage, OrphanRow,
     OrphansDeleted,
@@ -36,9 +38,11 @@ pub use moves::{MoveRow, MoveState, MoveStep, MovesChanged, MovesPlan, MovesRow,
 pub use nodes::{Finalized, JoinAnswer, JoinPeer, JoinRequest, NodeChanged, NodeHoldings};
 pub use overview::{Level, Live, NodeLive, Overview, ThreadRow, Trouble};
 pub use people::{People, PersonRow};
+pub use regions::RegionsRow;
 pub use reports::{ReportRow, Reports};
 pub use senders::{FanOut, SenderRow, Senders};
 pub use settings::{MissingSections, SettingDifference, SettingValue, SettingsRow};
+pub use splits::{AutoSplitChanged, SplitRow, SplitState, Splits, SplitsRow};
 pub use status::{ClusterStatus, MetaRow, NodeRow, NodeStanding, ReplicaRow, ReplicaRows, Role, ShardRow};
 pub use users::{DeletionRequest, SuspendedDevice, UserDeleted, UserState};
 

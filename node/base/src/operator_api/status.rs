@@ -3,7 +3,7 @@
 //! Owns: the JSON of `GET /v1/cluster/status`, which `cluster status --output json` prints.
 //! Must not know: where it comes from, how it is shown to people.
 
-use super::{MovesRow, SettingsRow};
+use super::{MovesRow, RegionsRow, SettingsRow, SplitsRow};
 use serde::{Deserialize, Serialize};
 
 /// The cluster.
@@ -17,12 +17,18 @@ pub struct ClusterStatus {
     pub meta: MetaRow,
     /// What is to be moved.
     pub moves: MovesRow,
+    /// Whether shards split automatically, and the split in progress.
+    #[serde(default)]
+    pub splits: SplitsRow,
     /// Shards whose replicas were found to hold different rows at the same applied index.
     #[serde(default)]
     pub differing: Vec<u32>,
     /// How the nodes' settings differ.
     #[serde(default)]
     pub settings: SettingsRow,
+    /// The round trip and the leader zones.
+    #[serde(default)]
+    pub regions: RegionsRow,
     /// In order of id.
     pub shards: Vec<ShardRow>,
 }
@@ -93,6 +99,9 @@ pub struct ShardRow {
     pub id: u32,
     /// First and last slot.
     pub slots: [u16; 2],
+    /// The approximate size of its largest replica on disk; null if no replica reports one.
+    #[serde(default)]
+    pub bytes: Option<u64>,
     /// The node that leads it, by the highest term anyone knows.
     pub leader: Option<u64>,
     /// In order of preference.
@@ -177,10 +186,13 @@ mod tests {
                 "versions": [5, 6]}],
             "meta": {"leader": null, "replicas": [replica(1, "learner", Some(7))]},
             "moves": {"paused": true, "in_flight": 1, "to_move": 2, "unknown": 0, "waits_for": [], "shards": [], "not_spread": []},
+            "splits": {"auto_split": true, "current": {"shard": 0, "child": 1, "at": 8_192, "state": "preparing",
+                "percent": 40, "waits_for": [1]}},
             "differing": [0],
+            "regions": {"round_trip_ms": 150, "leader_zones": ["a"]},
             "settings": {"missing": [{"node": 1, "sections": ["mail"]}], "not_compared": [2],
                 "differences": [{"setting": "[mail]", "values": [{"value": null, "nodes": [1]}]}]},
-            "shards": [{"id": 0, "slots": [0, 16_383], "leader": 1, "replicas": [replica(1, "unknown", None)]}],
+            "shards": [{"id": 0, "slots": [0, 16_383], "bytes": 9, "leader": 1, "replicas": [replica(1, "unknown", None)]}],
         });
         let read: ClusterStatus = serde_json::from_value(status.clone()).unwrap();
         assert_eq!(serde_json::to_value(&read).unwrap(), status);

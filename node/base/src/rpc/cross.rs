@@ -23,6 +23,11 @@ use tokio::time::Instant;
 /// One delivery's deadline; the outbox tries again after it.
 const WITHIN: Duration = Duration::from_secs(3);
 
+/// The deadline outlasts the router's first attempt, which grows with the round trip.
+fn deadline(router: &Router) -> Instant {
+    Instant::now() + WITHIN + 4 * router.round_trip()
+}
+
 /// Delivers through the router, which is made after the groups that need it.
 #[derive(Default)]
 pub struct RouterCross {
@@ -60,7 +65,7 @@ impl CrossShard for RouterCross {
         async move {
             let router = self.router.load_full().ok_or(NotArrived::Starting)?;
             // A change is never refused for what it says, so whatever a refusal is, it is tried again.
-            Ok(router.run(CommandHeader::INTERNAL, change, Instant::now() + WITHIN).await?.body)
+            Ok(router.run(CommandHeader::INTERNAL, change, deadline(&router)).await?.body)
         }
         .boxed()
     }
@@ -74,10 +79,14 @@ impl CrossShard for RouterCross {
         async move {
             let router = self.router.load_full().ok_or(NotArrived::Starting)?;
             for part in threads.chunks(MEMBER_SNAPSHOT_THREADS_MAX) {
-                let slot = Slot::of_thread(part[0]);
-                let update =
-                    UpdateMemberSnapshot { user: user.clone(), snapshot: snapshot.clone(), threads: part.to_vec() };
-                router.run_at(slot, CommandHeader::INTERNAL, update, Instant::now() + WITHIN).await?;
+                let update = |threads| {
+                    let (user, snapshot) = (user.clone(), snapshot.clone());
+                    CommandHeader::INTERNAL.with(UpdateMemberSnapshot { user, snapshot, threads })
+                };
+                let (threads, deadline) = (part.to_vec(), deadline(&router));
+                for group in router.run_grouped(threads, |thread| Slot::of_thread(*thread), update, deadline).await {
+                    group.result?;
+                }
             }
             Ok(())
         }

@@ -19,6 +19,8 @@ use messenger_proto::rpc::{
     ForgetDevice, ForgetUser, InterestChange, NodeCall, NodeStatus, RateUsage, Redirect, RegisterConnection, Relay,
     RowsAnswer, RowsQuery, SessionCall, SessionOutcome, ShardCall, ShardOutcome, ShardRequest, StreamItem,
 };
+use messenger_proto::slot::Slot;
+use messenger_proto::split::Extent;
 use messenger_proto::wire::Wire;
 use messenger_raft::group::host::{Host, Troubles};
 use messenger_raft::group::outcome::Lost;
@@ -101,6 +103,9 @@ impl NodeHandler {
             return ShardOutcome::Redirect(Redirect { leader: None });
         };
         match (&request.call, replica.leading_term()) {
+            (call, Some(_)) if replica.extent().is_some_and(|extent| !is_within(call, &extent)) => {
+                ShardOutcome::Refused(Refusal::wrong_shard())
+            }
             (ShardCall::Session(call), Some(term)) => {
                 ShardOutcome::Session(self.sessions.session(shard, term, call.clone()))
             }
@@ -198,6 +203,19 @@ impl NodeHandler {
     }
 }
 
+/// Whether a shard owns all users of a session or presence call. The state machine checks the other calls.
+fn is_within(call: &ShardCall, extent: &Extent) -> bool {
+    let users = match call {
+        ShardCall::Session(SessionCall::Register(session) | SessionCall::Unregister(session)) => {
+            std::slice::from_ref(&session.user)
+        }
+        ShardCall::Presence(PresenceCall::Ask(ask)) => &ask.users,
+        ShardCall::Presence(PresenceCall::Shown(shown)) => &shown.users,
+        ShardCall::Command(_) | ShardCall::Query(_) | ShardCall::Run(_) => &[],
+    };
+    users.iter().all(|user| extent.contains(Slot::of_user(user)))
+}
+
 impl LinkHandler for NodeHandler {
     async fn handle(&self, from: NodeId, method: Method, group: GroupId, body: Bytes) -> Result<Bytes, String> {
         let unreadable =
@@ -235,5 +253,38 @@ impl LinkHandler for NodeHandler {
         changes: mpsc::Receiver<InterestChange>,
     ) -> Result<BoxStream<'static, StreamItem>, String> {
         self.host.follow(shard, changes).ok_or_else(|| format!("shard {shard} has no replica on this node"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use messenger_proto::ephemeral::{AskPresence, ShownPresence};
+    use messenger_proto::ids::{ConnectionId, DeviceId, Millis, UserId};
+
+    #[test]
+    fn a_call_is_within_a_shard_only_if_all_of_its_users_are() {
+        let [ann, bob] = ["ann", "bob"].map(|name| UserId::new(name).unwrap());
+        let from = Slot::of_user(&ann).get().into();
+        let extent = Extent { from, to: from + 1, pending: None, committed: None, settled: 0 };
+        let ask = |users| ShardCall::Presence(PresenceCall::Ask(AskPresence { users, published: false }));
+        let shown = |users| ShardCall::Presence(PresenceCall::Shown(ShownPresence { users }));
+        let register = |user| {
+            ShardCall::Session(SessionCall::Register(RegisterConnection {
+                user,
+                device: DeviceId::new("phone").unwrap(),
+                connection: ConnectionId([1; 16]),
+                node: NodeId(1),
+                opened_at: Millis(1),
+                away: false,
+                settled: false,
+            }))
+        };
+        for call in [register(ann.clone()), ask(vec![ann.clone()]), shown(vec![])] {
+            assert!(is_within(&call, &extent), "{call:?}");
+        }
+        for call in [register(bob.clone()), ask(vec![ann, bob.clone()]), shown(vec![bob])] {
+            assert!(!is_within(&call, &extent), "{call:?}");
+        }
     }
 }

@@ -26,7 +26,7 @@ const ASK_EVERY: Duration = Duration::from_secs(3);
 const PAUSE: Duration = Duration::from_millis(100);
 
 fn request(call: ShardCall) -> ShardRequest {
-    ShardRequest { shard: ShardId(u32::MAX), deadline_ms: TRY_WITHIN.as_millis() as u32, call }
+    ShardRequest { shard: ShardId(u32::MAX), known_shards: 0, deadline_ms: TRY_WITHIN.as_millis() as u32, call }
 }
 
 fn silent(code: ErrorCode) -> Refusal {

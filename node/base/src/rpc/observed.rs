@@ -38,6 +38,7 @@ mod tests {
             node: NodeId(node),
             ready: true,
             replicas: vec![ReplicaStatus {
+                load: None,
                 shard: Some(ShardId(0)),
                 role: ReplicaRole::Leader,
                 leader: Some(NodeId(node)),

@@ -162,6 +162,10 @@ impl ShardTransport for NodeTransport {
         self.node
     }
 
+    fn round_trip(&self) -> Duration {
+        self.links.round_trip()
+    }
+
     async fn call(
         &self,
         node: NodeId,

@@ -22,8 +22,10 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+/// The name under which a node reports the zones in which leaders should be.
+pub const LEADER_ZONES: &str = "cluster.leader_zones";
 /// The sections and keys that are compared, except for those in [`LOCAL`].
-const COMPARED: [&str; 12] = [
+const COMPARED: [&str; 14] = [
     "accounts",
     "media",
     "mail",
@@ -35,6 +37,8 @@ const COMPARED: [&str; 12] = [
     "webhooks.allowed_hosts",
     "auth.allowed_origins",
     "cluster.replace_after_seconds",
+    "cluster.round_trip_ms",
+    LEADER_ZONES,
     "send_hook",
 ];
 /// Keys that may differ between nodes. The cluster metadata identifies the file storage independently of its path.
@@ -69,6 +73,7 @@ impl Value {
 pub struct Settings {
     values: BTreeMap<String, Value>,
     disabled: Features,
+    leader_zones: Vec<String>,
 }
 
 impl Settings {
@@ -105,7 +110,8 @@ impl Settings {
         if let Some(operators) = auth::load_operators(config.auth.operators.as_deref())? {
             values.insert("auth.operators".into(), Value::hidden(operators.fingerprint()));
         }
-        Ok(Self { values, disabled: config.features.disabled.iter().copied().collect() })
+        let leader_zones = config.cluster.leader_zones.clone();
+        Ok(Self { values, disabled: config.features.disabled.iter().copied().collect(), leader_zones })
     }
 
     /// The settings that are active after a reload: changes that require a restart are not.
@@ -113,7 +119,13 @@ impl Settings {
     pub fn reloaded(&self, fresh: Self) -> Self {
         let kept = self.values.clone().into_iter().filter(|(name, _)| !is_reloadable(name));
         let applied = fresh.values.into_iter().filter(|(name, _)| is_reloadable(name));
-        Self { values: kept.chain(applied).collect(), disabled: fresh.disabled }
+        Self { values: kept.chain(applied).collect(), disabled: fresh.disabled, leader_zones: fresh.leader_zones }
+    }
+
+    /// The zones in which leaders should be.
+    #[must_use]
+    pub fn leader_zones(&self) -> &[String] {
+        &self.leader_zones
     }
 
     /// The features that the node has.

@@ -34,6 +34,8 @@ const INTRODUCED_WITHIN: Duration = Duration::from_millis(500);
 /// Writes that need `chat.read` too, because they lead to a full sign-in or to message previews.
 pub(crate) const WRITES_THAT_GRANT_READING: &[&str] =
     &["linkIdentity", "changeEmail", "registerForNotifications", "exportThread"];
+/// Frequent writes that the thread's shard authorizes.
+const THREAD_WRITES: &[&str] = &["sendMessage", "markRead"];
 /// Reads that `chat.write` also allows, because resuming an upload needs them.
 pub(crate) const READS_OF_UPLOADERS: &[&str] = &["getUpload"];
 
@@ -123,6 +125,8 @@ async fn limit(
         // Keys are claimed at other users' shards, which do not know whether the caller was revoked.
         let decides = if operation.verb == Verb::Get || class == Class::KeyFetches {
             Decides::Gateway
+        } else if THREAD_WRITES.contains(&operation.id) && state.decides_writes() == Decides::Shard {
+            Decides::ThreadShard
         } else {
             state.decides_writes()
         };

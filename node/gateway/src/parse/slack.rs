@@ -20,7 +20,7 @@ pub(crate) fn message_text(body: &[u8]) -> Result<String, ApiError> {
     let invalid = |detail| ApiError::new(ErrorCode::InvalidRequest, detail);
     let body = str::from_utf8(body).map_err(|_| invalid("The body is not valid UTF-8."))?;
     let payload = payload(body.trim_start_matches('\u{feff}').trim_start())
-        .ok_or_else(|| invalid("The body must be a JSON object, or a URL-encoded form with one in `payload`."))?;
+        .ok_or_else(|| invalid("The body must be a JSON object, or a form with one in `payload`."))?;
     let text = render(&payload);
     if text.is_empty() {
         return Err(ApiError::field("text", "is required unless blocks or attachments contain text"));
@@ -36,11 +36,27 @@ fn payload(body: &str) -> Option<Value> {
     if body.starts_with('{') {
         return object(body);
     }
+    if body.starts_with("--") {
+        return object(multipart_field(body)?.trim_start_matches('\u{feff}'));
+    }
     // `curl -d 'payload={...}'` sends the JSON without encoding it.
     let unencoded = || object(body.strip_prefix(FORM_FIELD)?);
     let encoded = || object(&form_decoded(body.split('&').find_map(|field| field.strip_prefix(FORM_FIELD))?)?);
     // An encoder always escapes the opening brace. Without one, `+` and `%` are literal.
     unencoded().or_else(encoded)
+}
+
+/// The `payload` field of a `multipart/form-data` body, whose first line is its boundary.
+fn multipart_field(body: &str) -> Option<&str> {
+    let (boundary, parts) = body.split_once("\r\n")?;
+    let is_name = |parameter: &str| matches!(parameter.trim(), "name=\"payload\"" | "name=payload");
+    let names_payload = |header: &str| {
+        let (name, value) = header.split_once(':').unwrap_or_default();
+        name.eq_ignore_ascii_case("content-disposition") && value.split(';').any(is_name)
+    };
+    let delimiter = format!("\r\n{}", boundary.trim_end());
+    let mut parts = parts.split(&delimiter).filter_map(|part| part.split_once("\r\n\r\n"));
+    parts.find(|(headers, _)| headers.lines().any(names_payload)).map(|(_, value)| value)
 }
 
 fn object(json: &str) -> Option<Value> {
@@ -177,6 +193,9 @@ mod tests {
             "\u{feff} {\"text\": \"1+1 & 50%\n\u{e9}\"}\r\n",
             "payload={\"text\":\"1+1 & 50%\\n\u{e9}\"}",
             "token=x&payload=%7B%22text%22%3A%221%2B1+%26+50%25%5Cn%C3%A9%22%7D",
+            "--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"payload\"\r\n\r\n{\"text\":\"no\"}\r\n\
+             --b\r\nContent-Type: text/plain\r\ncontent-disposition: form-data; name=payload\r\n\r\n\
+             {\"text\":\"1+1 & 50%\\n\u{e9}\"}\r\n--b--\r\n",
         ] {
             assert_eq!(text(body), "1+1 & 50%\n\u{e9}", "{body}");
         }
@@ -217,7 +236,9 @@ mod tests {
     #[test]
     fn a_body_without_usable_text_is_rejected() {
         let deep = format!("{{\"blocks\":{}", "[".repeat(100_000));
-        for body in ["", "hello", "[]", "{", "{}", r#"{"text":" "}"#, r#"{"text":["a"]}"#, "payload=%7", &deep] {
+        for body in
+            ["", "hello", "[]", "{", "{}", r#"{"text":" "}"#, r#"{"text":["a"]}"#, "payload=%7", "--b\r\n\r\n{}", &deep]
+        {
             assert_eq!(message_text(body.as_bytes()).unwrap_err().code(), ErrorCode::InvalidRequest, "{body:.20}");
         }
         assert_eq!(message_text(b"{\"text\":\"\xe9\"}").unwrap_err().code(), ErrorCode::InvalidRequest);
@@ -231,11 +252,12 @@ mod tests {
             let escaped = original.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
             let json = json!({ "text": escaped }).to_string();
             let form = json.bytes().fold(FORM_FIELD.to_owned(), |form, byte| format!("{form}%{byte:02X}"));
-            prop_assert_eq!([text(&json), text(&form)], [original.clone(), original]);
+            let multipart = format!("--x\r\nContent-Disposition: form-data; name=\"payload\"\r\n\r\n{json}\r\n--x--\r\n");
+            prop_assert_eq!([text(&json), text(&form), text(&multipart)], [original.as_str(); 3]);
         }
 
         #[test]
-        fn no_body_causes_a_panic(body in "(?s)(payload=)?(\\{\"text\":\")?([%\"\\\\{}<>|7B]|.){0,40}") {
+        fn no_body_causes_a_panic(body in "(?s)(payload=|--b\r\n(content-disposition:;name=payload)?(\r\n){0,2})?(\\{\"text\":\")?([%\"\\\\{}<>|7B]|.){0,40}") {
             if let Ok(text) = message_text(body.as_bytes()) {
                 prop_assert!(!text.trim().is_empty());
             }

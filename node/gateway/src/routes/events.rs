@@ -31,17 +31,13 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::on;
-use futures_util::future::join_all;
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::auth::{Holder, Identity};
 use messenger_proto::command::Acknowledgement;
 use messenger_proto::error::{ErrorCode as E, Refusal};
-use messenger_proto::ids::ShardId;
-use messenger_proto::slot::Slot;
 use messenger_service::access::revocations::Decides;
 use messenger_service::use_cases::sessions;
 use schemars::json_schema;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use xxhash_rust::xxh3::xxh3_64;
@@ -182,23 +178,19 @@ fn seal_of(state: &GatewayState, identity: &Identity) -> Result<CursorSeal, ApiE
 
 /// Stores the id's positions in their shards, and removes the stored ones from the id.
 async fn store(state: &GatewayState, identity: &Identity, id: &mut EventId) -> Result<(), Refusal> {
-    let mut by_shard: BTreeMap<ShardId, Vec<Acknowledgement>> = BTreeMap::new();
-    for Received { thread, delivered, position } in id.threads() {
+    let item = |Received { thread, delivered, position }| {
         let (user, device) = (identity.user.clone(), identity.device.clone());
-        let item = Acknowledgement { thread, user, device, delivered, position };
-        by_shard.entry(state.router().shard_of(Slot::of_thread(thread))).or_default().push(item);
-    }
-    let deadline = state.deadline();
-    let writes = by_shard.values().map(|items| sessions::acknowledge(state.router(), items.clone(), deadline));
-    let outcomes = join_all(writes).await;
+        Acknowledgement { thread, user, device, delivered, position }
+    };
+    let items = id.threads().map(item).collect();
     let mut result = Ok(());
-    for (items, outcome) in by_shard.values().zip(outcomes) {
-        if outcome.is_ok() {
-            for item in items {
+    for group in sessions::acknowledge(state.router(), items, state.deadline()).await {
+        if group.result.is_ok() {
+            for item in group.keys {
                 id.remove(item.thread);
             }
         }
-        result = result.and(outcome);
+        result = result.and(group.result);
     }
     result
 }

@@ -112,7 +112,7 @@ async fn begin(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri)
     let mut params = Params::of(&uri)?;
     let url = params.take("callback_url", CallbackUrl::new);
     params.finish()?;
-    let callback_url = callback_url(&state, url)?;
+    let callback_url = callback_url(&state, &who, url).await?;
     let task = if callback_url.is_some() {
         let new =
             NewTask { kind: TaskKind::Export, params: Bytes::new(), input: Vec::new(), total: None, callback_url };
@@ -138,7 +138,7 @@ async fn begin_thread(
     object.finish()?;
     let (thread, NewThreadExport { format: FormatName(format), callback_url: url }) =
         parsed.ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"))?;
-    let url = callback_url(&state, url)?;
+    let url = callback_url(&state, &who, url).await?;
     accepted(&state, thread_exports::begin(state.actor(&who), key.as_ref(), (thread, format), url).await?)
 }
 

@@ -90,6 +90,6 @@ async fn begin(State(state): State<GatewayState>, Caller(who): Caller, request: 
         download_files: new.download_files.unwrap_or_default(),
         users: users.map(|entry| MappedUser { name: entry.name.0, user: entry.user_id }).collect(),
     };
-    let callback_url = tasks::callback_url(&state, new.callback_url)?;
+    let callback_url = tasks::callback_url(&state, &who, new.callback_url).await?;
     tasks::accepted(&state, imports::begin(state.actor(&who), key.as_ref(), &options, callback_url).await?)
 }

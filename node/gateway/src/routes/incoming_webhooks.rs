@@ -13,6 +13,7 @@ use super::respond::{json, json_done, no_content, replayed};
 use crate::GatewayState;
 use crate::middleware::audited::{Gathered, Told};
 use crate::middleware::programs::check_person;
+use crate::middleware::service_level;
 use crate::parse::extract::{Caller, ThreadPath, bearer_of, body_bytes, idempotency_key, json_body};
 use crate::parse::input::Object;
 use crate::parse::read::{FromJson, Members, Wrong, request};
@@ -31,13 +32,14 @@ use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{DeviceId, ThreadId, UserId};
 use messenger_proto::incoming_webhook::{INCOMING_NAME_MAX, INCOMING_PER_THREAD_MAX, IncomingWebhook};
 use messenger_service::access::rates::{Charged, Class};
-use messenger_service::use_cases::incoming_webhooks::{self, SECRET_LENGTH, SECRET_PREFIX, invalid_secret};
+use messenger_service::use_cases::incoming_webhooks::{self, Listed, SECRET_LENGTH, SECRET_PREFIX, invalid_secret};
 use schemars::{JsonSchema, json_schema};
 use serde::Serialize;
 use serde_json::json;
 use serde_json::value::RawValue;
 use std::borrow::Cow;
 use std::sync::Arc;
+use tokio::time::Instant;
 
 const OF_ONE_THREAD: &str = "/v1/threads/{thread_id}/incoming-webhooks";
 const POST_PATH: &str = "/v1/incoming-webhooks";
@@ -89,8 +91,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         tag: "threads",
         summary: "Create an incoming webhook",
         about: "Creates a secret that posts messages as you into this server-readable thread. It is valid until you \
-            revoke it or leave the thread. If you create it with an API key, it also ends with that key. Returns 409 \
-            `conflict` in an end-to-end encrypted thread.",
+            revoke it, leave the thread or change your password. If you create it with an API key, it ends with that \
+            key instead of the password. Returns 409 `conflict` in an end-to-end encrypted thread.",
         body: body::<NewIncomingWebhook>(|| json!({ "name": "Alerts" })),
         successes: &[success::<CreatedWebhook>(201, "The incoming webhook. Its secret is not shown again.")],
         errors: &[E::NotFound, E::NotAMember, E::Conflict, E::QuotaExceeded],
@@ -114,7 +116,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Post to an incoming webhook",
         about: "Posts a message in the format of Slack's incoming webhooks. Send the webhook's secret in \
             `Messenger-Secret`, or as `Authorization: Bearer`. The body is JSON with any content type, or a \
-            URL-encoded form with the JSON in `payload`.",
+            URL-encoded or multipart form with the JSON in `payload`.",
         headers: SECRET_HEADER,
         ..POST
     },
@@ -187,10 +189,12 @@ struct WebhookView<'a> {
     /// The API key that created it. The webhook stops working when that key is revoked or expires.
     api_key_id: Option<&'a DeviceId>,
     created_at: Rfc3339,
+    /// Whether the webhook has stopped working because its creator's password was changed or reset.
+    ended_by_password_change: bool,
 }
 
 impl<'a> WebhookView<'a> {
-    fn of(thread: ThreadId, webhook: &'a IncomingWebhook) -> Self {
+    fn of(thread: ThreadId, webhook: &'a IncomingWebhook, is_outdated: bool) -> Self {
         Self {
             id: &webhook.id,
             thread_id: thread,
@@ -198,6 +202,7 @@ impl<'a> WebhookView<'a> {
             name: &webhook.name,
             api_key_id: webhook.api_key.as_ref().map(|key| &key.device),
             created_at: Rfc3339(webhook.created_at),
+            ended_by_password_change: is_outdated,
         }
     }
 }
@@ -239,7 +244,8 @@ pub(crate) fn without_secret(path: &str) -> Cow<'_, str> {
 async fn list(State(state): State<GatewayState>, Caller(who): Caller, path: ThreadPath) -> Result<Response, ApiError> {
     let thread = path.id()?;
     let webhooks = incoming_webhooks::list(state.actor(&who), thread).await?;
-    let view = WebhookList { incoming_webhooks: webhooks.iter().map(|it| WebhookView::of(thread, it)).collect() };
+    let views = webhooks.iter().map(|Listed { webhook, is_outdated }| WebhookView::of(thread, webhook, *is_outdated));
+    let view = WebhookList { incoming_webhooks: views.collect() };
     json(&state, StatusCode::OK, &view, 32 + 320 * webhooks.len())
 }
 
@@ -262,7 +268,7 @@ async fn create(
     let (thread, NewIncomingWebhook { name: Name(name) }) =
         thread.zip(new).ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"))?;
     let (webhook, secret) = incoming_webhooks::create(state.actor(&who), thread, name, state.now()).await?;
-    let (webhook, secret) = (WebhookView::of(thread, &webhook), secret.text());
+    let (webhook, secret) = (WebhookView::of(thread, &webhook, false), secret.text());
     let view = CreatedWebhook { webhook, secret: &secret, url: format!("{URL_PREFIX}{secret}") };
     let response = json_done(&state, StatusCode::CREATED, &view, 512)?;
     Ok(([("cache-control", "no-store")], response).into_response())
@@ -289,6 +295,7 @@ fn secret_of(request: &Request) -> Option<&str> {
 
 /// `POST /v1/incoming-webhooks` and `POST /v1/incoming-webhooks/{secret}`
 async fn post(State(state): State<GatewayState>, request: Request) -> Result<Response, ApiError> {
+    let arrived = Instant::now();
     state.rates().has_room(Class::Sends)?;
     let secret = secret_of(&request).ok_or_else(invalid_secret)?.to_owned();
     let (ways, times) = ((state.router(), state.revocations()), (state.now(), state.deadline()));
@@ -299,6 +306,7 @@ async fn post(State(state): State<GatewayState>, request: Request) -> Result<Res
     }
     state.rates().pace(Class::Sends, Some(&identity), None).await;
     let Charged { standing, outcome } = state.rates().charge_identity(Class::Sends, &identity);
+    service_level::admitted(arrived);
     let mut response = match outcome {
         Ok(()) => store(&state, &identity, thread, request).await.into_response(),
         Err(error) => error.into_response(),

@@ -10,6 +10,7 @@ use super::operation::{A_CIPHERTEXT, OF_THREAD, Operation, Verb, WRITE, body, su
 use super::respond::json_done;
 use crate::GatewayState;
 use crate::middleware::audited::Told;
+use crate::middleware::service_level;
 use crate::parse::envelopes::{MAY_DIFFER, allow_mismatch};
 use crate::parse::extract::{Caller, ThreadPath, json_body};
 use crate::parse::input::Object;
@@ -239,6 +240,7 @@ fn respond(state: &GatewayState, batch: &BatchRequest, results: &[Sent]) -> Resu
         });
     }
     let mut response = json_done(state, StatusCode::MULTI_STATUS, &view, size)?;
+    service_level::count_batch(&results.iter().map(|sent| sent.as_ref().err().map(ApiError::code)).collect::<Vec<_>>());
     // An audit record names one message: the last one that this request stored.
     if let Some(Replied { body, .. }) = results.iter().flatten().rfind(|sent| !sent.replayed) {
         let recipients = body.receipts.as_ref().map(|receipts| receipts.of);

@@ -111,7 +111,7 @@ async fn list(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri) 
         }
     };
     let query = ReportsQuery { after, before: ReportId(u128::MAX), limit };
-    let page = reports::page(state.router(), state.shards(), &query, state.deadline()).await;
+    let page = reports::page(state.router(), &query, state.deadline()).await;
     let last = page.reports.last().filter(|_| page.more).map(|last| seal.seal(&last.id.0.to_be_bytes()));
     let size = 64 + 1_024 * page.reports.len();
     let reports = page.reports.into_iter().map(ReportRow::of).collect();

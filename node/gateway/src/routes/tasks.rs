@@ -95,10 +95,14 @@ impl JsonSchema for CallbackUrl {
     }));
 }
 
-/// Checks that the cluster may send requests to a callback URL.
-pub(crate) fn callback_url(state: &GatewayState, url: Option<CallbackUrl>) -> Result<Option<String>, ApiError> {
+/// Checks that the cluster may send the caller's callback to a URL.
+pub(crate) async fn callback_url(
+    state: &GatewayState,
+    who: &Identity,
+    url: Option<CallbackUrl>,
+) -> Result<Option<String>, ApiError> {
     let Some(CallbackUrl(url)) = url else { return Ok(None) };
-    state.webhook_sender().check_url(&url).map_err(|complaint| ApiError::field("callback_url", complaint))?;
+    tasks::check_callback_url(state.actor(who), state.webhook_sender(), &url).await?;
     Ok(Some(url))
 }
 

@@ -194,7 +194,7 @@ async fn create(
     let cost = (&*who, Class::Writes, items.len().min(BATCH_ITEMS_MAX));
     if r#async == Some(true) {
         let items: Vec<BatchItem> = items.into_iter().map(stored).collect();
-        let new = batch::new_task(&items, tasks::callback_url(&state, callback_url)?);
+        let new = batch::new_task(&items, tasks::callback_url(&state, &who, callback_url).await?);
         let begin = async {
             let created = messenger_service::use_cases::tasks::begin(state.actor(&who), key.as_ref(), new).await?;
             tasks::accepted(&state, created)

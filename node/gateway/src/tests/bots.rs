@@ -4,8 +4,10 @@ use super::harness::{Answer, Client, Fault, START, World, world, world_limited};
 use axum::body::Body;
 use axum::http::{Method, Request};
 use messenger_base::config::{ClassLimits, RateLimitsConfig};
+use messenger_proto::accounts::{AccountChange, ChangeAccount, NewPassword, PasswordHash};
 use messenger_proto::api_key::KeyScope;
 use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::request::CommandHeader;
 use messenger_service::use_cases::api_keys::{self, NewApiKey};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -22,6 +24,12 @@ fn webhooks_of(thread: &str) -> String {
 
 async fn create(creator: &Client<'_>, thread: &str) -> Value {
     creator.post(&webhooks_of(thread), &json!({"name": "Alerts"})).await.expect(201)
+}
+
+async fn api_key<'a>(world: &'a World, user: &str) -> Client<'a> {
+    let (user, scopes) = (UserId::new(user).unwrap(), vec![KeyScope::Write]);
+    let new = NewApiKey { user, name: None, scopes, networks: Vec::new(), expires_at: None };
+    world.bearing(&api_keys::create(&world.router, new, Instant::now() + Duration::from_secs(30)).await.unwrap().text())
 }
 
 async fn post_raw(world: &World, path: &str, headers: &[(&str, &str)], body: &str) -> Answer {
@@ -133,6 +141,27 @@ async fn a_webhook_does_not_outlive_the_api_key_that_created_it() {
 }
 
 #[tokio::test]
+async fn a_new_password_ends_the_webhooks_that_a_person_created_but_not_those_of_a_key() {
+    let world = world();
+    let (ann, program) = (super::batches::admin(&world).await, api_key(&world, "root").await);
+    let thread = readable(&ann, &["ben"]).await;
+    let (ended, kept) = (create(&ann, &thread).await, create(&program, &thread).await);
+    assert_ok(&post(&world, &ended, &[], "x").await);
+    let change = AccountChange::Password(NewPassword { hash: PasswordHash("$new".into()), keep: None });
+    let (user, based_on) = (UserId::new("root").unwrap(), world.memory.account("root").version);
+    let change = ChangeAccount { user, based_on, change, names: None };
+    world.router.run(CommandHeader::INTERNAL, change, Instant::now() + Duration::from_secs(30)).await.unwrap();
+
+    let problem = post(&world, &ended, &[], "x").await.problem(401, "unauthenticated");
+    assert!(problem["detail"].as_str().unwrap().contains("password"), "{problem}");
+    for webhook in [kept, create(&ann, &thread).await] {
+        assert_ok(&post(&world, &webhook, &[], "x").await);
+    }
+    let listed = ann.get(&webhooks_of(&thread)).await.expect(200);
+    assert_eq!([0, 1, 2].map(|at| &listed["incoming_webhooks"][at]["ended_by_password_change"]), [true, false, false]);
+}
+
+#[tokio::test]
 async fn each_webhook_has_the_send_limit_of_a_device() {
     let sends = ClassLimits { window_s: 60, per_user: 0, per_device: 1, per_address: 0 };
     let world = world_limited(&RateLimitsConfig { sends, ..RateLimitsConfig::never_met() });
@@ -213,6 +242,35 @@ async fn a_shared_command_needs_a_bot_unless_the_send_is_a_retry() {
     send(&ann, &thread, 2, "/deploy@ops web").await.expect(202);
     send(&ann, &thread, 3, "/shrug").await.expect(202);
     send(&world.client("eve"), &thread, 1, "/deploy").await.problem(403, "not_a_member");
+}
+
+#[tokio::test]
+async fn a_member_without_an_api_key_cannot_make_a_bots_command_ambiguous() {
+    let world = world();
+    let ann = world.client("ann");
+    let thread = readable(&ann, &["ci", "eve"]).await;
+    for member in [api_key(&world, "ci").await, world.client("eve")] {
+        register(&member, json!([{"name": "deploy"}])).await.expect(200);
+    }
+    send(&ann, &thread, 1, "/deploy web").await.expect(202);
+    let listed = ann.get(&format!("/v1/threads/{thread}/commands")).await.expect(200);
+    assert_eq!([0, 1].map(|at| &listed["commands"][at]["invocation"]), ["/deploy", "/deploy@eve"]);
+}
+
+#[tokio::test]
+async fn a_batch_finds_commands_that_the_list_has_no_room_for() {
+    let world = world();
+    let (ann, bots) = (world.client("ann"), (0..22).map(|at| format!("bot{at}")).collect::<Vec<_>>());
+    let thread = readable(&ann, &bots.iter().map(String::as_str).collect::<Vec<_>>()).await;
+    for (at, bot) in bots.iter().enumerate() {
+        let names = if at < 20 { (0..50).map(|it| format!("a{it}")).collect() } else { vec!["zip".to_owned()] };
+        register(&world.client(bot), names.iter().map(|name| json!({"name": name})).collect()).await.expect(200);
+    }
+    let item = |(at, text): (u64, &str)| json!({"idempotency_key": text, "client_seq": at, "content": text});
+    let body = json!({"items": ([(1, "/a0@bot0"), (2, "/zip")].map(item))});
+    let results = ann.post(&format!("/v1/threads/{thread}/messages/batch"), &body).await.expect(207);
+    assert_eq!([0, 1].map(|at| &results["items"][at]["status"]), [202, 400]);
+    assert!(results["items"][1].to_string().contains("/zip@bot20 or /zip@bot21"), "{results}");
 }
 
 #[tokio::test]

@@ -2,10 +2,11 @@
 
 use super::harness::{Answer, Client, World, world};
 use messenger_base::auth::Scopes;
-use messenger_proto::accounts::{AccountChange, ChangeAccount, NewRole, ServerRole};
+use messenger_proto::accounts::{Account, AccountChange, ChangeAccount, CreateAccount, NewRole, ServerRole};
 use messenger_proto::api_key::KeyScope;
 use messenger_proto::ids::UserId;
 use messenger_proto::request::CommandHeader;
+use messenger_proto::webhook::WebhooksQuery;
 use messenger_service::use_cases::api_keys::{self, NewApiKey};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -42,14 +43,12 @@ async fn set_role(world: &World, user: &str, role: ServerRole) {
     world.router.run(CommandHeader::INTERNAL, change, deadline()).await.unwrap();
 }
 
-/// Registers an account, and returns its user id and its device.
+/// Creates an account, and returns its user id and its device. Hashing a password could exceed a request's deadline.
 async fn person<'a>(world: &'a World, name: &str, role: ServerRole) -> (String, Client<'a>) {
-    let body = json!({ "username": name, "password": "correct horse battery" });
-    let made = world.bearing("").post("/v1/auth/register", &body).await.expect(201);
-    let user = text(&made["user"], "user_id");
-    set_role(world, &user, role).await;
-    let device = world.device_now(&user, "laptop");
-    (user, device)
+    let account = Account { role: Some(role), ..Account::default() }.into();
+    let create = CreateAccount { user: UserId::new(name).unwrap(), account, profile: Box::default() };
+    world.router.run(CommandHeader::INTERNAL, create, deadline()).await.unwrap();
+    (name.to_owned(), world.device_now(name, "laptop"))
 }
 
 async fn create(by: &Client<'_>, body: &Value) -> (String, Value) {
@@ -313,4 +312,30 @@ async fn a_listener_exists_while_it_reports() {
     }
     answer_all(&helper, &kept, 200).await;
     assert_eq!(requests(&helper, &kept).await, [] as [Value; 0]);
+}
+
+#[tokio::test]
+async fn only_the_owner_changes_a_url_and_the_webhook_then_depends_on_that_credential() {
+    let world = world();
+    let ((ann_id, ann), (_, ben)) =
+        (person(&world, "ann", ServerRole::Admin).await, person(&world, "ben", ServerRole::Admin).await);
+    let ann_key = bot(&world, &ann_id).await;
+    let (path, _) = create(&ann_key, &json!({ "url": URL, "events": ["*"] })).await;
+    // Whether it depends on an API key, and whether on a password.
+    let depends = async || {
+        let stored = world.router.ask(WebhooksQuery {}, deadline()).await.unwrap().webhooks.remove(0);
+        (stored.key.is_some(), stored.password_mark.is_some())
+    };
+    let moved = json!({ "url": "https://other.example.com/hooks" });
+    ben.patch(&path, &moved).await.problem(403, "forbidden");
+    for admin in [&ben, &ann] {
+        let unmoved = admin.patch(&path, &json!({ "url": URL, "payload": "fat", "enabled": true })).await.expect(200);
+        assert_eq!((text(&unmoved, "url"), depends().await), (URL.to_owned(), (true, false)));
+    }
+    assert_eq!(ann.patch(&path, &moved).await.expect(200)["url"], moved["url"]);
+    assert_eq!(depends().await, (false, true));
+    ann_key.patch(&path, &json!({ "payload": "thin" })).await.expect(200);
+    assert_eq!(depends().await, (false, true), "an unrelated change does not vouch for the URL");
+    ann_key.patch(&path, &json!({ "url": URL })).await.expect(200);
+    assert_eq!(depends().await, (true, false));
 }

@@ -12,9 +12,12 @@ use crate::failure::Failure;
 use crate::run::Run;
 use async_graphql::{Context, ID, SimpleObject};
 use messenger_base::api::error::ApiError;
+use messenger_gateway::middleware::service_level;
 use messenger_proto::error::ErrorCode;
 use messenger_service::access::revocations::Decides;
+use messenger_service::audit::service_level::Indicator;
 use messenger_service::audit::{Ending, Pending, Target};
+use tokio::time::Instant;
 
 /// How a mutation field maps to the rest of the API.
 #[derive(Debug)]
@@ -41,8 +44,16 @@ impl MutationField {
         matches!(self.name, "sendMessage" | "addReaction" | "createConversation")
     }
 
+    fn is_send(&self) -> bool {
+        self.name == "sendMessage"
+    }
+
     async fn admit(&self, run: &Run) -> Result<(), ApiError> {
+        let began = Instant::now();
         run.admit(self.operation).await?;
+        if self.is_send() {
+            service_level::admitted(began);
+        }
         if self.is_ephemeral() {
             // For other writes, the shard rejects a revoked token.
             run.api.gateway.revocations().check(&run.client.identity, Decides::Gateway).await?;
@@ -113,7 +124,10 @@ pub(super) async fn mutate<T>(
         state.is_aborted
     };
     let pending = field.audit_route().map(|route| Pending::new(run.api.gateway.audit(), run.record(route, target)));
-    let record = |ending, created: Target| {
+    let record = |ending: Ending, created: Target| {
+        if let Some(status) = ending.status.filter(|_| field.is_send()) {
+            Indicator::Send.count(status, ending.code);
+        }
         let Some(pending) = pending else { return };
         pending.end(run.api.gateway.now(), ending, |record| {
             record.target.thread = record.target.thread.or(created.thread);

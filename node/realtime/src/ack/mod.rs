@@ -3,7 +3,8 @@
 //! Owns: one command per shard and moment for whatever the node's devices took, and its retries.
 //! Must not know: frames and windows; what an acknowledgement means was decided by the session.
 //! Invariants: at most one command per shard is under way; a failed one is joined with what came since and tried again,
-//! no faster than [`RETRY`]; the operation is idempotent, so its outcome need not be known.
+//! no faster than [`RETRY`]; the operation is idempotent, so its outcome need not be known. A batch that was collected
+//! before a split is written to both halves.
 
 mod pending;
 
@@ -15,7 +16,7 @@ use messenger_base::metric_names as names;
 use messenger_proto::command::Acknowledgement;
 use messenger_proto::ids::{DeviceId, ShardId, ThreadId, UserId};
 use messenger_proto::slot::Slot;
-use messenger_router::Router;
+use messenger_router::{Group, Router};
 use messenger_service::use_cases::sessions;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -92,8 +93,7 @@ impl Acks {
 
     /// Writes everything now, and returns once it is written or `patience` is over.
     pub async fn flush(&self, patience: Duration) {
-        let now = Instant::now();
-        self.shared.lock().values_mut().for_each(|acks| acks.pending.hasten_all(now));
+        self.shared.hasten_all();
         self.shared.wake.notify_one();
         let emptied = async {
             loop {
@@ -116,6 +116,11 @@ impl Shared {
 
     fn shard_of(&self, thread: ThreadId) -> ShardId {
         self.router.shard_of(Slot::of_thread(thread))
+    }
+
+    fn hasten_all(&self) {
+        let now = Instant::now();
+        self.lock().values_mut().for_each(|acks| acks.pending.hasten_all(now));
     }
 
     fn is_empty(&self) -> bool {
@@ -143,15 +148,19 @@ impl Shared {
             return;
         }
         let deadline = tokio::time::Instant::now() + DEADLINE;
-        let outcome = sessions::acknowledge(&self.router, batch.clone(), deadline).await;
+        let groups = sessions::acknowledge(&self.router, batch, deadline).await;
         let mut shards = self.lock();
+        for Group { shard, keys: items, result } in groups {
+            match result {
+                Ok(()) => metrics::counter!(names::ACKS_WRITTEN).increment(items.len() as u64),
+                Err(refusal) if refusal.code.retryable() => {
+                    shards.entry(shard).or_default().pending.give_back(items, Instant::now() + RETRY);
+                }
+                Err(refusal) => tracing::error!(%refusal, "acknowledgements were rejected"),
+            }
+        }
         let Some(acks) = shards.get_mut(&shard) else { return };
         acks.under_way = false;
-        match outcome {
-            Ok(()) => metrics::counter!(names::ACKS_WRITTEN).increment(batch.len() as u64),
-            Err(refusal) if refusal.code.retryable() => acks.pending.give_back(batch, Instant::now() + RETRY),
-            Err(refusal) => tracing::error!(%refusal, "acknowledgements were rejected"),
-        }
         if acks.pending.is_empty() {
             shards.remove(&shard);
         }
@@ -163,7 +172,7 @@ impl Shared {
 }
 
 async fn write_all(shared: Arc<Shared>) {
-    let mut under_way = FuturesUnordered::new();
+    let (mut under_way, mut slots) = (FuturesUnordered::new(), shared.router.watch_slots());
     // Ours is the last handle: nobody can note or wait any more.
     while Arc::strong_count(&shared) > 1 || !shared.is_empty() {
         let now = Instant::now();
@@ -175,6 +184,8 @@ async fn write_all(shared: Arc<Shared>) {
         let due = next.unwrap_or(now + Duration::from_secs(1));
         tokio::select! {
             () = shared.wake.notified() => {}
+            // Entries under a parent shard could no longer be found when their device leaves.
+            _ = slots.changed() => shared.hasten_all(),
             Some(()) = under_way.next() => {}
             () = tokio::time::sleep_until(due.into()) => {}
         }

@@ -5,7 +5,7 @@
 //! Must not know: sockets, cursors, where a shard's replicas are.
 //! Invariants: a subscription opens with the first interest in its shard and closes with the last; an event is encoded
 //! once, whoever listens; a session's slowness never holds up the stream, which nothing here waits for and which has no
-//! queue of its own.
+//! queue of its own. Each topic is subscribed in the shard that the hub's own slot table names, and the two change together.
 
 mod listeners;
 mod reads;
@@ -13,24 +13,25 @@ mod routes;
 
 pub use self::listeners::Listeners;
 
-use self::reads::{HeldReads, LARGE};
+use self::reads::{HeldReads, INTERVAL, LARGE};
 use self::routes::Routes;
 use super::encode;
 use super::event::SharedEvent;
 use super::mailbox::{Mail, Mailbox};
 use futures_util::StreamExt;
-use futures_util::stream;
+use futures_util::{future, stream};
 use messenger_proto::envelope::of_device;
 use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{ShardId, ThreadId, UserId};
 use messenger_proto::slot::Slot;
+use messenger_proto::split::SlotTable;
 use messenger_proto::trace::SpanName;
 use messenger_raft::send_phase::SendPhase;
 use messenger_raft::trace;
-use messenger_router::{Interest, Router, Subscription, SubscriptionItem, Topic};
+use messenger_router::{Interest, Router, SlotWatch, Subscription, SubscriptionItem, Topic};
 use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Instant;
 use tokio::task::AbortHandle;
 
@@ -47,12 +48,28 @@ pub struct Hub {
 
 struct Shared {
     router: Router,
-    shards: Mutex<HashMap<ShardId, Open>>,
+    subscriptions: Mutex<Subscriptions>,
+    /// The task that moves topics after a split.
+    mover: AbortHandle,
+}
+
+impl Drop for Shared {
+    fn drop(&mut self) {
+        self.mover.abort();
+    }
+}
+
+struct Subscriptions {
+    /// `None` while the cluster has no shards. It can lag behind the router's table.
+    slots: Option<Arc<SlotTable>>,
+    shards: HashMap<ShardId, Open>,
 }
 
 struct Open {
     interest: Interest,
     routes: Arc<Mutex<Routes>>,
+    /// Locked before `routes`.
+    held: Arc<Mutex<HeldReads>>,
     task: AbortHandle,
 }
 
@@ -63,42 +80,60 @@ impl Drop for Open {
 }
 
 impl Hub {
-    /// A hub without subscriptions.
+    /// A hub without subscriptions. Needs a runtime.
     #[must_use]
     pub fn new(router: Router) -> Self {
-        Self { shared: Arc::new(Shared { router, shards: Mutex::default() }) }
+        let changes = router.watch_slots();
+        let shared = Arc::new_cyclic(|shared: &Weak<Shared>| {
+            let subscriptions = Mutex::new(Subscriptions { slots: router.slot_table(), shards: HashMap::new() });
+            let mover = tokio::spawn(follow_splits(Weak::clone(shared), changes)).abort_handle();
+            Shared { router, subscriptions, mover }
+        });
+        Self { shared }
     }
 
-    /// Adds topics of a shard for a session; once it returns, every event of them that is applied from then on reaches
-    /// the mailbox, or leaves a mark there.
-    pub async fn listen(&self, shard: ShardId, topics: Vec<Topic>, mailbox: &Arc<Mailbox>) {
-        let interest = {
-            let mut shards = self.shared.lock();
-            let open = shards.entry(shard).or_insert_with(|| self.shared.open(shard));
-            let mut routes = lock(&open.routes);
-            for topic in &topics {
-                routes.add(topic.clone(), mailbox);
+    /// Adds topics for a session; once it returns, every event of them that is applied from then on reaches the mailbox, or
+    /// leaves a mark there.
+    pub async fn listen(&self, topics: Vec<Topic>, mailbox: &Arc<Mailbox>) {
+        let mut added = Vec::with_capacity(topics.len());
+        {
+            let mut subscriptions = lock(&self.shared.subscriptions);
+            // Without any subscription there is nothing to move, so the newest table applies at once.
+            if subscriptions.shards.is_empty() {
+                subscriptions.slots = self.shared.router.slot_table();
             }
-            open.interest.clone()
-        };
-        stream::iter(topics).for_each_concurrent(ADDING, |topic| interest.add(topic)).await;
-    }
-
-    /// Takes topics of a shard away from a session.
-    pub fn forget<'a>(&self, shard: ShardId, topics: impl IntoIterator<Item = &'a Topic>, mailbox: &Arc<Mailbox>) {
-        let mut shards = self.shared.lock();
-        let Some(open) = shards.get(&shard) else { return };
-        let empty = {
-            let mut routes = lock(&open.routes);
             for topic in topics {
-                if routes.remove(topic, mailbox) {
-                    open.interest.remove(topic.clone());
-                }
+                let shard = subscriptions.shard_of(&topic);
+                let subscribe = || self.shared.open(shard, self.shared.router.subscribe(shard), Routes::default());
+                let open = subscriptions.shards.entry(shard).or_insert_with(subscribe);
+                lock(&open.routes).add(topic.clone(), mailbox);
+                added.push((open.interest.clone(), topic));
             }
-            routes.is_empty()
-        };
-        if empty {
-            shards.remove(&shard);
+        }
+        stream::iter(added)
+            .for_each_concurrent(ADDING, |(interest, topic)| async move { interest.add(topic).await })
+            .await;
+    }
+
+    /// Takes topics away from a session.
+    pub fn forget(&self, topics: impl IntoIterator<Item = Topic>, mailbox: &Arc<Mailbox>) {
+        let mut topics = topics.into_iter().peekable();
+        if topics.peek().is_none() {
+            return;
+        }
+        let mut subscriptions = lock(&self.shared.subscriptions);
+        for topic in topics {
+            let shard = subscriptions.shard_of(&topic);
+            let Some(open) = subscriptions.shards.get(&shard) else { continue };
+            let mut routes = lock(&open.routes);
+            if routes.remove(&topic, mailbox) {
+                open.interest.remove(topic);
+            }
+            let is_empty = routes.is_empty();
+            drop(routes);
+            if is_empty {
+                subscriptions.shards.remove(&shard);
+            }
         }
     }
 
@@ -107,16 +142,9 @@ impl Hub {
     #[must_use]
     pub fn listeners(&self, threads: &[ThreadId]) -> Listeners {
         let mut listeners = Listeners::default();
-        let mut shards: BTreeMap<ShardId, Vec<ThreadId>> = BTreeMap::new();
-        for thread in threads {
-            shards.entry(self.shared.router.shard_of(Slot::of_thread(*thread))).or_default().push(*thread);
-        }
-        for (shard, threads) in shards {
-            let routes = self.shared.lock().get(&shard).map(|open| Arc::clone(&open.routes));
-            let Some(routes) = routes else { continue };
-            let routes = lock(&routes);
-            for thread in threads {
-                let topic = Topic::Thread(thread);
+        for &thread in threads {
+            let (topic, subscriptions) = (Topic::Thread(thread), lock(&self.shared.subscriptions));
+            if let Some(routes) = subscriptions.routes_of(&topic) {
                 listeners.add(routes.listeners(&topic).filter(|mailbox| mailbox.shows(thread)));
             }
         }
@@ -127,49 +155,107 @@ impl Hub {
     #[must_use]
     pub fn sessions_of(&self, user: &UserId) -> Listeners {
         let mut listeners = Listeners::default();
-        let shard = self.shared.router.shard_of(Slot::of_user(user));
-        let routes = self.shared.lock().get(&shard).map(|open| Arc::clone(&open.routes));
-        if let Some(routes) = routes {
-            listeners.add(lock(&routes).listeners(&Topic::User(user.clone())));
+        let (topic, subscriptions) = (Topic::User(user.clone()), lock(&self.shared.subscriptions));
+        if let Some(routes) = subscriptions.routes_of(&topic) {
+            listeners.add(routes.listeners(&topic));
         }
         listeners
     }
 }
 
-impl Shared {
-    fn lock(&self) -> MutexGuard<'_, HashMap<ShardId, Open>> {
-        self.shards.lock().unwrap_or_else(PoisonError::into_inner)
+impl Subscriptions {
+    fn shard_of(&self, topic: &Topic) -> ShardId {
+        self.slots.as_ref().map_or(ShardId(0), |slots| slots.shard_of(slot_of(topic)))
     }
 
-    fn open(&self, shard: ShardId) -> Open {
-        let (interest, subscription) = self.router.subscribe(shard);
-        let routes = Arc::default();
-        let task = tokio::spawn(follow(shard, subscription, Arc::clone(&routes))).abort_handle();
-        Open { interest, routes, task }
+    fn routes_of(&self, topic: &Topic) -> Option<MutexGuard<'_, Routes>> {
+        self.shards.get(&self.shard_of(topic)).map(|open| lock(&open.routes))
     }
 }
 
-fn lock(routes: &Mutex<Routes>) -> MutexGuard<'_, Routes> {
-    routes.lock().unwrap_or_else(PoisonError::into_inner)
+impl Shared {
+    fn open(&self, shard: ShardId, (interest, subscription): (Interest, Subscription), routes: Routes) -> Open {
+        let (routes, held, poller) = (Arc::new(Mutex::new(routes)), Arc::default(), self.router.clone());
+        let events = follow(shard, subscription, Arc::clone(&routes), Arc::clone(&held));
+        let task = tokio::spawn(async move { future::join(events, poller.poll_for_splits(shard)).await });
+        Open { interest, routes, held, task: task.abort_handle() }
+    }
+
+    /// Switches to the router's slot table, and moves the topics of new shards to new subscriptions. Each of those starts with a
+    /// reset, so the sessions resume the moved topics from storage, and no others.
+    fn move_topics(&self) {
+        let mut subscriptions = lock(&self.subscriptions);
+        let Some(slots) = self.router.slot_table() else { return };
+        let before = subscriptions.slots.replace(Arc::clone(&slots));
+        let mut moved: BTreeMap<ShardId, Routes> = BTreeMap::new();
+        subscriptions.shards.retain(|&shard, open| {
+            if before.as_ref().is_some_and(|before| before.slots_of(shard) == slots.slots_of(shard)) {
+                return true;
+            }
+            // Sessions have already counted the held reads, so storage would not return them again.
+            let mut held = lock(&open.held);
+            release(&open.routes, &mut held, Instant::now() + INTERVAL);
+            let mut routes = lock(&open.routes);
+            for (topic, mailboxes) in routes.extract(|topic| slots.shard_of(slot_of(topic)) != shard) {
+                open.interest.remove(topic.clone());
+                moved.entry(slots.shard_of(slot_of(&topic))).or_default().insert(topic, mailboxes);
+            }
+            !routes.is_empty()
+        });
+        for (shard, routes) in moved {
+            let open = self.open(shard, self.router.resubscribe(shard, routes.topics()), routes);
+            let replaced = subscriptions.shards.insert(shard, open);
+            debug_assert!(replaced.is_none(), "a split moves slots only to a new shard");
+        }
+    }
+}
+
+fn slot_of(topic: &Topic) -> Slot {
+    match topic {
+        Topic::Thread(thread) => Slot::of_thread(*thread),
+        Topic::User(user) => Slot::of_user(user),
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Moves topics after each split, until it is aborted.
+async fn follow_splits(hub: Weak<Shared>, mut slots: SlotWatch) {
+    loop {
+        slots.changed().await;
+        // This fails only while the hub is being created or dropped, when it has no topics.
+        if let Some(hub) = hub.upgrade() {
+            hub.move_topics();
+        }
+    }
 }
 
 /// Carries a shard's stream to its listeners until it is aborted.
-async fn follow(shard: ShardId, mut subscription: Subscription, routes: Arc<Mutex<Routes>>) {
-    let mut held = HeldReads::default();
+async fn follow(
+    shard: ShardId,
+    mut subscription: Subscription,
+    routes: Arc<Mutex<Routes>>,
+    held: Arc<Mutex<HeldReads>>,
+) {
     loop {
-        let due = held.due();
+        let due = lock(&held).due();
         tokio::select! {
             Some(item) = subscription.next() => match item {
-                SubscriptionItem::Event(event) => deliver(&routes, &mut held, &event),
+                SubscriptionItem::Event(event) => deliver(&routes, &mut lock(&held), &event),
                 SubscriptionItem::Reset => lock(&routes).interrupted(shard),
             },
-            () = sleep_until(due), if due.is_some() => {
-                for late in held.take(Instant::now()) {
-                    let topic = Topic::Thread(late.thread);
-                    lock(&routes).deliver(&topic, &Mail::Late(Arc::new(late)));
-                }
-            }
+            () = sleep_until(due), if due.is_some() => release(&routes, &mut lock(&held), Instant::now()),
         }
+    }
+}
+
+/// Delivers the held reads that are due at `now`.
+fn release(routes: &Mutex<Routes>, held: &mut HeldReads, now: Instant) {
+    for late in held.take(now) {
+        let topic = Topic::Thread(late.thread);
+        lock(routes).deliver(&topic, &Mail::Late(Arc::new(late)));
     }
 }
 

@@ -37,6 +37,21 @@ impl Routes {
         last
     }
 
+    /// Removes the topics that match, and returns them with their listeners.
+    pub(super) fn extract(&mut self, matches: impl Fn(&Topic) -> bool) -> Vec<(Topic, Vec<Arc<Mailbox>>)> {
+        self.topics.extract_if(|topic, _| matches(topic)).collect()
+    }
+
+    /// Adds a topic that was extracted from another table.
+    pub(super) fn insert(&mut self, topic: Topic, listeners: Vec<Arc<Mailbox>>) {
+        self.topics.insert(topic, listeners);
+    }
+
+    /// Every topic that has a listener.
+    pub(super) fn topics(&self) -> Vec<Topic> {
+        self.topics.keys().cloned().collect()
+    }
+
     /// Whether anyone listens to a topic.
     pub(super) fn has(&self, topic: &Topic) -> bool {
         self.topics.contains_key(topic)

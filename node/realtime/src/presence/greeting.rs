@@ -10,8 +10,7 @@
 //! those at most [`MEMBERS_MAX`] members, in the order of threads.
 
 use crate::Realtime;
-use futures_util::future::join_all;
-use messenger_proto::ephemeral::{AskPresence, Presence, PresenceCall, PresenceStatus};
+use messenger_proto::ephemeral::{Presence, PresenceStatus};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ShardId, ThreadId, UserId};
 use messenger_proto::privacy::PresencePart;
@@ -53,7 +52,12 @@ pub(crate) async fn greet(node: Realtime, user: UserId, threads: Vec<ThreadId>) 
         {
             // The semaphore is never closed; without it there would only be no bound.
             let _turn = node.greetings().acquire().await;
-            match look(&node, &user, &threads, tries < WHOLE_TRIES).await {
+            let known_shards = node.router().shard_count();
+            let found = look(&node, &user, &threads, tries < WHOLE_TRIES).await;
+            if node.router().is_outdated(&found, known_shards) {
+                continue;
+            }
+            match found {
                 Ok(found) => return found,
                 Err(refusal) => tracing::debug!(%refusal, "failed to send initial presence to a device"),
             }
@@ -78,6 +82,10 @@ fn heard<T>(
     answers: Vec<(ShardId, Result<T, Refusal>)>,
     whole: bool,
 ) -> Result<Vec<(ShardId, Option<T>)>, Refusal> {
+    // The lookup starts again with the new slot table.
+    if answers.iter().any(|(_, answer)| answer.as_ref().is_err_and(Refusal::is_wrong_shard)) {
+        return Err(Refusal::wrong_shard());
+    }
     for (shard, answer) in &answers {
         match answer.as_ref().err().map(|refusal| refusal.code) {
             // This node may be the one that has too much to do.
@@ -106,11 +114,8 @@ async fn look(node: &Realtime, user: &UserId, threads: &[ThreadId], whole: bool)
     }
     choose(node, &mut shards, whole)?;
     let until = Instant::now() + DEADLINE;
-    let ask = |(shard, users): (&ShardId, &Vec<UserId>)| {
-        let (shard, call) = (*shard, PresenceCall::Ask(AskPresence { users: users.clone(), published: false }));
-        async move { (shard, node.router().presence(shard, call, until).await) }
-    };
-    let answers = join_all(shards.iter().map(ask)).await;
+    let groups = node.router().presence_of(shards.values().flatten().cloned().collect(), false, until).await;
+    let answers = groups.into_iter().map(|group| (group.shard, group.result)).collect();
     // Asked after that: whoever hid before it was asked for is not named.
     let hidden = hidden(node, Some(user), shards, whole).await?;
     let mut present = Vec::new();

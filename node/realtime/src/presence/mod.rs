@@ -17,3 +17,12 @@ pub mod table;
 pub(super) mod watch;
 
 pub use self::publisher::{Leads, PresencePublisher};
+
+use messenger_proto::ids::{ShardId, UserId};
+use messenger_proto::slot::Slot;
+use messenger_proto::split::SlotTable;
+
+/// The shard that a split has moved a user to from `shard`. `None` also if the table is too old to have `shard`.
+fn moved_to(slots: &SlotTable, shard: ShardId, user: &UserId) -> Option<ShardId> {
+    Some(slots.shard_of(Slot::of_user(user))).filter(|owner| *owner != shard && !slots.slots_of(shard).is_empty())
+}

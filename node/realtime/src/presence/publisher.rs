@@ -5,13 +5,14 @@
 //! Must not know: sockets; what a status follows from (see [`table`]).
 //! Invariants: a change is told by a node that led the user's shard in one term from before the user's threads were read,
 //! with a quorum, until after it: so one that was cut off tells nothing. At most [`PUBLISHING`] changes are under way; the
-//! others wait in the table, one per user, so a crowd that comes at once is told of in turn.
+//! others wait in the table, one per user, so a crowd that comes at once is told of in turn. Reading the threads also
+//! reveals a split, so a parent publishes nothing about its child's users.
 //!
 //! [`table`]: super::table
 
 use super::last_known::LastKnown;
-use super::masking;
 use super::table::{Due, PresenceTable};
+use super::{masking, moved_to};
 use crate::ephemeral::Relay;
 use crate::registry::Verdict;
 use messenger_base::auth::Clock;
@@ -21,7 +22,7 @@ use messenger_proto::ids::{DeviceId, NodeId, ShardId, Term, UserId};
 use messenger_proto::query::BlocksAnswer;
 use messenger_proto::rpc::SessionCall;
 use messenger_proto::slot::Slot;
-use messenger_router::Router;
+use messenger_router::{Router, SlotWatch};
 use messenger_service::use_cases::presence::{Audience, audience};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
@@ -62,7 +63,7 @@ impl PresencePublisher {
         let (table, last_known, stirred) = (Mutex::default(), Mutex::default(), Notify::new());
         let room = Arc::new(Semaphore::new(PUBLISHING));
         let shared = Arc::new(Shared { node, router, relay, clock, leads, table, last_known, stirred, room });
-        tokio::spawn(work(Arc::downgrade(&shared)));
+        tokio::spawn(work(Arc::downgrade(&shared), shared.router.watch_slots()));
         Self { shared }
     }
 
@@ -132,7 +133,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-async fn work(publisher: Weak<Shared>) {
+async fn work(publisher: Weak<Shared>, mut slots: SlotWatch) {
     let mut tick = tokio::time::interval(TICK);
     tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
@@ -140,6 +141,10 @@ async fn work(publisher: Weak<Shared>) {
         let all = tokio::select! {
             _ = tick.tick() => true,
             () = shared.stirred.notified() => false,
+            table = slots.changed() => {
+                lock(&shared.table).forget_moved(&table);
+                false
+            }
         };
         if all {
             shared.keep();
@@ -194,7 +199,11 @@ impl Shared {
 }
 
 async fn publish(shared: Arc<Shared>, due: Due, permit: Option<OwnedSemaphorePermit>) {
-    match shared.audience(&due).await {
+    let audience = shared.audience(&due).await;
+    let new_shard = shared.router.slot_table().and_then(|slots| moved_to(&slots, due.shard, &due.presence.user));
+    match audience {
+        // A replica that applied the split late can have accepted the user after the others were forgotten.
+        _ if new_shard.is_some() => lock(&shared.table).forget(due.shard, &due.presence.user),
         None => lock(&shared.table).untold(&due, Instant::now()),
         Some(_) if (shared.leads)(due.shard) != Some(due.term) => {}
         Some(audience) => shared.tell(due, audience),

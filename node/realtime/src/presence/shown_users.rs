@@ -5,8 +5,11 @@
 //! Invariants: at most [`SHOWN_MAX`] users are listed; a leader is not believed after a later one; a shard whose
 //! leader may have begun with an empty memory, or was not reached, is to be told whom the node shows.
 
+use super::moved_to;
 use messenger_proto::ephemeral::{Presence, PresenceStatus};
 use messenger_proto::ids::{Leadership, ShardId, UserId};
+use messenger_proto::slot::Slot;
+use messenger_proto::split::SlotTable;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Users listed at most. One that is not listed may be shown for longer than it should when its leader dies with it.
@@ -47,6 +50,21 @@ impl ShownUsers {
             self.count -= 1;
         }
         true
+    }
+
+    /// Lists users under the shards that splits have moved them to. The leaders of those shards must then be sent their lists.
+    pub(super) fn regroup(&mut self, slots: &SlotTable) {
+        let mut moved = Vec::new();
+        for (shard, shown) in &mut self.shards {
+            moved.extend(shown.users.extract_if(.., |user| moved_to(slots, *shard, user).is_some()));
+        }
+        for user in moved {
+            let shown = self.shards.entry(slots.shard_of(Slot::of_user(&user))).or_default();
+            shown.known_in = None;
+            if !shown.users.insert(user) {
+                self.count -= 1;
+            }
+        }
     }
 
     /// The shards that users are shown of.
@@ -127,6 +145,27 @@ mod tests {
         assert_eq!(names(&shown_users.unknown_in(SHARD, leads(1, 2))), ["a"], "the second one has another memory");
         assert!(shown_users.hear(SHARD, leads(1, 2), &presence("b", PresenceStatus::Online), true));
         assert!(!shown_users.hear(SHARD, leads(1, 1), &presence("b", PresenceStatus::Offline), true));
+    }
+
+    #[test]
+    fn a_split_moves_users_to_the_new_shard_once() {
+        let (parent, child) = (ShardId(0), ShardId(1));
+        let slot = |name: &str| Slot::of_user(&UserId::new(name).unwrap()).get();
+        let mut users = ["a", "b", "c"];
+        users.sort_by_key(|name| slot(name));
+        let split = messenger_proto::split::Split { number: 1, parent, child, at: slot(users[1]).into() };
+        let mut shown_users = ShownUsers::default();
+        for user in users {
+            shown_users.hear(parent, leads(1, 1), &presence(user, PresenceStatus::Online), true);
+        }
+        shown_users.hear(child, leads(1, 1), &presence(users[2], PresenceStatus::Away), true);
+        shown_users.regroup(&SlotTable::new(1, &[]).unwrap());
+        assert_eq!(shown_users.count, 4, "a table without the child moves nobody");
+        shown_users.regroup(&SlotTable::new(2, &[split]).unwrap());
+        assert_eq!(names(&shown_users.unknown_in(parent, leads(2, 1))), users[..1]);
+        users[1..].sort_unstable();
+        assert_eq!(names(&shown_users.unknown_in(child, leads(1, 1))), users[1..]);
+        assert_eq!(shown_users.count, 3);
     }
 
     #[test]

@@ -9,10 +9,12 @@
 //! from its connections, or from a node that shows it, and then [`GRACE`] is the time to come back. What a shard's users are
 //! is forgotten with the term.
 
+use super::moved_to;
 use crate::registry::{Connections, RENEWAL, Verdict};
 use messenger_proto::ephemeral::{Presence, PresenceStatus};
 use messenger_proto::ids::{DeviceId, Millis, ShardId, Term, UserId};
 use messenger_proto::rpc::RegisterConnection;
+use messenger_proto::split::SlotTable;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::{Duration, Instant};
 
@@ -220,6 +222,20 @@ impl PresenceTable {
         self.shards.retain(|id, shard| leads(*id) == Some(shard.term));
     }
 
+    /// Forgets the users that a split has moved to another shard, without reporting them as offline.
+    pub(super) fn forget_moved(&mut self, slots: &SlotTable) {
+        for (id, shard) in &mut self.shards {
+            shard.people.retain(|user, _| moved_to(slots, *id, user).is_none());
+        }
+    }
+
+    /// Forgets one user without reporting it as offline.
+    pub(super) fn forget(&mut self, shard: ShardId, user: &UserId) {
+        if let Some(shard) = self.shards.get_mut(&shard) {
+            shard.people.remove(user);
+        }
+    }
+
     /// How many people are known, and connections of theirs.
     pub(super) fn counts(&self) -> (usize, usize) {
         let people = self.shards.values().flat_map(|shard| shard.people.values());
@@ -276,6 +292,20 @@ mod tests {
             opened_at: Millis(1),
             away,
             settled,
+        }
+    }
+
+    #[test]
+    fn a_parent_forgets_moved_users_without_reporting_them_offline() {
+        let at = messenger_proto::slot::Slot::of_user(&user()).get().into();
+        let split = messenger_proto::split::Split { number: 1, parent: ShardId(0), child: ShardId(1), at };
+        let (before, after) = (SlotTable::new(1, &[]).unwrap(), SlotTable::new(2, &[split]).unwrap());
+        for (shard, slots, reports) in [(split.parent, &after, 0), (split.child, &after, 1), (split.child, &before, 1)]
+        {
+            let (mut table, now) = (PresenceTable::default(), Instant::now());
+            table.register((shard, Term(1)), &session(1, false, true), None, (now, Millis(1)));
+            table.forget_moved(slots);
+            assert_eq!(table.take_due(now + 2 * GRACE, true, 10).len(), reports, "shard {shard}");
         }
     }
 

@@ -30,6 +30,10 @@ pub(crate) async fn watch(router: Router, shown_users: Weak<Mutex<ShownUsers>>) 
     loop {
         tick.tick().await;
         let Some(shown_users) = shown_users.upgrade() else { return };
+        // An update from a parent can arrive after its split, so this runs each time.
+        if let Some(slots) = router.slot_table() {
+            lock(&shown_users).regroup(&slots);
+        }
         let shards = lock(&shown_users).shards();
         join_all(shards.into_iter().map(|shard| check(&router, &shown_users, shard))).await;
     }

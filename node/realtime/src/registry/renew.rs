@@ -4,13 +4,13 @@
 //! Must not know: frames; how the registry decides.
 //! Invariants: a connection is registered when it opens and every [`RENEWAL`] until it closes, spread over the interval;
 //! calls under way are bounded, one per connection and [`CONCURRENCY`] in all; a shard that does not answer delays nobody
-//! else's until its own take up that many.
+//! else's until its own take up that many. After a split, the connections of the new shard's users are renewed at once.
 
 use crate::mailbox::{CloseReason, Mailbox, Owner};
 use messenger_proto::ids::{ConnectionId, DeviceId, UserId};
 use messenger_proto::rpc::{RegisterConnection, SessionCall};
 use messenger_proto::slot::Slot;
-use messenger_router::Router;
+use messenger_router::{Router, SlotWatch};
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -32,7 +32,7 @@ const DEADLINE: Duration = Duration::from_secs(2);
 struct Open {
     session: RegisterConnection,
     mailbox: Weak<Mailbox>,
-    /// When its registration was first answered.
+    /// When its registration was first answered with its current status.
     answered: Option<Instant>,
     /// When it was last renewed out of turn.
     hastened: Option<Instant>,
@@ -57,8 +57,9 @@ impl Registrations {
     /// Starts renewing; ends when the last handle is gone.
     #[must_use]
     pub fn start(router: Router) -> Self {
+        let slots = router.watch_slots();
         let shared = Arc::new(Shared { router, open: Mutex::default(), attached: Mutex::default() });
-        tokio::spawn(renew_all(Arc::downgrade(&shared)));
+        tokio::spawn(renew_all(Arc::downgrade(&shared), slots));
         Self { shared }
     }
 
@@ -178,10 +179,12 @@ impl Shared {
     fn set_away(&self, connection: ConnectionId, away: bool) -> Option<RegisterConnection> {
         let mut open = self.lock();
         let open = open.get_mut(&connection)?;
-        if std::mem::replace(&mut open.session.away, away) == away || open.renewing {
+        if std::mem::replace(&mut open.session.away, away) == away {
             return None;
         }
-        if open.hastened.is_some_and(|hastened| hastened.elapsed() < HASTE) {
+        // A new leader assumes that the status of a settled connection has been published, and would skip this change.
+        (open.session.settled, open.answered) = (false, None);
+        if open.renewing || open.hastened.is_some_and(|hastened| hastened.elapsed() < HASTE) {
             return None;
         }
         open.hastened = Some(Instant::now());
@@ -189,11 +192,10 @@ impl Shared {
         Some(open.session.clone())
     }
 
-    /// Those whose turn it is, but for those that are under way since their last one; they count as under way now.
-    fn turn(&self, turn: u8) -> Vec<RegisterConnection> {
+    /// The connections that are due, except those whose renewal is in flight. They count as in flight from now on.
+    fn take_due(&self, is_due: impl Fn(&RegisterConnection) -> bool) -> Vec<RegisterConnection> {
         let mut open = self.lock();
-        // An id begins with a number and ends with chance.
-        let due = open.values_mut().filter(|open| !open.renewing && open.session.connection.0[15] % TURNS == turn);
+        let due = open.values_mut().filter(|open| !open.renewing && is_due(&open.session));
         let due = due.map(|open| {
             open.renewing = true;
             open.session.clone()
@@ -220,14 +222,26 @@ pub fn next_connection_id() -> ConnectionId {
     ConnectionId(id)
 }
 
-async fn renew_all(shared: Weak<Shared>) {
+async fn renew_all(shared: Weak<Shared>, mut slots: SlotWatch) {
     let mut ticks = tokio::time::interval(RENEWAL / u32::from(TURNS));
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let room = Arc::new(Semaphore::new(CONCURRENCY));
-    for turn in (0..TURNS).cycle() {
-        ticks.tick().await;
+    let mut turn = 0;
+    loop {
+        let known_shards = slots.known_shards();
+        let table = tokio::select! {
+            _ = ticks.tick() => None,
+            table = slots.changed() => Some(table),
+        };
         let Some(shared) = shared.upgrade() else { return };
-        for session in shared.turn(turn) {
+        let due = if let Some(table) = table {
+            shared.take_due(|session| table.shard_of(Slot::of_user(&session.user)).0 >= known_shards)
+        } else {
+            turn = (turn + 1) % TURNS;
+            // An id begins with a number and ends with chance.
+            shared.take_due(|session| session.connection.0[15] % TURNS == turn)
+        };
+        for session in due {
             let (shared, room) = (Arc::clone(&shared), Arc::clone(&room));
             tokio::spawn(async move {
                 // Nobody closes the semaphore.
@@ -279,9 +293,8 @@ mod tests {
         }
     }
 
-    #[tokio::test(start_paused = true)]
-    async fn a_shard_without_a_leader_delays_no_other_renewal() {
-        let session = |user: &str, n: u8| RegisterConnection {
+    fn session(user: &str, n: u8) -> RegisterConnection {
+        RegisterConnection {
             user: UserId::new(user).unwrap(),
             device: DeviceId::new("d").unwrap(),
             connection: ConnectionId([n; 16]),
@@ -289,7 +302,51 @@ mod tests {
             opened_at: Millis(1),
             away: false,
             settled: false,
-        };
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_split_renews_only_the_moved_connections_at_once() {
+        let (registered, mut seen) = mpsc::unbounded_channel();
+        let (cluster, record) = watch::channel(Arc::new(cluster_state()));
+        let registrations = Registrations::start(Router::new(Nodes { registered, leaderless: ShardId(99) }, record));
+        let slot = |user: &str| Slot::of_user(&UserId::new(user).unwrap());
+        let other =
+            ["bob", "carol", "dave", "eve"].into_iter().find(|user| shard_of(slot(user)) != shard_of(slot("alice")));
+        let mailbox = Arc::default();
+        // Their regular turns are more than two seconds away.
+        registrations.opened(session("alice", 10), &mailbox);
+        registrations.opened(session(other.unwrap(), 11), &mailbox);
+        cluster.send_modify(|state| {
+            let state = Arc::make_mut(state);
+            let (parent, child) = (shard_of(slot("alice")), ShardId(state.shards.len() as u32));
+            state.shards.push(state.shards[0].clone());
+            state.splits.push(messenger_proto::split::Split {
+                number: 1,
+                parent,
+                child,
+                at: slot("alice").get().into(),
+            });
+        });
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        assert_eq!(seen.try_recv(), Ok(ConnectionId([10; 16])));
+        assert!(seen.try_recv().is_err());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_changed_status_is_not_registered_as_settled() {
+        let (registered, _seen) = mpsc::unbounded_channel();
+        let (_cluster, record) = watch::channel(Arc::new(cluster_state()));
+        let registrations = Registrations::start(Router::new(Nodes { registered, leaderless: ShardId(99) }, record));
+        let (mailbox, connection) = (Arc::default(), ConnectionId([1; 16]));
+        registrations.opened(session("alice", 1), &mailbox);
+        tokio::time::sleep(4 * RENEWAL).await;
+        assert!(registrations.shared.lock()[&connection].session.settled);
+        assert!(!registrations.shared.set_away(connection, true).unwrap().settled);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_shard_without_a_leader_delays_no_other_renewal() {
         let shard = |user: &str| shard_of(Slot::of_user(&UserId::new(user).unwrap()));
         let other =
             ["bob", "carol", "dave", "eve", "fay", "gil"].into_iter().find(|user| shard(user) != shard("alice"));

@@ -169,7 +169,7 @@ impl Channel {
         };
         let member = Member::new(node, &identity);
         let topics = vec![Topic::User(identity.user.clone())];
-        let listening = node.hub().listen(node.shard_of_user(&identity.user), topics, &member.mailbox);
+        let listening = node.hub().listen(topics, &member.mailbox);
         timeout_at(deadline(), listening).await.map_err(|_| AuthError::Unconfirmed)?;
         node.revocations().check(&identity, Decides::Gateway).await?;
         if node.revocations().take_unknown(&identity) {
@@ -337,6 +337,6 @@ impl Drop for Member {
     fn drop(&mut self) {
         let Self { node, identity, mailbox, id, .. } = self;
         node.registrations().detach(*id);
-        node.hub().forget(node.shard_of_user(&identity.user), &[Topic::User(identity.user.clone())], mailbox);
+        node.hub().forget([Topic::User(identity.user.clone())], mailbox);
     }
 }

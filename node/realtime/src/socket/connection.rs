@@ -415,9 +415,7 @@ impl Drop for Connection {
     fn drop(&mut self) {
         let Self { node, identity, mailbox, session, .. } = self;
         node.acks().hasten(&identity.user, &identity.device, session.known());
-        node.hub().forget(node.shard_of_user(&identity.user), &[Topic::User(identity.user.clone())], mailbox);
-        for thread in session.take_heard() {
-            node.hub().forget(node.shard_of_thread(thread), &[Topic::Thread(thread)], mailbox);
-        }
+        node.hub().forget([Topic::User(identity.user.clone())], mailbox);
+        node.hub().forget(session.take_heard().into_iter().map(Topic::Thread), mailbox);
     }
 }

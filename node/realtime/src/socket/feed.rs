@@ -13,7 +13,7 @@ use crate::session::{Frame, FrameBody, Session};
 use crate::{Realtime, encode};
 use messenger_base::auth::Identity;
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{Position, Seq, ShardId, ThreadId, UserId};
+use messenger_proto::ids::{Position, Seq, ThreadId, UserId};
 use messenger_proto::inbox::ThreadState;
 use messenger_proto::query::ResumeQuery;
 use messenger_router::Topic;
@@ -50,7 +50,7 @@ struct Listener {
     node: Realtime,
     identity: Arc<Identity>,
     mailbox: Arc<Mailbox>,
-    topics: Vec<(ShardId, Topic)>,
+    topics: Vec<Topic>,
 }
 
 impl Listener {
@@ -60,28 +60,26 @@ impl Listener {
         Self { node: node.clone(), identity: Arc::clone(identity), mailbox, topics: Vec::new() }
     }
 
-    async fn listen(&mut self, shard: ShardId, topic: Topic) -> Result<(), Refusal> {
-        self.topics.push((shard, topic.clone()));
-        let listening = timeout_at(deadline(), self.node.hub().listen(shard, vec![topic], &self.mailbox));
+    async fn listen(&mut self, topic: Topic) -> Result<(), Refusal> {
+        self.topics.push(topic.clone());
+        let listening = timeout_at(deadline(), self.node.hub().listen(vec![topic], &self.mailbox));
         listening.await.map_err(|_| Refusal::new(ErrorCode::Unavailable, "timed out subscribing to a shard"))
     }
 
     async fn listen_to_thread(&mut self, thread: ThreadId) -> Result<(), Refusal> {
-        self.listen(self.node.shard_of_thread(thread), Topic::Thread(thread)).await
+        self.listen(Topic::Thread(thread)).await
     }
 
     /// Changes to the user's blocks and privacy settings are delivered on this topic.
     async fn listen_to_user(&mut self) -> Result<(), Refusal> {
         let user = self.identity.user.clone();
-        self.listen(self.node.shard_of_user(&user), Topic::User(user)).await
+        self.listen(Topic::User(user)).await
     }
 }
 
 impl Drop for Listener {
     fn drop(&mut self) {
-        for (shard, topic) in &self.topics {
-            self.node.hub().forget(*shard, [topic], &self.mailbox);
-        }
+        self.node.hub().forget(self.topics.drain(..), &self.mailbox);
     }
 }
 
@@ -217,7 +215,7 @@ impl ThreadFeed {
         }
         let (user, device) = (identity.user.clone(), identity.device.clone());
         let query = ResumeQuery { user, device, threads, last_seen: None, max_bytes: BATCH_BYTES };
-        let answer = sessions::resume(node.router(), node.shard_of_thread(self.thread), query, deadline()).await;
+        let answer = sessions::resume(node.router(), query, deadline()).await;
         let missing = || Refusal::new(ErrorCode::Unavailable, "the shard returned no events for the thread");
         match answer.and_then(|answer| answer.threads.into_iter().next().ok_or_else(missing)) {
             Ok(resumed) => {

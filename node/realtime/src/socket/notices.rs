@@ -25,7 +25,7 @@ const TOLD_MAX: usize = 16;
 /// Listens to the user's shard, then asks it for the user's threads, whom it keeps away and how the device stands. A device
 /// of which nothing is known is listed.
 pub(super) async fn ask(node: Realtime, user: UserId, device: DeviceId, mailbox: Arc<Mailbox>) -> Done {
-    node.hub().listen(node.shard_of_user(&user), vec![Topic::User(user.clone())], &mailbox).await;
+    node.hub().listen(vec![Topic::User(user.clone())], &mailbox).await;
     let (router, until) = (node.router(), deadline());
     let (index, status, blocks) = tokio::join!(
         sessions::threads(router, user.clone(), node.now(), until),

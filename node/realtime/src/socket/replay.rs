@@ -157,13 +157,10 @@ impl Replay {
             )));
         }
         let shard_of = |thread| node.shard_of_thread(thread);
-        for (shard, threads) in by_shard(shard_of, session.take_listen(), |thread| *thread) {
-            work.push(Box::pin(listen(node.clone(), shard, threads, Arc::clone(mailbox))));
+        for threads in by_shard(shard_of, session.take_listen(), |thread| *thread).into_values() {
+            work.push(Box::pin(listen(node.clone(), threads, Arc::clone(mailbox))));
         }
-        for (shard, threads) in by_shard(shard_of, session.take_forget(), |thread| *thread) {
-            let topics: Vec<_> = threads.into_iter().map(Topic::Thread).collect();
-            node.hub().forget(shard, &topics, mailbox);
-        }
+        node.hub().forget(session.take_forget().into_iter().map(Topic::Thread), mailbox);
         for (thread, is_request) in session.take_requests() {
             mailbox.let_in(thread, !is_request);
         }
@@ -336,15 +333,15 @@ pub(super) fn shared(resumed: ResumedThread) -> Resumed {
     Resumed { thread, events, position, more, gap, left, hidden }
 }
 
-async fn listen(node: Realtime, shard: ShardId, threads: Vec<ThreadId>, mailbox: Arc<Mailbox>) -> Done {
+async fn listen(node: Realtime, threads: Vec<ThreadId>, mailbox: Arc<Mailbox>) -> Done {
     let topics = threads.iter().copied().map(Topic::Thread).collect();
-    node.hub().listen(shard, topics, &mailbox).await;
+    node.hub().listen(topics, &mailbox).await;
     Done::Listening(threads)
 }
 
 async fn resume(node: Realtime, shard: ShardId, query: ResumeQuery) -> Done {
     let threads = query.threads.iter().map(|from| from.thread).collect();
-    let outcome = sessions::resume(node.router(), shard, query, deadline()).await;
+    let outcome = sessions::resume(node.router(), query, deadline()).await;
     Done::Resumed(Answered { shard, threads, outcome })
 }
 

@@ -6,12 +6,13 @@ use futures_util::StreamExt;
 use messenger_base::auth::{Authenticator, Clock, Grant, Scopes, SigningKey};
 use messenger_base::config::{LimitsConfig, ProxiesConfig, RateLimitsConfig};
 use messenger_base::readiness::Phase;
-use messenger_fixtures::{MemoryShard, SHARDS, cluster_state, deliver, keys, plain};
+use messenger_fixtures::{MemoryShard, SHARDS, cluster_state, deliver, keys, plain, shard_of};
 use messenger_gateway::Pages;
 use messenger_gateway::middleware::cors::Origins;
 use messenger_gateway::server::{ServeLimits, serve};
 use messenger_gateway::{AdmissionLimits, GatewayParts, GatewayState, Room, router_with};
 use messenger_proto::command::{Command, CommandResult, CreateThread, Op, ReplyBody, Retention, SendMessage};
+use messenger_proto::error::Refusal;
 use messenger_proto::event::Event;
 use messenger_proto::ids::{ClientSeq, DeviceId, Millis, NodeId, ShardId, Term, ThreadId, UserId};
 use messenger_proto::meta::{ClusterState, NodeInfo};
@@ -22,6 +23,7 @@ use messenger_proto::rpc::{
     ShardRequest, StreamItem,
 };
 use messenger_proto::slot::Slot;
+use messenger_proto::split::{Extent, ExtentAnswer, SlotTable, Split};
 use messenger_router::{CallError, Router, ShardStream, ShardTransport};
 use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
@@ -52,24 +54,24 @@ struct Subscriber {
     threads: BTreeSet<ThreadId>,
     users: BTreeSet<UserId>,
     items: mpsc::Sender<StreamItem>,
+    shard: ShardId,
     /// Tells it from the others.
     id: u64,
 }
 
 impl Subscriber {
-    fn wants(&self, event: &Event) -> bool {
+    fn wants(&self, event: &Event, slots: &SlotTable) -> bool {
+        let thread = |id: ThreadId| self.threads.contains(&id) && slots.shard_of(Slot::of_thread(id)) == self.shard;
+        let user = |id: &UserId| self.users.contains(id) && slots.shard_of(Slot::of_user(id)) == self.shard;
         match event {
-            Event::Thread(event) => self.threads.contains(&event.thread),
-            Event::User(event) => self.users.contains(&event.user),
-            Event::Device(event) => self.users.contains(&event.user),
-            Event::Suspension(event) => self.users.contains(&event.user),
-            Event::PrekeysLow(event) => self.users.contains(&event.user),
-            Event::MemberDevices(event) => self.threads.contains(&event.thread),
-            Event::Asset(kept) => self.users.contains(&kept.asset.owner),
-            Event::Profile(event) => match &event.thread {
-                Some(thread) => self.threads.contains(thread),
-                None => self.users.contains(&event.user),
-            },
+            Event::Thread(event) => thread(event.thread),
+            Event::User(event) => user(&event.user),
+            Event::Device(event) => user(&event.user),
+            Event::Suspension(event) => user(&event.user),
+            Event::PrekeysLow(event) => user(&event.user),
+            Event::MemberDevices(event) => thread(event.thread),
+            Event::Asset(kept) => user(&kept.asset.owner),
+            Event::Profile(event) => event.thread.map_or_else(|| user(&event.user), thread),
         }
     }
 }
@@ -97,6 +99,10 @@ pub(super) struct Shared {
     acknowledgements: AtomicU64,
     /// How many commands came together.
     runs: Mutex<Vec<usize>>,
+    /// A committed split. The child shares its parent's rows, and has its own stream.
+    split: OnceLock<Split>,
+    /// The threads that were read from storage.
+    pub(super) resumed: Mutex<Vec<ThreadId>>,
 }
 
 pub(super) fn now() -> u64 {
@@ -113,8 +119,10 @@ impl Shared {
         self.last_stamp.store(stamp, Ordering::SeqCst);
         let (result, events) = shard.memory.apply(Millis(stamp), command);
         if !self.deaf.load(Ordering::SeqCst) {
+            let splits = Vec::from_iter(self.split.get().copied());
+            let slots = SlotTable::new(SHARDS as usize + splits.len(), &splits).unwrap();
             for event in events {
-                for subscriber in shard.subscribers.iter().filter(|subscriber| subscriber.wants(&event)) {
+                for subscriber in shard.subscribers.iter().filter(|subscriber| subscriber.wants(&event, &slots)) {
                     subscriber.items.try_send(StreamItem::Event(event.clone().into())).unwrap();
                 }
             }
@@ -123,7 +131,23 @@ impl Shared {
     }
 
     fn shard(&self, shard: ShardId) -> MutexGuard<'_, Shard> {
+        let shard = self.split.get().filter(|split| split.child == shard).map_or(shard, |split| split.parent);
         self.shards[shard.0 as usize].lock().unwrap()
+    }
+
+    /// The response of a parent shard to a request that does not reach its rows.
+    fn after_split(&self, request: &ShardRequest) -> Option<ShardOutcome> {
+        let split = *self.split.get().filter(|split| split.parent == request.shard)?;
+        let extent = Extent { from: 0, to: split.at, pending: None, committed: Some(split), settled: 0 };
+        let is_within = match &request.call {
+            ShardCall::Query(Query::Extent(_)) => {
+                return Some(ShardOutcome::Answer(Answer::Extent(ExtentAnswer { extent: Some(extent) })));
+            }
+            ShardCall::Query(query) => query.is_within(&extent),
+            ShardCall::Command(command) => command.op.is_within(&extent),
+            _ => !extent.is_newer_than(request.known_shards),
+        };
+        (!is_within).then(|| ShardOutcome::Refused(Refusal::wrong_shard()))
     }
 
     async fn carry_out(&self, request: ShardRequest) -> ShardOutcome {
@@ -132,6 +156,9 @@ impl Shared {
             || matches!(&request.call, ShardCall::Run(run) if run.commands.iter().any(is_send))
         {
             self.taking.subscribe().wait_for(|taking| *taking).await.unwrap();
+        }
+        if let Some(outcome) = self.after_split(&request) {
+            return outcome;
         }
         match request.call {
             ShardCall::Command(command) => match self.apply(request.shard, command) {
@@ -148,7 +175,8 @@ impl Shared {
                 ShardOutcome::Run(RunOutcome { outcomes: outcomes.collect() })
             }
             ShardCall::Query(query) => {
-                if matches!(query, Query::Resume(_)) {
+                if let Query::Resume(resume) = &query {
+                    self.resumed.lock().unwrap().extend(resume.threads.iter().map(|from| from.thread));
                     self.resumes.fetch_add(1, Ordering::SeqCst);
                     self.storage.subscribe().wait_for(|open| *open).await.unwrap();
                     self.stuck.subscribe().wait_for(|stuck| *stuck != Some(request.shard)).await.unwrap();
@@ -218,7 +246,7 @@ impl ShardTransport for Transport {
         let (changes, mut wishes) = mpsc::channel(64);
         let (items, stream) = mpsc::channel(STREAM);
         let id = self.shared.next_id.fetch_add(1, Ordering::SeqCst);
-        let subscriber = Subscriber { threads: BTreeSet::new(), users: BTreeSet::new(), items, id };
+        let subscriber = Subscriber { threads: BTreeSet::new(), users: BTreeSet::new(), items, shard, id };
         self.shared.shard(shard).subscribers.push(subscriber);
         let all = Arc::clone(&self.shared);
         tokio::spawn(async move {
@@ -264,6 +292,7 @@ pub(super) struct Cluster {
     pub(super) nodes: Vec<Realtime>,
     pub(super) phase: watch::Sender<Phase>,
     routers: Vec<Router>,
+    record: watch::Sender<Arc<ClusterState>>,
     key: SigningKey,
 }
 
@@ -295,6 +324,8 @@ impl Shared {
             resumes: AtomicU64::new(0),
             acknowledgements: AtomicU64::new(0),
             runs: Mutex::default(),
+            split: OnceLock::new(),
+            resumed: Mutex::default(),
         }
     }
 }
@@ -316,10 +347,10 @@ impl Cluster {
     ) -> Self {
         let shared = Arc::new(Shared::new());
         let clock: Clock = Arc::new(|| Millis(now()));
-        let (phase, _) = watch::channel(Phase::Ready);
+        let (phase, record) = (watch::Sender::new(Phase::Ready), watch::Sender::new(Arc::new(cluster_of(count))));
         let (mut addresses, mut nodes, mut routers) = (Vec::new(), Vec::new(), Vec::new());
         for node in (1..=count).map(NodeId) {
-            let (_, cluster) = watch::channel(Arc::new(cluster_of(count)));
+            let cluster = record.subscribe();
             let router = Router::new(Transport { shared: Arc::clone(&shared), node }, cluster.clone());
             let authenticator = Arc::new(Authenticator::new(keys().1, Arc::clone(&clock)));
             let rates = Rates::new(limits, &ProxiesConfig::default(), Arc::clone(&clock));
@@ -379,7 +410,7 @@ impl Cluster {
             routers.push(router);
         }
         let _ = shared.nodes.set(nodes.clone());
-        Self { shared, addresses, nodes, phase, routers, key: keys().0 }
+        Self { shared, addresses, nodes, phase, routers, record, key: keys().0 }
     }
 
     pub(super) fn token(&self, user: &str, device: &str) -> String {
@@ -481,6 +512,17 @@ impl Cluster {
             Ok(Answer::Recipients(answer)) => answer.recipients,
             other => panic!("{other:?}"),
         }
+    }
+
+    /// Commits a split that moves `slot` and the slots above it to a new shard. The record does not show it.
+    pub(super) fn commit_split(&self, slot: Slot) {
+        let split = Split { number: 1, parent: shard_of(slot), child: ShardId(SHARDS), at: slot.get().into() };
+        self.shared.split.set(split).unwrap();
+    }
+
+    /// Shows the split as in progress in the record, as if the meta group had failed after the commit.
+    pub(super) fn announce_split(&self) {
+        self.record.send_modify(|state| Arc::make_mut(state).splitting = self.shared.split.get().copied());
     }
 
     /// From now on, storage answers no question for what was missed, or does again.

@@ -15,3 +15,4 @@ mod inbox;
 mod limits;
 mod outlet;
 mod profiles;
+mod splits;

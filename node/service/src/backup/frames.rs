@@ -10,6 +10,7 @@ use super::chunks::{CUT_AT, ChunkName};
 use bytes::{Buf, Bytes, BytesMut};
 use messenger_proto::ids::LogIndex;
 use messenger_proto::limits::BODY_MAX;
+use messenger_proto::split::Extent;
 use messenger_proto::wire::Wire;
 use messenger_proto::{wire_enum, wire_struct};
 
@@ -24,6 +25,9 @@ wire_enum! {
         2 => Chunk(NewChunk),
         /// There are no more.
         3 => End(ShardEnd),
+        /// The first frame of a shard that has split. A release that does not know splits fails here, instead of making a backup
+        /// that lacks slots.
+        4 => Extent(Extent),
     }
 }
 
@@ -70,6 +74,8 @@ wire_struct! {
         2 => chunks: Vec<KnownChunk>,
         /// The names of all chunks that need not be sent, 32 bytes each.
         3 => names: Bytes,
+        /// The slot after the last one that the shard had in that backup. Its chunks are not reused if the shard has split since.
+        4 => end_slot: u32,
     }
 }
 

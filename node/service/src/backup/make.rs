@@ -42,6 +42,8 @@ pub struct MadeShard {
     pub written: u64,
     /// Bytes that its node read.
     pub read: u64,
+    /// The slot after the last one that the rows cover, if the shard has split.
+    pub end_slot: Option<u32>,
 }
 
 /// A backup in the making.
@@ -70,12 +72,16 @@ impl Making {
     ) -> Result<MadeShard, MakeError> {
         let kept = frames.map_ok(|frame| self.keep(shard, frame)).try_buffered(WRITES);
         let mut kept = std::pin::pin!(kept);
-        let (mut chunks, mut written) = (Vec::new(), 0);
+        let (mut chunks, mut written, mut end_slot) = (Vec::new(), 0, None);
         while let Some(next) = kept.try_next().await? {
             let end = match next {
                 Kept::Chunk(chunk, new) => {
                     written += if new { chunk.bytes } else { 0 };
                     chunks.push(chunk);
+                    continue;
+                }
+                Kept::EndSlot(slot) => {
+                    end_slot = Some(slot);
                     continue;
                 }
                 Kept::End(end) => end,
@@ -89,7 +95,7 @@ impl Making {
             let bytes: u64 = chunks.iter().map(|chunk| chunk.bytes).sum();
             let digest = Some(end.digest).filter(|_| end.unread == 0);
             let entry = ShardEntry { shard, applied: end.applied.0, rows, digest, bytes, list, files: None };
-            return Ok(MadeShard { entry, written, read: bytes.saturating_sub(end.unread) });
+            return Ok(MadeShard { entry, written, read: bytes.saturating_sub(end.unread), end_slot });
         }
         Err(MakeError::Cut("the end marker is missing".into()))
     }
@@ -113,6 +119,7 @@ impl Making {
                 let name = chunk.called().ok_or_else(|| MakeError::Cut("a chunk has no name".into()))?;
                 Kept::Chunk(ChunkEntry { name, bytes: chunk.bytes, rows: chunk.rows, first: chunk.first }, false)
             }
+            ShardFrame::Extent(extent) => Kept::EndSlot(extent.to),
             ShardFrame::End(end) => Kept::End(end),
         })
     }
@@ -176,6 +183,7 @@ impl Making {
 enum Kept {
     /// And whether it was written.
     Chunk(ChunkEntry, bool),
+    EndSlot(u32),
     End(ShardEnd),
 }
 

@@ -7,9 +7,10 @@
 use super::chunks::ChunkName;
 use bytes::Bytes;
 use messenger_base::api::time::Rfc3339;
-use messenger_base::operator_api::Hidden;
+use messenger_base::operator_api::{BackupSplit, Hidden};
 use messenger_proto::ids::{BackupId, ClusterId, IncarnationId};
 use messenger_proto::restore::Whole;
+use messenger_proto::split::SlotTable;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -17,6 +18,8 @@ use serde_json::value::RawValue;
 const WITH_DIGESTS: u32 = 1;
 /// The form in which some have none. It has a number of its own since the first release can't restore such a backup.
 const WITHOUT_DIGESTS: u32 = 2;
+/// The format of a backup with splits. Earlier releases must reject it, because they would assign the wrong slots to its shards.
+const WITH_SPLITS: u32 = 3;
 
 /// Ids as they are written.
 mod text {
@@ -72,8 +75,14 @@ mod key {
 
 /// The form of a manifest of these shards.
 #[must_use]
-pub fn format_of(shards: &[ShardEntry]) -> u32 {
-    if shards.iter().all(|shard| shard.digest.is_some()) { WITH_DIGESTS } else { WITHOUT_DIGESTS }
+pub fn format_of(shards: &[ShardEntry], splits: &[BackupSplit]) -> u32 {
+    if !splits.is_empty() {
+        WITH_SPLITS
+    } else if shards.iter().all(|shard| shard.digest.is_some()) {
+        WITH_DIGESTS
+    } else {
+        WITHOUT_DIGESTS
+    }
 }
 
 /// A backup.
@@ -100,6 +109,9 @@ pub struct Manifest {
     pub store_format: u32,
     /// In order, all of them.
     pub shards: Vec<ShardEntry>,
+    /// The splits that created the last shards.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub splits: Vec<BackupSplit>,
 }
 
 /// The cluster that a backup is of: another one may have been made anew under the same id, empty or from a backup, and has other
@@ -117,6 +129,12 @@ impl Manifest {
     #[must_use]
     pub fn origin(&self) -> Origin {
         Origin { cluster: self.cluster_id, incarnation: self.incarnation }
+    }
+
+    /// The slots of its shards; `None` if it has no shards.
+    #[must_use]
+    pub fn slot_table(&self) -> Option<SlotTable> {
+        BackupSplit::table(self.shards.len() as u32, &self.splits)
     }
 
     /// The totals over all shards, if the backup includes files.
@@ -226,21 +244,25 @@ pub fn open(file: &[u8]) -> Result<Manifest, String> {
     }
     let unreadable = |error: serde_json::Error| format!("it can't be read: {error}");
     let Any { format } = serde_json::from_str(manifest.get()).map_err(unreadable)?;
-    if !(WITH_DIGESTS..=WITHOUT_DIGESTS).contains(&format) {
-        return Err(format!("it has format {format}, but this release reads {WITH_DIGESTS} and {WITHOUT_DIGESTS}"));
+    if !(WITH_DIGESTS..=WITH_SPLITS).contains(&format) {
+        return Err(format!("it has format {format}, but this release reads {WITH_DIGESTS} to {WITH_SPLITS}"));
     }
-    serde_json::from_str(manifest.get()).map_err(unreadable)
+    let manifest: Manifest = serde_json::from_str(manifest.get()).map_err(unreadable)?;
+    if !manifest.splits.is_empty() && manifest.slot_table().is_none() {
+        return Err("its splits do not match its shards".into());
+    }
+    Ok(manifest)
 }
 
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
-    use messenger_proto::ids::Millis;
+    use messenger_proto::ids::{Millis, ShardId};
     use proptest::prelude::*;
 
     pub(in super::super) fn manifest(backup: u128, shards: Vec<ShardEntry>) -> Manifest {
         Manifest {
-            format: format_of(&shards),
+            format: format_of(&shards, &[]),
             backup_id: BackupId(backup),
             made_at: Rfc3339(Millis(1_780_162_931_000)),
             version: "1.2.3".into(),
@@ -249,6 +271,7 @@ pub(super) mod tests {
             secret: Hidden("c2VjcmV0".into()),
             store_format: 5,
             shards,
+            splits: Vec::new(),
         }
     }
 
@@ -290,8 +313,25 @@ pub(super) mod tests {
         let mut manifest = manifest(9, vec![]);
         assert!(!format!("{manifest:?}").contains("c2VjcmV0"));
         assert!(String::from_utf8(seal(&manifest).unwrap()).unwrap().contains("c2VjcmV0"));
-        manifest.format = 3;
-        assert!(open(&seal(&manifest).unwrap()).unwrap_err().contains("format 3"));
+        manifest.format = 4;
+        assert!(open(&seal(&manifest).unwrap()).unwrap_err().contains("format 4"));
+    }
+
+    #[test]
+    fn only_a_backup_with_splits_has_the_new_format_and_its_splits_are_checked() {
+        let list = ChunkName::of(b"x");
+        let entry = |shard| ShardEntry { shard, applied: 1, rows: 1, digest: Some(1), bytes: 1, list, files: None };
+        let even = manifest(9, vec![entry(0), entry(1)]);
+        assert_eq!(even.format, 1);
+        assert!(!String::from_utf8(seal(&even).unwrap()).unwrap().contains("splits"));
+        let with =
+            |splits: Vec<BackupSplit>| Manifest { format: format_of(&even.shards, &splits), splits, ..even.clone() };
+        let split = open(&seal(&with(vec![BackupSplit { parent: 0, at: 100 }])).unwrap()).unwrap();
+        assert_eq!((split.format, split.slot_table().unwrap().slots_of(ShardId(0))), (3, 0..100));
+        for (parent, at, count) in [(1, 100, 1), (0, 0, 1), (0, 1 << 20, 1), (0, 100, 2), (0, 100, 3)] {
+            let file = seal(&with(vec![BackupSplit { parent, at }; count])).unwrap();
+            assert_eq!(open(&file).unwrap_err(), "its splits do not match its shards");
+        }
     }
 
     #[test]

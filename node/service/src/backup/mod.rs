@@ -11,6 +11,7 @@
 //! that.
 
 pub mod chunks;
+pub mod coverage;
 mod files;
 pub mod frames;
 mod lease;

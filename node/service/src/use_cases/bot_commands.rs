@@ -3,18 +3,20 @@
 //! Owns: registering commands, collecting those of a thread's members, and choosing the bot that a message invokes.
 //! Must not know: how the bot is notified.
 //! Invariants: a message invokes at most one bot, which is a member of the thread and not the sender. If a member's shard does
-//! not respond, the request fails, because a partial list could select the wrong bot.
+//! not respond, the request fails, because a partial list could select the wrong bot. A user without an API key cannot make
+//! the command of a user with one ambiguous.
 
 use super::Actor;
+use futures_util::future::try_join_all;
 use messenger_proto::bot_commands::{
     BotCommand, BotCommandsQuery, COMMANDS_LISTED_MAX, Invocation, OfferedCommand, SetBotCommands,
 };
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{ShardId, ThreadId, UserId};
+use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::query::ThreadQuery;
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Version;
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// The number of choices that the error for an ambiguous command lists.
 const CHOICES_MAX: usize = 5;
@@ -55,14 +57,10 @@ pub async fn offered(actor: Actor<'_>, thread: ThreadId, name: Option<String>) -
     if !thread.encryption.is_readable() {
         return Ok(Vec::new());
     }
-    let mut members: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
-    for member in thread.participants.into_iter().filter(|member| member.user != *viewer) {
-        members.entry(actor.router.shard_of(Slot::of_user(&member.user))).or_default().push(member.user);
-    }
-    let queries = members.into_iter().map(|(shard, users)| (shard, BotCommandsQuery { users, name: name.clone() }));
-    let queries: Vec<_> = queries.collect();
+    let members = thread.participants.into_iter().map(|member| member.user).filter(|user| user != viewer).collect();
+    let query = |users| BotCommandsQuery { users, name: name.clone() };
     let mut commands = Vec::new();
-    for answer in actor.router.ask_each(queries, actor.deadline).await {
+    for answer in actor.router.ask_grouped(members, Slot::of_user, query, actor.deadline).await {
         commands.extend(answer?.commands);
     }
     commands.sort_unstable_by(|a, b| (&a.command.name, &a.bot).cmp(&(&b.command.name, &b.bot)));
@@ -70,12 +68,28 @@ pub async fn offered(actor: Actor<'_>, thread: ThreadId, name: Option<String>) -
     Ok(commands)
 }
 
+/// Returns a list that includes every command of a thread with one of these names.
+pub(super) async fn named(
+    actor: Actor<'_>,
+    thread: ThreadId,
+    names: BTreeSet<String>,
+) -> Result<Vec<OfferedCommand>, Refusal> {
+    if names.len() > 1 {
+        let all = offered(actor, thread, None).await?;
+        if all.len() < COMMANDS_LISTED_MAX {
+            return Ok(all);
+        }
+    }
+    // A full list may be truncated. The list for one name never is, because a thread has fewer members than the limit.
+    Ok(try_join_all(names.into_iter().map(|name| offered(actor, thread, Some(name)))).await?.concat())
+}
+
 /// Returns the shortest text that invokes `command` in a thread that offers `all`.
 #[must_use]
 pub fn invocation_of(all: &[OfferedCommand], command: &OfferedCommand) -> String {
     let name = &command.command.name;
     let rivals = || all.iter().filter(|other| other.command.name == *name && other.bot != command.bot);
-    if rivals().next().is_none() {
+    if rivals().all(|rival| command.has_api_key && !rival.has_api_key) {
         return format!("/{name}");
     }
     // A user id takes precedence over a username that is spelled the same.
@@ -85,12 +99,15 @@ pub fn invocation_of(all: &[OfferedCommand], command: &OfferedCommand) -> String
 
 /// Returns the bot that an invocation is for, or `None` if the message is ordinary text.
 pub(super) fn resolve(all: &[OfferedCommand], invocation: &Invocation<'_>) -> Result<Option<UserId>, Refusal> {
-    let named: Vec<&OfferedCommand> = all.iter().filter(|it| it.command.name == invocation.name).collect();
+    let mut named: Vec<&OfferedCommand> = all.iter().filter(|it| it.command.name == invocation.name).collect();
     if let Some(bot) = invocation.bot {
         let folded = bot.to_lowercase();
         let by_id = named.iter().find(|it| it.bot.as_str() == bot);
         let by_username = || named.iter().find(|it| it.username.as_ref().is_some_and(|it| it.to_lowercase() == folded));
         return Ok(by_id.or_else(by_username).map(|it| it.bot.clone()));
+    }
+    if named.iter().any(|it| it.has_api_key) {
+        named.retain(|it| it.has_api_key);
     }
     if named.len() <= 1 {
         return Ok(named.first().map(|it| it.bot.clone()));
@@ -109,10 +126,18 @@ mod tests {
             bot: UserId::new(bot).unwrap(),
             username: username.map(str::to_owned),
             command: BotCommand { name: name.to_owned(), description: None, usage: None },
+            has_api_key: bot == "key",
         };
-        [("build", "u1", Some("CI")), ("go", "u1", Some("CI")), ("go", "ops", None), ("go", "u3", Some("ops"))]
-            .map(offered)
-            .into()
+        [
+            ("build", "u1", Some("CI")),
+            ("page", "key", None),
+            ("page", "ops", None),
+            ("go", "u1", Some("CI")),
+            ("go", "ops", None),
+            ("go", "u3", Some("ops")),
+        ]
+        .map(offered)
+        .into()
     }
 
     fn bot_of(text: &str) -> Result<Option<String>, Refusal> {
@@ -123,6 +148,9 @@ mod tests {
     fn a_shared_name_needs_a_bot_and_an_unknown_name_is_ordinary_text() {
         for (text, bot) in [("/build x", Some("u1")), ("/go@ci", Some("u1")), ("/shrug", None), ("/build@ops", None)] {
             assert_eq!(bot_of(text).unwrap().as_deref(), bot, "{text}");
+        }
+        for (text, bot) in [("/page", "key"), ("/page@ops", "ops")] {
+            assert_eq!(bot_of(text).unwrap().as_deref(), Some(bot), "{text}");
         }
         assert!(bot_of("/go").unwrap_err().detail.ends_with("use /go@CI or /go@ops or /go@u3"));
     }

@@ -5,12 +5,12 @@
 
 use super::{Actor, threads};
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{ShardId, UserId};
+use messenger_proto::ids::UserId;
 use messenger_proto::inbox::{Contacts, ContactsQuery, SetContacts, StrangersQuery};
 use messenger_proto::query::ThreadCapacityAnswer;
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Version;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// Whom the actor lets near.
 ///
@@ -63,12 +63,8 @@ async fn strangers(actor: Actor<'_>, users: Vec<UserId>) -> Result<BTreeSet<User
         return Ok(BTreeSet::new());
     }
     let threads = threads::of_user(actor, &actor.identity.user).await?;
-    let mut shards: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
-    for user in users {
-        shards.entry(actor.router.shard_of(Slot::of_user(&user))).or_default().push(user);
-    }
-    let query = |(shard, users)| (shard, StrangersQuery { users, threads: threads.clone() });
-    let answers = actor.router.ask_each(shards.into_iter().map(query).collect(), actor.deadline).await;
+    let query = |users| StrangersQuery { users, threads: threads.clone() };
+    let answers = actor.router.ask_grouped(users, Slot::of_user, query, actor.deadline).await;
     let mut strangers = BTreeSet::new();
     for answer in answers {
         strangers.extend(answer?.strangers);

@@ -9,7 +9,7 @@ use messenger_proto::api_key::DeleteApiKey;
 use messenger_proto::app::{AppDevicesQuery, AppId};
 use messenger_proto::envelope::DeviceName;
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{DeviceId, UserId};
+use messenger_proto::ids::{DeviceId, ShardId, UserId};
 use messenger_proto::request::CommandHeader;
 use messenger_router::Router;
 use std::time::Duration;
@@ -27,18 +27,19 @@ fn deadline() -> Instant {
 /// # Errors
 /// A shard's refusal.
 pub async fn end_app(router: &Router, app: AppId) -> Result<(), Refusal> {
-    for shard in router.shards() {
+    // The count is read again for each shard, so that the loop also visits shards that a split creates meanwhile.
+    let mut shard = ShardId(0);
+    while shard.0 < router.shard_count() {
         let mut query = Some(AppDevicesQuery { app, after: None });
         while let Some(asked) = query.take() {
-            for page in router.ask_each(vec![(shard, asked)], deadline()).await {
-                let page = page?;
-                for DeviceName { user, device } in page.devices {
-                    let end = EndSignIns { user, device: Some(device), keep: None };
-                    router.run(CommandHeader::INTERNAL, end, deadline()).await?;
-                }
-                query = page.next.map(|next| AppDevicesQuery { app, after: Some(next) });
+            let page = router.ask_on(shard, asked, deadline()).await?;
+            for DeviceName { user, device } in page.devices {
+                let end = EndSignIns { user, device: Some(device), keep: None };
+                router.run(CommandHeader::INTERNAL, end, deadline()).await?;
             }
+            query = page.next.map(|next| AppDevicesQuery { app, after: Some(next) });
         }
+        shard.0 += 1;
     }
     Ok(())
 }

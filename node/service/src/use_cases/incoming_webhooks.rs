@@ -3,7 +3,8 @@
 //! Owns: the text form of a secret; creating, listing and revoking a webhook; authenticating and posting with it.
 //! Must not know: where a request carries the secret, or the format of its body.
 //! Invariants: a secret is returned once and only its hash is sent to a shard. Every post reads the webhook from its thread's
-//! shard, so a revocation applies on all nodes when it returns.
+//! shard, so a revocation applies on all nodes when it returns. So does a new password, because a post also reads its creator's
+//! account.
 
 use super::Actor;
 use super::bot_commands::require_version;
@@ -11,14 +12,16 @@ use super::idempotency::{BodyHash, IdempotencyKey};
 use super::messages::{self, Draft, Sealed};
 use super::screening::Source;
 use super::send_hook::SendHook;
+use super::webhooks::password_mark;
 use crate::access::rates::Rates;
 use crate::access::revocations::{Decides, Revocations};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
+use futures_util::future::try_join_all;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::{Holder, Identity, KeyMark, Scopes};
-use messenger_proto::accounts::ServerRole;
+use messenger_proto::accounts::{AccountQuery, ServerRole};
 use messenger_proto::command::MessageReply;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, Millis, ThreadId};
@@ -82,18 +85,40 @@ pub async fn create(
     let Identity { user, device, issued_at, expires_at, holder, .. } = actor.identity;
     let key = CreatingKey { device: device.clone(), issued_at: *issued_at, expires_at: *expires_at };
     let api_key = matches!(holder, Holder::Key { .. }).then_some(key);
-    let webhook = IncomingWebhook { id, sender: user.clone(), name, hash: secret.hash(), created_at: now, api_key };
+    let account = actor.ask(AccountQuery { user: user.clone() }).await?.account;
+    let password_mark = password_mark((actor.identity, account.as_deref()), actor.router, actor.deadline).await?;
+    let (sender, hash) = (user.clone(), secret.hash());
+    let webhook = IncomingWebhook { id, sender, name, hash, created_at: now, api_key, password_mark };
     actor.do_once(CreateIncomingWebhook { thread, webhook: Box::new(webhook.clone()) }).await?;
     Ok((webhook, secret))
+}
+
+/// Whether the creator's password has changed since the webhook was created.
+async fn is_outdated(router: &Router, webhook: &IncomingWebhook, deadline: Instant) -> Result<bool, Refusal> {
+    let Some(mark) = webhook.password_mark else { return Ok(false) };
+    let account = router.ask(AccountQuery { user: webhook.sender.clone() }, deadline).await?.account;
+    Ok(account.is_none_or(|account| account.password_mark() != mark))
+}
+
+/// An incoming webhook in a list.
+pub struct Listed {
+    /// The webhook.
+    pub webhook: IncomingWebhook,
+    /// Whether a new password of its creator has ended it.
+    pub is_outdated: bool,
 }
 
 /// Returns the incoming webhooks of a thread that the actor may revoke.
 ///
 /// # Errors
 /// [`ErrorCode::Unavailable`] before version 8; the shard's refusal.
-pub async fn list(actor: Actor<'_>, thread: ThreadId) -> Result<Vec<IncomingWebhook>, Refusal> {
+pub async fn list(actor: Actor<'_>, thread: ThreadId) -> Result<Vec<Listed>, Refusal> {
     require_version(actor)?;
-    Ok(actor.ask(IncomingWebhooksQuery { thread, viewer: actor.identity.user.clone() }).await?.webhooks)
+    let webhooks = actor.ask(IncomingWebhooksQuery { thread, viewer: actor.identity.user.clone() }).await?.webhooks;
+    let listed = webhooks.into_iter().map(|webhook| async move {
+        Ok(Listed { is_outdated: is_outdated(actor.router, &webhook, actor.deadline).await?, webhook })
+    });
+    try_join_all(listed).await
 }
 
 /// Revokes an incoming webhook. Succeeds if it does not exist.
@@ -116,7 +141,8 @@ pub fn invalid_secret() -> ApiError {
 /// Returns the thread of a secret, and the identity under which it posts: the creator, with the webhook as the device.
 ///
 /// # Errors
-/// 401 if the secret is not valid, or if its creator is suspended or deleted; 503 if that cannot be determined.
+/// 401 if the secret is not valid, or if its creator is suspended, is deleted or has a new password; 503 if that cannot be
+/// determined.
 pub async fn authenticate(
     (router, revocations): (&Router, &Revocations),
     secret: &str,
@@ -126,8 +152,8 @@ pub async fn authenticate(
     let mut found = router.ask(FindIncomingWebhook { thread: secret.thread, hash: secret.hash() }, deadline).await?;
     let webhook = found.webhooks.pop().ok_or_else(invalid_secret)?;
     let identity = Identity {
-        user: webhook.sender,
-        device: webhook.id,
+        user: webhook.sender.clone(),
+        device: webhook.id.clone(),
         scopes: Scopes::of(false, true),
         issued_at: webhook.created_at,
         expires_at: Millis(MessageId::MS_MAX),
@@ -137,6 +163,10 @@ pub async fn authenticate(
         holder: Holder::Key { acts: false },
     };
     revocations.check(&identity, Decides::Shard).await?;
+    if is_outdated(router, &webhook, deadline).await? {
+        let detail = "The incoming webhook ended when its creator's password was changed. Create a new one.";
+        return Err(Refusal::new(ErrorCode::Unauthenticated, detail).into());
+    }
     if let Some(CreatingKey { device, issued_at, expires_at }) = webhook.api_key {
         if expires_at <= now {
             return Err(invalid_secret());

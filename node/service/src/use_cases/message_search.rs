@@ -53,18 +53,30 @@ pub struct Results {
 /// # Errors
 /// The refusal of the user's shard. If a thread is given, the refusal of its shard, such as [`ErrorCode::NotSearchable`].
 pub async fn search(actor: Actor<'_>, search: Search) -> Result<Results, Refusal> {
-    let Search { thread, criteria, after, limit } = search;
-    let (viewer, device) = (&actor.identity.user, &actor.identity.device);
     // Nodes of earlier versions cannot decode the queries.
     if actor.router.version() < Version::EIGHT {
         return Err(Refusal::needs_version(Version::EIGHT));
     }
-    let threads = match thread {
+    let threads = match search.thread {
         Some(thread) => vec![thread],
-        None => actor.ask(ReadableThreadsQuery { user: viewer.clone() }).await?.threads,
+        None => actor.ask(ReadableThreadsQuery { user: actor.identity.user.clone() }).await?.threads,
     };
+    // The merge tracks a position in each shard, so it starts again after a split.
+    loop {
+        let known_shards = actor.router.shard_count();
+        let results = search_threads(actor, &search, &threads).await;
+        if !actor.router.is_outdated(&results, known_shards) {
+            return results;
+        }
+    }
+}
+
+async fn search_threads(actor: Actor<'_>, search: &Search, threads: &[ThreadId]) -> Result<Results, Refusal> {
+    let &Search { thread, ref criteria, after, limit } = search;
+    let (viewer, device) = (&actor.identity.user, &actor.identity.device);
+    let known_shards = actor.router.shard_count();
     let mut shards: BTreeMap<ShardId, Vec<ThreadId>> = BTreeMap::new();
-    for thread in threads {
+    for &thread in threads {
         shards.entry(actor.router.shard_of(Slot::of_thread(thread))).or_default().push(thread);
     }
     let mut merge = Merge::new(shards.keys().copied(), after, limit.clamp(1, PAGE_MAX) as usize);
@@ -81,8 +93,10 @@ pub async fn search(actor: Actor<'_>, search: Search) -> Result<Results, Refusal
         let deadline = actor.deadline.min(Instant::now() + SHARD_TIMEOUT);
         let answers = actor.router.ask_each(wanted.iter().map(query).collect(), deadline).await;
         for (Wanted { shard, .. }, answer) in wanted.into_iter().zip(answers) {
+            let is_outdated = actor.router.is_outdated(&answer, known_shards);
             match answer {
                 Ok(answer) => merge.add(shard, answer),
+                Err(refusal) if is_outdated => return Err(refusal),
                 Err(refusal) if thread.is_some() || refusal.code == ErrorCode::InvalidRequest => return Err(refusal),
                 Err(_) => merge.add(shard, SearchMessagesAnswer { partial: true, ..SearchMessagesAnswer::default() }),
             }

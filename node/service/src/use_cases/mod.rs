@@ -31,6 +31,7 @@ pub mod reports;
 mod screening;
 pub mod send_hook;
 pub mod sessions;
+pub mod splits;
 pub mod stored_files;
 pub mod tasks;
 pub mod thread_exports;

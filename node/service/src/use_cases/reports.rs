@@ -80,13 +80,11 @@ pub struct Page {
     pub silent: Vec<ShardId>,
 }
 
-/// Asks all these shards for a page.
-pub async fn page(router: &Router, shards: Vec<ShardId>, query: &ReportsQuery, deadline: Instant) -> Page {
+/// Reads a page from every shard, and merges them.
+pub async fn page(router: &Router, query: &ReportsQuery, deadline: Instant) -> Page {
     let limit = query.limit as usize;
-    let queries = shards.iter().map(|shard| (*shard, query.clone())).collect();
-    let answers = router.ask_each(queries, deadline).await;
     let (mut reports, mut silent, mut more) = (Vec::new(), Vec::new(), false);
-    for (shard, answer) in shards.into_iter().zip(answers) {
+    for (shard, answer) in router.ask_all(query, deadline).await {
         match answer {
             Ok(answer) => {
                 more |= answer.reports.len() >= limit;

@@ -83,9 +83,8 @@ pub(super) async fn screen(
         }
     }
     if !invocations.is_empty() {
-        let mut names: BTreeSet<String> = invocations.iter().map(|(_, invocation)| invocation.name.clone()).collect();
-        let only = names.pop_first().filter(|_| names.is_empty());
-        let offered = bot_commands::offered(actor, thread, only).await;
+        let names: BTreeSet<String> = invocations.iter().map(|(_, invocation)| invocation.name.clone()).collect();
+        let offered = bot_commands::named(actor, thread, names).await;
         for (index, invocation) in invocations {
             results[index] = match &offered {
                 Ok(offered) => bot_commands::resolve(offered, &invocation),

@@ -5,14 +5,14 @@
 
 use super::idempotency::Origin;
 use messenger_proto::command::{Acknowledge, Acknowledgement, Bearer};
-use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{DeviceId, Millis, ShardId, UserId};
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::keys::{DeviceStatusQuery, ListDevice};
 use messenger_proto::limits::DEPARTURE_RETENTION;
-use messenger_proto::query::{ResumeQuery, UserThreadsQuery};
+use messenger_proto::query::{ResumeAnswer, ResumeFrom, ResumeQuery, UserThreadsQuery};
 use messenger_proto::request::{CommandHeader, ShardQuery};
 use messenger_proto::slot::Slot;
-use messenger_router::Router;
+use messenger_router::{Group, Router};
 use tokio::time::Instant;
 
 /// Returns the user's threads, including those that the user left within [`DEPARTURE_RETENTION`] before `now`.
@@ -53,26 +53,38 @@ pub async fn list_device(router: &Router, user: UserId, bearer: Bearer, deadline
     router.run(header, op, deadline).await.map(drop)
 }
 
-/// Reads the stored events that a device missed in the threads of one shard.
+/// Reads the stored events that a device missed in the threads of one shard. If the shard has split, the response omits the threads
+/// of a half that fails.
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn resume(
-    router: &Router,
-    shard: ShardId,
-    query: ResumeQuery,
-    deadline: Instant,
-) -> Result<<ResumeQuery as ShardQuery>::Answer, Refusal> {
-    let response = router.ask_each(vec![(shard, query)], deadline).await.pop();
-    response.unwrap_or_else(|| Err(Refusal::new(ErrorCode::Internal, "The shard returned no response to a query.")))
+pub async fn resume(router: &Router, query: ResumeQuery, deadline: Instant) -> Result<ResumeAnswer, Refusal> {
+    let ResumeQuery { user, device, threads, last_seen, max_bytes } = query;
+    let all = threads.len().max(1);
+    let part = |threads: Vec<ResumeFrom>| {
+        let max_bytes = (u64::from(max_bytes) * threads.len() as u64).div_ceil(all as u64) as u32;
+        ResumeQuery { user: user.clone(), device: device.clone(), threads, last_seen, max_bytes }
+    };
+    let (mut resumed, mut failure) = (Vec::new(), None);
+    for answer in router.ask_grouped(threads, |from| Slot::of_thread(from.thread), part, deadline).await {
+        match answer {
+            Ok(answer) => resumed.extend(answer.threads),
+            Err(refusal) => failure = Some(refusal),
+        }
+    }
+    match failure {
+        Some(refusal) if resumed.is_empty() => Err(refusal),
+        _ => Ok(ResumeAnswer { threads: resumed }),
+    }
 }
 
-/// Records acknowledgements as one log entry. All of them must be for threads of the same shard. Repeating them changes nothing.
-///
-/// # Errors
-/// The shard's refusal.
-pub async fn acknowledge(router: &Router, items: Vec<Acknowledgement>, deadline: Instant) -> Result<(), Refusal> {
-    let Some(slot) = items.first().map(|item| Slot::of_thread(item.thread)) else { return Ok(()) };
-    let header = CommandHeader { id: Origin::minted().id, ..CommandHeader::INTERNAL };
-    router.run_at(slot, header, Acknowledge { items }, deadline).await.map(drop)
+/// Records acknowledgements as one log entry in each of their shards. Repeating them changes nothing.
+pub async fn acknowledge(
+    router: &Router,
+    items: Vec<Acknowledgement>,
+    deadline: Instant,
+) -> Vec<Group<Acknowledgement, ()>> {
+    let command =
+        |items| CommandHeader { id: Origin::minted().id, ..CommandHeader::INTERNAL }.with(Acknowledge { items });
+    router.run_grouped(items, |item| Slot::of_thread(item.thread), command, deadline).await
 }

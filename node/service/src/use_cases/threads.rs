@@ -16,7 +16,7 @@ use messenger_proto::command::{
     AddParticipants, BeginThread, ClaimKey, CreateThread, RemoveParticipant, Retention, ThreadReply,
 };
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{ShardId, ThreadId, UserId};
+use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::limits::{USER_THREADS_MAX, USER_THREADS_MAX_FOR_PAIRS};
 use messenger_proto::member_snapshot::KnownAccess;
 use messenger_proto::model::{Encryption, TextChange, Thread, ThreadKind};
@@ -26,7 +26,6 @@ use messenger_proto::slot::Slot;
 use messenger_proto::thread_id::ClusterSecret;
 use messenger_proto::thread_update::UpdateThread;
 use messenger_proto::version::Version;
-use std::collections::BTreeMap;
 
 /// Whether what a stranger brings somebody into is a request, until that one accepts it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -177,14 +176,9 @@ async fn claim_key(actor: Actor<'_>, slot: Slot, origin: Origin, body_hash: u64)
 
 /// Asks the users' shards whether they can be in one more thread, and names who cannot; gives what else they say.
 async fn check_thread_capacity(actor: Actor<'_>, room: ThreadCapacityQuery) -> Result<ThreadCapacityAnswer, Refusal> {
-    let mut parts: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
-    for user in &room.users {
-        parts.entry(actor.router.shard_of(Slot::of_user(user))).or_default().push(user.clone());
-    }
-    let queries =
-        parts.into_iter().map(|(shard, users)| (shard, ThreadCapacityQuery { users, ..room.clone() })).collect();
+    let query = |users| ThreadCapacityQuery { users, ..room.clone() };
     let mut said = ThreadCapacityAnswer { full: Vec::new(), closed: Vec::new(), wary: Vec::new(), deleted: Vec::new() };
-    for answer in actor.router.ask_each(queries, actor.deadline).await {
+    for answer in actor.router.ask_grouped(room.users.clone(), Slot::of_user, query, actor.deadline).await {
         let ThreadCapacityAnswer { full, closed, wary, deleted } = answer?;
         said.full.extend(full);
         said.closed.extend(closed);

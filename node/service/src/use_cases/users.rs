@@ -8,7 +8,7 @@ use super::idempotency::Origin;
 use super::threads;
 use crate::access::revocations::Revocations;
 use messenger_proto::command::{SetBlock, SetPrivacy};
-use messenger_proto::ephemeral::{AskPresence, BlockChange, Ephemeral, Presence, PresenceCall, PrivacyChange};
+use messenger_proto::ephemeral::{BlockChange, Ephemeral, Presence, PrivacyChange};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{DeviceId, ThreadId, UserId};
 use messenger_proto::keys::{DeleteDevice, DeviceInfo, DevicesQuery};
@@ -61,10 +61,9 @@ pub async fn presence(actor: Actor<'_>, user: UserId) -> Result<Presence, Refusa
         }
         hidden_part = theirs.partly_hidden.first().map(|hidden| hidden.part);
     }
-    let shard = actor.router.shard_of(Slot::of_user(&user));
     let published = hidden_part == Some(PresencePart::OnlineStatus);
-    let call = PresenceCall::Ask(AskPresence { users: vec![user.clone()], published });
-    let found = actor.router.presence(shard, call, actor.deadline).await?.people.into_iter().next();
+    let group = actor.router.presence_of(vec![user.clone()], published, actor.deadline).await.pop();
+    let found = group.map(|group| group.result).transpose()?.and_then(|answer| answer.people.into_iter().next());
     let unknown = Presence::unknown(user);
     Ok(match (found, hidden_part) {
         (None, _) => unknown,

@@ -3,7 +3,7 @@
 //! Owns: opening them, answering pings, and reading the memory of the processes they are connected to.
 //! Must not know: which process serves which socket.
 //! Invariants: what the cluster makes for a user that it did not know, and what a node keeps of a token, is there before memory is
-//! read first.
+//! read first, unless `new_users` is set.
 
 use super::fleet::{FleetError, device, run_name, user};
 use super::load::{Progress, on_own_thread};
@@ -39,6 +39,8 @@ pub struct IdleSockets {
     pub hold: Duration,
     /// Processes whose memory is read before and after.
     pub pids: Vec<u32>,
+    /// Whether each user's first request is its socket, so that the memory includes what a node keeps for a new user.
+    pub new_users: bool,
 }
 
 /// What they cost.
@@ -85,8 +87,10 @@ pub async fn idle_sockets(config: IdleSockets, progress: Progress) -> Result<Idl
 async fn run(config: IdleSockets, progress: Progress) -> Result<IdleReport, FleetError> {
     let name = run_name();
     let devices = (0..config.count).map(|number| settings(&config, &name, number)).collect::<Result<Vec<_>, _>>()?;
-    // Whose request fails is counted with the sockets that can't be opened.
-    stream::iter(&devices).map(introduce).buffer_unordered(WIDTH).for_each(|_| async {}).await;
+    if !config.new_users {
+        // Whose request fails is counted with the sockets that can't be opened.
+        stream::iter(&devices).map(introduce).buffer_unordered(WIDTH).for_each(|_| async {}).await;
+    }
     let settle = SETTLE.min(config.hold);
     sleep(settle).await;
     let mut sockets = Sockets { open: Rc::default(), holding: JoinSet::new(), lost: 0, opening_took: Duration::ZERO };

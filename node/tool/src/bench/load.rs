@@ -130,7 +130,7 @@ async fn send_until<S: Sender>(mut sender: S, opens: Instant, ends: Instant, rec
 }
 
 /// Processor time of the calling thread so far.
-fn thread_cpu() -> Option<Duration> {
+pub(super) fn thread_cpu() -> Option<Duration> {
     let text = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
     text.split(' ').next()?.parse().ok().map(Duration::from_nanos)
 }

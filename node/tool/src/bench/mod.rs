@@ -7,6 +7,7 @@
 
 #![allow(clippy::cast_precision_loss, reason = "what a run counts and times is far below 2^52")]
 
+mod chat;
 mod corpus;
 mod deliver;
 mod encrypted_devices;
@@ -34,6 +35,10 @@ mod search_cost;
 mod send_rest;
 mod send_socket;
 
+pub use chat::{
+    Chat, ChatEvent, ChatMode, ChatObserver, ChatReport, ChatTarget, DELIVERY_P95_MS, GROUP_SIZE_MAX, MessengerTarget,
+    PAYLOAD_MIN, SEND_P95_MS, Workload, XmppTarget, chat,
+};
 pub use deliver::{Deliver, DeliverReport, deliver};
 pub use encrypted_group::{EncryptedGroup, EncryptedGroupReport, MessageCost, MethodReport, encrypted_group};
 pub use endpoints::Endpoints;

@@ -98,7 +98,7 @@ impl RestSender {
     }
 }
 
-fn authorization(token: &str) -> HeaderValue {
+pub(super) fn authorization(token: &str) -> HeaderValue {
     HeaderValue::from_str(&format!("Bearer {token}")).expect("a minted token is base64url and dots")
 }
 

@@ -119,6 +119,7 @@ async fn idle_sockets_are_held() {
         key: key(),
         count: 40,
         hold: Duration::from_millis(100),
+        new_users: false,
         pids: vec![std::process::id()],
     };
     let report = idle_sockets(config, silent()).await.unwrap();

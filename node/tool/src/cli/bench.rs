@@ -3,21 +3,25 @@
 //! Owns: the arguments of each measurement, progress while it runs, and printing what it gave.
 //! Must not know: how load is made.
 
+mod chat;
 mod encrypted_group;
 mod fan_out;
 mod files;
 mod overload;
 mod peers;
+mod planner;
 mod reading;
 mod receipts;
 mod search;
 mod webhooks;
 
+use self::chat::{ChatArgs, XmppArgs};
 use self::encrypted_group::EncryptedGroupArgs;
 use self::fan_out::FanOutArgs;
 use self::files::FilesArgs;
 use self::overload::OverloadArgs;
 use self::peers::{EtcdArgs, NatsArgs};
+use self::planner::PlannerArgs;
 use self::reading::{ReadArgs, ReconnectArgs};
 use self::receipts::ReceiptsArgs;
 use self::search::SearchArgs;
@@ -68,6 +72,7 @@ pub struct BenchArgs {
 
 #[derive(Debug, Subcommand)]
 enum BenchCommand {
+    Chat(ChatArgs),
     Send(SendArgs),
     Deliver(DeliverArgs),
     FanOut(FanOutArgs),
@@ -80,6 +85,8 @@ enum BenchCommand {
     Overload(OverloadArgs),
     Files(FilesArgs),
     Webhooks(WebhooksArgs),
+    Planner(PlannerArgs),
+    Xmpp(XmppArgs),
     Etcd(EtcdArgs),
     Nats(NatsArgs),
     Compare(CompareArgs),
@@ -180,6 +187,9 @@ pub struct IdleArgs {
     /// Ids of local server processes whose memory use is measured before and after
     #[arg(long, value_delimiter = ',')]
     pids: Vec<u32>,
+    /// Connect users that the cluster has not seen yet, and include their memory in the result
+    #[arg(long)]
+    new_users: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
@@ -217,6 +227,7 @@ fn payload(text: &str) -> Result<usize, String> {
 /// [`CliError`].
 pub async fn run(args: BenchArgs) -> Result<(), CliError> {
     match args.command {
+        BenchCommand::Chat(args) => chat::chat(args).await,
         BenchCommand::Send(args) => send(args).await,
         BenchCommand::Deliver(args) => deliver(args).await,
         BenchCommand::FanOut(args) => fan_out::fan_out(args).await,
@@ -229,6 +240,8 @@ pub async fn run(args: BenchArgs) -> Result<(), CliError> {
         BenchCommand::Overload(args) => overload::overload(args).await,
         BenchCommand::Files(args) => files::files(args).await,
         BenchCommand::Webhooks(args) => webhooks::webhooks(args).await,
+        BenchCommand::Planner(args) => planner::planner(&args),
+        BenchCommand::Xmpp(args) => chat::xmpp(args).await,
         BenchCommand::Etcd(args) => peers::etcd(args).await,
         BenchCommand::Nats(args) => peers::nats(args).await,
         BenchCommand::Compare(args) => compare(&args),
@@ -359,7 +372,8 @@ async fn idle(args: IdleArgs) -> Result<(), CliError> {
     let spinner = spinner("opening sockets");
     let shown = spinner.clone();
     let progress: Progress = Box::new(move |_, open| shown.set_message(format!("{open} sockets open")));
-    let config = IdleSockets { servers, key, count: args.count, hold: args.seconds, pids: args.pids };
+    let IdleArgs { count, seconds: hold, pids, new_users, .. } = args;
+    let config = IdleSockets { servers, key, count, hold, pids, new_users };
     let report = bench::idle_sockets(config, progress).await;
     spinner.finish_and_clear();
     let report = report?;

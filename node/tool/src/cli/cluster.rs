@@ -6,6 +6,8 @@
 
 mod copies;
 mod drain;
+mod regions;
+mod split;
 mod status;
 
 use super::operators::{AdminArgs, Query};
@@ -61,7 +63,7 @@ supports.";
 const PAUSE_EXAMPLES: &str = "Examples:
   messenger cluster pause
 
-Moves in progress finish; no new moves start.";
+Moves and splits in progress finish; no new moves or automatic splits start.";
 
 const RESUME_EXAMPLES: &str = "\
 Examples:
@@ -104,6 +106,12 @@ enum ClusterCommand {
     /// Transfer a shard's leadership to another replica
     #[command(after_help = moves::TRANSFER_EXAMPLES)]
     Transfer(moves::TransferArgs),
+    /// Split a shard in two
+    #[command(after_help = split::SPLIT_EXAMPLES)]
+    Split(split::SplitArgs),
+    /// Switch automatic shard splits on or off
+    #[command(after_help = split::AUTO_SPLIT_EXAMPLES)]
+    AutoSplit(split::AutoSplitArgs),
 }
 
 #[derive(Debug, Args)]
@@ -180,6 +188,8 @@ pub async fn run(args: ClusterArgs) -> Result<(), CliError> {
         ClusterCommand::Rebalance(args) => moves::rebalance(&args).await,
         ClusterCommand::Cancel(args) => moves::cancel(&args).await,
         ClusterCommand::Transfer(args) => moves::transfer(&args).await,
+        ClusterCommand::Split(args) => split::split(&args).await,
+        ClusterCommand::AutoSplit(args) => split::auto_split(&args).await,
         ClusterCommand::Pause(args) => change_moves(&args, "/admin/moves/pause").await,
         ClusterCommand::Resume(args) => change_moves(&args, "/admin/moves/resume").await,
     }

@@ -9,6 +9,7 @@ use clap::{Args, Subcommand};
 use messenger_base::auth;
 use messenger_base::config::{Config, ConfigError, Overrides};
 use messenger_node::boot::{first_record, tls_problem};
+use messenger_proto::version::Versions;
 use messenger_service::accounts::Providers;
 use messenger_service::media::Forbidden;
 use messenger_service::notify::mail::Post;
@@ -101,7 +102,7 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
     found.extend(Providers::read(config.accounts.as_ref()).err());
     // Where the nodes are listed wrongly, the record says no more than that.
     if found.is_empty() && config.cluster.bootstrap {
-        let made = config.cluster_id().map(|cluster| first_record(config, cluster));
+        let made = config.cluster_id().map(|cluster| first_record(config, cluster, Versions::SPOKEN.newest));
         found.extend(made.ok().and_then(Result::err).map(|error| format!("cluster: {error}")));
     }
     found.iter().map(|line| line.replace('\n', " ")).collect()

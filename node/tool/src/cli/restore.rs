@@ -149,6 +149,7 @@ async fn begin(store: &BackupStore, backup: Option<BackupId>, admin: &AdminArgs)
         backup_id: manifest.backup_id.to_string(),
         made_at: manifest.made_at,
         shards: manifest.shards.len() as u32,
+        splits: manifest.splits.clone(),
         store_format: manifest.store_format,
         secret: manifest.secret.clone(),
     };

@@ -11,6 +11,8 @@ use super::{SECRET_BYTES, done, in_order, record, save};
 use messenger_proto::command::Reply;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::meta::{BeginRestore, EndRestore, Restore};
+use messenger_proto::split::SlotTable;
+use messenger_proto::version::Version;
 
 /// Gives a cluster that waits for a backup the shards and the secret of the one that it is of.
 pub(super) fn begin<T: Tables>(step: &mut Step<'_, T>, op: &BeginRestore) -> Result<Reply, Stop> {
@@ -35,6 +37,13 @@ pub(super) fn begin<T: Tables>(step: &mut Step<'_, T>, op: &BeginRestore) -> Res
     }
     if op.secret.len() != SECRET_BYTES || !in_order(&op.shards) || op.replication == 0 {
         return refuse(ErrorCode::InvalidRequest, "a cluster requires a 32-byte secret and an ordered shard list");
+    }
+    // Version 7 does not know the field, so it must not affect the rows before version 8.
+    if state.version >= Version::EIGHT {
+        if !op.splits.is_empty() && SlotTable::new(op.shards.len(), &op.splits).is_none() {
+            return refuse(ErrorCode::InvalidRequest, "the splits do not match the shards");
+        }
+        state.splits.clone_from(&op.splits);
     }
     state.secret = op.secret.clone();
     state.shards.clone_from(&op.shards);

@@ -24,7 +24,7 @@ use super::rows::{self};
 use super::rule::Lookup;
 use super::step::{Stop, refuse};
 use super::tables::{TableError, Tables};
-use messenger_proto::error::ErrorCode;
+use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::Millis;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::query::{Answer, ClusterStateQuery, Query, QueryResult};
@@ -34,8 +34,12 @@ use messenger_proto::query::{Answer, ClusterStateQuery, Query, QueryResult};
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
 pub fn answer(tables: &impl Tables, query: &Query, clock: Millis) -> Result<QueryResult, TableError> {
+    let shard = rows::get(tables, &ShardKey)?;
+    if shard.as_ref().and_then(|shard| shard.extent.as_ref()).is_some_and(|extent| !query.is_within(extent)) {
+        return Ok(Err(Refusal::wrong_shard()));
+    }
     // What happened at the shard's time has happened, whatever the clock says.
-    let now = rows::get(tables, &ShardKey)?.map_or(clock, |shard| shard.last.max(clock));
+    let now = shard.map_or(clock, |shard| shard.last.max(clock));
     match look_up(tables, query, now) {
         Ok(answer) => Ok(Ok(answer)),
         Err(Stop::Refused(refusal)) => Ok(Err(refusal)),

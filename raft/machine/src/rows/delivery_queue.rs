@@ -6,7 +6,7 @@
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
 use super::key::{Key, KeyReader, KeyWriter};
-use messenger_proto::delivery::{DeliveryStatus, QueueHistory};
+use messenger_proto::delivery::{DeliveryId, DeliveryStatus, QueueHistory};
 use messenger_proto::ids::Millis;
 use messenger_proto::webhook::WebhookId;
 
@@ -56,6 +56,8 @@ messenger_proto::wire_struct! {
         1 => count: u32,
         /// When the oldest was queued. Scans start here, so that they do not step over the markers of deleted rows.
         2 => from: Millis,
+        /// After a split, `count` does not include the deliveries from this id on until they have been counted.
+        3 => uncounted: Option<DeliveryId>,
     }
 }
 
@@ -64,6 +66,23 @@ impl Lane {
     #[must_use]
     pub fn oldest(&self) -> Option<Millis> {
         (self.count > 0).then_some(self.from)
+    }
+
+    fn counts(&self, id: DeliveryId) -> bool {
+        self.uncounted.is_none_or(|first| id < first)
+    }
+
+    /// Counts a delivery that was added.
+    pub fn add(&mut self, id: DeliveryId) {
+        if self.counts(id) {
+            self.from = self.oldest().map_or(id.queued_at(), |oldest| oldest.min(id.queued_at()));
+            self.count = self.count.saturating_add(1);
+        }
+    }
+
+    /// Stops counting a delivery that was removed.
+    pub fn remove(&mut self, id: DeliveryId) {
+        self.count = self.count.saturating_sub(self.counts(id).into());
     }
 }
 

@@ -1,17 +1,31 @@
 //! List of all row families, in order of their tags.
 //!
-//! Owns: the list that says no two share a tag and the documentation names each; telling a row from bytes that are none.
+//! Owns: the list that says no two share a tag and the documentation names each; telling a row from bytes that are none; how each
+//! family is divided when its shard splits.
 //! Must not know: what is in a row.
 
+use super::division::{self, Division};
 use super::key::Key;
 use crate::tables::TableError;
+use Division::{Copied, Corrected, Derived, Prefix};
 use bytes::Bytes;
 
 macro_rules! families {
-    ($($module:ident: $key:ident),* $(,)?) => {
+    ($($module:ident: $key:ident => $division:expr),* $(,)?) => {
         /// The tag of each, and its module.
         #[cfg(test)]
         const FAMILIES: &[(u8, &str)] = &[$((<super::$module::$key as Key>::TAG, stringify!($module))),*];
+
+        /// How the family of a key is divided when its shard splits.
+        ///
+        /// # Errors
+        /// [`TableError`] when the key belongs to no family.
+        pub(crate) fn division(key: &[u8]) -> Result<Division, TableError> {
+            match key.first() {
+                $(Some(&<super::$module::$key as Key>::TAG) => Ok($division),)*
+                _ => Err(TableError("unknown row family".into())),
+            }
+        }
 
         /// Makes sure that this is a row of some family.
         ///
@@ -30,94 +44,94 @@ macro_rules! families {
 }
 
 families! {
-    shard: ShardKey,
-    cluster: ClusterKey,
-    thread: ThreadKey,
-    head: HeadKey,
-    member: MemberKey,
-    message: MessageKey,
-    event: EventKey,
-    message_id: MessageIdKey,
-    client_seq: ClientSeqKey,
-    envelopes: EnvelopesKey,
-    watermark: WatermarkKey,
-    history: HistoryKey,
-    position: PositionKey,
-    member_devices: MemberDevicesKey,
-    member_blocks: MemberBlocksKey,
-    block: BlockKey,
-    blocker: BlockerKey,
-    resent: ResentKey,
-    dedupe: DedupeKey,
-    expiry: ExpiryKey,
-    due: DueKey,
-    member_access: MemberAccessKey,
-    seen_version: SeenVersionKey,
-    earlier_text: EarlierTextKey,
-    thread_view: ThreadViewKey,
-    message_version: MessageVersionKey,
-    outbox: OutboxRowKey,
-    member_snapshot_due: MemberSnapshotDueKey,
-    job: JobKey,
-    subject_jobs: SubjectJobsKey,
-    dead_jobs: DeadJobsKey,
-    version_envelopes: VersionEnvelopesKey,
-    user_thread: UserThreadKey,
-    user: UserKey,
-    departure: DepartureKey,
-    device: DeviceKey,
-    prekey: PrekeyKey,
-    bundles: BundlesKey,
-    device_past: DevicePastKey,
-    devices: DevicesKey,
-    privacy: PrivacyKey,
-    spent: SpentKey,
-    blocks: BlocksKey,
-    former_thread: FormerThreadKey,
-    begun_thread: BegunThreadKey,
-    connected_device: ConnectedDeviceKey,
-    unread_resent: UnreadResentKey,
-    contacts: ContactsKey,
-    readable_thread: ReadableThreadKey,
-    suspension: SuspensionKey,
-    report: ReportKey,
-    user_report: UserReportKey,
-    login_name: LoginNameKey,
-    account: AccountKey,
-    sign_in: SignInKey,
-    profile: ProfileKey,
-    name_word: NameWordKey,
-    api_key: ApiKeyKey,
-    app: AppKey,
-    deleted_user: DeletedUserKey,
-    export: ExportKey,
-    private_data: PrivateDataKey,
-    private_data_size: PrivateDataSizeKey,
-    push_target: PushTargetKey,
-    push_preferences: PushPreferencesKey,
-    woken_thread: WokenThreadKey,
-    asset: AssetKey,
-    asset_thread: AssetThreadKey,
-    thread_asset: ThreadAssetKey,
-    asset_room: AssetRoomKey,
-    released_asset: ReleasedAssetKey,
-    webhook: WebhookKey,
-    webhook_filters: WebhookFiltersKey,
-    delivery_queue: DeliveryQueueKey,
-    delivery: DeliveryKey,
-    delivery_due: DeliveryDueKey,
-    delivery_response: DeliveryResponseKey,
-    event_sequence: EventSequenceKey,
-    incoming_webhooks: IncomingWebhooksKey,
-    bot_commands: BotCommandsKey,
-    task: TaskKey,
-    task_part: TaskPartKey,
-    user_tasks: UserTasksKey,
+    shard: ShardKey => Corrected,
+    cluster: ClusterKey => Copied,
+    thread: ThreadKey => Prefix,
+    head: HeadKey => Prefix,
+    member: MemberKey => Prefix,
+    message: MessageKey => Prefix,
+    event: EventKey => Prefix,
+    message_id: MessageIdKey => Prefix,
+    client_seq: ClientSeqKey => Prefix,
+    envelopes: EnvelopesKey => Prefix,
+    watermark: WatermarkKey => Prefix,
+    history: HistoryKey => Prefix,
+    position: PositionKey => Prefix,
+    member_devices: MemberDevicesKey => Prefix,
+    member_blocks: MemberBlocksKey => Copied,
+    block: BlockKey => Prefix,
+    blocker: BlockerKey => Prefix,
+    resent: ResentKey => Prefix,
+    dedupe: DedupeKey => Copied,
+    expiry: ExpiryKey => Copied,
+    due: DueKey => Derived(division::due_thread),
+    member_access: MemberAccessKey => Copied,
+    seen_version: SeenVersionKey => Prefix,
+    earlier_text: EarlierTextKey => Prefix,
+    thread_view: ThreadViewKey => Prefix,
+    message_version: MessageVersionKey => Prefix,
+    outbox: OutboxRowKey => Prefix,
+    member_snapshot_due: MemberSnapshotDueKey => Prefix,
+    job: JobKey => Derived(division::job_id),
+    subject_jobs: SubjectJobsKey => Prefix,
+    dead_jobs: DeadJobsKey => Corrected,
+    version_envelopes: VersionEnvelopesKey => Prefix,
+    user_thread: UserThreadKey => Prefix,
+    user: UserKey => Prefix,
+    departure: DepartureKey => Prefix,
+    device: DeviceKey => Prefix,
+    prekey: PrekeyKey => Prefix,
+    bundles: BundlesKey => Copied,
+    device_past: DevicePastKey => Prefix,
+    devices: DevicesKey => Prefix,
+    privacy: PrivacyKey => Prefix,
+    spent: SpentKey => Prefix,
+    blocks: BlocksKey => Prefix,
+    former_thread: FormerThreadKey => Prefix,
+    begun_thread: BegunThreadKey => Prefix,
+    connected_device: ConnectedDeviceKey => Prefix,
+    unread_resent: UnreadResentKey => Prefix,
+    contacts: ContactsKey => Prefix,
+    readable_thread: ReadableThreadKey => Prefix,
+    suspension: SuspensionKey => Prefix,
+    report: ReportKey => Derived(division::reporter),
+    user_report: UserReportKey => Prefix,
+    login_name: LoginNameKey => Prefix,
+    account: AccountKey => Prefix,
+    sign_in: SignInKey => Prefix,
+    profile: ProfileKey => Prefix,
+    name_word: NameWordKey => Derived(division::named_user),
+    api_key: ApiKeyKey => Prefix,
+    app: AppKey => Prefix,
+    deleted_user: DeletedUserKey => Prefix,
+    export: ExportKey => Prefix,
+    private_data: PrivateDataKey => Prefix,
+    private_data_size: PrivateDataSizeKey => Prefix,
+    push_target: PushTargetKey => Prefix,
+    push_preferences: PushPreferencesKey => Prefix,
+    woken_thread: WokenThreadKey => Prefix,
+    asset: AssetKey => Prefix,
+    asset_thread: AssetThreadKey => Prefix,
+    thread_asset: ThreadAssetKey => Prefix,
+    asset_room: AssetRoomKey => Prefix,
+    released_asset: ReleasedAssetKey => Prefix,
+    webhook: WebhookKey => Copied,
+    webhook_filters: WebhookFiltersKey => Copied,
+    delivery_queue: DeliveryQueueKey => Corrected,
+    delivery: DeliveryKey => Derived(division::delivery_id),
+    delivery_due: DeliveryDueKey => Derived(division::retry_id),
+    delivery_response: DeliveryResponseKey => Prefix,
+    event_sequence: EventSequenceKey => Prefix,
+    incoming_webhooks: IncomingWebhooksKey => Prefix,
+    bot_commands: BotCommandsKey => Prefix,
+    task: TaskKey => Prefix,
+    task_part: TaskPartKey => Prefix,
+    user_tasks: UserTasksKey => Prefix,
 }
 
 #[cfg(test)]
 mod tests {
-    use super::FAMILIES;
+    use super::{Division, FAMILIES, division};
 
     const DOCUMENTED: &str = include_str!("mod.rs");
 
@@ -138,6 +152,25 @@ mod tests {
         modules.sort_unstable();
         listed.sort_unstable();
         assert_eq!(listed, modules);
+    }
+
+    #[test]
+    fn the_table_shows_how_every_family_splits() {
+        for (tag, module) in FAMILIES {
+            let row = DOCUMENTED.lines().find(|line| line.starts_with(&format!("//! | {tag:02x} |"))).unwrap();
+            let columns: Vec<&str> = row.split('|').map(str::trim).collect();
+            let (key, split) = (columns[3], columns[4]);
+            let is_documented = match division(&[*tag]).unwrap() {
+                Division::Prefix => {
+                    let slotted = ["thread", "user", "slot", "asset", "name", "app"];
+                    split == "prefix" && slotted.iter().any(|part| key.starts_with(part))
+                }
+                Division::Derived(_) => split.starts_with("by "),
+                Division::Copied => split == "copied",
+                Division::Corrected => split == "corrected",
+            };
+            assert!(is_documented, "{module}");
+        }
     }
 
     #[test]

@@ -9,91 +9,94 @@
 //! A key is `tag u8`, then its parts: a thread is `slot BE16 | id 16`, a user at the head of a key `slot BE16 | name`,
 //! so that a shard divides by ranges of slots; names end in a NUL, which no name holds; numbers are big-endian.
 //!
-//! | tag | family | key | rows |
-//! |---|---|---|---|
-//! | 01 | [`shard`] | | one |
-//! | 02 | [`cluster`] | | one, in the meta group alone |
-//! | 10 | [`thread`] | thread | one per thread |
-//! | 11 | [`head`] | thread | one per thread |
-//! | 12 | [`member`] | thread, user | one per member there ever was |
-//! | 13 | [`message`] | thread, seq | one per message; it is also the message's event |
-//! | 14 | [`event`] | thread, seq | one per event that is no message |
-//! | 15 | [`message_id`] | slot, id | one per message |
-//! | 16 | [`client_seq`] | thread, user, device, number | one per message |
-//! | 17 | [`envelopes`] | thread, seq, user | one per message in envelopes and user with devices among them |
-//! | 18 | [`watermark`] | thread, user | one per member that took a message |
-//! | 19 | [`history`] | thread, kind, user, seq | one per step of a watermark |
-//! | 1a | [`position`] | thread, user, device | one per device that acknowledged |
-//! | 1b | [`member_devices`] | thread, user | one per member that has devices or had |
-//! | 1c | [`member_blocks`] | user | one per user that was a member here and blocks someone or did |
-//! | 1d | [`block`] | thread, user, user, seq | one per stretch in which one member blocked another |
-//! | 1e | [`blocker`] | thread, user, user | one per pair of them |
-//! | 1f | [`resent`] | thread, seq, user | one per recipient that a message was sent to again |
-//! | 20 | [`dedupe`] | command | one per remembered command |
-//! | 21 | [`expiry`] | time, command | one per remembered command |
-//! | 22 | [`due`] | time, thread, seq | one per message that is to disappear |
-//! | 23 | [`member_access`] | user | one per user that was a member here and has devices that may not write, or had |
-//! | 24 | [`seen_version`] | thread, seq, user | one per edited message and member from whom the last edits are hidden |
-//! | 25 | [`earlier_text`] | thread, seq, edit | one per text that such members see |
-//! | 26 | [`thread_view`] | thread, user | one per member from whom a title or the whole thread is hidden, or was, and who declined one |
-//! | 27 | [`message_version`] | thread, seq, number | one per earlier version of an edited message, up to 49 per message |
-//! | 28 | [`outbox`] | thread, seq, user | one per membership change not yet in the user's index |
-//! | 29 | [`member_snapshot_due`] | user | one per user of whom threads are yet to be told something |
-//! | 2a | [`job`] | kind, time, job | one per job that waits, runs or is dead |
-//! | 2b | [`subject_jobs`] | thread or user, kind | one per subject with jobs of a kind that wait or run |
-//! | 2c | [`dead_jobs`] | kind | one per kind with dead jobs |
-//! | 2d | [`version_envelopes`] | thread, seq, number, user | one per such version and user with envelopes in it |
-//! | 30 | [`user_thread`] | user, thread | one per thread a user is in |
-//! | 31 | [`user`] | user | one per user in a thread |
-//! | 32 | [`departure`] | user, time, thread | one per thread a user left of late, 1,000 at most |
-//! | 33 | [`device`] | user, device | one per device that has keys published, 32 at most |
-//! | 34 | [`prekey`] | user, device, kind, number | one per one-time key in store, 1,000 of a kind at most |
-//! | 35 | [`bundles`] | command | one per remembered command that took keys |
-//! | 36 | [`device_past`] | user, device | one per device that was deleted or began anew, 1,032 at most |
-//! | 37 | [`devices`] | user | one per user with devices |
-//! | 38 | [`privacy`] | user | one per user that does not show everything |
-//! | 39 | [`spent`] | user, device, kind, number | one per range of numbers of keys that were handed out, beyond 128 |
-//! | 3a | [`blocks`] | user | one per user that blocks someone |
-//! | 3b | [`former_thread`] | user, thread | one per thread a user was in |
-//! | 3c | [`begun_thread`] | user, thread | one per thread a user is about to make, 1,000 at most |
-//! | 3d | [`connected_device`] | user, device | one per device that connected and has no keys, 100 at most |
-//! | 40 | [`unread_resent`] | thread, user, seq | one per message sent again to a member that has not read it |
-//! | 41 | [`contacts`] | user | one per user that not everybody may bring into threads |
-//! | 42 | [`readable_thread`] | thread | one per server-readable thread |
-//! | 60 | [`suspension`] | user | one per user that is suspended, or has devices that are |
-//! | 61 | [`report`] | report | one per report that is kept |
-//! | 62 | [`user_report`] | user, report | one per report that is kept, 100 of a user at most |
-//! | 70 | [`login_name`] | name | one per name that an account has, or that somebody is about to take |
-//! | 71 | [`account`] | user | one per account, and per registration that came to nothing |
-//! | 72 | [`sign_in`] | user, device | one per device that is signed in, 64 of a user at most |
-//! | 78 | [`profile`] | user | one per user that has a profile |
-//! | 79 | [`name_word`] | word, user | one per word of a user's names, 32 at most |
-//! | 80 | [`api_key`] | user, device | one per API key, 64 of a user at most |
-//! | 81 | [`app`] | app | one per app of a third party |
-//! | 86 | [`deleted_user`] | user | one per user that was deleted |
-//! | 87 | [`export`] | user | one per user that asked for an export |
-//! | 90 | [`private_data`] | user, name | one per entry that a user's devices keep for each other, 256 MiB of a user at most |
-//! | 91 | [`private_data_size`] | user | one per user with such entries |
-//! | 92 | [`push_target`] | user, device | one per device that is reached without a connection, 64 of a user at most |
-//! | 93 | [`push_preferences`] | user | one per user that does not want to be woken for everything |
-//! | 94 | [`woken_thread`] | user, thread | one per thread that a user was woken for and has not read since |
-//! | a0 | [`asset`] | asset | one per photo, voice message, video or file |
-//! | a1 | [`asset_thread`] | asset, thread | one per thread in which messages name an asset, or which shows it, 100 of an asset at most |
-//! | a2 | [`thread_asset`] | thread, asset | the same, at the thread |
-//! | a3 | [`asset_room`] | user | one per user with assets |
-//! | a4 | [`released_asset`] | thread, asset | one per asset that was named and is yet to be told that it is no more |
-//! | b0 | [`webhook`] | webhook | one per webhook, in every shard |
-//! | b1 | [`webhook_filters`] | | one, if there has been a webhook |
-//! | b2 | [`delivery_queue`] | webhook | one per webhook, until a deleted one has no deliveries left |
-//! | b3 | [`delivery`] | webhook, status, delivery | one per delivery that waits, is dead, or recently succeeded |
-//! | b4 | [`delivery_due`] | webhook, time, delivery | one per delivery that will be retried |
-//! | b5 | [`delivery_response`] | thread, seq, webhook, delivery | one per delivery about a message that had a response body |
-//! | b6 | [`event_sequence`] | user | one per user that had a webhook event |
-//! | c0 | [`incoming_webhooks`] | thread | one per thread with incoming webhooks |
-//! | c1 | [`bot_commands`] | user | one per user with slash commands |
-//! | c8 | [`task`] | user, task | one per background task, 500 of a user at most |
-//! | c9 | [`task_part`] | user, task, input or output, index | one per part of a task's input or output |
-//! | ca | [`user_tasks`] | user | one per user with tasks |
+//! Each family declares in `families.rs` how it is divided when its shard [splits](crate::split): by the slot after the tag
+//! (`prefix`), by a slot derived from another part of the row (`by`), `copied` to both halves, or copied and then `corrected`.
+//!
+//! | tag | family | key | split | rows |
+//! |---|---|---|---|---|
+//! | 01 | [`shard`] | | corrected | one |
+//! | 02 | [`cluster`] | | copied | one, in the meta group alone |
+//! | 10 | [`thread`] | thread | prefix | one per thread |
+//! | 11 | [`head`] | thread | prefix | one per thread |
+//! | 12 | [`member`] | thread, user | prefix | one per member there ever was |
+//! | 13 | [`message`] | thread, seq | prefix | one per message; it is also the message's event |
+//! | 14 | [`event`] | thread, seq | prefix | one per event that is no message |
+//! | 15 | [`message_id`] | slot, id | prefix | one per message |
+//! | 16 | [`client_seq`] | thread, user, device, number | prefix | one per message |
+//! | 17 | [`envelopes`] | thread, seq, user | prefix | one per message in envelopes and user with devices among them |
+//! | 18 | [`watermark`] | thread, user | prefix | one per member that took a message |
+//! | 19 | [`history`] | thread, kind, user, seq | prefix | one per step of a watermark |
+//! | 1a | [`position`] | thread, user, device | prefix | one per device that acknowledged |
+//! | 1b | [`member_devices`] | thread, user | prefix | one per member that has devices or had |
+//! | 1c | [`member_blocks`] | user | copied | one per user that was a member here and blocks someone or did |
+//! | 1d | [`block`] | thread, user, user, seq | prefix | one per stretch in which one member blocked another |
+//! | 1e | [`blocker`] | thread, user, user | prefix | one per pair of them |
+//! | 1f | [`resent`] | thread, seq, user | prefix | one per recipient that a message was sent to again |
+//! | 20 | [`dedupe`] | command | copied | one per remembered command |
+//! | 21 | [`expiry`] | time, command | copied | one per remembered command |
+//! | 22 | [`due`] | time, thread, seq | by thread | one per message that is to disappear |
+//! | 23 | [`member_access`] | user | copied | one per user that was a member here and has devices that may not write, or had |
+//! | 24 | [`seen_version`] | thread, seq, user | prefix | one per edited message and member from whom the last edits are hidden |
+//! | 25 | [`earlier_text`] | thread, seq, edit | prefix | one per text that such members see |
+//! | 26 | [`thread_view`] | thread, user | prefix | one per member from whom a title or the whole thread is hidden, or was, and who declined one |
+//! | 27 | [`message_version`] | thread, seq, number | prefix | one per earlier version of an edited message, up to 49 per message |
+//! | 28 | [`outbox`] | thread, seq, user | prefix | one per membership change not yet in the user's index |
+//! | 29 | [`member_snapshot_due`] | user | prefix | one per user of whom threads are yet to be told something |
+//! | 2a | [`job`] | kind, time, job | by job id | one per job that waits, runs or is dead |
+//! | 2b | [`subject_jobs`] | thread or user, kind | prefix | one per subject with jobs of a kind that wait or run |
+//! | 2c | [`dead_jobs`] | kind | corrected | one per kind with dead jobs |
+//! | 2d | [`version_envelopes`] | thread, seq, number, user | prefix | one per such version and user with envelopes in it |
+//! | 30 | [`user_thread`] | user, thread | prefix | one per thread a user is in |
+//! | 31 | [`user`] | user | prefix | one per user in a thread |
+//! | 32 | [`departure`] | user, time, thread | prefix | one per thread a user left of late, 1,000 at most |
+//! | 33 | [`device`] | user, device | prefix | one per device that has keys published, 32 at most |
+//! | 34 | [`prekey`] | user, device, kind, number | prefix | one per one-time key in store, 1,000 of a kind at most |
+//! | 35 | [`bundles`] | command | copied | one per remembered command that took keys |
+//! | 36 | [`device_past`] | user, device | prefix | one per device that was deleted or began anew, 1,032 at most |
+//! | 37 | [`devices`] | user | prefix | one per user with devices |
+//! | 38 | [`privacy`] | user | prefix | one per user that does not show everything |
+//! | 39 | [`spent`] | user, device, kind, number | prefix | one per range of numbers of keys that were handed out, beyond 128 |
+//! | 3a | [`blocks`] | user | prefix | one per user that blocks someone |
+//! | 3b | [`former_thread`] | user, thread | prefix | one per thread a user was in |
+//! | 3c | [`begun_thread`] | user, thread | prefix | one per thread a user is about to make, 1,000 at most |
+//! | 3d | [`connected_device`] | user, device | prefix | one per device that connected and has no keys, 100 at most |
+//! | 40 | [`unread_resent`] | thread, user, seq | prefix | one per message sent again to a member that has not read it |
+//! | 41 | [`contacts`] | user | prefix | one per user that not everybody may bring into threads |
+//! | 42 | [`readable_thread`] | thread | prefix | one per server-readable thread |
+//! | 60 | [`suspension`] | user | prefix | one per user that is suspended, or has devices that are |
+//! | 61 | [`report`] | report | by reporter | one per report that is kept |
+//! | 62 | [`user_report`] | user, report | prefix | one per report that is kept, 100 of a user at most |
+//! | 70 | [`login_name`] | name | prefix | one per name that an account has, or that somebody is about to take |
+//! | 71 | [`account`] | user | prefix | one per account, and per registration that came to nothing |
+//! | 72 | [`sign_in`] | user, device | prefix | one per device that is signed in, 64 of a user at most |
+//! | 78 | [`profile`] | user | prefix | one per user that has a profile |
+//! | 79 | [`name_word`] | word, user | by user | one per word of a user's names, 32 at most |
+//! | 80 | [`api_key`] | user, device | prefix | one per API key, 64 of a user at most |
+//! | 81 | [`app`] | app | prefix | one per app of a third party |
+//! | 86 | [`deleted_user`] | user | prefix | one per user that was deleted |
+//! | 87 | [`export`] | user | prefix | one per user that asked for an export |
+//! | 90 | [`private_data`] | user, name | prefix | one per entry that a user's devices keep for each other, 256 MiB of a user at most |
+//! | 91 | [`private_data_size`] | user | prefix | one per user with such entries |
+//! | 92 | [`push_target`] | user, device | prefix | one per device that is reached without a connection, 64 of a user at most |
+//! | 93 | [`push_preferences`] | user | prefix | one per user that does not want to be woken for everything |
+//! | 94 | [`woken_thread`] | user, thread | prefix | one per thread that a user was woken for and has not read since |
+//! | a0 | [`asset`] | asset | prefix | one per photo, voice message, video or file |
+//! | a1 | [`asset_thread`] | asset, thread | prefix | one per thread in which messages name an asset, or which shows it, 100 of an asset at most |
+//! | a2 | [`thread_asset`] | thread, asset | prefix | the same, at the thread |
+//! | a3 | [`asset_room`] | user | prefix | one per user with assets |
+//! | a4 | [`released_asset`] | thread, asset | prefix | one per asset that was named and is yet to be told that it is no more |
+//! | b0 | [`webhook`] | webhook | copied | one per webhook, in every shard |
+//! | b1 | [`webhook_filters`] | | copied | one, if there has been a webhook |
+//! | b2 | [`delivery_queue`] | webhook | corrected | one per webhook, until a deleted one has no deliveries left |
+//! | b3 | [`delivery`] | webhook, status, delivery | by delivery id | one per delivery that waits, is dead, or recently succeeded |
+//! | b4 | [`delivery_due`] | webhook, time, delivery | by delivery id | one per delivery that will be retried |
+//! | b5 | [`delivery_response`] | thread, seq, webhook, delivery | prefix | one per delivery about a message that had a response body |
+//! | b6 | [`event_sequence`] | user | prefix | one per user that had a webhook event |
+//! | c0 | [`incoming_webhooks`] | thread | prefix | one per thread with incoming webhooks |
+//! | c1 | [`bot_commands`] | user | prefix | one per user with slash commands |
+//! | c8 | [`task`] | user, task | prefix | one per background task, 500 of a user at most |
+//! | c9 | [`task_part`] | user, task, input or output, index | prefix | one per part of a task's input or output |
+//! | ca | [`user_tasks`] | user | prefix | one per user with tasks |
 //!
 //! One message under an Idempotency-Key writes seven rows: message, message id, client seq, dedupe and expiry are new,
 //! head and shard are rewritten (once per batch). One receipt writes watermark, history (two when a read also delivers)
@@ -126,6 +129,7 @@ pub mod departure;
 pub mod device;
 pub mod device_past;
 pub mod devices;
+pub(crate) mod division;
 pub mod due;
 pub mod earlier_text;
 pub mod envelopes;

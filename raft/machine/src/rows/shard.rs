@@ -8,6 +8,7 @@
 use super::key::{Key, KeyReader, KeyWriter};
 use bytes::Bytes;
 use messenger_proto::ids::{BackupId, CommandId, Millis};
+use messenger_proto::split::Extent;
 use messenger_proto::version::Version;
 
 /// The key.
@@ -45,6 +46,10 @@ messenger_proto::wire_struct! {
         7 => names_from: Bytes,
         /// Whether a webhook is enabled. Without one, a command reads no row about webhooks. Since version 8.
         8 => has_webhooks: bool,
+        /// The shard's slots, once a split has involved it. Since version 8.
+        9 => extent: Option<Extent>,
+        /// The slot after the child's last, from the commit of a split until its rows are divided. Since version 8.
+        10 => child_to: Option<u32>,
         /// Threads and versions begin to count behind this: what had a lower number may have been lost with a cluster that
         /// this one was restored from.
         95 => ahead: u64,
@@ -89,7 +94,11 @@ mod tests {
             let access_from = Bytes::from(vec![0x36; rows.map_or(0, |rows| (rows % 4) as usize)]);
             let (names_from, ahead) = (access_from.clone(), 5);
             let has_webhooks = counter % 2 == 0;
-            row_round_trips(&ShardRow { last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, ahead, load });
+            let extent = rows.map(|settled| Extent { from: 0, to: counter, pending: None, committed: None, settled });
+            let child_to = has_webhooks.then_some(counter);
+            row_round_trips(&ShardRow {
+                last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to, ahead, load,
+            });
         }
     }
 

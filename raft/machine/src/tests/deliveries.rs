@@ -22,12 +22,12 @@ fn watched(backlog_max: u32) -> Shard {
     shard
 }
 
-fn due(shard: &Shard, limit: usize) -> Vec<Delivery> {
+pub(super) fn due(shard: &Shard, limit: usize) -> Vec<Delivery> {
     let parcels = due_parcels(&shard.tables, &webhook(ALL, None), limit, Millis(shard.now)).unwrap();
     parcels.into_iter().map(|parcel| parcel.delivery).collect()
 }
 
-fn succeeded(delivery: &Delivery) -> Attempted {
+pub(super) fn succeeded(delivery: &Delivery) -> Attempted {
     let attempt = Attempt { at: Millis(1), duration_ms: 2, status: Some(200), error: None };
     Attempted {
         id: delivery.id,
@@ -39,15 +39,15 @@ fn succeeded(delivery: &Delivery) -> Attempted {
     }
 }
 
-fn failed(delivery: &Delivery, retry_at: u64) -> Attempted {
+pub(super) fn failed(delivery: &Delivery, retry_at: u64) -> Attempted {
     Attempted { retry_at: Some(Millis(retry_at)), ..succeeded(delivery) }
 }
 
-fn rejected(delivery: &Delivery) -> Attempted {
+pub(super) fn rejected(delivery: &Delivery) -> Attempted {
     Attempted { dead: Some(DeadReason::Rejected), ..succeeded(delivery) }
 }
 
-fn settle(shard: &mut Shard, outcomes: Vec<Attempted>) {
+pub(super) fn settle(shard: &mut Shard, outcomes: Vec<Attempted>) {
     shard.run(SettleDeliveries { webhook: ALL, outcomes }.into()).unwrap();
 }
 
@@ -56,7 +56,7 @@ fn settle_due(shard: &mut Shard, outcome: impl Fn(&Delivery) -> Attempted) {
     settle(shard, outcomes);
 }
 
-fn stats(shard: &Shard) -> QueueStats {
+pub(super) fn stats(shard: &Shard) -> QueueStats {
     lookup(shard, QueuesQuery {}).queues.remove(0)
 }
 
@@ -65,7 +65,7 @@ fn is_due(shard: &Shard, wanted: Work) -> bool {
 }
 
 /// Sweeps for as long as the leader would.
-fn sweep(shard: &mut Shard) {
+pub(super) fn sweep(shard: &mut Shard) {
     for _ in 0..10 {
         if !is_due(shard, Work::Sweep(ALL)) {
             return;

@@ -1,5 +1,7 @@
 //! Tests of the cluster record.
 
+mod splits;
+
 use super::*;
 use crate::meta;
 use messenger_proto::ids::{BackupId, ClusterId, LogIndex, NodeId, RunId, ShardId, StoreId};
@@ -72,6 +74,9 @@ fn cluster(id: u8) -> ClusterState {
         restored: None,
         incarnation: None,
         signing_secrets: vec![],
+        splits: Vec::new(),
+        splitting: None,
+        auto_split: false,
     }
 }
 
@@ -98,7 +103,8 @@ fn a_cluster_that_was_made_for_it_takes_one_backup_in() {
     let mut meta = Meta(MemoryTables::default());
     let begin = |backup: u128| {
         let (secret, shards) = (Bytes::from(vec![9; 32]), vec![placement(0, &[2])]);
-        MetaCommand::BeginRestore(BeginRestore { backup: BackupId(backup), secret, shards, replication: 1 })
+        let (backup, splits) = (BackupId(backup), Vec::new());
+        MetaCommand::BeginRestore(BeginRestore { backup, secret, shards, replication: 1, splits })
     };
     let end = |backup: u128| MetaCommand::EndRestore(EndRestore { backup: BackupId(backup) });
     let waits = ClusterState { shards: vec![], restore: Some(Restore { backup: None }), ..cluster(1) };

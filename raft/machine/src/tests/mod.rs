@@ -39,6 +39,7 @@ mod processed_assets;
 mod profiles;
 mod properties;
 mod push;
+mod reach;
 mod reactions;
 mod readable;
 mod receipts;
@@ -48,6 +49,8 @@ mod restore;
 mod resume;
 mod search;
 mod sending;
+mod split;
+mod split_model;
 mod suspension;
 mod tasks;
 mod thread_pictures;
@@ -140,9 +143,11 @@ impl Shard {
 
     pub(super) fn batch(&mut self, commands: Vec<Command>) -> Applied {
         let batch = CommandBatch { stamp: Millis(self.now), version: self.version, commands, traced: vec![] };
-        let mut overlay = Overlay::new(&self.tables);
+        let fenced = reach::Fenced::for_commands(&self.tables, &batch.commands);
+        let mut overlay = Overlay::new(&fenced);
         let applied = apply(&mut overlay, LogIndex(self.log.len() as u64), &batch).unwrap();
         let writes = overlay.into_writes();
+        fenced.check_writes(&writes);
         self.tables.absorb(writes);
         self.log.push(batch);
         self.events.extend(applied.events.iter().cloned());
@@ -170,7 +175,7 @@ impl Shard {
     }
 
     pub(super) fn ask(&self, query: &Query) -> QueryResult {
-        answer(&self.tables, query, Millis(self.now)).unwrap()
+        answer(&reach::Fenced::for_query(&self.tables, query), query, Millis(self.now)).unwrap()
     }
 
     pub(super) fn thread(&self, thread: ThreadId, viewer: &str) -> Result<Thread, Refusal> {

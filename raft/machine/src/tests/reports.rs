@@ -9,7 +9,7 @@ use messenger_proto::limits::{REPORT_NOTE_MAX, REPORT_RETENTION, USER_REPORTS_MA
 use messenger_proto::moderation::{FileReport, KeptReport, ReportReason, ReportSubject, ReportedUser, ReportsQuery};
 use proptest::prelude::*;
 
-fn report(by: &str, note: &str) -> Op {
+pub(super) fn report(by: &str, note: &str) -> Op {
     Op::FileReport(FileReport {
         reporter: user(by),
         device: device("phone"),

@@ -8,7 +8,7 @@ fn word(text: &str) -> NameWord {
     NameWord::new(text).unwrap()
 }
 
-fn called(who: &str, words: &[&str]) -> Op {
+pub(super) fn called(who: &str, words: &[&str]) -> Op {
     let name = Name { text: words.join(" "), words: words.iter().map(|text| word(text)).collect(), parts: vec![] };
     Op::UpdateProfile(UpdateProfile {
         user: user(who),

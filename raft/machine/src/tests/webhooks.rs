@@ -38,6 +38,7 @@ pub(super) fn webhook(id: WebhookId, member: Option<&str>) -> Webhook {
         expires_at: None,
         backlog_max: 1_000,
         notices: Notices::default(),
+        password_mark: None,
     }
 }
 

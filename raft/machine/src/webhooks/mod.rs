@@ -13,6 +13,7 @@ mod outcomes;
 mod parcels;
 mod queue;
 mod reads;
+pub(crate) mod recount;
 mod registry;
 pub(crate) mod responses;
 

@@ -7,7 +7,7 @@
 
 use super::events::blank;
 use super::queue::{Queue, REMOVED_MAX};
-use super::responses;
+use super::{recount, responses};
 use crate::apply::Outcome;
 use crate::rows::webhook::WebhookKey;
 use crate::rule::Rule;
@@ -99,6 +99,7 @@ impl Rule for SweepDeliveries {
         let Some(mut queue) = Queue::open(&step.rows, self.webhook)? else { return Ok(Outcome::done(None)) };
         let (now, removed) = (step.now, queue.row.removed);
         for &status in DeliveryStatus::ALL {
+            recount::count_more(&step.rows, (self.webhook, status), queue.row.lane_mut(status), recount::SWEEP_COUNTS)?;
             let is_over = |queued_at| removed || expiry(status, queued_at) <= now;
             if !queue.row.lane(status).oldest().is_some_and(is_over) {
                 continue;

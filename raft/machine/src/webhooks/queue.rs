@@ -3,9 +3,9 @@
 //! Owns: adding and removing a delivery together with its index row, its response and the counters.
 //! Must not know: why a delivery changes its status.
 //! Invariants: after [`Queue::save`], each lane has its exact count and the time of its oldest delivery, and `next_retry` is the
-//! time of the first retry. The lanes stay within their limits.
+//! time of the first retry. The lanes stay within their limits. After a split, counts are low until [`recount`] has finished.
 
-use super::responses;
+use super::{recount, responses};
 use crate::rows::delivery::DeliveryKey;
 use crate::rows::delivery_due::DeliveryDueKey;
 use crate::rows::delivery_queue::{DeliveryQueueKey, DeliveryQueueRow};
@@ -13,7 +13,7 @@ use crate::rows::key::{Key, KeyRange, KeyWriter};
 use crate::rows::{self, Nothing};
 use crate::step::Step;
 use crate::tables::{Direction, TableError, Tables};
-use messenger_proto::delivery::{DELIVERED_KEPT, Delivery, DeliveryId, DeliveryStatus, WebhookEvent};
+use messenger_proto::delivery::{BATCH_MAX, DELIVERED_KEPT, Delivery, DeliveryId, DeliveryStatus, WebhookEvent};
 use messenger_proto::ids::{MessageId, Millis};
 use messenger_proto::webhook::{PayloadVersion, WebhookId};
 use std::collections::BTreeSet;
@@ -113,9 +113,7 @@ impl Queue {
     pub(super) fn insert<T: Tables>(&mut self, step: &mut Step<'_, T>, delivery: &Delivery) {
         let (webhook, id, status) = (self.webhook, delivery.id, delivery.status);
         step.put(&DeliveryKey { webhook, status, id }, delivery);
-        let lane = self.row.lane_mut(status);
-        lane.from = earliest(lane.oldest(), id.queued_at());
-        lane.count = lane.count.saturating_add(1);
+        self.row.lane_mut(status).add(id);
         if let Some(due) = delivery.due {
             step.put(&DeliveryDueKey { webhook, due, id }, &Nothing {});
             self.row.next_retry = Some(earliest(self.row.next_retry, due));
@@ -129,8 +127,7 @@ impl Queue {
         if let Some(due) = delivery.due {
             step.delete(&DeliveryDueKey { webhook, due, id });
         }
-        let lane = self.row.lane_mut(status);
-        lane.count = lane.count.saturating_sub(1);
+        self.row.lane_mut(status).remove(id);
         self.shortened.insert(status);
     }
 
@@ -165,6 +162,9 @@ impl Queue {
     /// Stores the counters. The queue of a deleted webhook is deleted once it is empty.
     pub(super) fn save<T: Tables>(mut self, step: &mut Step<'_, T>) -> Result<(), TableError> {
         for status in std::mem::take(&mut self.shortened) {
+            let lane = self.row.lane_mut(status);
+            let missing = BATCH_MAX.saturating_sub(lane.count as usize);
+            recount::count_more(&step.rows, (self.webhook, status), lane, missing)?;
             let oldest = self.oldest(&step.rows, status, 1)?;
             self.row.lane_mut(status).from = oldest.first().map_or(Millis(0), |delivery| delivery.id.queued_at());
             if status == DeliveryStatus::Retrying {

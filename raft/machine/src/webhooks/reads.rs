@@ -36,7 +36,7 @@ const SWEEP_DELAY_MS: u64 = 60_000;
 pub enum Work {
     /// Attempts a batch of deliveries.
     Send(WebhookId),
-    /// Removes deliveries that are too old, or whose webhook was deleted.
+    /// Removes deliveries that are too old, or whose webhook was deleted, and continues counting them after a split.
     Sweep(WebhookId),
 }
 
@@ -56,7 +56,10 @@ pub fn next_work(tables: &impl Tables) -> Result<Vec<(Work, Millis)>, TableError
         let expiries =
             DeliveryStatus::ALL.iter().filter_map(|status| Some(expiry(*status, queue.lane(*status).oldest()?)));
         let sweep = expiries.min().map(|first| Millis(first.0.saturating_add(SWEEP_DELAY_MS)));
-        work.extend(if queue.removed { Some(Millis(0)) } else { sweep }.map(|due| (Work::Sweep(webhook), due)));
+        let is_counting = DeliveryStatus::ALL.iter().any(|status| queue.lane(*status).uncounted.is_some());
+        work.extend(
+            if queue.removed || is_counting { Some(Millis(0)) } else { sweep }.map(|due| (Work::Sweep(webhook), due)),
+        );
     }
     if !work.is_empty() && rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|load| !load.whole) {
         work.clear();

@@ -172,7 +172,9 @@ fn changed(mut webhook: Webhook, change: ChangeWebhook, now: Millis) -> Webhook 
     }
     webhook.expires_at = change.expires_at.or(webhook.expires_at);
     webhook.backlog_max = change.backlog_max.unwrap_or(webhook.backlog_max);
-    webhook.key = change.key.map_or(webhook.key, |change| change.to);
+    if let Some(change) = change.key {
+        (webhook.key, webhook.password_mark) = (change.to, change.password_mark);
+    }
     webhook
 }
 

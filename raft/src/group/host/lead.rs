@@ -8,6 +8,7 @@
 use super::Host;
 use crate::group::balance::{self, Leader};
 use crate::group::fitness::{Fitness, Troubles};
+use crate::group::leader_zones;
 use crate::group::replica::Replica;
 
 use crate::types::GroupId;
@@ -24,13 +25,34 @@ const TRANSFERS_AT_ONCE: usize = 2;
 /// How long a transfer has until another successor may be named.
 const TRANSFER_WITHIN: Duration = Duration::from_secs(1);
 
-/// The node that should lead a replica's group.
-fn preferred(record: &ClusterState, replica: &Replica) -> Option<NodeId> {
-    let placed = record.shards.get(replica.group().shard()?.0 as usize)?;
-    placed.replicas.first().copied()
-}
-
 impl Host {
+    /// The longest round trip between two nodes that the timers allow for.
+    #[must_use]
+    pub fn round_trip(&self) -> Duration {
+        self.inner.parts.timing.round_trip
+    }
+
+    /// The zones in which leaders should be; empty for no preference.
+    #[must_use]
+    pub fn leader_zones(&self) -> Vec<String> {
+        self.inner.leader_zones.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Sets the zones to which [`Host::balance`] moves leaders.
+    pub fn set_leader_zones(&self, zones: Vec<String>) {
+        *self.inner.leader_zones.lock().unwrap_or_else(PoisonError::into_inner) = zones;
+    }
+
+    /// The nodes that should lead the group of a replica that leads, best first.
+    fn ranking(&self, record: &ClusterState, replica: &Replica) -> Vec<NodeId> {
+        let zones = self.leader_zones();
+        if let Some(shard) = replica.group().shard() {
+            return leader_zones::of_shard(record, &zones, shard);
+        }
+        let voters: Vec<NodeId> = replica.voters().iter().map(|voter| voter.node).collect();
+        leader_zones::of_meta(record, &zones, self.node(), &voters)
+    }
+
     /// What speaks against this node's leading anything.
     #[must_use]
     pub fn troubles(&self) -> Troubles {
@@ -82,7 +104,7 @@ impl Host {
         let record = self.inner.record.borrow().clone();
         let this = self.inner.parts.node;
         let led = self.replicas().into_iter().filter(Replica::leads);
-        led.flat_map(|led| balance::candidates(this, &led.voters(), preferred(&record, &led), yielding)).collect()
+        led.flat_map(|led| balance::candidates(this, &led.voters(), &self.ranking(&record, &led), yielding)).collect()
     }
 
     /// Hands over leaders that should be elsewhere, a few at a time, all of them when `yielding`; only to nodes that
@@ -99,8 +121,8 @@ impl Host {
             let sent = self.inner.parts.store.sending();
             let is_sending = sent.is_some_and(|sent| sent.group == replica.group());
             let leader = Leader { node, yielding, occupied: is_sending || replica.members().0.joint };
-            let preferred = preferred(&record, &replica);
-            if let Some(to) = balance::successor(leader, &replica.voters(), preferred, ready) {
+            let ranking = self.ranking(&record, &replica);
+            if let Some(to) = balance::successor(leader, &replica.voters(), &ranking, ready) {
                 tracing::info!(group = %replica.group(), %to, "transferring leadership");
                 self.moving().insert(replica.group(), Instant::now());
                 replica.transfer(to).await;
@@ -112,7 +134,9 @@ impl Host {
 
     /// Whether a successor was named so lately that another one would only get in its way.
     fn is_moving(&self, group: GroupId) -> bool {
-        self.moving().get(&group).is_some_and(|since| since.elapsed() < TRANSFER_WITHIN)
+        // The request, a vote and the successor's first entry cross the network.
+        let within = TRANSFER_WITHIN + 3 * self.round_trip();
+        self.moving().get(&group).is_some_and(|since| since.elapsed() < within)
     }
 
     fn moving(&self) -> MutexGuard<'_, BTreeMap<GroupId, Instant>> {

@@ -2,12 +2,14 @@
 //!
 //! Owns: passing each webhook's due deliveries to the courier in batches, recording the outcomes, and sweeping.
 //! Must not know: HTTP, the retry schedule.
-//! Invariants: a webhook has one batch in flight in a shard, and never waits for another webhook. A batch is read only after a
-//! majority has confirmed the leader, and stays queued until its outcomes are in the log.
+//! Invariants: a delivery has one attempt in flight, and a webhook never waits for another webhook. A batch is read only after a
+//! majority has confirmed the leader, and a delivery stays queued until its outcome is in the log.
 //!
 //! A delivery is not a separate job, because every job costs a read of the leader's quorum and a command.
 
-use super::courier::{Courier, DEADLINE};
+mod attempts;
+
+use super::courier::Courier;
 use super::queue::{Look, PAUSE_FAILED, Queue};
 use crate::blocking;
 use crate::clock::HybridClock;
@@ -15,21 +17,32 @@ use crate::group::outcome::Proposed;
 use crate::group::proposer::Proposer;
 use crate::group::reads::{ReadGate, Readable};
 use crate::store::GroupReader;
+use attempts::{Attempt, Attempts};
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use messenger_machine::tables::TableError;
 use messenger_machine::webhooks::{self, Work};
-use messenger_proto::delivery::{BATCH_MAX, SettleDeliveries, SweepDeliveries};
+use messenger_proto::delivery::{Attempted, BATCH_MAX, DeliveryId, DeliveryStatus, SettleDeliveries, SweepDeliveries};
 use messenger_proto::ids::Millis;
 use messenger_proto::request::CommandHeader;
 use messenger_proto::webhook::WebhookId;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::runtime::Handle;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
-use tokio_util::task::AbortOnDropHandle;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, sleep_until};
 
-/// The minimum time between two batches that are not full, so that a busy shard records many outcomes in one command.
+/// The longest interval between two batches, in which a quiet shard collects events so that one command records many outcomes.
 const BATCH_EVERY: Duration = Duration::from_millis(250);
+/// The shortest interval between two batches that are not full.
+const BATCH_EVERY_MIN: Duration = Duration::from_millis(20);
+/// The batch size that a busy shard aims for. Sends wait while a batch's outcomes are applied, so a batch should be small.
+const BATCH_TARGET: u32 = 32;
+/// Fewer events than this are no measure of their rate.
+const RATE_SAMPLE_MIN: u32 = 4;
+/// While work is under way, changes to the queues cause one look in this many milliseconds instead of one per log entry.
+const LOOK_EVERY_MS: u64 = 50;
 /// The longest wait before the webhook is read again, since it may have been changed.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
@@ -41,50 +54,103 @@ pub(super) struct Deliveries<'a> {
     pub(super) proposer: &'a Proposer,
     pub(super) gate: &'a ReadGate,
     pub(super) clock: &'a HybridClock,
+    /// See [`super::Jobs::divided`].
+    pub(super) slots_end: &'a watch::Sender<u32>,
+    /// When the queues were last read, and how much work was under way afterward.
+    pub(super) looked: Mutex<(Millis, usize)>,
 }
 
 impl Queue for Deliveries<'_> {
     type Item = Work;
 
     fn look(&self, now: Millis, under_way: &[Work]) -> Result<Look<Work>, TableError> {
+        let mut looked = self.looked.lock().unwrap_or_else(PoisonError::into_inner);
+        let again = Millis(looked.0.0.saturating_add(LOOK_EVERY_MS));
+        if !under_way.is_empty() && under_way.len() == looked.1 && (looked.0..again).contains(&now) {
+            return Ok(Look { due: Vec::new(), next: Some(again) });
+        }
         let mut work = webhooks::next_work(&self.reader.view())?;
         work.retain(|(work, _)| !under_way.contains(work));
         let next = work.iter().map(|(_, due)| *due).filter(|due| *due > now).min();
-        Ok(Look { due: work.into_iter().filter(|(_, due)| *due <= now).map(|(work, _)| work).collect(), next })
+        let due: Vec<Work> = work.into_iter().filter(|(_, due)| *due <= now).map(|(work, _)| work).collect();
+        *looked = (now, under_way.len() + due.len());
+        Ok(Look { due, next })
     }
 
     fn work(&self, work: Work) -> BoxFuture<'_, Duration> {
         async move {
-            let began = Instant::now();
-            let interval = match work {
-                Work::Send(webhook) => self.send(webhook).await.unwrap_or_else(|error| {
-                    self.reader.fail("reading webhook deliveries", &error.to_string());
-                    PAUSE_FAILED
-                }),
+            let resume_at = match work {
+                Work::Send(webhook) => self.send(webhook).await,
                 Work::Sweep(webhook) => {
+                    let began = Instant::now();
                     // If it fails, the next look finds the same work.
                     let _ = self.proposer.propose(&CommandHeader::INTERNAL.with(SweepDeliveries { webhook })).await;
-                    PAUSE_FAILED
+                    began + PAUSE_FAILED
                 }
             };
             // The returned pause would also delay the other webhooks.
-            sleep_until(began + interval).await;
+            sleep_until(resume_at).await;
             Duration::ZERO
         }
         .boxed()
     }
 }
 
+/// The interval in which [`BATCH_TARGET`] events occur, if `count` have occurred in `elapsed`.
+fn batch_interval(count: usize, elapsed: Duration) -> Duration {
+    match u32::try_from(count) {
+        Ok(count @ RATE_SAMPLE_MIN..) => {
+            (elapsed.saturating_mul(BATCH_TARGET) / count).clamp(BATCH_EVERY_MIN, BATCH_EVERY)
+        }
+        _ => BATCH_EVERY,
+    }
+}
+
 impl Deliveries<'_> {
-    /// Sends one batch, and returns how long after its start the next may begin.
-    async fn send(&self, id: WebhookId) -> Result<Duration, TableError> {
-        let Some(webhook) = webhooks::webhook(&self.reader.view(), id)? else { return Ok(PAUSE_FAILED) };
+    /// Sends batches until no attempt is in flight, and returns when the next batch may begin.
+    async fn send(&self, id: WebhookId) -> Instant {
+        let mut attempts = Attempts::default();
+        loop {
+            let began = Instant::now();
+            let (batch, interval) = self.next_batch(id, attempts.ids()).await.unwrap_or_else(|error| {
+                self.reader.fail("reading webhook deliveries", &error.to_string());
+                (Vec::new(), PAUSE_FAILED)
+            });
+            if batch.is_empty() && attempts.ids().is_empty() {
+                return began + interval.max(BATCH_EVERY_MIN);
+            }
+            let Some((unfinished, outcomes)) = attempts.run(self.runtime, batch).await else {
+                tracing::warn!(webhook = %id, "a batch of webhook deliveries did not finish and will be attempted again");
+                return Instant::now() + PAUSE_FAILED;
+            };
+            let resume_at = began + if outcomes.is_empty() { BATCH_EVERY } else { interval };
+            self.settle(id, &outcomes).await;
+            if unfinished.ids().is_empty() {
+                return resume_at;
+            }
+            attempts = unfinished;
+            sleep_until(resume_at).await;
+        }
+    }
+
+    /// The due deliveries that are not in flight, and how long after the start of this batch the next may begin.
+    async fn next_batch(
+        &self,
+        id: WebhookId,
+        in_flight: &BTreeSet<DeliveryId>,
+    ) -> Result<(Vec<Attempt>, Duration), TableError> {
+        let none = |interval| Ok((Vec::new(), interval));
+        // The deliveries in flight are still the first of the queue, so a read would mostly return them.
+        if in_flight.len() >= BATCH_MAX / 2 {
+            return none(Duration::ZERO);
+        }
+        let Some(webhook) = webhooks::webhook(&self.reader.view(), id)? else { return none(PAUSE_FAILED) };
         let wait = self.courier.wait(&webhook);
         if !wait.is_zero() {
-            return Ok(wait.min(WAIT_MAX));
+            return none(wait.min(WAIT_MAX));
         }
         if self.gate.pass().await != Readable::Yes {
-            return Ok(PAUSE_FAILED);
+            return none(PAUSE_FAILED);
         }
         let (reader, now) = (self.reader.clone(), self.clock.agreed());
         // A backlog is read from disk, which must not delay consensus.
@@ -92,21 +158,47 @@ impl Deliveries<'_> {
             let view = reader.view();
             let Some(webhook) = webhooks::webhook(&view, id)? else { return Ok(None) };
             let parcels = webhooks::due_parcels(&view, &webhook, BATCH_MAX, now)?;
-            Ok::<_, TableError>(Some((webhook, parcels, webhooks::pending(&view, id)?)))
+            Ok::<_, TableError>(Some((Arc::new(webhook), parcels, webhooks::pending(&view, id)?)))
         });
-        let Some((webhook, parcels, waiting)) = read.await.unwrap_or(Ok(None))? else { return Ok(PAUSE_FAILED) };
-        let (size, batch) = (parcels.len(), self.courier.deliver(webhook.into(), parcels));
-        let Ok(Ok(outcomes)) = timeout(DEADLINE, AbortOnDropHandle::new(self.runtime.spawn(batch))).await else {
-            tracing::warn!(webhook = %id, "a batch of webhook deliveries did not finish and will be attempted again");
-            return Ok(PAUSE_FAILED);
-        };
-        if outcomes.is_empty() {
-            return Ok(BATCH_EVERY);
+        let Some((webhook, mut parcels, waiting)) = read.await.unwrap_or(Ok(None))? else { return none(PAUSE_FAILED) };
+        let has_more = parcels.len() == BATCH_MAX || parcels.len() < waiting;
+        parcels.retain(|parcel| !in_flight.contains(&parcel.delivery.id));
+        let new = || parcels.iter().map(|parcel| &parcel.delivery).filter(|it| it.status == DeliveryStatus::Pending);
+        let elapsed_ms = new().next().map_or(0, |oldest| now.0.saturating_sub(oldest.id.queued_at().0));
+        let interval =
+            if has_more { Duration::ZERO } else { batch_interval(new().count(), Duration::from_millis(elapsed_ms)) };
+        let batch =
+            parcels.into_iter().map(|it| (it.delivery.id, self.courier.deliver(Arc::clone(&webhook), vec![it])));
+        Ok((batch.collect(), interval))
+    }
+
+    async fn settle(&self, webhook: WebhookId, outcomes: &[Attempted]) {
+        for outcomes in outcomes.chunks(BATCH_MAX) {
+            let mut outcomes = outcomes.to_vec();
+            loop {
+                // After a split, the child attempts its deliveries again. One of them would cause the whole command to be rejected.
+                let end = *self.slots_end.borrow();
+                outcomes.retain(|outcome| u32::from(outcome.id.slot().get()) < end);
+                let command = CommandHeader::INTERNAL.with(SettleDeliveries { webhook, outcomes: outcomes.clone() });
+                match self.proposer.propose(&command).await {
+                    Ok(Proposed::Applied(Err(refusal)))
+                        if refusal.is_wrong_shard() && *self.slots_end.borrow() < end => {}
+                    Ok(Proposed::Applied(_)) => break,
+                    _ => sleep(PAUSE_FAILED).await,
+                }
+            }
         }
-        let command = CommandHeader::INTERNAL.with(SettleDeliveries { webhook: id, outcomes });
-        while !matches!(self.proposer.propose(&command).await, Ok(Proposed::Applied(_))) {
-            sleep(PAUSE_FAILED).await;
-        }
-        Ok(if size == BATCH_MAX || size < waiting { Duration::ZERO } else { BATCH_EVERY })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_busy_shard_sends_small_batches_often_and_a_quiet_one_waits() {
+        let interval = |count, elapsed_ms| batch_interval(count, Duration::from_millis(elapsed_ms)).as_millis();
+        assert_eq!([interval(0, 0), interval(1, 0), interval(10, 250)], [250; 3]);
+        assert_eq!([interval(100, 250), interval(32, 80), interval(100, 5)], [80, 80, 20]);
     }
 }

@@ -60,6 +60,8 @@ impl Messages<'_> {
                 let in_vain = messenger_machine::due_messages(&self.reader.view(), 1).is_ok_and(is_there);
                 if in_vain { PAUSE_FAILED } else { PAUSE }
             }
+            // Some of the messages have moved to a child shard, and the next look finds the others.
+            Ok(Proposed::Applied(Err(refusal))) if refusal.is_wrong_shard() => Duration::ZERO,
             // A leader that takes nothing for a moment may stay one, and nobody would wake it.
             Ok(Proposed::Applied(Err(_)) | Proposed::NotLeader(_) | Proposed::Overloaded | Proposed::ShortOfDisk)
             | Err(_) => PAUSE_FAILED,

@@ -36,6 +36,8 @@ pub struct Jobs {
     wake: watch::Sender<()>,
     /// Separate, because every message may wake it.
     wake_deliveries: watch::Sender<()>,
+    /// The slots from this one up have moved to child shards since the replica started.
+    slots_end: watch::Sender<u32>,
 }
 
 /// What running jobs takes of a replica.
@@ -51,13 +53,21 @@ impl Jobs {
     /// Jobs whose workers are yet to be started.
     #[must_use]
     pub fn new(reader: GroupReader, kinds: Kinds) -> Self {
-        Self { reader, kinds, wake: watch::Sender::new(()), wake_deliveries: watch::Sender::new(()) }
+        let (wake, wake_deliveries) = (watch::Sender::new(()), watch::Sender::new(()));
+        Self { reader, kinds, wake, wake_deliveries, slots_end: watch::Sender::new(u32::MAX) }
     }
 
     /// Says that something may be due sooner than what is known, or that this replica may lead now, or no longer.
     pub fn wake(&self) {
         self.wake.send_replace(());
         self.wake_deliveries();
+    }
+
+    /// Reports that the slots from `at` up have moved to a child shard. Running jobs of those slots are stopped, and the outcomes of
+    /// their deliveries are discarded. Call it before the results of the split's log entry are returned.
+    pub fn divided(&self, at: u32) {
+        self.slots_end.send_replace(at);
+        self.wake();
     }
 
     /// Reports that a queue of webhook deliveries has changed.
@@ -78,16 +88,19 @@ impl Jobs {
             proposer: &means.proposer,
             gate: &means.gate,
             clock: &means.clock,
+            slots_end: &self.slots_end,
         });
         let queues: Vec<_> = queues.collect();
         let all = queues.iter().map(|queue| work_off(queue, &self.reader, &means, self.wake.subscribe()));
         let deliveries = self.kinds.courier.as_deref().map(|courier| Deliveries {
             courier,
+            looked: std::sync::Mutex::default(),
             runtime: &self.kinds.runtime,
             reader: &self.reader,
             proposer: &means.proposer,
             gate: &means.gate,
             clock: &means.clock,
+            slots_end: &self.slots_end,
         });
         let woken = || self.wake_deliveries.subscribe();
         let sending = deliveries.iter().map(|queue| work_off(queue, &self.reader, &means, woken()));

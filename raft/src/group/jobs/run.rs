@@ -3,7 +3,8 @@
 //! Owns: which of them run, for how long, and writing down what came of it.
 //! Must not know: what a run does.
 //! Invariants: a run begins only after a majority confirmed that this replica leads, and while the job is still there: a leader
-//! that was cut off, or slept, repeats nothing that others have done. A job is under way until its outcome is in the log.
+//! that was cut off, or slept, repeats nothing that others have done. A job is under way until its outcome is in the log,
+//! or until a split moves it to another shard.
 
 use super::kinds::{Failure, Kind, Task};
 use super::queue::{Look, PAUSE_FAILED, Queue};
@@ -23,6 +24,7 @@ use messenger_proto::request::CommandHeader;
 use metrics::{counter, gauge};
 use std::time::Duration;
 use tokio::runtime::Handle;
+use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -34,6 +36,8 @@ pub(super) struct KindQueue<'a> {
     pub(super) proposer: &'a Proposer,
     pub(super) gate: &'a ReadGate,
     pub(super) clock: &'a HybridClock,
+    /// See [`super::Jobs::divided`].
+    pub(super) slots_end: &'a watch::Sender<u32>,
 }
 
 impl Queue for KindQueue<'_> {
@@ -60,7 +64,16 @@ impl Queue for KindQueue<'_> {
     }
 
     fn work(&self, place: JobPlace) -> BoxFuture<'_, Duration> {
-        self.run(place).boxed()
+        let (slot, mut slots_end) = (u32::from(place.id.slot().get()), self.slots_end.subscribe());
+        async move {
+            let moved = slots_end.wait_for(|end| slot >= *end).map(drop);
+            tokio::select! {
+                pause = self.run(place) => pause,
+                // The child's leader runs the job again, as after a change of leader.
+                () = moved => Duration::ZERO,
+            }
+        }
+        .boxed()
     }
 }
 
@@ -136,8 +149,12 @@ impl KindQueue<'_> {
     /// Has the outcome written down, however long that takes: until then nobody else can begin the job either.
     async fn settle(&self, run: SettleJob) {
         let command = CommandHeader::INTERNAL.with(run);
-        while !matches!(self.proposer.propose(&command).await, Ok(Proposed::Applied(Ok(_)))) {
-            sleep(PAUSE_FAILED).await;
+        loop {
+            match self.proposer.propose(&command).await {
+                Ok(Proposed::Applied(Ok(_))) => return,
+                Ok(Proposed::Applied(Err(refusal))) if refusal.is_wrong_shard() => return,
+                _ => sleep(PAUSE_FAILED).await,
+            }
         }
     }
 }

@@ -82,6 +82,12 @@ impl Backoffs {
         }
     }
 
+    /// The target has split. It is healthy, so the pause only waits for the new slot table and does not grow.
+    pub(super) fn has_split(&mut self, target: Target, now: Instant) {
+        self.arrived(target);
+        self.failed(target, false, now);
+    }
+
     /// A row arrived: the target answers. Whether it was backing off.
     pub(super) fn arrived(&mut self, target: Target) -> bool {
         self.0.remove(&target).is_some()
@@ -140,6 +146,16 @@ mod tests {
         backoffs.failed(DEAD, false, now);
         backoffs.keep(&HashSet::from([DEAD]));
         assert_eq!(backoffs.turn(DEAD, now), Turn::Wait);
+    }
+
+    #[test]
+    fn the_pause_for_a_target_that_has_split_does_not_grow() {
+        let (mut backoffs, now) = (Backoffs::default(), Instant::now());
+        for _ in 0..4 {
+            backoffs.has_split(ALIVE, now);
+            assert_eq!(backoffs.next(), Some(now + PAUSE_MIN));
+            backoffs.probing(ALIVE);
+        }
     }
 
     #[test]

@@ -6,16 +6,15 @@
 //! under way, in a place apart from the others'; what is held in memory is bounded, however many rows there are.
 
 use super::backoff::{Backoffs, PAUSE_MAX, PAUSE_MIN, Target, Turn, at, patience};
-use super::{CrossShard, NotArrived, Outbox};
-use crate::group::outcome::Proposed;
+use super::{CrossShard, NotArrived, Outbox, Recorded, record};
 use crate::group::proposer::Proposer;
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use messenger_proto::bug_injection::{self, Bug};
-use messenger_proto::command::{Command, IndexMembership, Op, OutboxDelivered, OutboxKey, Retention};
-use messenger_proto::ids::{CommandId, Seq, ThreadId, UserId};
+use messenger_proto::command::{IndexMembership, OutboxDelivered, OutboxKey};
+use messenger_proto::ids::{Seq, ThreadId, UserId};
 use messenger_proto::member_snapshot::{MemberSnapshot, NewMember};
 use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
@@ -106,7 +105,7 @@ impl<'a> Dispatcher<'a> {
     /// Never ends.
     pub(super) async fn run(mut self, leads: &impl Fn() -> bool) {
         let mut deliveries: FuturesUnordered<BoxFuture<'a, Delivery>> = FuturesUnordered::new();
-        let mut removals: FuturesUnordered<BoxFuture<'a, (Vec<OutboxKey>, bool)>> = FuturesUnordered::new();
+        let mut removals: FuturesUnordered<BoxFuture<'a, (Vec<OutboxKey>, Recorded)>> = FuturesUnordered::new();
         loop {
             let leading = leads();
             if !leading {
@@ -132,7 +131,7 @@ impl<'a> Dispatcher<'a> {
                         self.note(delivery);
                     }
                 }
-                Some((rows, done)) = removals.next() => self.removed(&rows, done),
+                Some((rows, recorded)) = removals.next() => self.removed(&rows, recorded),
                 () = self.outbox.dispatcher_wake().notified() => self.again = true,
                 () = at(look) => self.again = true,
             }
@@ -277,20 +276,21 @@ impl<'a> Dispatcher<'a> {
         }
     }
 
-    fn removed(&mut self, rows: &[OutboxKey], done: bool) {
+    fn removed(&mut self, rows: &[OutboxKey], recorded: Recorded) {
         for key in rows {
             self.under_way.remove(&name(key));
         }
-        if done {
-            self.pause = PAUSE_MIN;
-        } else {
-            self.back_off(Instant::now());
+        match recorded {
+            Recorded::Yes => self.pause = PAUSE_MIN,
+            // The current page may hold more of the child's rows. A new pass repeats only those that remain here.
+            Recorded::Moved => (self.pass, self.again) = (None, true),
+            Recorded::No => self.back_off(Instant::now()),
         }
     }
 }
 
 /// Takes delivered rows out of the group's rows, and what was answered into them.
-async fn remove(proposer: &Proposer, arrived: Vec<(OutboxKey, Option<MemberSnapshot>)>) -> (Vec<OutboxKey>, bool) {
+async fn remove(proposer: &Proposer, arrived: Vec<(OutboxKey, Option<MemberSnapshot>)>) -> (Vec<OutboxKey>, Recorded) {
     let (mut rows, mut members) = (Vec::with_capacity(arrived.len()), Vec::new());
     for (key, snapshot) in arrived {
         if let Some(snapshot) = snapshot {
@@ -298,8 +298,6 @@ async fn remove(proposer: &Proposer, arrived: Vec<(OutboxKey, Option<MemberSnaps
         }
         rows.push(key);
     }
-    let op = Op::OutboxDelivered(OutboxDelivered { rows: rows.clone(), members });
-    let command = Command { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, bearer: None, op };
-    let done = matches!(proposer.propose(&command).await, Ok(Proposed::Applied(Ok(_))));
-    (rows, done)
+    let recorded = record(proposer, OutboxDelivered { rows: rows.clone(), members }).await;
+    (rows, recorded)
 }

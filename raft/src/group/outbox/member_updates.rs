@@ -8,15 +8,13 @@
 //! version goes to each shard once, but for those that fail, and they keep no user waiting that has no thread there.
 
 use super::backoff::{Backoffs, PAUSE_MAX, PAUSE_MIN, Target, Turn, at, patience};
-use super::{CrossShard, NotArrived, Outbox};
+use super::{CrossShard, NotArrived, Outbox, Recorded, record};
 use crate::blocking;
-use crate::group::outcome::Proposed;
 use crate::group::proposer::Proposer;
 
 use futures_util::stream::{self, FuturesUnordered, StreamExt};
 use messenger_machine::tables::TableError;
-use messenger_proto::command::{Command, Op, Retention};
-use messenger_proto::ids::{CommandId, ThreadId, UserId};
+use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::member_snapshot::{MemberSnapshot, MemberSnapshotDelivered};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::pin::pin;
@@ -66,6 +64,8 @@ struct Told {
 struct Missing {
     version: u64,
     shards: BTreeSet<Target>,
+    /// The shards that have it. Only these are skipped, because the threads of the others may move to a new shard.
+    reached: BTreeSet<Target>,
     /// The number of the last pass in which the user was due.
     pass: u64,
 }
@@ -198,13 +198,21 @@ impl<'a> MemberUpdates<'a> {
                     continue;
                 }
             };
-            let update = self.update(user, snapshot, threads, now);
+            let update = self.update(user, snapshot, &threads, now);
             if !update.parts.is_empty() || update.backing_off.is_empty() {
                 return Some(update);
             }
             let Update { user, snapshot, backing_off, .. } = update;
-            self.missing.insert(user, Missing { version: snapshot.version, shards: backing_off, pass: self.passes });
+            self.note_missing(user, snapshot.version, backing_off, BTreeSet::new());
         }
+    }
+
+    /// Records the shards that lack a version of a user's member snapshot, and adds to those that have it.
+    fn note_missing(&mut self, user: UserId, version: u64, shards: BTreeSet<Target>, mut reached: BTreeSet<Target>) {
+        if let Some(earlier) = self.missing.remove(&user).filter(|earlier| earlier.version == version) {
+            reached.extend(earlier.reached);
+        }
+        self.missing.insert(user, Missing { version, shards, reached, pass: self.passes });
     }
 
     /// Reads more of the pass, or ends it.
@@ -250,14 +258,10 @@ impl<'a> MemberUpdates<'a> {
     }
 
     /// Chooses the shards that are told now.
-    fn update(&mut self, user: UserId, snapshot: MemberSnapshot, threads: Vec<ThreadId>, now: Instant) -> Update {
-        let mut shards: BTreeMap<Target, Vec<ThreadId>> = BTreeMap::new();
-        for thread in threads {
-            shards.entry(self.cross.shard_of_thread(thread)).or_default().push(thread);
-        }
+    fn update(&mut self, user: UserId, snapshot: MemberSnapshot, threads: &[ThreadId], now: Instant) -> Update {
+        let mut shards = by_shard(self.cross, threads);
         if let Some(missing) = self.missing.get(&user).filter(|missing| missing.version == snapshot.version) {
-            // Of threads whose shards were not known it is not known, either, who was told.
-            shards.retain(|target, _| missing.shards.contains(target) || missing.shards.contains(&None));
+            shards.retain(|target, _| !missing.reached.contains(target));
         }
         let (mut parts, mut backing_off) = (Vec::new(), BTreeSet::new());
         for (target, threads) in shards {
@@ -278,9 +282,11 @@ impl<'a> MemberUpdates<'a> {
     fn note(&mut self, told: Told) {
         let Told { user, version, answers, backing_off: mut shards, noted } = told;
         self.probes -= usize::from(answers.iter().any(|(_, probe, _)| *probe));
+        let mut reached = BTreeSet::new();
         for (target, probe, answer) in answers {
             let Err(error) = answer else {
                 self.backoffs.arrived(target);
+                reached.insert(target);
                 continue;
             };
             if error.is_strange() {
@@ -288,7 +294,11 @@ impl<'a> MemberUpdates<'a> {
             } else {
                 tracing::debug!(%user, %error, "member update not delivered to threads yet");
             }
-            self.backoffs.failed(target, probe, Instant::now());
+            if error.is_wrong_shard() {
+                self.backoffs.has_split(target, Instant::now());
+            } else {
+                self.backoffs.failed(target, probe, Instant::now());
+            }
             shards.insert(target);
         }
         self.under_way.remove(&user);
@@ -306,7 +316,21 @@ impl<'a> MemberUpdates<'a> {
             self.not_before = Instant::now() + self.pause;
             self.pause = (self.pause * 2).min(PAUSE_MAX);
         }
-        self.missing.insert(user, Missing { version, shards, pass: self.passes });
+        self.note_missing(user, version, shards, reached);
+    }
+}
+
+/// Groups threads by one slot table. If the table changed partway, a child's threads would be in two groups, and reaching the
+/// child with one of them would skip the other. Each repetition needs another change of the table.
+fn by_shard(cross: &dyn CrossShard, threads: &[ThreadId]) -> BTreeMap<Target, Vec<ThreadId>> {
+    loop {
+        let mut shards: BTreeMap<Target, Vec<ThreadId>> = BTreeMap::new();
+        for &thread in threads {
+            shards.entry(cross.shard_of_thread(thread)).or_default().push(thread);
+        }
+        if shards.iter().all(|(target, group)| group.iter().all(|thread| cross.shard_of_thread(*thread) == *target)) {
+            return shards;
+        }
     }
 }
 
@@ -345,8 +369,7 @@ async fn tell(cross: &dyn CrossShard, proposer: &Proposer, update: Update) -> To
     if !backing_off.is_empty() || answers.iter().any(|(_, _, answer)| answer.is_err()) {
         return Told { user, version, answers, backing_off, noted: None };
     }
-    let op = Op::MemberSnapshotDelivered(MemberSnapshotDelivered { user: user.clone(), version });
-    let command = Command { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, bearer: None, op };
-    let noted = matches!(proposer.propose(&command).await, Ok(Proposed::Applied(Ok(_))));
+    // A user who has moved to a child shard is no longer due here.
+    let noted = record(proposer, MemberSnapshotDelivered { user: user.clone(), version }).await != Recorded::No;
     Told { user, version, answers, backing_off, noted: Some(noted) }
 }

@@ -6,9 +6,10 @@
 
 use super::{ANSWER_TAKES, Replica, overloaded};
 use crate::group::outcome::{Lost, Proposed};
-use messenger_proto::command::{Command, CommandResult, Reply};
+use messenger_proto::command::{Command, CommandResult, OutboxBarrier, Reply};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::rpc::{Redirect, RunOutcome, ShardOutcome};
+use messenger_proto::slot::Slot;
 use tokio::time::{Instant, timeout_at};
 
 impl Replica {
@@ -73,13 +74,19 @@ impl Replica {
     /// The answer to a command, once it may be given.
     async fn settle(&self, result: CommandResult, deadline: Instant) -> CommandResult {
         let reply = result?;
+        let answer_takes = ANSWER_TAKES + self.0.quiescence.round_trip();
         if let Reply { barrier: Some(barrier), .. } = &reply
-            && timeout_at(deadline.checked_sub(ANSWER_TAKES).unwrap_or(deadline), self.0.outbox.passed(barrier))
+            && timeout_at(deadline.checked_sub(answer_takes).unwrap_or(deadline), self.0.outbox.passed(barrier))
                 .await
                 .is_err()
         {
             let detail = "the change is stored, but not yet visible in every member's thread list";
             return Err(Refusal::new(ErrorCode::OutcomeUnknown, detail));
+        }
+        // The rows that it waited for may have left with a split instead of being delivered. The retry waits in the child.
+        let slot = reply.barrier.as_ref().and_then(slot_of);
+        if slot.is_some_and(|slot| self.extent().is_some_and(|extent| !extent.contains(slot))) {
+            return Err(Refusal::new(ErrorCode::OutcomeUnknown, "the change is stored, but the shard has just split"));
         }
         Ok(reply)
     }
@@ -88,4 +95,14 @@ impl Replica {
 fn short_of_disk() -> Refusal {
     let detail = "writes are rejected: the disk of the shard's leader is almost full, and no other node can take over";
     Refusal::new(ErrorCode::Overloaded, detail)
+}
+
+/// The slot of the rows that a barrier waits for.
+fn slot_of(barrier: &OutboxBarrier) -> Option<Slot> {
+    match barrier {
+        OutboxBarrier::Thread(barrier) => Some(Slot::of_thread(barrier.thread)),
+        OutboxBarrier::MemberSnapshot(barrier) => Some(Slot::of_user(&barrier.user)),
+        // Used only by a restore, during which no shard splits.
+        OutboxBarrier::All(_) => None,
+    }
 }

@@ -18,11 +18,9 @@ use crate::store::SnapshotMeta;
 use crate::store::apply::StateMachine;
 use crate::store::codec::AppliedRow;
 use crate::store::error::StoreError;
-use crate::store::keys;
 use crate::store::options::Moment;
 use crate::store::touched::Touched;
 use crate::store::writer::Task;
-use rocksdb::IngestExternalFileOptions;
 use std::sync::Arc;
 
 pub(in crate::store) async fn install(
@@ -55,16 +53,7 @@ pub(in crate::store) async fn install(
     let group = log.group.id;
     let store = Arc::clone(&log.store);
     let ingest = move || {
-        if !files.is_empty() {
-            let mut options = IngestExternalFileOptions::default();
-            options.set_move_files(true);
-            let engine = &store.engine;
-            engine.fatal.check()?;
-            engine
-                .db()
-                .ingest_external_file_cf_opts(engine.family(keys::STATE), &options, files)
-                .map_err(|error| engine.fatal.raise("installing a snapshot", error.as_ref()))?;
-        }
+        super::files::ingest(&store.engine, files, "installing a snapshot")?;
         drop(workplace);
         store.engine.reach(Moment::RowsIngested)
     };
@@ -88,6 +77,7 @@ pub(in crate::store) async fn install(
         state.snapshot = Some(meta.clone());
     }
     *log.group.touched() = Touched::after(at.index);
+    machine.splitter.restart()?;
     machine.hook.installed();
     log.store.engine.reach(Moment::SnapshotInForce)?;
     log.store.engine.drop_generation(group, old)?;

@@ -6,6 +6,7 @@
 //! database, at that view's own applied position, which may be newer than the one the consensus core asked for and is
 //! what must be announced; a received snapshot is checked to the last row before it can be installed.
 
+pub(super) mod files;
 mod frame;
 mod install;
 mod receive;
@@ -15,7 +16,7 @@ mod sequence;
 
 pub(super) use install::install;
 pub use receive::{ReceivedSnapshot, SnapshotSink};
-pub(super) use room::Shortage;
+pub(super) use room::{Shortage, check as check_room};
 pub use send::{LocalSnapshot, SnapshotProgress, SnapshotSource};
 
 /// A snapshot in the consensus library's hands.

@@ -6,22 +6,17 @@
 //! own, so the files overlap with nothing; nothing outside the group's key range can be written, whatever is sent;
 //! files that are not installed are deleted, at the latest at the next start.
 
+use super::files::{Files, Workplace};
 use super::frame::Header;
-use super::room::{self, Room};
+use super::room;
 use super::sequence::Sequence;
 use crate::blocking;
 use crate::snapshot::SnapshotError;
 use crate::store::group::Group;
 use crate::store::keys::{self, Generation};
-use crate::store::{Inner, SnapshotMeta, StoreOptions};
+use crate::store::{Inner, SnapshotMeta};
 use bytes::Bytes;
-use messenger_machine::rows::key::Key;
-use messenger_machine::rows::watermark::WatermarkKey;
-use messenger_proto::bug_injection::{self, Bug};
-use rocksdb::{Options, SstFileWriter};
-use std::fs;
-use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
@@ -29,20 +24,6 @@ use tokio::task::JoinHandle;
 
 /// Frames that wait for the disk.
 const WRITE_BEHIND: usize = 2;
-
-/// A directory that goes with its owner.
-pub(super) struct Workplace(PathBuf);
-
-impl Drop for Workplace {
-    fn drop(&mut self) {
-        if let Err(error) = fs::remove_dir_all(&self.0)
-            && error.kind() != std::io::ErrorKind::NotFound
-        {
-            tracing::warn!(path = %self.0.display(), %error, "failed to delete snapshot files; they remain until the \
-                next start");
-        }
-    }
-}
 
 /// A snapshot that came whole and can be installed.
 pub struct ReceivedSnapshot {
@@ -86,8 +67,7 @@ impl SnapshotSink {
         let permit = Arc::clone(&store.receipts).acquire_owned().await.expect("the semaphore is never closed");
         let generation = group.machine().reserve();
         let path = store.engine.incoming().join(format!("{}-{}", group.id, generation.0));
-        fs::create_dir_all(&path).map_err(|error| SnapshotError::Files(error.to_string()))?;
-        let workplace = Workplace(path.clone());
+        let workplace = Workplace::create(&path)?;
         let (frames, mut queue) = mpsc::channel::<Bytes>(WRITE_BEHIND);
         let options = store.engine.options.clone();
         let writer = blocking::take_turns(async move {
@@ -135,70 +115,5 @@ impl SnapshotSink {
         let Written { header, files } = self.outcome().await?;
         let Self { generation, workplace, permit, .. } = self;
         Ok(ReceivedSnapshot { header, generation, files, workplace, permit })
-    }
-}
-
-/// Sorted files in the making.
-struct Files<'a> {
-    directory: &'a Path,
-    options: &'a Options,
-    prefix: [u8; keys::STATE_PREFIX],
-    size: u64,
-    room: Room<'a>,
-    open: Option<SstFileWriter<'a>>,
-    done: Vec<PathBuf>,
-    last: Option<Vec<u8>>,
-}
-
-fn failed(error: &rocksdb::Error) -> SnapshotError {
-    SnapshotError::Files(error.to_string())
-}
-
-impl<'a> Files<'a> {
-    fn new(directory: &'a Path, table: &'a Options, prefix: [u8; keys::STATE_PREFIX], store: &StoreOptions) -> Self {
-        let (size, room) = (store.snapshot_file_bytes, Room::on(directory, store.disk_reserve_bytes.get()));
-        Self { directory, options: table, prefix, size, room, open: None, done: Vec::new(), last: None }
-    }
-
-    fn put(&mut self, key: &[u8], value: &[u8]) -> Result<(), SnapshotError> {
-        if bug_injection::is(Bug::SnapshotLacksFamily) && key.first() == Some(&WatermarkKey::TAG) {
-            return Ok(());
-        }
-        let full = [&self.prefix[..], key].concat();
-        // Also across files, where the database would not notice.
-        if self.last.as_ref().is_some_and(|last| *last >= full) {
-            return Err(SnapshotError::Damaged("its rows are out of order"));
-        }
-        self.room.take((full.len() + value.len()) as u64)?;
-        let file = if let Some(file) = &mut self.open {
-            file
-        } else {
-            let path = self.directory.join(format!("{:06}.sst", self.done.len()));
-            let file = SstFileWriter::create(self.options);
-            file.open(&path).map_err(|error| failed(&error))?;
-            self.done.push(path);
-            self.open.insert(file)
-        };
-        file.put(&full, value).map_err(|error| failed(&error))?;
-        let full_up = file.file_size() >= self.size;
-        self.last = Some(full);
-        if full_up { self.close() } else { Ok(()) }
-    }
-
-    /// What they take of the disk.
-    fn bytes(&self) -> u64 {
-        self.done.iter().filter_map(|path| fs::metadata(path).ok()).map(|file| file.blocks() * 512).sum()
-    }
-
-    fn close(&mut self) -> Result<(), SnapshotError> {
-        match self.open.take() {
-            Some(mut file) => file.finish().map_err(|error| failed(&error)),
-            None => Ok(()),
-        }
-    }
-
-    fn finish(mut self) -> Result<Vec<PathBuf>, SnapshotError> {
-        self.close()?;
-        Ok(self.done)
     }
 }

@@ -33,7 +33,7 @@ impl Shortage {
 }
 
 /// Whether a disk has its reserve still once `more` bytes are on it. Without a reserve nothing is asked.
-pub(super) fn check(directory: &Path, reserve: u64, more: u64) -> Result<(), SnapshotError> {
+pub(in crate::store) fn check(directory: &Path, reserve: u64, more: u64) -> Result<(), SnapshotError> {
     let needed = reserve.saturating_add(more);
     match disk_free(directory) {
         Some(free) if reserve > 0 && free < needed => Err(SnapshotError::NoRoom { free, needed }),

@@ -3,7 +3,7 @@
 //! Owns: that each is run until it succeeds, whatever happens to nodes meanwhile.
 //! Must not know: what jobs are for.
 
-use super::fixture::{Node, SHARD, WITHIN, World, addresses, call, user};
+use super::fixture::{Node, SHARD, THREAD, WITHIN, World, addresses, call, user};
 use super::leadership::leader;
 use super::moves::{on, record, steer};
 use crate::clock::HybridClock;
@@ -14,6 +14,7 @@ use messenger_proto::command::{Command, Op, Retention};
 use messenger_proto::ids::{CommandId, Millis};
 use messenger_proto::job::{DeadJobsQuery, JobCounts, JobKind, KeptDeadJob, NewJob};
 use messenger_proto::query::{Answer, Query};
+use messenger_proto::request::CommandHeader;
 use messenger_proto::rpc::{ShardCall, ShardOutcome};
 use messenger_proto::version::Version;
 
@@ -274,4 +275,22 @@ async fn a_leader_that_does_not_know_a_kind_leaves_it_to_one_that_does() {
     for node in nodes {
         node.stop().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_running_job_that_a_split_moves_is_stopped_and_runs_in_the_child() {
+    let (directory, addresses, ledger) = (tempfile::tempdir().unwrap(), addresses().await, Ledger::default());
+    let node = start(1, directory.path(), &addresses[..1], ledger.kinds(1, QUICK)).await;
+    let job = NewJob { kind: WORK, subject: THREAD.into(), due: Millis(0), payload: Bytes::from_static(b"hangs") };
+    let header = CommandHeader { retention: Retention::Minted, ..CommandHeader::INTERNAL };
+    call(&[&node], ShardCall::Command(header.with(job))).await;
+    let state = || (ledger.by("hangs").len(), ledger.0.lock().unwrap().now);
+    let reaches = async |begun, running| {
+        while state() != (begun, running) {
+            sleep(Duration::from_millis(5)).await;
+        }
+    };
+    timeout(WITHIN, reaches(1, 1)).await.expect("the parent runs it");
+    super::split::split_alone(&node).await;
+    timeout(WITHIN, reaches(2, 1)).await.expect("only the child runs it");
 }

@@ -3,7 +3,7 @@
 //! Owns: what holds of a group as such: agreement, failover, catching up by log and by snapshot.
 //! Must not know: routers, gateways.
 
-mod fixture;
+pub(super) mod fixture;
 mod jobs;
 mod leadership;
 mod moves;
@@ -11,6 +11,7 @@ mod outbox;
 mod quiescence;
 mod rejoin;
 mod search;
+mod split;
 
 use crate::group::timing::Timing;
 use fixture::{Node, SHARD, WITHIN, addresses, agree, call, create, newest, send, store_messages};

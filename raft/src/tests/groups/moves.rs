@@ -43,6 +43,9 @@ pub fn record(addresses: &[SocketAddr], replicas: &[u64]) -> ClusterState {
         restored: None,
         incarnation: None,
         signing_secrets: vec![],
+        splits: Vec::new(),
+        splitting: None,
+        auto_split: false,
     }
 }
 

@@ -116,14 +116,18 @@ async fn create(node: &Node, number: u16, others: Vec<UserId>) -> ShardOutcome {
         encryption: messenger_proto::model::Encryption::E2e,
     });
     let command = Command { id: CommandId(thread), retention: Retention::Minted, body_hash: 1, bearer: None, op };
-    let request = ShardRequest { shard: SHARD, deadline_ms: 60_000, call: ShardCall::Command(command) };
+    let request =
+        ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 60_000, call: ShardCall::Command(command) };
     node.host.call(GroupId::of_shard(SHARD), &request).await.expect("the leader stays")
 }
 
 /// Leaves rows that can't be delivered, named so that they are read before all others.
 async fn leave_dead_rows(node: &Node, threads: u16, each: u16) {
     let replica = node.host.shard(SHARD).unwrap();
-    let rows = || messenger_machine::outbox_scan(&replica.reader().view(), None, 10_000).unwrap().len();
+    let rows = || {
+        let all = messenger_machine::outbox_scan(&replica.reader().view(), None, 10_000).unwrap();
+        all.iter().filter(|(key, _)| is_dead(&key.user)).count()
+    };
     for thread in 0..threads {
         let others = (0..each).map(|n| user(&format!("dead{n}"))).collect();
         let expected = usize::from(thread + 1) * usize::from(each);
@@ -195,7 +199,8 @@ async fn more_rows_than_are_read_at_once_hold_back_none_behind_them() {
 
 async fn run(node: &Node, id: u8, op: Op) -> ShardOutcome {
     let command = Command { id: CommandId([id; 16]), retention: Retention::Minted, body_hash: 1, bearer: None, op };
-    let request = ShardRequest { shard: SHARD, deadline_ms: 60_000, call: ShardCall::Command(command) };
+    let request =
+        ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 60_000, call: ShardCall::Command(command) };
     node.host.call(GroupId::of_shard(SHARD), &request).await.expect("the leader stays")
 }
 
@@ -334,7 +339,7 @@ async fn reads(node: &Node, member: &str, thread: ThreadId, deadline_ms: u32) ->
     let range = HistoryRange::NewestBefore(SeqBound { seq: Seq(0) });
     let history = HistoryQuery { thread, viewer, device, range, limit: 9 };
     let ask = |query: Query| async move {
-        let request = ShardRequest { shard: SHARD, deadline_ms, call: ShardCall::Query(query) };
+        let request = ShardRequest { shard: SHARD, known_shards: 0, deadline_ms, call: ShardCall::Query(query) };
         node.host.call(GroupId::of_shard(SHARD), &request).await.expect("the leader stays")
     };
     [ask(Query::History(history)).await, ask(Query::Resume(resume)).await]
@@ -428,6 +433,78 @@ async fn a_row_that_failed_beside_others_that_arrived_is_not_forgotten() {
     let replica = node.host.shard(SHARD).unwrap();
     let empty = async {
         while !messenger_machine::outbox_scan(&replica.reader().view(), None, 10).unwrap().is_empty() {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    timeout(WITHIN, empty).await.expect("all rows arrive");
+}
+
+/// A shard of three threads that has split. The node's slot table changes after a number of lookups.
+struct Splitting {
+    old_lookups: AtomicUsize,
+    told: Mutex<BTreeSet<ThreadId>>,
+}
+
+/// The threads of the child.
+const MOVED: [ThreadId; 2] = [ThreadId([8; 16]), ThreadId([9; 16])];
+
+impl CrossShard for Splitting {
+    fn shard_of(&self, _: &UserId) -> Option<ShardId> {
+        Some(SHARD)
+    }
+
+    fn shard_of_thread(&self, thread: ThreadId) -> Option<ShardId> {
+        let is_old = self.old_lookups.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+        Some(ShardId(if is_old.is_err() && MOVED.contains(&thread) { 2 } else { 1 }))
+    }
+
+    fn deliver(&self, _: IndexMembership) -> BoxFuture<'_, Result<Option<MemberSnapshot>, NotArrived>> {
+        async { Ok(None) }.boxed()
+    }
+
+    fn tell(&self, _: UserId, _: MemberSnapshot, threads: Vec<ThreadId>) -> BoxFuture<'_, Result<(), NotArrived>> {
+        if threads.iter().any(|thread| MOVED.contains(thread) != MOVED.contains(&threads[0])) {
+            return async { Err(Refusal::wrong_shard().into()) }.boxed();
+        }
+        self.told.lock().unwrap().extend(threads);
+        async { Ok(()) }.boxed()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_thread_is_told_whenever_the_slot_table_changes() {
+    let (directory, addresses) = (tempfile::tempdir().unwrap(), addresses().await);
+    let cross = Arc::new(Splitting { old_lookups: AtomicUsize::new(0), told: Mutex::default() });
+    let world = World { cross: Arc::clone(&cross) as _, ..World::default() };
+    let nodes = [Node::start_with(1, directory.path(), &addresses[..1], Timing::default(), world).await];
+    let (node, threads) = (leader(&nodes).await, BTreeSet::from([ThreadId([7; 16]), MOVED[0], MOVED[1]]));
+    for (id, &thread) in (0..).zip(&threads) {
+        let (user, source_seq) = (user("bob"), Seq(1));
+        let member = IndexMembership { user, thread, source_seq, present: true, requested: false, readable: false };
+        run(node, id, Op::IndexMembership(member)).await;
+    }
+    for old_lookups in 0..10_u8 {
+        cross.old_lookups.store(old_lookups.into(), Ordering::Relaxed);
+        let answered = timeout(WITHIN, run(node, 10 + old_lookups, publish(&format!("device{old_lookups}")))).await;
+        assert!(matches!(answered, Ok(ShardOutcome::Reply(_))), "{answered:?}");
+        assert_eq!(std::mem::take(&mut *cross.told.lock().unwrap()), threads, "after {old_lookups} lookups");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn rows_that_wait_during_a_split_are_delivered_by_the_half_that_has_them() {
+    let (directory, cross) = (tempfile::tempdir().unwrap(), Arc::new(TwoShards::default()));
+    let nodes = [alone(directory.path(), &cross).await];
+    let node = leader(&nodes).await;
+    let replica = |shard| node.host.shard(shard).unwrap();
+    let rows = |shard| messenger_machine::outbox_scan(&replica(shard).reader().view(), None, 99).unwrap();
+    leave_dead_rows(node, 30, 1).await;
+    super::split::split_alone(node).await;
+    let halves = [SHARD, super::split::CHILD];
+    assert!(halves.iter().all(|shard| !rows(*shard).is_empty()));
+    cross.revived.store(true, Ordering::Relaxed);
+    let empty = async {
+        while halves.iter().any(|shard| !rows(*shard).is_empty()) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };

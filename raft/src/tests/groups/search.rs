@@ -4,6 +4,7 @@
 //! Must not know: routers, gateways.
 
 use super::fixture::{Node, SHARD, THREAD, WITHIN, addresses, agree, call, create, send, store_messages, user};
+use super::split::{CHILD, call_at, split_alone};
 use crate::group::timing::Timing;
 use messenger_proto::command::{Command, DeleteMessage, EditMessage, Op, ReplyBody, Retention};
 use messenger_proto::error::ErrorCode;
@@ -204,4 +205,33 @@ async fn a_replica_that_installs_a_snapshot_indexes_what_it_missed() {
     let returned = &[&nodes[2]];
     assert_eq!(found(returned, "report").await, reports);
     assert_eq!((found(returned, "apple").await, found(returned, "cherry").await), (vec![], vec![edited]));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_child_of_a_split_finds_the_messages_of_its_threads() {
+    let (directory, addresses) = (tempfile::tempdir().unwrap(), addresses().await);
+    let node = Node::start(1, directory.path(), &addresses[..1], Timing::default()).await;
+    let nodes = &[&node];
+    create_readable(nodes).await;
+    let mut reports = say_much(nodes, 1..4).await;
+    assert_eq!(found(nodes, "report").await, reports);
+    reports.extend(say_much(nodes, 4..7).await);
+    split_alone(&node).await;
+
+    let search = ShardCall::Query(query("b", "report").into());
+    let at_parent = call(nodes, search.clone()).await;
+    assert!(matches!(&at_parent, ShardOutcome::Refused(refusal) if refusal.is_wrong_shard()), "{at_parent:?}");
+    let asking = async {
+        loop {
+            match call_at(nodes, CHILD, search.clone()).await {
+                ShardOutcome::Answer(Answer::SearchMessages(answer)) if answer.partial => {}
+                ShardOutcome::Answer(Answer::SearchMessages(answer)) => return answer.hits,
+                other => panic!("{other:?}"),
+            }
+        }
+    };
+    let hits = timeout(WITHIN, asking).await.expect("the index catches up");
+    let mut ids: Vec<MessageId> = hits.iter().map(|hit| hit.message.id).collect();
+    ids.sort();
+    assert_eq!(ids, reports);
 }

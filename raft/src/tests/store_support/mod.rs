@@ -48,7 +48,7 @@ impl Machine for Toy {
             present: true,
             source_seq: Seq(position.index.0),
         };
-        Ok(Outcome { results: vec![], events: vec![Event::User(event)] })
+        Ok(Outcome { events: vec![Event::User(event)], ..Outcome::default() })
     }
 }
 

@@ -17,6 +17,7 @@ use messenger_proto::rpc::{
     StreamItem,
 };
 use messenger_proto::slot::{Slot, SlotMap};
+use messenger_proto::split::{Extent, ExtentAnswer, Split};
 use messenger_proto::version::{Version, Versions};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -60,6 +61,8 @@ pub struct World {
     pub opens: Vec<(Instant, NodeId)>,
     pub streams: VecDeque<Source>,
     pub refuse_streams: bool,
+    /// A split that its parent has committed. The parent then rejects every request from an older slot table.
+    pub split: Option<Split>,
 }
 
 /// The other end of an open stream.
@@ -129,6 +132,14 @@ impl World {
         }
         let leader = self.leaders.get(&request.shard).copied();
         if leader == Some(node) {
+            let committed = self.split.filter(|split| split.parent == request.shard);
+            let extent = committed.map(|split| Extent { from: 0, to: split.at, pending: None, committed, settled: 0 });
+            if matches!(request.call, ShardCall::Query(Query::Extent(_))) {
+                return Ok(ShardOutcome::Answer(Answer::Extent(ExtentAnswer { extent })));
+            }
+            if extent.is_some_and(|extent| extent.is_newer_than(request.known_shards)) {
+                return Ok(ShardOutcome::Refused(Refusal::wrong_shard()));
+            }
             return Ok(self.carry_out(request));
         }
         let hint = self.hearsay.get(&node).copied().unwrap_or(leader);
@@ -259,6 +270,9 @@ pub fn state(nodes: u64, shards: &[&[u64]]) -> Arc<ClusterState> {
         restored: None,
         incarnation: None,
         signing_secrets: Vec::new(),
+        splits: Vec::new(),
+        splitting: None,
+        auto_split: false,
     })
 }
 

@@ -618,7 +618,7 @@ export interface paths {
         put?: never;
         /**
          * Post to an incoming webhook
-         * @description Posts a message in the format of Slack's incoming webhooks. Send the webhook's secret in `Messenger-Secret`, or as `Authorization: Bearer`. The body is JSON with any content type, or a URL-encoded form with the JSON in `payload`.
+         * @description Posts a message in the format of Slack's incoming webhooks. Send the webhook's secret in `Messenger-Secret`, or as `Authorization: Bearer`. The body is JSON with any content type, or a URL-encoded or multipart form with the JSON in `payload`.
          */
         post: operations["postToIncomingWebhook"];
         delete?: never;
@@ -1188,7 +1188,7 @@ export interface paths {
         put?: never;
         /**
          * Create an incoming webhook
-         * @description Creates a secret that posts messages as you into this server-readable thread. It is valid until you revoke it or leave the thread. If you create it with an API key, it also ends with that key. Returns 409 `conflict` in an end-to-end encrypted thread.
+         * @description Creates a secret that posts messages as you into this server-readable thread. It is valid until you revoke it, leave the thread or change your password. If you create it with an API key, it ends with that key instead of the password. Returns 409 `conflict` in an end-to-end encrypted thread.
          */
         post: operations["createIncomingWebhook"];
         delete?: never;
@@ -2421,6 +2421,8 @@ export interface components {
             /** @description The API key that created it. The webhook stops working when that key is revoked or expires. */
             api_key_id: components["schemas"]["DeviceId"] | null;
             created_at: components["schemas"]["Time"];
+            /** @description Whether the webhook has stopped working because its creator's password was changed or reset. */
+            ended_by_password_change: boolean;
             /** @description Also the device id of the messages that it posts. */
             id: components["schemas"]["DeviceId"];
             name: string;
@@ -2803,6 +2805,8 @@ export interface components {
             /** @description The API key that created it. The webhook stops working when that key is revoked or expires. */
             api_key_id: components["schemas"]["DeviceId"] | null;
             created_at: components["schemas"]["Time"];
+            /** @description Whether the webhook has stopped working because its creator's password was changed or reset. */
+            ended_by_password_change: boolean;
             /** @description Also the device id of the messages that it posts. */
             id: components["schemas"]["DeviceId"];
             name: string;

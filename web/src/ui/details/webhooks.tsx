@@ -60,7 +60,7 @@ export function Webhooks({ thread }: { thread: string }): JSX.Element {
           <li key={webhook.id} class="person">
             <span class="lines">
               <bdi class="clip name">{webhook.name}</bdi>
-              <span class="clip quiet small">{td().postsAs(nameOf(webhook.sender))} · {when(webhook.created)}</span>
+              <span class="clip quiet small">{webhook.ended ? td().webhookEnded : td().postsAs(nameOf(webhook.sender))} · {when(webhook.created)}</span>
             </span>
             <IconButton icon="trash" label={`${td().revoke}: ${webhook.name}`} onClick={() => ask(td().revokeAsk(webhook.name), td().revokeHint, td().revoke, () => void revoke(webhook))} />
           </li>

@@ -206,6 +206,8 @@ struct Inner {
     clock: Clock,
     /// Keeps clients from choosing keys that collide. It is random until the node derives it from the cluster's secret.
     seed: AtomicU64,
+    /// The longest round trip to another node, if it was set.
+    round_trip: std::sync::OnceLock<std::time::Duration>,
     signals: Arc<Signals>,
 }
 
@@ -217,7 +219,19 @@ impl Rates {
         let rules = ArcSwap::from_pointee(Rules::new(limits, proxies, &signals));
         // There from the start, as whoever watches how fast it grows has to see it begin.
         turned_away(Class::Sends.name(), BY_NODE).increment(0);
-        Self(Arc::new(Inner { rules, sends: Queue::default(), clock, seed, signals }))
+        Self(Arc::new(Inner {
+            rules,
+            sends: Queue::default(),
+            clock,
+            seed,
+            round_trip: std::sync::OnceLock::new(),
+            signals,
+        }))
+    }
+
+    /// Allows for nodes that are up to `round_trip` apart. Call it once, before [`Self::share`].
+    pub fn allow_for(&self, round_trip: std::time::Duration) {
+        self.0.sends.allow_for(*self.0.round_trip.get_or_init(|| round_trip));
     }
 
     /// Other limits from now on, with full buckets.

@@ -42,6 +42,8 @@ pub(super) struct Queue(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 struct State {
+    /// The time that a send spends between regions, which is no sign of load.
+    transit: Duration,
     under_way: u32,
     /// To how much room was reduced, and when last.
     reduced: Option<(f64, Instant)>,
@@ -105,6 +107,11 @@ impl UnderWay {
 }
 
 impl Queue {
+    /// Allows for one round trip to the leader and one to a majority.
+    pub(super) fn allow_for(&self, round_trip: Duration) {
+        self.state().transit = 2 * round_trip;
+    }
+
     /// Whether another one may come.
     pub(super) fn has_room(&self) -> bool {
         self.state().has_room(Instant::now())
@@ -159,7 +166,7 @@ impl State {
             (*interval, self.was_busy) = (fresh, false);
         }
         interval.ended += 1;
-        interval.late += u32::from(took > LATE);
+        interval.late += u32::from(took > LATE + self.transit);
         interval.answered += u32::from(was_answered);
         let Interval { since, ended, late, answered } = *interval;
         if now - since < INTERVAL || ended < ENDED {
@@ -171,7 +178,7 @@ impl State {
         let is_busy = 2 * late > ended && everyone > a_second(answered) * LONG.as_secs_f64();
         // Once may be a slow start, or a pause of the disk.
         if std::mem::replace(&mut self.was_busy, is_busy) && is_busy {
-            self.reduced = Some(((a_second(answered) * AIM.as_secs_f64()).max(LEAST), now));
+            self.reduced = Some(((a_second(answered) * (AIM + self.transit).as_secs_f64()).max(LEAST), now));
         }
     }
 }

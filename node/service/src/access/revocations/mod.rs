@@ -31,6 +31,8 @@ use tokio::time::Instant;
 
 /// After this an answer is asked for anew.
 const FRESH: Duration = Duration::from_secs(1);
+/// The refresh interval of a status that allows a device, for [`Decides::ThreadShard`].
+const FRESH_FOR_THREADS: Duration = Duration::from_mins(1);
 /// For so long it is gone by if nothing newer comes.
 pub const BELIEVED: Duration = Duration::from_secs(2);
 /// How long a request waits for a newer answer than one it may go by.
@@ -55,6 +57,12 @@ struct Known {
 }
 
 impl Known {
+    fn is_fresh(&self, decides: Decides, now: Duration) -> bool {
+        // A suspension must be lifted promptly, and `note` sets `asked` to zero for a status that may be outdated.
+        let lasts = decides == Decides::ThreadShard && allow(*self).is_ok() && !self.asked.is_zero();
+        self.is_within(if lasts { FRESH_FOR_THREADS } else { FRESH }, now)
+    }
+
     fn is_within(&self, time: Duration, now: Duration) -> bool {
         now.saturating_sub(self.asked) < time
     }
@@ -82,6 +90,9 @@ pub enum Decides {
     Gateway,
     /// The shard that is asked to write, which knows; here it is only spared what can be known to be refused.
     Shard,
+    /// As [`Self::Shard`], for a frequent write that the thread's shard is known to authorize. A status
+    /// that allows the device is refreshed once a minute.
+    ThreadShard,
 }
 
 /// What a node knows of deleted and suspended devices; a cheap handle to clone.
@@ -156,7 +167,7 @@ impl Revocations {
             let allowed = known.map_or(Ok(()), allow);
             let Some(mut question) = question else { return allowed };
             let now = self.now();
-            let goes_on = decides == Decides::Shard || known.is_some_and(|known| known.is_within(BELIEVED, now));
+            let goes_on = decides != Decides::Gateway || known.is_some_and(|known| known.is_within(BELIEVED, now));
             let patience = if goes_on { DEADLINE } else { PATIENCE };
             let left = (started + patience).saturating_sub(now);
             if left.is_zero() {
@@ -189,13 +200,13 @@ impl Revocations {
         let entry = devices.known.get_or_insert_mut(key.clone(), Entry::default);
         if entry
             .known
-            .is_some_and(|known| known.is_within(FRESH, now) || refuse_if(known.revoked_at, identity).is_err())
+            .is_some_and(|known| known.is_fresh(decides, now) || refuse_if(known.revoked_at, identity).is_err())
         {
             return (entry.known, None);
         }
         if let Some(question) = entry.question.clone().filter(|question| question.has_changed().is_ok()) {
             // One of many requests waits for a newer answer; the others go by what is known while they may, if anything is.
-            let may = |known: Known| decides == Decides::Shard || known.is_within(BELIEVED, now);
+            let may = |known: Known| decides != Decides::Gateway || known.is_within(BELIEVED, now);
             let goes_on = entry.known.is_some_and(may);
             return (entry.known, (!goes_on).then_some(question));
         }
@@ -206,7 +217,7 @@ impl Revocations {
         // Whoever asks may leave before the answer comes, and the next ones count on it.
         tokio::spawn(self.clone().ask(key.clone(), now, forgotten, asking));
         // Nor is whoever writes now and then to wait each time: the shard knows as it writes.
-        let goes_on = decides == Decides::Shard && known.is_some_and(|known| allow(known).is_ok());
+        let goes_on = decides != Decides::Gateway && known.is_some_and(|known| allow(known).is_ok());
         (known, (!goes_on).then_some(question))
     }
 
@@ -420,6 +431,37 @@ mod tests {
             "and stays, whoever can be asked"
         );
         assert_eq!(world.asked.load(Ordering::SeqCst), 2);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn sends_refresh_an_allowed_device_rarely_and_other_requests_are_unaffected() {
+        let (world, identity) = (world(), issued_at(5));
+        let check = |decides| world.revocations.check(&identity, decides);
+        let queries = async || {
+            for _ in 0..100 {
+                tokio::task::yield_now().await;
+            }
+            world.asked.load(Ordering::SeqCst)
+        };
+        for _ in 0..10 {
+            assert_eq!(check(Decides::ThreadShard).await, Ok(()));
+            tokio::time::advance(FRESH_FOR_THREADS / 10).await;
+        }
+        assert_eq!(queries().await, 1);
+        assert_eq!(check(Decides::ThreadShard).await, Ok(()));
+        assert_eq!(queries().await, 2);
+
+        world.shard.send_replace(Some(suspended(true)));
+        tokio::time::advance(FRESH).await;
+        assert_eq!(check(Decides::Gateway).await, Err(AuthError::Suspended));
+        assert_eq!(check(Decides::ThreadShard).await, Err(AuthError::Suspended));
+        world.shard.send_replace(Some(suspended(false)));
+        tokio::time::advance(FRESH).await;
+        assert_eq!(check(Decides::ThreadShard).await, Ok(()));
+
+        world.shard.send_replace(Some(deleted_at(5)));
+        world.revocations.forget(&identity.user, &identity.device);
+        assert_eq!(check(Decides::ThreadShard).await, Err(AuthError::Revoked));
     }
 
     /// Peers that answer only after a while, and whether all of them know by then.

@@ -107,6 +107,11 @@ impl PrivateHosts {
         self.hosts.contains(&plain(host))
     }
 
+    /// Whether a URL's host is one of these.
+    pub(crate) fn covers(&self, url: &str) -> bool {
+        Url::parse(url).is_ok_and(|url| url.host_str().is_some_and(|host| self.has(host)))
+    }
+
     /// Checks a URL as far as possible without resolving its name. This is the only check of a host that is an IP address.
     pub(crate) fn check(&self, endpoint: &str) -> Result<Url, &'static str> {
         if endpoint.len() > URL_MAX {

@@ -66,10 +66,14 @@ async fn read(router: &Router) -> Result<(Statistics, Registry), Failure> {
     Ok((statistics, router.ask(WebhooksQuery {}, deadline()).await.map_err(Failure::new)?))
 }
 
-/// Whether the webhook's owner and API key could still create it.
+/// Whether the webhook's owner could still create it with the same API key or password.
 async fn is_authorized(router: &Router, webhook: &Webhook, now: Millis) -> Result<bool, Refusal> {
     let Some(user) = &webhook.owner else { return Ok(true) };
     let known = router.ask(AccountQuery { user: user.clone() }, deadline()).await?;
+    let password_mark = known.account.as_ref().map(|account| account.password_mark());
+    if webhook.password_mark.is_some() && webhook.password_mark != password_mark {
+        return Ok(false);
+    }
     let is_admin = known.account.is_some_and(|account| account.role() == ServerRole::Admin);
     let needs_admin = webhook.all_threads || webhook.key.is_none();
     if known.suspended || known.profile.is_some_and(|profile| profile.deleted) || (needs_admin && !is_admin) {
@@ -86,7 +90,7 @@ impl Webhooks {
     pub(super) async fn run_sync(self) -> Result<(), Failure> {
         let router = self.router()?;
         let (statistics, registry) = read(&router).await?;
-        copy(&router, &registry, statistics.behind(registry.version), deadline()).await.map_err(Failure::new)
+        copy(&router, &registry, statistics.current(registry.version), deadline()).await.map_err(Failure::new)
     }
 
     /// Runs a job of the kind [`messenger_proto::webhook::WEBHOOK_CHECK`]. The next run repeats any step that fails.
@@ -97,7 +101,7 @@ impl Webhooks {
         let checks: Vec<_> =
             registry.webhooks.iter().map(|webhook| self.check(&router, webhook, &statistics, &task.subject)).collect();
         let mut results: Vec<_> = stream::iter(checks).buffer_unordered(CHECKS_AT_ONCE).collect().await;
-        results.push(copy(&router, &registry, statistics.behind(registry.version), deadline()).await);
+        results.push(copy(&router, &registry, statistics.current(registry.version), deadline()).await);
         if let Some(error) = results.into_iter().find_map(Result::err) {
             tracing::debug!(%error, "the webhook check is incomplete");
         }

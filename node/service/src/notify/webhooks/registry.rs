@@ -9,9 +9,9 @@ use messenger_proto::delivery::{QueueStats, Queues, QueuesQuery};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Millis, ShardId};
 use messenger_proto::request::CommandHeader;
-use messenger_proto::slot::{Slot, SlotMap};
 use messenger_proto::webhook::{CopyWebhooks, Registry, ScheduleWebhookCheck, WebhookId, WebhooksQuery, registry_slot};
 use messenger_router::Router;
+use std::collections::BTreeSet;
 use tokio::time::Instant;
 
 /// Shards that receive a copy at the same time.
@@ -40,10 +40,10 @@ impl Statistics {
         self.responses().map(|queues| queues.version).max().unwrap_or(0)
     }
 
-    /// The shards that are not known to have this version of the registry.
-    pub(super) fn behind(&self, version: u64) -> Vec<ShardId> {
+    /// The shards that are known to have this version of the registry.
+    pub(super) fn current(&self, version: u64) -> BTreeSet<ShardId> {
         let is_current = |queues: &Option<Queues>| queues.as_ref().is_some_and(|queues| queues.version >= version);
-        self.shards.iter().filter(|(_, queues)| !is_current(queues)).map(|(shard, _)| *shard).collect()
+        self.shards.iter().filter(|(_, queues)| is_current(queues)).map(|(shard, _)| *shard).collect()
     }
 
     fn responses(&self) -> impl Iterator<Item = &Queues> {
@@ -53,9 +53,8 @@ impl Statistics {
 
 /// Collects the statistics of the shards that respond before the deadline.
 pub async fn statistics(router: &Router, deadline: Instant) -> Statistics {
-    let shards = router.shards();
-    let responses = router.ask_each(shards.iter().map(|shard| (*shard, QueuesQuery {})).collect(), deadline).await;
-    Statistics { shards: shards.into_iter().zip(responses.into_iter().map(Result::ok)).collect() }
+    let responses = router.ask_all(&QueuesQuery {}, deadline).await;
+    Statistics { shards: responses.into_iter().map(|(shard, response)| (shard, response.ok())).collect() }
 }
 
 /// Copies the registry to all shards. After it succeeds, every later event is queued with the registry's current settings.
@@ -64,7 +63,7 @@ pub async fn statistics(router: &Router, deadline: Instant) -> Statistics {
 /// The refusal of a shard. The other shards still receive their copies.
 pub async fn sync(router: &Router, deadline: Instant) -> Result<(), Refusal> {
     let registry = router.ask(WebhooksQuery {}, deadline).await?;
-    copy(router, &registry, router.shards(), deadline).await
+    copy(router, &registry, BTreeSet::new(), deadline).await
 }
 
 /// Schedules the replacement of copies that are newer than the registry, as they can be after a restore.
@@ -83,20 +82,25 @@ pub async fn reconcile(router: &Router, deadline: Instant) -> Result<(), Refusal
     router.run(CommandHeader::INTERNAL, check, deadline).await.map(drop)
 }
 
-/// Copies the registry to these shards.
+/// Copies the registry to all shards but the `current` ones, including shards that a split creates meanwhile. A parent either
+/// passes its copy on to its child, or reports the split before it confirms the copy.
 pub(super) async fn copy(
     router: &Router,
     registry: &Registry,
-    shards: Vec<ShardId>,
+    current: BTreeSet<ShardId>,
     deadline: Instant,
 ) -> Result<(), Refusal> {
-    let (map, source) =
-        (u32::try_from(router.shards().len()).ok().and_then(SlotMap::new), router.shard_of(registry_slot()));
-    let first_slot = |shard| map.map(|map| Slot::from_low_bits(map.slots_of(shard).start));
-    let slots: Vec<Slot> = shards.into_iter().filter(|shard| *shard != source).filter_map(first_slot).collect();
-    let copies = stream::iter(slots).map(|slot| async move {
-        let copy = CopyWebhooks { registry: registry.clone() };
-        router.run_at(slot, CommandHeader::INTERNAL, copy, deadline).await.map(drop)
-    });
-    copies.buffer_unordered(COPIES_AT_ONCE).collect::<Vec<_>>().await.into_iter().collect()
+    let (mut visited, mut results) = (0, Vec::new());
+    while visited < router.shard_count() {
+        let (count, source) = (router.shard_count(), router.shard_of(registry_slot()));
+        let shards: Vec<_> =
+            (visited..count).map(ShardId).filter(|id| *id != source && !current.contains(id)).collect();
+        let copies = stream::iter(shards).map(|shard| async move {
+            let copy = CopyWebhooks { registry: registry.clone() };
+            router.run_on(shard, CommandHeader::INTERNAL, copy, deadline).await.map(drop)
+        });
+        results.extend(copies.buffer_unordered(COPIES_AT_ONCE).collect::<Vec<_>>().await);
+        visited = count;
+    }
+    results.into_iter().collect()
 }

@@ -176,6 +176,12 @@ impl WebhookSender {
         self.settings.load().hosts.check(url).map(drop)
     }
 
+    /// Whether a URL's host is in `webhooks.allowed_hosts`, which exempts it from the address guard.
+    #[must_use]
+    pub fn is_exempt(&self, url: &str) -> bool {
+        self.settings.load().hosts.covers(url)
+    }
+
     /// Signs a request and makes one attempt to send it.
     pub async fn post(&self, request: SignedRequest<'_>) -> Exchange {
         let SignedRequest { url, id, body, secrets, now, timeout } = request;

@@ -50,6 +50,7 @@ pub(super) fn webhook(url: &str) -> Webhook {
         expires_at: None,
         backlog_max: 100,
         notices: Notices::default(),
+        password_mark: None,
     }
 }
 

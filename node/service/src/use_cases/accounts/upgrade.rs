@@ -34,8 +34,7 @@ pub async fn upgrade_names(
     accounts: Option<AccountContext<'_>>,
     shard: ShardId,
 ) -> Result<usize, Refusal> {
-    let page = router.ask_each(vec![(shard, NamesToUpgradeQuery {})], deadline()).await.pop().transpose()?;
-    let page = page.map(|page| page.users).unwrap_or_default();
+    let page = router.ask_on(shard, NamesToUpgradeQuery {}, deadline()).await?.users;
     let Some(last) = page.last().map(|named| named.user.clone()) else { return Ok(0) };
     let mut users = Vec::new();
     for named in &page {

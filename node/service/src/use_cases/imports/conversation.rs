@@ -6,12 +6,11 @@
 //! generations, and a post belongs to the first that has it or can accept it. A thread's last id only grows, so every run assigns a
 //! post to the same generation. Nearly every conversation needs only generation 0.
 
-use super::members::{Cast, by_shard};
+use super::members::Cast;
 use super::report::{Journal, NAME_MAX, Notes};
 use super::users::Users;
 use super::{Import, clipped, deadline, digest, messages, retried};
 use crate::use_cases::tasks::Halt;
-use futures_util::future::try_join_all;
 use messenger_archive::{Conversation, ConversationKind, Post, Reason, Stamp};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{MessageId, Millis, ThreadId};
@@ -152,12 +151,10 @@ impl Target<'_> {
         };
         import.run(create).await?;
         for authors in self.cast.authors.chunks(AUTHORS_AT_ONCE) {
-            let mut commands = Vec::new();
-            for users in by_shard(import, authors).into_values() {
-                let (slot, op) = (Slot::of_user(&users[0]), RecordImportedAuthors { thread, users });
-                commands.push(import.router.run_at(slot, CommandHeader::INTERNAL, op, deadline()));
+            let record = |users| CommandHeader::INTERNAL.with(RecordImportedAuthors { thread, users });
+            for group in import.router.run_grouped(authors.to_vec(), Slot::of_user, record, deadline()).await {
+                group.result?;
             }
-            try_join_all(commands).await?;
         }
         self.prepared.fetch_max(generation + 1, Ordering::Relaxed);
         Ok(())

@@ -9,7 +9,7 @@ use super::users::Users;
 use super::{Import, deadline};
 use messenger_archive::{ConversationKind, Reason, UserIndex};
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{ShardId, ThreadId, UserId};
+use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::limits::THREAD_MEMBERS_MAX;
 use messenger_proto::query::ThreadCapacityQuery;
 use messenger_proto::slot::Slot;
@@ -66,22 +66,12 @@ impl Cast {
         notes: &mut Notes,
     ) -> Result<Vec<UserId>, Refusal> {
         let mut members: Vec<UserId> = self.members.iter().take(THREAD_MEMBERS_MAX).cloned().collect();
-        let query = |(shard, users)| (shard, ThreadCapacityQuery { users, thread, creates: false, pair: false });
-        let queries = by_shard(import, &members).into_iter().map(query).collect();
-        for answer in import.router.ask_each(queries, deadline()).await {
+        let query = |users| ThreadCapacityQuery { users, thread, creates: false, pair: false };
+        for answer in import.router.ask_grouped(members.clone(), Slot::of_user, query, deadline()).await {
             let answer = answer?;
             members.retain(|user| !answer.full.contains(user) && !answer.deleted.contains(user));
         }
         notes.skip(Reason::MemberLimit, self.members.len() - members.len(), name);
         Ok(members)
     }
-}
-
-/// Groups users by their shards.
-pub(super) fn by_shard(import: &Import, users: &[UserId]) -> BTreeMap<ShardId, Vec<UserId>> {
-    let mut shards: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
-    for user in users {
-        shards.entry(import.router.shard_of(Slot::of_user(user))).or_default().push(user.clone());
-    }
-    shards
 }

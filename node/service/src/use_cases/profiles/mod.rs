@@ -16,11 +16,10 @@ pub use search::{NamePlace, Search, search};
 pub use text::{name, tidy, words};
 
 use super::{Actor, assets, threads, users};
-use futures_util::future::join_all;
 use messenger_proto::asset::AssetId;
-use messenger_proto::ephemeral::{AskPresence, Presence, PresenceCall, PresenceStatus};
+use messenger_proto::ephemeral::{Presence, PresenceStatus};
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{Millis, ShardId, ThreadId, UserId};
+use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::limits::COMPARED_THREADS_MAX;
 use messenger_proto::model::TextChange;
 use messenger_proto::privacy::PresencePart;
@@ -28,7 +27,7 @@ use messenger_proto::profile::{NameChange, Profile, ProfilesQuery, ShownUser, Up
 use messenger_proto::query::BlocksQuery;
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Version;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -101,24 +100,16 @@ pub async fn several(actor: Actor<'_>, users: &[UserId], now: Millis) -> Result<
     check_version(actor)?;
     let own = &actor.identity.user;
     let viewer = if users.iter().all(|user| user == own) { Viewer::default() } else { Viewer::of(actor).await? };
-    let mut parts: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
-    for user in users {
-        parts.entry(actor.router.shard_of(Slot::of_user(user))).or_default().push(user.clone());
-    }
-    let query = |users: &Vec<UserId>| {
-        let (users, threads) = (users.clone(), viewer.threads.clone());
-        ProfilesQuery { users, viewer: own.clone(), threads }
-    };
-    let queries = parts.iter().map(|(shard, users)| (*shard, query(users))).collect();
-    let (answers, current) =
-        tokio::join!(actor.router.ask_each(queries, actor.deadline), presences(actor, &parts, false));
+    let query = |users| ProfilesQuery { users, viewer: own.clone(), threads: viewer.threads.clone() };
+    let profiles = actor.router.ask_grouped(users.to_vec(), Slot::of_user, query, actor.deadline);
+    let (answers, current) = tokio::join!(profiles, presences(actor, users.to_vec(), false));
     let mut found = HashMap::with_capacity(users.len());
-    let mut appear_offline: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
+    let mut appear_offline = Vec::new();
     for answer in answers {
         for ShownUser { user, profile, shows_presence, hidden_part } in answer?.users {
             let is_shown = shows_presence && viewer.away.binary_search(&user).is_err();
             if is_shown && hidden_part == Some(PresencePart::OnlineStatus) {
-                appear_offline.entry(actor.router.shard_of(Slot::of_user(&user))).or_default().push(user.clone());
+                appear_offline.push(user.clone());
             }
             let presence = current.get(&user).filter(|_| is_shown && hidden_part != Some(PresencePart::OnlineStatus));
             let active_at = |of: &Presence| if of.status == PresenceStatus::Offline { of.last_seen } else { Some(now) };
@@ -127,7 +118,7 @@ pub async fn several(actor: Actor<'_>, users: &[UserId], now: Millis) -> Result<
             found.insert(user.clone(), SeenUser { user, profile, last_active_at, status });
         }
     }
-    for (user, published) in presences(actor, &appear_offline, true).await {
+    for (user, published) in presences(actor, appear_offline, true).await {
         found.entry(user).and_modify(|seen| seen.last_active_at = published.last_seen);
     }
     Ok(users.iter().filter_map(|user| found.get(user).cloned()).collect())
@@ -155,17 +146,15 @@ impl Viewer {
 
 /// The presence of users, omitting shards that time out. With `published`, it is what other users were sent
 /// last, which does not reveal a hidden online status.
-async fn presences(
-    actor: Actor<'_>,
-    parts: &BTreeMap<ShardId, Vec<UserId>>,
-    published: bool,
-) -> HashMap<UserId, Presence> {
+async fn presences(actor: Actor<'_>, users: Vec<UserId>, published: bool) -> HashMap<UserId, Presence> {
     let until = actor.deadline.min(Instant::now() + PRESENCE_TIME);
-    let ask = |(shard, users): (&ShardId, &Vec<UserId>)| {
-        actor.router.presence(*shard, PresenceCall::Ask(AskPresence { users: users.clone(), published }), until)
-    };
-    let answers = join_all(parts.iter().map(ask)).await;
-    answers.into_iter().flatten().flat_map(|answer| answer.people).map(|of| (of.user.clone(), of)).collect()
+    let groups = actor.router.presence_of(users, published, until).await;
+    groups
+        .into_iter()
+        .filter_map(|group| group.result.ok())
+        .flat_map(|answer| answer.people)
+        .map(|of| (of.user.clone(), of))
+        .collect()
 }
 
 /// Changes the actor's profile.

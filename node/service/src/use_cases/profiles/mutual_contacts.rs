@@ -7,7 +7,7 @@
 
 use crate::use_cases::{Actor, threads, users};
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{ShardId, ThreadId, UserId};
+use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::limits::COMPARED_THREADS_MAX;
 use messenger_proto::model::Encryption;
 use messenger_proto::mutual_contacts::{AcceptedQuery, COMPARED_CONTACTS_MAX, PartnersQuery, ThreadsOfUser};
@@ -106,13 +106,10 @@ async fn accepted(
     if candidates.is_empty() {
         return Ok(accepted);
     }
-    let mut shards: BTreeMap<ShardId, Vec<ThreadsOfUser>> = BTreeMap::new();
-    for (user, threads) in candidates {
-        let shard = actor.router.shard_of(Slot::of_user(user));
-        shards.entry(shard).or_default().push(ThreadsOfUser { user: user.clone(), threads });
-    }
-    let query = |(shard, users)| (shard, AcceptedQuery { viewer: actor.identity.user.clone(), users });
-    for answer in actor.router.ask_each(shards.into_iter().map(query).collect(), actor.deadline).await {
+    let users = candidates.into_iter().map(|(user, threads)| ThreadsOfUser { user: user.clone(), threads }).collect();
+    let query = |users| AcceptedQuery { viewer: actor.identity.user.clone(), users };
+    let slot_of = |of: &ThreadsOfUser| Slot::of_user(&of.user);
+    for answer in actor.router.ask_grouped(users, slot_of, query, actor.deadline).await {
         accepted.extend(answer?.users.into_iter().map(|found| (found.user, found.threads.into_iter().collect())));
     }
     Ok(accepted)

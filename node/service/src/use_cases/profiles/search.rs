@@ -40,8 +40,8 @@ pub async fn search(
     words.sort_by_key(|word| Reverse(word.as_str().len()));
     // One more than the page holds, so that a full page is known to be the last one.
     let query = SearchUsers { words, viewer: actor.identity.user.clone(), after, limit: limit.saturating_add(1) };
-    let shards = actor.router.shards().into_iter().map(|shard| (shard, query.clone())).collect();
-    let answers = actor.router.ask_each(shards, actor.deadline).await.into_iter().collect::<Result<Vec<_>, _>>()?;
+    let answers = actor.router.ask_all(&query, actor.deadline).await;
+    let answers = answers.into_iter().map(|(_, answer)| answer).collect::<Result<Vec<_>, _>>()?;
     let (found, next) = merge(answers, limit as usize);
     let users: Vec<_> = found.into_iter().map(|place| place.user).collect();
     Ok((several(actor, &users, now).await?, next))

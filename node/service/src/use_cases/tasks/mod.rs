@@ -7,7 +7,7 @@
 mod callback;
 mod run;
 
-pub use callback::send_callback;
+pub use callback::{check_callback_url, send_callback};
 pub(super) use run::step_deadline;
 pub use run::{Checkpoint, Halt, Run, execute, expire};
 

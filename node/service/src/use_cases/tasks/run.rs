@@ -13,10 +13,12 @@ use messenger_proto::request::CommandHeader;
 use messenger_proto::task::{AdvanceTask, ExpireTask, FinishTask, Progress, Task, TaskError, TaskPartQuery, TaskQuery};
 use messenger_router::Router;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 /// How long one request to a shard may take.
 const STEP_WITHIN: Duration = Duration::from_secs(10);
+/// How often a run checks whether its task was cancelled, since one step, such as a download, can take minutes.
+const WATCH_EVERY: Duration = Duration::from_secs(2);
 
 /// The deadline of a request to a shard that starts now.
 pub(in crate::use_cases) fn step_deadline() -> Instant {
@@ -121,6 +123,16 @@ pub(super) async fn load(router: &Router, user: &UserId, id: TaskId) -> Result<O
     Ok(router.ask(TaskQuery { user: user.clone(), id }, step_deadline()).await?.task.map(|task| *task))
 }
 
+/// Returns when a task has ended or was deleted.
+async fn ended(router: &Router, user: &UserId, id: TaskId) {
+    loop {
+        sleep(WATCH_EVERY).await;
+        if load(router, user, id).await.is_ok_and(|task| task.is_none_or(|task| !task.is_running())) {
+            return;
+        }
+    }
+}
+
 /// Runs `work` for a task unless the task has ended, and records its result, which is a JSON object, or its failure.
 ///
 /// # Errors
@@ -131,7 +143,12 @@ pub async fn execute<F: Future<Output = Result<String, Halt>>>(
     work: impl FnOnce(Run) -> F,
 ) -> Result<(), Refusal> {
     let Some(task) = load(router, &user, id).await?.filter(Task::is_running) else { return Ok(()) };
-    let (result, error) = match work(Run { router: router.clone(), user: user.clone(), task }).await {
+    let outcome = tokio::select! {
+        biased;
+        outcome = work(Run { router: router.clone(), user: user.clone(), task }) => outcome,
+        () = ended(router, &user, id) => return Ok(()),
+    };
+    let (result, error) = match outcome {
         Ok(result) => (Some(result), None),
         Err(Halt::Failed(error)) => (None, Some(error)),
         Err(Halt::Retry(cause)) => return Err(Refusal::new(ErrorCode::Unavailable, cause)),

@@ -5,13 +5,13 @@
 
 use crate::use_cases::Actor;
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{Millis, ShardId, ThreadId, UserId};
+use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::inbox::ThreadList;
 use messenger_proto::model::ThreadSummary;
 use messenger_proto::query::{ActivityQuery, SummariesQuery, ThreadActivity, UserThreadsQuery};
 use messenger_proto::request::ShardQuery;
 use messenger_proto::slot::Slot;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 
 /// The threads that a user is in, in order of id.
 ///
@@ -76,13 +76,5 @@ pub(crate) async fn ask_shards<Q: ShardQuery>(
     threads: &[ThreadId],
     ask: impl Fn(Vec<ThreadId>) -> Q,
 ) -> Vec<Result<Q::Answer, Refusal>> {
-    let mut parts: BTreeMap<ShardId, Vec<ThreadId>> = BTreeMap::new();
-    for thread in threads {
-        parts.entry(actor.router.shard_of(Slot::of_thread(*thread))).or_default().push(*thread);
-    }
-    if parts.is_empty() {
-        return Vec::new();
-    }
-    let queries = parts.into_iter().map(|(shard, threads)| (shard, ask(threads))).collect();
-    actor.router.ask_each(queries, actor.deadline).await
+    actor.router.ask_grouped(threads.to_vec(), |thread| Slot::of_thread(*thread), ask, actor.deadline).await
 }

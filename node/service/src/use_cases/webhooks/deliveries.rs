@@ -58,9 +58,8 @@ impl WebhookManager<'_> {
         let webhook = self.get(id).await?;
         // One more than the page shows whether another page follows.
         let query = DeliveriesQuery { webhook: id, status, before, limit: limit + 1 };
-        let queries = self.router.shards().into_iter().map(|shard| (shard, query.clone())).collect();
         let mut ids = Vec::new();
-        for answer in self.router.ask_each(queries, self.deadline).await {
+        for (_, answer) in self.router.ask_all(&query, self.deadline).await {
             ids.extend(answer?.deliveries.iter().map(|delivery| delivery.id));
         }
         ids.sort_unstable_by_key(|id| Reverse(*id));

@@ -8,15 +8,12 @@
 use super::{WebhookManager, header};
 use crate::notify::webhooks::{payload, request_headers};
 use crate::use_cases::idempotency::Origin;
-use futures_util::future::join_all;
 use messenger_proto::delivery::{
     Attempt, Attempted, DeadReason, DeliveryId, DueParcelsQuery, Parcel, SettleDeliveries,
 };
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{Millis, ShardId};
-use messenger_proto::slot::Slot;
+use messenger_proto::ids::Millis;
 use messenger_proto::webhook::{ChangeWebhook, EventType, Webhook, WebhookId};
-use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -111,19 +108,12 @@ impl WebhookManager<'_> {
             self.router.run(header(Origin::minted(), 0), renew, self.deadline).await?;
             self.sync().await;
         }
-        let mut by_shard: BTreeMap<ShardId, (Slot, Vec<Attempted>)> = BTreeMap::new();
-        for result in results {
-            let slot = result.id.slot();
-            let (_, outcomes) = by_shard.entry(self.router.shard_of(slot)).or_insert_with(|| (slot, Vec::new()));
-            outcomes.push(result.attempted(self.now));
-        }
+        let outcomes = results.into_iter().map(|result| result.attempted(self.now)).collect();
         // An outcome that was already recorded is ignored, so the command may run twice.
-        let settle = |(slot, outcomes)| {
-            let settle = SettleDeliveries { webhook: id, outcomes };
-            self.router.run_at(slot, header(Origin::unremembered(), 0), settle, self.deadline)
-        };
-        let settled = join_all(by_shard.into_values().map(settle)).await;
-        settled.into_iter().try_for_each(|settled| settled.map(drop))
+        let settle = |outcomes| header(Origin::unremembered(), 0).with(SettleDeliveries { webhook: id, outcomes });
+        let slot_of = |outcome: &Attempted| outcome.id.slot();
+        let settled = self.router.run_grouped(outcomes, slot_of, settle, self.deadline).await;
+        settled.into_iter().try_for_each(|group| group.result)
     }
 
     async fn listener(&self, id: WebhookId) -> Result<Webhook, Refusal> {
@@ -137,9 +127,9 @@ impl WebhookManager<'_> {
     /// The oldest due deliveries of the shards that respond. The others' deliveries wait for a later poll.
     async fn due_parcels(&self, webhook: WebhookId) -> Vec<Parcel> {
         let query = DueParcelsQuery { webhook, limit: LISTENER_BATCH_MAX as u32 };
-        let queries = self.router.shards().into_iter().map(|shard| (shard, query.clone())).collect();
-        let answers = self.router.ask_each(queries, self.deadline).await;
-        let mut parcels: Vec<Parcel> = answers.into_iter().flatten().flat_map(|answer| answer.parcels).collect();
+        let answers = self.router.ask_all(&query, self.deadline).await;
+        let mut parcels: Vec<Parcel> =
+            answers.into_iter().filter_map(|(_, answer)| answer.ok()).flat_map(|answer| answer.parcels).collect();
         parcels.sort_unstable_by_key(|parcel| parcel.delivery.id);
         parcels.truncate(LISTENER_BATCH_MAX);
         parcels

@@ -9,11 +9,13 @@
 mod deliveries;
 mod listener;
 mod selection;
+mod session;
 mod status;
 
 pub use deliveries::{DeliveryPage, LoggedDelivery, REPLAY_MAX};
 pub use listener::{LISTENER_BATCH_MAX, ListenerRequest, ListenerResult};
 pub use selection::EventSelector;
+pub(super) use session::password_mark;
 pub use status::QueueStatus;
 
 use super::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
@@ -43,12 +45,14 @@ pub struct Authority {
     user: Option<UserId>,
     /// The API key of the request.
     key: Option<DeviceId>,
+    /// The password on which a person's session depends.
+    password_mark: Option<u64>,
     is_admin: bool,
 }
 
 impl Authority {
     /// An operator with the `full` role.
-    pub const OPERATOR: Self = Self { user: None, key: None, is_admin: true };
+    pub const OPERATOR: Self = Self { user: None, key: None, password_mark: None, is_admin: true };
 
     /// The authority of a caller whose scopes have been checked. The role is read from the account and not from the token,
     /// so a role that was removed stops working immediately.
@@ -58,13 +62,14 @@ impl Authority {
     pub async fn of(identity: &Identity, router: &Router, deadline: Instant) -> Result<Self, Refusal> {
         require_version(router)?;
         let account = router.ask(AccountQuery { user: identity.user.clone() }, deadline).await?.account;
-        let is_admin = account.is_some_and(|account| account.role() == ServerRole::Admin);
+        let is_admin = account.as_ref().is_some_and(|account| account.role() == ServerRole::Admin);
         let key = matches!(identity.holder, Holder::Key { .. }).then(|| identity.device.clone());
         if !is_admin && key.is_none() {
             let detail = "Managing webhooks requires the admin role, or an API key with the webhooks scope.";
             return Err(Refusal::new(ErrorCode::Forbidden, detail));
         }
-        Ok(Self { user: Some(identity.user.clone()), key, is_admin })
+        let password_mark = password_mark((identity, account.as_deref()), router, deadline).await?;
+        Ok(Self { user: Some(identity.user.clone()), key, password_mark, is_admin })
     }
 
     fn manages(&self, webhook: &Webhook) -> bool {
@@ -167,7 +172,7 @@ impl WebhookManager<'_> {
     /// A refusal that names a field; [`ErrorCode::Forbidden`] for all threads, unless the caller is an admin;
     /// [`ErrorCode::Conflict`] at a limit; the registry's refusal.
     pub async fn create(&self, new: NewWebhook, key: Option<&IdempotencyKey>) -> Result<Replied<Webhook>, Refusal> {
-        let Authority { user, key: api_key, is_admin } = self.authority.clone();
+        let Authority { user, key: api_key, password_mark, is_admin } = self.authority.clone();
         let all_threads = new.all_threads.unwrap_or(is_admin);
         if all_threads && !is_admin {
             return Err(Refusal::new(ErrorCode::Forbidden, "Only an admin's webhook can receive all threads."));
@@ -198,6 +203,7 @@ impl WebhookManager<'_> {
             created_at: self.now,
             backlog_max: self.sender.backlog_max(),
             notices: Notices::default(),
+            password_mark,
         };
         let create = CreateWebhook { webhook: Box::new(webhook) };
         let replayed = self.router.run(header(origin, body_hash), create, self.deadline).await?.replayed;
@@ -223,14 +229,24 @@ impl WebhookManager<'_> {
             return Err(invalid("url", "cannot be set on a listener"));
         }
         let is_owner = webhook.owner == self.authority.user;
-        if url.is_some() && url != webhook.url && !is_owner && self.authority.user.is_some() {
+        let is_redirected = url.is_some() && url != webhook.url;
+        if is_redirected && !is_owner && self.authority.user.is_some() {
             // The webhook ends with its owner's access, so the new receiver would outlive this admin's.
             return Err(Refusal::new(
                 ErrorCode::Forbidden,
                 "Only the owner or an operator can change a webhook's URL.",
             ));
         }
-        let rebinds = self.authority.key.is_some() || (enabled == Some(true) && webhook.disabled.is_some());
+        // A new URL must end with the credential that set it, even if an API key created the webhook.
+        let is_confirmed = enabled == Some(true) && (webhook.disabled.is_some() || webhook.key.is_none());
+        let has_password = webhook.password_mark.is_some();
+        let is_unauthorized = webhook.disabled.as_ref().is_some_and(|it| it.reason == DisabledReason::Unauthorized);
+        if enabled == Some(true) && has_password && is_unauthorized && !is_owner {
+            let detail = "Only the owner can enable this webhook, after checking its URL.";
+            return Err(Refusal::new(ErrorCode::Forbidden, detail));
+        }
+        let rebinds = (self.authority.key.is_some() && !has_password) || is_redirected || is_confirmed;
+        let credential = KeyChange { to: self.authority.key.clone(), password_mark: self.authority.password_mark };
         self.check_url(url.as_deref())?;
         let current = version.unwrap_or(webhook.version);
         if next_version.as_ref().is_some_and(|next| next.to == Some(current)) {
@@ -246,8 +262,7 @@ impl WebhookManager<'_> {
             fat,
             disable: (enabled == Some(false)).then_some(DisabledReason::Requested),
             enable: enabled == Some(true),
-            // An owner replaces the key by making a change with the new one, or by enabling the webhook again.
-            key: (is_owner && rebinds).then(|| KeyChange { to: self.authority.key.clone() }),
+            key: (is_owner && rebinds).then_some(credential),
             ..ChangeWebhook::default()
         };
         self.router.run(header(Origin::minted(), 0), change, self.deadline).await?;

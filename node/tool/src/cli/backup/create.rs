@@ -12,16 +12,26 @@ use super::storage::ClusterFiles;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use http::Method;
 use indicatif::ProgressBar;
-use messenger_base::operator_api::BackupSource;
+use messenger_base::operator_api::{BackupSource, BackupSplit};
 use messenger_client::Call;
-use messenger_proto::ids::{ClusterId, IncarnationId};
-use messenger_service::backup::manifest::{Manifest, Origin, format_of};
+use messenger_proto::ids::{ClusterId, IncarnationId, ShardId};
+use messenger_service::backup::coverage::Coverage;
+use messenger_service::backup::manifest::{Manifest, Origin, ShardEntry, format_of};
 use messenger_service::backup::{BackupStore, MadeShard, Making, fresh_id};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
 
 /// Shards that are backed up at once.
 const SHARDS: usize = 2;
 /// How often a shard is read again because files disappeared before they were copied.
 const REREADS: usize = 2;
+/// How often shards are read again, or added, because of splits during the backup.
+const SPLIT_ROUNDS: usize = 32;
+/// How long the cluster may take to record a split that a shard has committed.
+const SPLIT_RECORDED_WITHIN: Duration = Duration::from_mins(2);
+/// The time between two checks for that.
+const SPLIT_POLL: Duration = Duration::from_millis(200);
 
 /// What a backup reads.
 #[derive(Debug, Clone, Copy)]
@@ -55,10 +65,7 @@ pub async fn create(
     bar: impl Fn(u64) -> ProgressBar,
     stop: impl Future<Output = CliError>,
 ) -> Result<Made, CliError> {
-    let describe = async || -> Result<BackupSource, CliError> {
-        admin.ask(&Call::new(Method::GET, "/admin/backup")).await?.read()
-    };
-    let source = describe().await?;
+    let source = describe(admin).await?;
     let unread = |_| CliError::Failed("the cluster returned an invalid cluster id".into());
     let cluster: ClusterId = source.cluster_id.parse().map_err(unread)?;
     let incarnation = source.incarnation.as_deref().map(str::parse::<IncarnationId>).transpose().map_err(unread)?;
@@ -69,23 +76,11 @@ pub async fn create(
     let bar = bar(source.shards.into());
     let all = async {
         let newest = if full { None } else { store.newest_of(Origin { cluster, incarnation }).await? };
-        let shards = newest.map(|earlier| earlier.shards).filter(|shards| shards.len() == source.shards as usize);
-        let earlier = Earlier::of(shards.unwrap_or_default());
-        let shards = stream::iter(0..source.shards).map(|shard| {
-            let (making, earlier, bar, storage) = (&making, &earlier, &bar, storage.as_ref());
-            async move {
-                let mut made = fetch::shard(making, store, admin, earlier, shard).await?;
-                let files_written = match storage {
-                    Some(storage) => add_files(making, store, admin, storage, &mut made).await?,
-                    None => 0,
-                };
-                bar.inc(1);
-                Ok::<_, CliError>((made, files_written))
-            }
-        });
-        let made = shards.buffered(SHARDS).try_collect::<Vec<(MadeShard, u64)>>().await?;
+        let earlier = newest.and_then(|newest| earlier_shards(newest, &source)).unwrap_or_default();
+        let reader = Reader { making: &making, store, admin, storage: storage.as_ref(), earlier: Earlier::of(earlier) };
+        let read = reader.read_all(&source, &bar).await?;
         // Rows may be of a version that was put in force meanwhile.
-        Ok((made, describe().await?.store_format))
+        Ok((read, describe(admin).await?.store_format))
     };
     let mut stop = std::pin::pin!(stop);
     let made = tokio::select! {
@@ -93,18 +88,15 @@ pub async fn create(
         why = &mut stop => Err(why),
     };
     bar.finish_and_clear();
-    let (made, store_format) = match made {
+    let (ReadShards { shards, splits, written, read, files_written }, store_format) = match made {
         Ok(made) => made,
         Err(error) => {
             making.give_up().await;
             return Err(error);
         }
     };
-    let (made, files_written): (Vec<MadeShard>, Vec<u64>) = made.into_iter().unzip();
-    let (written, read) = made.iter().fold((0, 0), |(written, read), made| (written + made.written, read + made.read));
-    let shards: Vec<_> = made.into_iter().map(|made| made.entry).collect();
     let manifest = Manifest {
-        format: format_of(&shards),
+        format: format_of(&shards, &splits),
         backup_id,
         made_at: source.now,
         version: env!("CARGO_PKG_VERSION").into(),
@@ -113,40 +105,119 @@ pub async fn create(
         secret: source.secret,
         store_format,
         shards,
+        splits,
     };
     tokio::select! {
         finished = making.finish(&manifest) => finished?,
         why = &mut stop => return Err(why),
     }
-    Ok(Made { manifest, written, read, files_written: files_written.into_iter().sum() })
+    Ok(Made { manifest, written, read, files_written })
 }
 
-/// Copies a shard's files, and returns the bytes that were copied.
-///
-/// A file can be deleted, or rewritten without its metadata, between the read of its row and its copy. The shard is then read
-/// again, so that the backup's rows match its files. A file that is missing twice in a row is lost.
-async fn add_files(
-    making: &Making,
-    store: &BackupStore,
-    admin: &AdminArgs,
-    storage: &ClusterFiles,
-    made: &mut MadeShard,
-) -> Result<u64, CliError> {
-    let mut copied = making.files(&made.entry, storage).await?;
-    let mut written = copied.written;
-    for _ in 0..REREADS {
-        if copied.missing.is_empty() {
-            break;
+async fn describe(admin: &AdminArgs) -> Result<BackupSource, CliError> {
+    admin.ask(&Call::new(Method::GET, "/admin/backup?splits=true")).await?.read()
+}
+
+/// The shards of an earlier backup, each with the slot after its last, if the cluster's slot table descends from that backup's.
+fn earlier_shards(earlier: Manifest, source: &BackupSource) -> Option<Vec<(ShardEntry, u32)>> {
+    let later_splits = source.splits.strip_prefix(earlier.splits.as_slice())?;
+    let table = earlier.slot_table().filter(|_| earlier.shards.len() + later_splits.len() == source.shards as usize)?;
+    let with_end = |entry: ShardEntry| {
+        let end = table.slots_of(ShardId(entry.shard)).end;
+        (entry, u32::from(end))
+    };
+    Some(earlier.shards.into_iter().map(with_end).collect())
+}
+
+/// Shards that cover every slot exactly once, and the bytes that reading them took.
+#[derive(Default)]
+struct ReadShards {
+    shards: Vec<ShardEntry>,
+    splits: Vec<BackupSplit>,
+    written: u64,
+    read: u64,
+    files_written: u64,
+}
+
+/// Reads shards, with their files, into a backup.
+struct Reader<'a> {
+    making: &'a Making,
+    store: &'a BackupStore,
+    admin: &'a AdminArgs,
+    storage: Option<&'a ClusterFiles>,
+    earlier: Earlier,
+}
+
+impl Reader<'_> {
+    async fn read_all(&self, source: &BackupSource, bar: &ProgressBar) -> Result<ReadShards, CliError> {
+        let invalid = || CliError::Failed("the cluster returned an invalid slot table".into());
+        let mut coverage = Coverage::new(source.shards, source.splits.clone()).ok_or_else(invalid)?;
+        let (mut all, mut entries) = (ReadShards::default(), BTreeMap::new());
+        for _ in 0..=SPLIT_ROUNDS {
+            let mut reads = stream::iter(coverage.unread()).map(|shard| self.read(shard)).buffered(SHARDS);
+            while let Some((made, files_written)) = reads.try_next().await? {
+                all.written += made.written;
+                all.read += made.read;
+                all.files_written += files_written;
+                coverage.record(made.entry.shard, made.end_slot);
+                entries.insert(made.entry.shard, made.entry);
+                bar.inc(1);
+            }
+            self.follow_splits(&mut coverage).await?;
+            match coverage.unread().len() {
+                0 => {
+                    let (shards, splits) = (entries.into_values().collect(), coverage.splits().to_vec());
+                    return Ok(ReadShards { shards, splits, ..all });
+                }
+                more => bar.inc_length(more as u64),
+            }
         }
-        let again =
-            fetch::shard(making, store, admin, &Earlier::of(vec![made.entry.clone()]), made.entry.shard).await?;
-        *made = MadeShard { entry: again.entry, written: made.written + again.written, read: made.read + again.read };
-        let before = std::mem::replace(&mut copied, making.files(&made.entry, storage).await?);
-        written += copied.written;
-        if copied.missing.is_subset(&before.missing) {
-            break;
-        }
+        Err(CliError::Failed("shards kept splitting during the backup; run it again to continue".into()))
     }
-    made.entry.files = Some(copied.entry);
-    Ok(written)
+
+    /// Waits until the cluster has recorded every split that the shards which were read have committed.
+    async fn follow_splits(&self, coverage: &mut Coverage) -> Result<(), CliError> {
+        let deadline = Instant::now() + SPLIT_RECORDED_WITHIN;
+        while coverage.is_behind() {
+            if Instant::now() > deadline {
+                let why = "timed out waiting for a split to finish; see `messenger cluster status`";
+                return Err(CliError::Failed(why.into()));
+            }
+            sleep(SPLIT_POLL).await;
+            match describe(self.admin).await {
+                Ok(source) => coverage.catch_up(&source.splits),
+                Err(CliError::Unreachable(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads a shard and copies its files. Also returns the bytes of files that were copied.
+    ///
+    /// A file can be deleted, or rewritten without its metadata, between the read of its row and its copy. The shard is then read
+    /// again, so that the backup's rows match its files. A file that is missing twice in a row is lost.
+    async fn read(&self, shard: u32) -> Result<(MadeShard, u64), CliError> {
+        let (making, store, admin) = (self.making, self.store, self.admin);
+        let mut made = fetch::shard(making, store, admin, &self.earlier, shard).await?;
+        let Some(storage) = self.storage else { return Ok((made, 0)) };
+        let mut copied = making.files(&made.entry, storage).await?;
+        let mut written = copied.written;
+        for _ in 0..REREADS {
+            if copied.missing.is_empty() {
+                break;
+            }
+            // If the shard's first split has happened since, 0 does not match its end, and all of its rows are read.
+            let earlier = Earlier::of(vec![(made.entry.clone(), made.end_slot.unwrap_or(0))]);
+            let again = fetch::shard(making, store, admin, &earlier, shard).await?;
+            made = MadeShard { written: made.written + again.written, read: made.read + again.read, ..again };
+            let before = std::mem::replace(&mut copied, making.files(&made.entry, storage).await?);
+            written += copied.written;
+            if copied.missing.is_subset(&before.missing) {
+                break;
+            }
+        }
+        made.entry.files = Some(copied.entry);
+        Ok((made, written))
+    }
 }

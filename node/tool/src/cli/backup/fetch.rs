@@ -34,11 +34,11 @@ const BEGINS_WITHIN: Duration = Duration::from_mins(30);
 /// And then, between two pieces.
 const PIECE_WITHIN: Duration = Duration::from_mins(2);
 
-/// The shards of the backup that a new one builds on; empty if there is none.
-pub(super) struct Earlier(Vec<ShardEntry>);
+/// The shards of the backup that a new one builds on, each with the slot after its last; empty if there is none.
+pub(super) struct Earlier(Vec<(ShardEntry, u32)>);
 
 impl Earlier {
-    pub(super) fn of(shards: Vec<ShardEntry>) -> Self {
+    pub(super) fn of(shards: Vec<(ShardEntry, u32)>) -> Self {
         Self(shards)
     }
 
@@ -46,9 +46,9 @@ impl Earlier {
     async fn held(&self, store: &BackupStore, shard: u32) -> Result<Held, BackupStoreError> {
         let there = store.chunks(shard).await?;
         let names: Vec<u8> = there.keys().take(KNOWN_MAX).flat_map(|name| name.0).collect();
-        let nothing = Held { applied: LogIndex(0), chunks: vec![], names: names.into() };
-        let entry = self.0.iter().find(|entry| entry.shard == shard);
-        let Some(entry) = entry else { return Ok(nothing) };
+        let nothing = Held { applied: LogIndex(0), chunks: vec![], names: names.into(), end_slot: 0 };
+        let entry = self.0.iter().find(|(entry, _)| entry.shard == shard);
+        let Some((entry, end_slot)) = entry else { return Ok(nothing) };
         // What is wrong with a list is the matter of whoever restores that backup.
         let Ok(listed) = store.listed(entry).await else { return Ok(nothing) };
         let chunks: Vec<KnownChunk> = listed
@@ -64,7 +64,7 @@ impl Earlier {
         if bytes > EARLIER_MAX || chunks.iter().any(|chunk| chunk.first.is_empty()) {
             return Ok(nothing);
         }
-        Ok(Held { applied: LogIndex(entry.applied), chunks, ..nothing })
+        Ok(Held { applied: LogIndex(entry.applied), chunks, end_slot: *end_slot, ..nothing })
     }
 }
 

@@ -59,7 +59,7 @@ pub(super) async fn wait(change: &ChangeArgs, node: u64, timeout: Option<Duratio
     Ok(())
 }
 
-async fn passed(timeout: Option<Duration>) {
+pub(super) async fn passed(timeout: Option<Duration>) {
     match timeout {
         Some(timeout) => sleep(timeout).await,
         None => pending().await,

@@ -128,18 +128,25 @@ pub fn render(status: &ClusterStatus) -> String {
     }
     let _ = writeln!(text, "\n{}", version_text(status));
     let _ = writeln!(text, "{}", meta_text(&status.meta));
+    text.push_str(&super::regions::text(status));
     text.push_str(&moves::text(&status.moves));
+    let _ = writeln!(text, "{}", super::split::status_text(&status.splits));
     if !status.differing.is_empty() {
         let shards = moves::listed(&status.differing);
         let _ = writeln!(text, "replicas have diverged: shards {shards}; see docs/replicas-differ.md");
     }
     text.push_str(&settings_text(&status.settings));
-    let _ = writeln!(text, "\n{:>5}  {:<12} {:>6}  replicas (node: applied, behind)", "shard", "slots", "leader");
+    let _ = writeln!(
+        text,
+        "\n{:>5}  {:<12} {:>10} {:>6}  replicas (node: applied, behind)",
+        "shard", "slots", "size", "leader"
+    );
     for shard in &status.shards {
         let leader = shard.leader.map_or_else(|| "none".into(), |id| id.to_string());
         let replicas: Vec<_> = shard.replicas.iter().map(|replica| replica_text(shard, replica)).collect();
         let slots = format!("{}-{}", shard.slots[0], shard.slots[1]);
-        let _ = writeln!(text, "{:>5}  {slots:<12} {leader:>6}  {}", shard.id, replicas.join("  "));
+        let size = shard.bytes.map_or_else(|| "-".into(), |bytes| indicatif::HumanBytes(bytes).to_string());
+        let _ = writeln!(text, "{:>5}  {slots:<12} {size:>10} {leader:>6}  {}", shard.id, replicas.join("  "));
     }
     let _ = writeln!(text, "\n{}", summary(status));
     if status.shards.iter().any(|shard| shard.leader.is_none()) {
@@ -278,11 +285,13 @@ mod tests {
                 shards: vec![],
                 not_spread: vec![],
             },
+            splits: messenger_base::operator_api::SplitsRow::default(),
             differing: vec![1],
             settings: SettingsRow::default(),
+            regions: messenger_base::operator_api::RegionsRow::default(),
             shards: vec![
-                ShardRow { id: 0, slots: [0, 8_191], leader: Some(1), replicas: first },
-                ShardRow { id: 1, slots: [8_192, 16_383], leader: None, replicas: second },
+                ShardRow { id: 0, slots: [0, 8_191], bytes: Some(3 << 20), leader: Some(1), replicas: first },
+                ShardRow { id: 1, slots: [8_192, 16_383], bytes: None, leader: None, replicas: second },
             ],
         };
         let text = render(&status);
@@ -294,9 +303,10 @@ mod tests {
         assert_eq!(lines[5], "version 5 is active; the features of version 6 require `messenger cluster finalize`");
         assert_eq!(lines[6], "cluster metadata: leader 1, voters 1");
         assert_eq!(lines[7], "moves: 0 shards in progress, 1 replicas still to move");
-        assert_eq!(lines[8], "replicas have diverged: shards 1; see docs/replicas-differ.md");
-        assert!(lines[11].contains("0-8191") && lines[11].ends_with("1*: 12  2: 9 (-3)"), "{text}");
-        assert!(lines[12].contains("8192-16383") && lines[12].ends_with("none  1: 4  2: unreachable"), "{text}");
+        assert_eq!(lines[8], "automatic splitting is off");
+        assert_eq!(lines[9], "replicas have diverged: shards 1; see docs/replicas-differ.md");
+        assert!(lines[12].contains("0-8191         3.00 MiB") && lines[12].ends_with("1*: 12  2: 9 (-3)"), "{text}");
+        assert!(lines[13].contains("8192-16383") && lines[13].ends_with("none  1: 4  2: unreachable"), "{text}");
         assert!(text.contains("2 shards, 1 without a leader, 1 of 4 replicas unreachable, largest lag 3"), "{text}");
         assert!(text.ends_with("see docs/lost-quorum.md\n"), "{text}");
         status.nodes[0].short_of_disk = true;

@@ -50,17 +50,24 @@ impl Layout {
         cluster_id_path(root).exists()
     }
 
-    /// Makes the directory, or checks that it holds a cluster of this shape.
+    /// Makes the directory, or checks that it holds a cluster of this shape. Without `shards`, an existing cluster keeps its setting.
     ///
     /// # Errors
     /// [`CliError`] when it holds another cluster or can't be written.
-    pub fn prepare(root: &Path, nodes: u16, shards: u32, base_port: u16, restore: bool) -> Result<Self, CliError> {
+    pub fn prepare(
+        root: &Path,
+        nodes: u16,
+        shards: impl Into<Option<u32>>,
+        base_port: u16,
+        restore: bool,
+    ) -> Result<Self, CliError> {
         std::fs::create_dir_all(root).map_err(|error| failed(root, error))?;
         let root = root.canonicalize().map_err(|error| failed(root, error))?;
         let keys = auth::dev_keys_path(&root);
         auth::ensure_dev_keys(&keys).map_err(|error| failed(&keys, error))?;
         auth::ensure_dev_operator(&root).map_err(|error| failed(&root, error))?;
         let (id, operators) = (cluster_id(&root)?, auth::dev_operator_paths(&root).0);
+        let shards = shards.into().or_else(|| configured_shards(&root));
         let peers = peers(nodes, base_port);
         let replication = if nodes >= 3 { 3 } else { 1 };
         let web = WebConfig { servers: peers.iter().map(|peer| format!("http://{}", peer.client_addr)).collect() };
@@ -87,6 +94,8 @@ impl Layout {
                 shards,
                 replication,
                 replace_after_seconds: ClusterConfig::REPLACE_AFTER_SECONDS,
+                round_trip_ms: 0,
+                leader_zones: Vec::new(),
                 nodes: peers.clone(),
             },
             auth: AuthConfig {
@@ -121,14 +130,17 @@ impl Layout {
         Ok(layout)
     }
 
+    fn has_started(&self) -> bool {
+        // A node that was ever started has a log, wherever its data are.
+        (1..=NODES_MAX).any(|node| self.log_path(node).exists() || self.node_dir(node).join("data").exists())
+    }
+
     /// Takes away what was written for a cluster of another shape that never began, as when its ports were taken.
     fn clear(&self) -> Result<(), CliError> {
-        let all = || 1..=NODES_MAX;
-        // A node that was ever started has a log, wherever its data are.
-        if all().any(|node| self.log_path(node).exists() || self.node_dir(node).join("data").exists()) {
+        if self.has_started() {
             return Ok(());
         }
-        for node in all() {
+        for node in 1..=NODES_MAX {
             let path = self.config_path(node);
             let Ok(existing) = std::fs::read_to_string(&path) else { continue };
             if !self.nodes.iter().any(|config| config.node.id == node && fits(&existing, config)) {
@@ -310,10 +322,18 @@ fn program() -> String {
 fn fits(existing: &str, config: &Config) -> bool {
     let Ok(known) = toml::from_str::<Config>(existing) else { return false };
     let Config { node, cluster, auth, tls, .. } = known;
-    let ClusterConfig { restore, replace_after_seconds, .. } = config.cluster;
-    let cluster = ClusterConfig { restore, replace_after_seconds, ..cluster };
+    let ClusterConfig { restore, replace_after_seconds, round_trip_ms, .. } = config.cluster;
+    let leader_zones = config.cluster.leader_zones.clone();
+    let cluster = ClusterConfig { restore, replace_after_seconds, round_trip_ms, leader_zones, ..cluster };
     (node, cluster, auth.keys, tls)
         == (config.node.clone(), config.cluster.clone(), config.auth.keys.clone(), config.tls.clone())
+}
+
+/// The shard count in the configuration of a cluster that has been started before.
+fn configured_shards(root: &Path) -> Option<u32> {
+    let layout = Layout { root: root.to_owned(), nodes: Vec::new() };
+    let text = std::fs::read_to_string(layout.config_path(1)).ok().filter(|_| layout.has_started())?;
+    toml::from_str::<Config>(&text).ok()?.cluster.shards
 }
 
 fn mail_dir(root: &Path) -> PathBuf {
@@ -340,11 +360,14 @@ fn another_shape(existing: &str) -> String {
         return "contains an unreadable configuration; use another --data directory".into();
     };
     let port = cluster.nodes.first().map_or(0, |peer| peer.client_addr.port());
+    let (shards, omitted) = match cluster.shards {
+        Some(shards) => (format!(" --shards {shards}"), ""),
+        None => (String::new(), " without --shards"),
+    };
     format!(
-        "contains a cluster with different settings: use --nodes {} --shards {} --base-port {port}, or another \
+        "contains a cluster with different settings: use --nodes {}{shards} --base-port {port}{omitted}, or another \
          --data directory (or revert any changes to its node.toml)",
-        cluster.nodes.len(),
-        cluster.shards
+        cluster.nodes.len()
     )
 }
 
@@ -389,7 +412,7 @@ mod tests {
     #[test]
     fn a_directory_is_used_again_with_the_limits_it_has_and_for_no_other_shape() {
         let directory = tempfile::tempdir().unwrap();
-        let prepare = |shards| Layout::prepare(directory.path(), 1, shards, 7401, false);
+        let prepare = |shards: u32| Layout::prepare(directory.path(), 1, shards, 7401, false);
         prepare(8).unwrap();
         let path = prepare(4).expect("the other cluster never began").config_path(1);
         std::fs::create_dir(path.with_file_name("data")).unwrap();
@@ -400,6 +423,8 @@ mod tests {
         assert!(why.contains("--nodes 1 --shards 4 --base-port 7401"), "{why}");
         let why = Layout::prepare(directory.path(), 3, 4, 7401, false).unwrap_err().to_string();
         assert!(why.contains("--nodes 1 --shards 4"), "{why}");
+        let reused = Layout::prepare(directory.path(), 1, None, 7401, false).unwrap();
+        assert_eq!(reused.nodes[0].cluster.shards, Some(4));
 
         // A file that was made before there were accounts, mail and named servers gets them, and is otherwise as it was.
         let mut older = table.clone();

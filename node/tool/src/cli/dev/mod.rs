@@ -34,9 +34,9 @@ pub struct DevArgs {
     /// Number of nodes, 1 to 9
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=layout::NODES_MAX.cast_signed()))]
     nodes: u16,
-    /// Number of shards; cannot be changed after the cluster is created
-    #[arg(long, default_value_t = 16, value_parser = clap::value_parser!(u32).range(1..=4096))]
-    shards: u32,
+    /// Number of shards of a new cluster; turns automatic splitting off [default: two per node, split automatically]
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=4096))]
+    shards: Option<u32>,
     /// Data directory of the cluster
     #[arg(long, env = "MESSENGER_HOME", default_value = ".messenger")]
     data: PathBuf,

@@ -92,7 +92,7 @@ struct ClusterOptions {
     /// Who can create an account: open, invitation or closed [default: invitation]
     #[arg(long, value_name = "MODE", value_parser = keyword::<Registration>)]
     registration: Option<Registration>,
-    /// Number of shards; cannot be changed after the cluster is created [default: 64]
+    /// Number of shards; turns automatic splitting off [default: two per node, split automatically as the cluster grows]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=4096))]
     shards: Option<u32>,
     /// Certificate chain (PEM) that browsers trust, for the client port [default: one issued by the cluster's CA]

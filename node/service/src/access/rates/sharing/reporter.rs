@@ -25,7 +25,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 /// How long usage outside a burst may stay unreported.
 pub(super) const REPORT_INTERVAL: Duration = Duration::from_millis(250);
-/// How long a round waits for a peer.
+/// How long a round waits for a peer, in addition to the configured round trip.
 pub(super) const RESPONSE_TIME: Duration = Duration::from_millis(250);
 /// How long a report may be in flight.
 const CALL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -69,6 +69,8 @@ struct Reporter {
     round: Option<Round>,
     /// When the next routine round begins.
     due: Option<Instant>,
+    /// How long a round waits for a peer.
+    response_time: Duration,
 }
 
 impl Rates {
@@ -79,7 +81,8 @@ impl Rates {
         send: impl Fn(NodeId, RateUsage) -> F,
     ) {
         let signals = Arc::clone(&self.0.signals);
-        let mut reporter = Reporter { rates: self, peers: BTreeMap::new(), round: None, due: None };
+        let response_time = RESPONSE_TIME + self.0.round_trip.get().copied().unwrap_or_default();
+        let mut reporter = Reporter { rates: self, peers: BTreeMap::new(), round: None, due: None, response_time };
         let (mut rosters, mut calls) = (pin!(rosters), FuturesUnordered::new());
         for result in [SENT, FAILED, DROPPED] {
             reports(result).increment(0);
@@ -101,7 +104,8 @@ impl Rates {
             for (node, peer) in &mut reporter.peers {
                 if !peer.in_flight && !peer.backlog.is_empty() {
                     peer.in_flight = true;
-                    calls.push(call(*node, send(*node, RateUsage { keys: std::mem::take(&mut peer.backlog) })));
+                    let usage = RateUsage { keys: std::mem::take(&mut peer.backlog) };
+                    calls.push(call(*node, send(*node, usage), response_time));
                 }
             }
         }
@@ -109,11 +113,11 @@ impl Rates {
 }
 
 /// Returns the node, and whether it applied the report in time.
-async fn call(node: NodeId, sending: impl Future<Output = bool>) -> (NodeId, bool) {
+async fn call(node: NodeId, sending: impl Future<Output = bool>, response_time: Duration) -> (NodeId, bool) {
     let started = Instant::now();
     let applied = timeout(CALL_TIMEOUT, sending).await.unwrap_or(false);
     reports(if applied { SENT } else { FAILED }).increment(1);
-    (node, applied && started.elapsed() < RESPONSE_TIME)
+    (node, applied && started.elapsed() < response_time)
 }
 
 impl Reporter {
@@ -175,7 +179,7 @@ impl Reporter {
             }
         }
         let keys = changes.into_iter().map(|(key, _)| key).collect();
-        self.round = Some(Round { rules, keys, deadline: now + RESPONSE_TIME });
+        self.round = Some(Round { rules, keys, deadline: now + self.response_time });
     }
 
     /// Confirms the round once every peer has applied it or is lagging.

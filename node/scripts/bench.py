@@ -1,0 +1,346 @@
+#!/usr/bin/env python3
+"""Takes the measurements of BENCHMARKS.md and docs/capacity.md on this machine, and prints them as Markdown tables.
+
+The parts run one after another. If one fails or exceeds its time, the others still run, and the exit status is 1.
+"""
+
+import argparse
+import contextlib
+import json
+import math
+import os
+import pathlib
+import resource
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import bench_tables
+from bench_servers import (
+    BenchError,
+    Cluster,
+    cluster,
+    ejabberd,
+    processor_seconds,
+    resident_bytes,
+    running,
+    wait,
+)
+
+SCRIPTS = pathlib.Path(__file__).resolve().parent
+PAIRS_ONLY = ["--groups", "0", "--no-read"]
+# Beyond half of the default range of local ports, Linux takes much longer to find a free one for the same address.
+SOCKETS_PER_NODE = 14_000
+
+
+def say(text: str) -> None:
+    print(f"bench: {text}", file=sys.stderr, flush=True)
+
+
+class Run:
+    """The settings and results of one run."""
+
+    def __init__(self, options: argparse.Namespace, directory: pathlib.Path) -> None:
+        self.options, self.directory = options, directory
+        self.results: dict[str, Any] = {}
+        self.failed: list[str] = []
+
+    def size(self, full: int, quick: int) -> int:
+        return quick if self.options.quick else full
+
+    def seconds(self, full: int) -> str:
+        return f"{self.size(full, 1)}s"
+
+    @contextlib.contextmanager
+    def cluster(self, nodes: int, *arguments: str, binary: str | None = None) -> Iterator[Cluster]:
+        directory = self.directory / "cluster"
+        try:
+            with cluster(binary or self.options.binary, directory, self.options.port, nodes, *arguments) as started:
+                yield started
+        finally:
+            shutil.rmtree(directory, ignore_errors=True)
+            # Otherwise the next measurement would wait for this one's writes.
+            os.sync()
+
+    def reports(self, *arguments: object) -> Iterator[Any]:
+        """Runs `messenger bench`, and yields each report when it is printed."""
+        command = [self.options.binary, "bench", *map(str, arguments), "--output", "json"]
+        with running(command, stdout=subprocess.PIPE) as child:
+            for line in child.stdout or ():
+                yield json.loads(line)
+            if child.wait() != 0:
+                raise BenchError(f"`bench {arguments[0]}` exited with status {child.returncode}")
+
+    def report(self, *arguments: object) -> Any:
+        return list(self.reports(*arguments))[-1]
+
+    def attempt(self, name: str, measure: Callable[["Run"], None], within: float) -> None:
+        began = time.monotonic()
+        say(f"{name}...")
+        try:
+            signal.alarm(math.ceil(within))
+            try:
+                measure(self)
+            finally:
+                signal.alarm(0)
+        except Exception as error:  # noqa: BLE001 (no failure of one part may lose the others)
+            self.failed.append(name)
+            say(f"{name} FAILED: {error!r}")
+        say(f"{name} took {time.monotonic() - began:.0f} s")
+
+
+def pids(of: list[int]) -> list[str]:
+    return ["--pids", ",".join(map(str, of))]
+
+
+def chat_load(run: Run, key: str, name: str, *arguments: object) -> None:
+    """The closed loop, and then the search for the highest rate within the latency limits."""
+    size = ["--pairs", run.size(2000, 20), "--senders", run.size(256, 4), "--connections", run.size(1024, 8)]
+    window = ["--warmup", run.seconds(3), "--seconds", run.seconds(15)]
+    search = ["--mode", "open", "--steps", run.size(5, 2), "--step-seconds", run.seconds(4)]
+    for report in run.reports(*arguments, *size, *window, *search):
+        run.results.setdefault(key, {"name": name, "closed": report, "steps": []})["steps"].append(report)
+
+
+def chat_on_cluster(run: Run, key: str, name: str, started: Cluster, *workload: str) -> None:
+    before = len(started.shards())
+    chat_load(run, key, f"{name}, {before} shards", "chat", *started.target(), *pids(started.pids), *workload)
+    if (after := len(started.shards())) != before:
+        run.results[key]["name"] += f" (split to {after})"
+
+
+def pairs(run: Run) -> None:
+    with run.cluster(3) as started:
+        chat_on_cluster(run, "pairs", "Messenger", started, *PAIRS_ONLY)
+
+
+def baseline(run: Run) -> None:
+    if run.options.baseline:
+        with run.cluster(3, "--shards", str(run.options.baseline_shards), binary=run.options.baseline) as started:
+            chat_on_cluster(run, "baseline", f"`{pathlib.Path(run.options.baseline).name}`", started, *PAIRS_ONLY)
+
+
+def xmpp(run: Run) -> None:
+    port = run.options.port + 300
+    with ejabberd(run.directory / "ejabberd", port, run.size(2000, 20), run.options.sql_pool) as server:
+        chat_load(run, "ejabberd", server.description, "xmpp", "--server", f"127.0.0.1:{port}", *pids(server.pids))
+        # ejabberd archives a copy for each of the two users.
+        closed = run.results["ejabberd"]["closed"]
+        if int(server.sql("SELECT count(*) FROM archive")) < 2 * closed["delivered_per_s"] * closed["seconds"]:
+            del run.results["ejabberd"]
+            raise BenchError("ejabberd did not archive the messages")
+
+
+def mixed(run: Run) -> None:
+    with run.cluster(3) as started:
+        groups = ["--groups", str(run.size(100, 2))]
+        chat_on_cluster(run, "mixed", "Messenger with groups and read markers", started, *groups)
+
+
+def fill(run: Run, started: Cluster, messages: int) -> int:
+    """Stores about that many messages, or as many as two minutes allow, and returns their number."""
+    stored, seconds, deadline = 0, run.size(10, 1), time.monotonic() + 120
+    while stored < messages and time.monotonic() < deadline:
+        load = ["--transport", "socket", "--clients", run.size(64, 2), "--in-flight", 32, "--warmup", "0s"]
+        report = run.report("send", *started.target(), *load, "--seconds", f"{seconds}s")
+        stored += report["acked"]
+        seconds = max(1, min(20, math.ceil((messages - stored) / max(1, report["acked_per_s"]))))
+    return stored
+
+
+def split(run: Run) -> None:
+    with run.cluster(3, "--shards", "1") as started:
+        started.operate("auto-split", "off")
+        stored = fill(run, started, run.size(1_000_000, 100))
+        files = [path for path in (started.directory / "node-1").rglob("*.sst") if path.exists()]
+        run.results["stored"] = {"messages": stored, "bytes": sum(path.stat().st_size for path in files)}
+        rate, at_rest = run.size(1000, 10), run.size(4, 1)
+        rest: list[Any] = []
+        during: list[Any] = []
+        result = {"messages": stored, "rate": rate}
+
+        def operate(shard: int) -> None:
+            began = time.monotonic()
+            started.operate("split", str(shard))
+            result["milliseconds"] = round(1000 * (time.monotonic() - began))
+
+        splitting = threading.Thread(target=operate, args=[started.shards()[0]["id"]], daemon=True)
+        load = ["--pairs", run.size(500, 10), *PAIRS_ONLY, "--rate", rate, "--connections", run.size(512, 8)]
+        window = ["--warmup", run.seconds(5), "--seconds", run.seconds(5), "--rounds", 1000]
+        is_last = False
+        for report in run.reports("chat", *started.target(), *load, *window):
+            if len(rest) < at_rest:
+                rest.append(report)
+                if len(rest) == at_rest:
+                    splitting.start()
+                continue
+            during.append(report)
+            if is_last:
+                break
+            # One more window covers the deletion of the undivided rows.
+            is_last = not splitting.is_alive()
+        if len(started.shards()) != 2:
+            raise BenchError("the shard did not split")
+        run.results["split"] = {**result, "rest": rest, "during": during}
+
+
+def scale(run: Run) -> None:
+    for nodes in (3, 6, 9):
+        with run.cluster(nodes) as started:
+            load = ["--pairs", nodes * run.size(200, 2), *PAIRS_ONLY, "--rate", nodes * run.size(100, 2)]
+            window = ["--connections", nodes * run.size(32, 2), "--warmup", run.seconds(3), "--seconds", run.seconds(10)]
+            report = run.report("chat", *started.target(), *pids(started.pids), *load, *window)
+            run.results.setdefault("scale", []).append({**report, "nodes": nodes, "shards": len(started.shards())})
+
+
+def planner(run: Run) -> None:
+    for report in run.reports("planner", "--nodes", "10" if run.options.quick else "10,100,300,1000"):
+        run.results.setdefault("planner", []).append(report)
+
+
+def sockets(run: Run) -> None:
+    """One client process for each node, so that no process needs more open files than the hard limit allows."""
+    wanted = run.size(100_000, 60)
+    per_node = min(SOCKETS_PER_NODE, resource.getrlimit(resource.RLIMIT_NOFILE)[1] - 2_000)
+    nodes = min(9, max(3, math.ceil(wanted / per_node)))
+    each = min(per_node, math.ceil(wanted / nodes))
+    with run.cluster(nodes) as started, contextlib.ExitStack() as clients:
+
+        def open_files() -> int:
+            return sum(len(os.listdir(f"/proc/{pid}/fd")) for pid in started.pids)
+
+        def connected() -> int:
+            """Counts file descriptors, because listing this many sockets in /proc/net/tcp is slow."""
+            return max(0, open_files() - files_before)
+
+        def cores(seconds: int) -> float:
+            before = processor_seconds(started.pids)
+            time.sleep(seconds)
+            return (processor_seconds(started.pids) - before) / seconds
+
+        result = {"nodes": nodes, "cores_before": cores(run.size(4, 1)), "bytes_before": resident_bytes(started.pids)}
+        began, files_before = time.monotonic(), open_files()
+        for at in range(nodes):
+            target = ["--server", f"http://127.0.0.1:{started.port + at}", "--data", str(started.directory)]
+            load = ["bench", "idle-sockets", "--new-users", "--count", str(each), "--seconds", "1h"]
+            clients.enter_context(running([run.options.binary, *load, *target], stdout=subprocess.DEVNULL))
+
+        def all_connected() -> bool:
+            time.sleep(2)
+            return connected() >= each * nodes - nodes
+
+        # If some cannot connect in time, the figures are for those that did.
+        with contextlib.suppress(BenchError):
+            wait("connecting", all_connected, 130)
+        result["connected_in_s"] = time.monotonic() - began
+        time.sleep(run.size(8, 1))
+        result |= {"cores": cores(run.size(10, 1)), "bytes": resident_bytes(started.pids), "sockets": min(connected(), each * nodes)}
+        run.results["sockets"] = result
+
+
+def logs(run: Run) -> None:
+    clients = str(run.size(256, 4))
+    settings = {"CLIENTS": clients, "SOCKETS": clients, "ROUNDS": "1", "SECONDS_EACH": run.seconds(4), "WARMUP": "1"}
+    settings |= {"BENCH_DIR": str(run.directory / "logs"), "BASE_PORT": str(run.options.port)}
+    command = [SCRIPTS / "bench.sh", run.options.binary]
+    with running(command, signal.SIGTERM, env=os.environ | settings, stdout=subprocess.DEVNULL) as script:
+        status = script.wait()
+    lines = (run.directory / "logs" / "runs.jsonl").read_text().splitlines()
+    run.results["logs"] = [json.loads(line) for line in lines]
+    if status != 0:
+        raise BenchError(f"bench.sh exited with status {status}")
+
+
+def features(run: Run) -> None:
+    window = ["--warmup", "1s", "--seconds", run.seconds(4)]
+    members = ["--members", run.size(250, 9)]
+    with run.cluster(3) as started:
+        commands: dict[str, list[object]] = {
+            "deliver": ["--rate", run.size(1000, 10), "--pairs", run.size(64, 2), *window],
+            "encrypted-group": [*members, "--devices", 1],
+            "fan-out": [*members, *pids(started.pids), *window],
+            "webhooks": ["--rounds", 1, "--clients", run.size(128, 2), *window],
+            "read": ["--messages", run.size(20_000, 100), "--threads", run.size(1000, 5), "--reads", run.size(200, 3)],
+            "search": ["--messages", run.size(100_000, 500), "--queries", run.size(200, 3), "--rounds", 0],
+        }
+        for name, arguments in commands.items():
+            run.results[name] = run.report(name, "--data", started.directory, *arguments)
+
+
+# Each part with its time limit in seconds.
+PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
+    "pairs": (pairs, 120),
+    "baseline": (baseline, 120),
+    "ejabberd": (xmpp, 180),
+    "mixed": (mixed, 120),
+    "split": (split, 300),
+    "scale": (scale, 150),
+    "planner": (planner, 90),
+    "sockets": (sockets, 200),
+    "logs": (logs, 120),
+    "features": (features, 150),
+}
+
+
+def parse() -> argparse.Namespace:
+    def program(text: str) -> str:
+        if not (found := shutil.which(text)):
+            raise argparse.ArgumentTypeError(f"{text} is not an executable file")
+        return os.path.abspath(found)
+
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("binary", type=program, help="the messenger binary")
+    parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PARTS), help="default: all")
+    parser.add_argument("--baseline", type=program, help="an earlier binary to compare with")
+    parser.add_argument("--baseline-shards", type=int, default=64, help="its default number of shards (64)")
+    parser.add_argument("--sql-pool", type=int, default=32, help="ejabberd's database connections (32)")
+    parser.add_argument("--port", type=int, default=17401, help="the first of about 300 local ports (17401)")
+    parser.add_argument("--directory", default="/var/tmp", help="where to keep data during the run (/var/tmp)")
+    parser.add_argument("--results", type=pathlib.Path, default=pathlib.Path(".bench/results.json"), help="raw results")
+    parser.add_argument("--resume", action="store_true", help="keep the raw results of parts that are not run again")
+    parser.add_argument("--update", action="store_true", help="write the tables into the documents")
+    parser.add_argument("--quick", action="store_true", help="use tiny sizes, to test this script")
+    return parser.parse_args()
+
+
+def main() -> int:
+    def interrupt(number: int, _: object) -> None:
+        if number == signal.SIGALRM:
+            raise TimeoutError("the time limit was exceeded")
+        raise KeyboardInterrupt
+
+    options = parse()
+    for number in (signal.SIGALRM, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, interrupt)
+    # ejabberd inherits this limit, and needs a file for each user.
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+    options.results.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix="messenger-bench-", dir=options.directory) as directory:
+        # ejabberd and PostgreSQL may run as another user.
+        os.chmod(directory, 0o711)
+        run = Run(options, pathlib.Path(directory))
+        if options.resume:
+            run.results = {key: of for key, of in json.loads(options.results.read_text()).items() if key not in options.parts}
+        with contextlib.suppress(KeyboardInterrupt):
+            for name in options.parts:
+                run.attempt(name, *PARTS[name])
+                options.results.write_text(json.dumps(run.results))
+    tables = bench_tables.render(run.results)
+    for name, table in tables.items():
+        print(f"## {name.capitalize()}\n\n{table}\n")
+    if options.update:
+        bench_tables.update(SCRIPTS.parent.parent, tables)
+    if run.failed:
+        say(f"these parts failed: {', '.join(run.failed)}")
+    return 1 if run.failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

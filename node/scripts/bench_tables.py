@@ -1,0 +1,244 @@
+"""Turns the results of bench.py into Markdown, and writes it into the documents.
+
+A document marks the location of a table with the lines `<!-- bench: NAME -->` and `<!-- end -->`.
+"""
+
+import math
+import pathlib
+import re
+import statistics
+import sys
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any
+
+DOCUMENTS = ["BENCHMARKS.md", "docs/capacity.md"]
+GIB = 1 << 30
+
+# The assumptions of docs/capacity.md: name, sockets, peak messages per second, cores per node, sockets per node.
+CLUSTERS = [
+    ("10,000 users", 2_000, 25, 2, 100_000),
+    ("1 million users", 200_000, 2_500, 8, 100_000),
+    ("100 million sockets", 100_000_000, 5_000_000, 32, 250_000),
+]
+PEAK_TO_MEAN, UTILIZATION, REPLICAS, NODE_MEMORY = 5, 0.5, 3, 2 * GIB
+
+
+def table(head: Sequence[str], rows: Iterable[Sequence[object]], text_columns: int = 1) -> str:
+    def line(cells: Sequence[object]) -> str:
+        return "| " + " | ".join(f"{cell:,.0f}" if isinstance(cell, int | float) else str(cell) for cell in cells) + " |"
+
+    rule = "|---" * text_columns + "|--:" * (len(head) - text_columns) + "|"
+    return "\n".join([line(head), rule, *map(line, rows)])
+
+
+def ms(value: float) -> str:
+    return f"{value:,.1f} ms" if value < 100 else f"{value:,.0f} ms"
+
+
+def micros(value: float | None) -> str:
+    return "not measured" if value is None else f"{value:,.0f} µs"
+
+
+def size(count: float) -> str:
+    power = min(5, int(math.log(max(count, 1), 1000)))
+    return f"{count / 1000**power:,.1f} {['bytes', 'kB', 'MB', 'GB', 'TB', 'PB'][power]}"
+
+
+def problems(reports: Sequence[Any]) -> str:
+    failed = sum(sum(report["errors"].values()) for report in reports)
+    unsent, missing = (sum(report.get(key, 0) for report in reports) for key in ("unsent", "missing"))
+    return f"Failed attempts: {failed:,}. Scheduled but not sent: {unsent:,}. Accepted but not delivered: {missing:,}."
+
+
+def systems(results: Any) -> list[Any]:
+    return [results[key] for key in ("pairs", "baseline", "ejabberd", "mixed") if key in results]
+
+
+def closed_loop(results: Any) -> str:
+    def row(name: str, of: Any) -> list[object]:
+        costs = [micros(of["server_cpu_us"]), micros(of["load_cpu_us"])]
+        return [name, of["delivered_per_s"], *costs, ms(of["send"]["p95_ms"]), ms(of["delivery"]["p95_ms"])]
+
+    head = ["System", "Delivered per second", "Server CPU per message", "Load generator CPU", "Send p95", "Delivery p95"]
+    rows = [row(system["name"], system["closed"]) for system in systems(results)]
+    return f"{table(head, rows)}\n\n{problems([system['closed'] for system in systems(results)])}" if rows else ""
+
+
+def open_loop(results: Any) -> str:
+    def row(system: Any) -> list[object]:
+        tried = [step for step in system["steps"] if step.get("rate")]
+        beyond = min((step["rate"] for step in tried if not step["within_limits"]), default="none tried")
+        within = [step for step in tried if step["within_limits"]]
+        if not within:
+            return [system["name"], "none", "", "", beyond]
+        best = within[-1]
+        return [system["name"], best["rate"], ms(best["send"]["p95_ms"]), ms(best["delivery"]["p95_ms"]), beyond]
+
+    head = ["System", "Highest rate within the limits", "Send p95", "Delivery p95", "Lowest rate beyond them"]
+    return table(head, map(row, systems(results))) if systems(results) else ""
+
+
+def p99(windows: Sequence[Any], of: str, summary: Callable[[list[float]], float]) -> float:
+    return summary([window[of]["p99_ms"] for window in windows])
+
+
+def scale_ratio(results: Any) -> float:
+    cost = {report["nodes"]: report["server_cpu_us"] for report in results["scale"]}
+    return float(cost[9] / cost[3])
+
+
+def targets(results: Any) -> str:
+    def against(other: str) -> float:
+        return float(results["pairs"]["closed"]["delivered_per_s"] / results[other]["closed"]["delivered_per_s"])
+
+    def splitting(summary: Callable[[list[float]], float]) -> float:
+        return p99(results["split"]["during"], "send", summary) / p99(results["split"]["rest"], "send", summary)
+
+    ratios: list[tuple[str, str, float, Callable[[], float]]] = [
+        ("Messages per second, against the baseline", "at least", 3, lambda: against("baseline")),
+        ("Messages per second, against ejabberd", "at least", 5, lambda: against("ejabberd")),
+        ("CPU time per message, 9 nodes against 3", "at most", 1.3, lambda: scale_ratio(results)),
+        ("Send p99 during a split, against at rest: median window", "at most", 2, lambda: splitting(statistics.median)),
+        ("Send p99 during a split, against at rest: worst window", "at most", 2, lambda: splitting(max)),
+    ]
+    rows = []
+    for name, bound, target, measure in ratios:
+        try:
+            ratio = measure()
+        except KeyError:
+            continue
+        is_met = ratio >= target if bound == "at least" else ratio <= target
+        rows.append([name, f"{bound} {target}", f"{ratio:.2f}", "met" if is_met else "**missed**"])
+    return table(["Ratio", "Target", "Measured", "Result"], rows) if rows else ""
+
+
+def split(results: Any) -> str:
+    def row(name: str, windows: Sequence[Any]) -> list[object]:
+        figures = [p99(windows, of, summary) for of in ("send", "delivery") for summary in (statistics.median, max)]
+        return [name, len(windows), *map(ms, figures), ms(max(window["send"]["max_ms"] for window in windows))]
+
+    of = results["split"]
+    head = ["Phase", "Windows", "Send p99, median window", "Worst", "Delivery p99, median window", "Worst", "Slowest send"]
+    return (
+        f"{table(head, [row('At rest', of['rest']), row('Splitting', of['during'])])}\n\n"
+        f"The shard held {of['messages']:,} messages and received {of['rate']:,} a second. "
+        f"The split took {of['milliseconds'] / 1000:.1f} s.\n{problems(of['rest'] + of['during'])}"
+    )
+
+
+def scale(results: Any) -> str:
+    rows = [
+        [of["nodes"], of["shards"], of["delivered_per_s"], micros(of["server_cpu_us"]), ms(of["delivery"]["p95_ms"])]
+        for of in results["scale"]
+    ]
+    return table(["Nodes", "Shards", "Delivered per second", "Server CPU per message", "Delivery p95"], rows, 0)
+
+
+def planner(results: Any) -> str:
+    rows = [
+        [of["nodes"], of["shards"], ms(1000 * of["first_s"]), ms(1000 * of["join_s"]), of["moved"]]
+        for of in results["planner"]
+    ]
+    return table(["Nodes", "Shards", "First placement", "Plan after a join", "Replicas moved"], rows, 0)
+
+
+def per_socket(results: Any) -> tuple[float, float]:
+    """Bytes of memory, and cores."""
+    of = results["sockets"]
+    return (of["bytes"] - of["bytes_before"]) / of["sockets"], max(0, of["cores"] - of["cores_before"]) / of["sockets"]
+
+
+def sockets(results: Any) -> str:
+    of = results["sockets"]
+    head = ["Sockets", "Nodes", "Connected in", "Memory before", "Memory after", "Per socket", "Cores before", "Cores after"]
+    memory = [size(of["bytes_before"]), size(of["bytes"]), size(per_socket(results)[0])]
+    cores = [f"{of['cores_before']:.2f}", f"{of['cores']:.2f}"]
+    return table(head, [[of["sockets"], of["nodes"], f"{of['connected_in_s']:.0f} s", *memory, *cores]], 0)
+
+
+def stored(results: Any) -> str:
+    of = results["stored"]
+    head = ["Messages of 256 bytes", "Database files of one replica", "Per message"]
+    return table(head, [[of["messages"], size(of["bytes"]), f"{of['bytes'] / of['messages']:,.0f} bytes"]], 0)
+
+
+def logs(results: Any) -> str:
+    names = {"grpc": "etcd", "tcp": "NATS JetStream", "rest": "Messenger, HTTP", "socket": "Messenger, WebSocket, 16 in flight"}
+    rows = [[names[of["transport"]], of["acked_per_s"], ms(of["p99_ms"]), sum(of["errors"].values())] for of in results["logs"]]
+    return table(["System", "Acknowledged per second", "p99", "Failed attempts"], rows)
+
+
+def features(results: Any) -> str:
+    rows: list[list[object]] = []
+    if of := results.get("deliver"):
+        rows.append([f"Delivery between sockets at {of['rate']:,} a second: p50, p95", f"{ms(of['p50_ms'])}, {ms(of['p95_ms'])}"])
+    if of := results.get("fan-out"):
+        rows.append([f"Group of {of['members']} online members: messages per second", of["sent_per_s"]])
+        rows.append(["The same: deliveries per CPU-second", of["deliveries_per_cpu_second"]])
+    if of := results.get("encrypted-group"):
+        for name, key in (("with a group key", "group_keys"), ("pairwise", "pairwise")):
+            first, later = of[key]["first_message"], of[key]["next_message"]
+            what = f"Encrypted group of {of['members']}, {name}: time for the first message, upload for a later one"
+            rows.append([what, f"{ms(1000 * first['seconds'])}, {size(later['uploaded_bytes'])}"])
+    if of := results.get("webhooks"):
+        events = of["rounds"][0]["with"]
+        what = f"Send p99 at {of['top_per_s'] / 2:,.0f} a second with a healthy and a dead webhook, against none"
+        rows.append([what, f"{of['p99_ratio']:.2f} times"])
+        rows.append(["The same: events that the healthy webhook received", f"{events['received']:,} of {events['messages']:,}"])
+    if of := results.get("read"):
+        rows.append([f"Read 50 messages anywhere in a thread of {of['messages']:,}: p99", ms(of["middle_of_long"]["p99_ms"])])
+        rows.append([f"First page of a list of {of['threads']:,} threads: p99", ms(of["list"]["p99_ms"])])
+    return table(["Measurement", "Result"], rows) if rows else ""
+
+
+def search(results: Any) -> str:
+    of = results["search"]
+    rows = [[query["kind"].capitalize(), ms(query["p50_ms"]), ms(query["p99_ms"])] for query in of["queries"]]
+    rows.append(["Delay until a new message is found", ms(of["found_after"]["p50_ms"]), ms(of["found_after"]["p99_ms"])])
+    return table([f"Query in {of['messages']:,} messages", "p50", "p99"], rows)
+
+
+def sizing(results: Any) -> str:
+    """The calculation that docs/capacity.md describes."""
+    socket_bytes, socket_cores = per_socket(results)
+    lightly_loaded = results["scale"][0]["server_cpu_us"]
+    busy = results["mixed"]["closed"]["server_cpu_us"]
+    # Batches shrink as a cluster grows, so the largest one is sized with the cost of nine lightly loaded nodes.
+    costs = [max(busy, lightly_loaded), busy, max(busy, results["scale"][-1]["server_cpu_us"])]
+    columns: list[list[object]] = []
+    for (_, count, peak, node_cores, node_sockets), cost in zip(CLUSTERS, costs, strict=True):
+        cores = (peak * cost / 1e6 + count * socket_cores) / UTILIZATION
+        # Whole nodes in three zones, of which two must hold all sockets.
+        nodes = 3 * math.ceil(max(cores / node_cores, 1.5 * count / node_sockets) / 3)
+        memory = NODE_MEMORY + 1.5 * count / nodes * socket_bytes
+        disk = peak / PEAK_TO_MEAN * 30 * 86_400 * REPLICAS * results["stored"]["bytes"] / results["stored"]["messages"]
+        figures = [f"{cores:,.1f}", f"{nodes:,} of {node_cores} cores", 2 * nodes, size(memory), size(disk / nodes)]
+        columns.append([count, peak, micros(cost), *figures])
+    names = ["Sockets", "Peak messages per second", "CPU time per message", "Cores", "Nodes", "Shards, at least"]
+    names += ["Memory per node", "Disk per node for 30 days"]
+    return table(["Calculated", *(cluster[0] for cluster in CLUSTERS)], zip(names, *columns, strict=True))
+
+
+def render(results: Any) -> dict[str, str]:
+    """The tables for which there are results."""
+    tables = {}
+    for make in (targets, closed_loop, open_loop, split, scale, sockets, stored, planner, logs, features, search, sizing):
+        name = make.__name__.replace("_", " ")
+        try:
+            if text := make(results):
+                tables[name] = text
+        except KeyError:
+            continue
+        except (TypeError, ValueError, ZeroDivisionError) as error:
+            print(f"bench: the results for the table '{name}' are incomplete: {error}", file=sys.stderr)
+    return tables
+
+
+def update(root: pathlib.Path, tables: dict[str, str]) -> None:
+    """Replaces every marked table, so that a document never mixes the figures of different runs."""
+
+    def replace(found: re.Match[str]) -> str:
+        return f"<!-- bench: {found[1]} -->\n{tables.get(found[1], 'Not measured.')}\n\n<!-- end -->"
+
+    for path in (root / name for name in DOCUMENTS):
+        path.write_text(re.sub(r"<!-- bench: ([a-z ]+) -->.*?<!-- end -->", replace, path.read_text(), flags=re.DOTALL))

@@ -1,0 +1,175 @@
+//! The split driver, which runs on the meta group's leader.
+//!
+//! Owns: beginning automatic splits, and taking the split in progress through its steps.
+//! Must not know: the rules (see [`messenger_router::placement::splits`] and [`auto_split`]), or how rows are divided.
+//! Invariants: each step follows from the cluster record and the parent's extent, so a new leader continues where the last one
+//! stopped, and two drivers at once are harmless; the record changes only after the parent's log has decided.
+
+use super::moves::Moves;
+use futures_util::future::join_all;
+use messenger_base::metric_names::SPLITS;
+use messenger_base::rpc::meta::MetaClient;
+use messenger_base::rpc::transport::NodeTransport;
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::{NodeId, ShardId};
+use messenger_proto::meta::{BeginSplit, ClusterState, EndSplit, MetaCommand};
+use messenger_proto::rpc::{NodeCall, NodeStatus, StatusQuery};
+use messenger_proto::split::Split;
+use messenger_proto::wire::Wire;
+use messenger_raft::group::host::Host;
+use messenger_raft::setting::Setting;
+use messenger_raft::types::META_GROUP;
+use messenger_router::Router;
+use messenger_router::placement::auto_split::{self, AutoSplit, Choice, Thresholds};
+use messenger_router::placement::splits::{Step, next_step, preparation};
+use messenger_service::use_cases::splits::Parent;
+use metrics::counter;
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+
+/// The time between two checks of a split in progress. It also bounds how late a new meta leader finishes a committed split.
+const STEP_EVERY: Duration = Duration::from_millis(50);
+/// The time between two rounds of status requests while replicas copy their rows.
+const PROGRESS_EVERY: Duration = Duration::from_millis(200);
+/// The time between two checks while the cluster has too few shards for its nodes.
+const GROW_EVERY: Duration = Duration::from_secs(1);
+/// The time between two checks of the shards' sizes and loads.
+const SAMPLE_EVERY: Duration = Duration::from_secs(5);
+/// How long a node may take to report its status.
+const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+/// How long a shard or the meta group may take for one step.
+const STEP_WITHIN: Duration = Duration::from_secs(5);
+/// No automatic split begins for this long after a cancellation, or the cancelled split would restart at once.
+const REST_AFTER_CANCEL: Duration = Duration::from_mins(10);
+/// The time between two warnings about a split that keeps failing.
+const WARN_EVERY: Duration = Duration::from_mins(1);
+
+/// This node's split driver.
+pub(crate) struct Splits {
+    host: Host,
+    transport: NodeTransport,
+    meta: MetaClient,
+    router: Router,
+    thresholds: Setting<Thresholds>,
+}
+
+fn deadline() -> Instant {
+    Instant::now() + STEP_WITHIN
+}
+
+fn present_except(record: &ClusterState, except: &[NodeId]) -> Vec<NodeId> {
+    record.present().map(|node| node.id).filter(|node| !except.contains(node)).collect()
+}
+
+/// Whether a shard's leader is among the nodes that reported, and all of its voters are on `placed`.
+fn is_in_place(shard: ShardId, placed: &[NodeId], statuses: &BTreeMap<NodeId, NodeStatus>) -> bool {
+    let replicas = statuses.values().flat_map(|status| &status.replicas).filter(|it| it.shard == Some(shard));
+    let mut groups = replicas.filter_map(|replica| replica.members.as_ref()).peekable();
+    groups.peek().is_some() && groups.flat_map(|it| &it.voters).all(|node| placed.contains(node))
+}
+
+impl Splits {
+    /// A driver on the same node as `moves`.
+    pub(crate) fn beside(moves: &Moves, router: Router, thresholds: Setting<Thresholds>) -> Self {
+        let Moves { host, transport, meta, .. } = moves.clone();
+        Self { host, transport, meta, router, thresholds }
+    }
+
+    /// Runs for as long as the node does.
+    pub(crate) async fn drive(&self) {
+        let (mut records, started) = (self.host.record(), Instant::now());
+        let (mut policy, mut rests_until, mut warned) = (AutoSplit::default(), started, started);
+        let mut last: Option<Split> = None;
+        loop {
+            let record = records.borrow_and_update().clone();
+            let ended = std::mem::replace(&mut last, record.splitting).filter(|split| record.splitting != Some(*split));
+            if ended.is_some_and(|split| !record.splits.contains(&split)) {
+                rests_until = Instant::now() + REST_AFTER_CANCEL;
+            } else if !record.auto_split {
+                // Switching automatic splitting off and on again ends the rest.
+                rests_until = started;
+            }
+            let leads = self.host.group(META_GROUP).is_some_and(|meta| meta.leads());
+            let pause = match Parent::of(&self.router, &record) {
+                Some(parent) if leads => self.step(&record, &parent).await.unwrap_or_else(|refusal| {
+                    if warned.elapsed() >= WARN_EVERY {
+                        tracing::warn!(shard = %parent.split.parent, %refusal, "a step of a split failed; retrying");
+                        warned = Instant::now();
+                    }
+                    STEP_EVERY
+                }),
+                Some(_) => STEP_EVERY,
+                None if leads && auto_split::is_enabled(&record) && Instant::now() >= rests_until => {
+                    let statuses = self.statuses(&present_except(&record, &[])).await;
+                    if let Some(choice) = policy.choose(&record, &statuses, self.thresholds.get(), started.elapsed()) {
+                        self.begin(choice).await;
+                    }
+                    if auto_split::has_too_few_shards(&record) { GROW_EVERY } else { SAMPLE_EVERY }
+                }
+                None => {
+                    policy = AutoSplit::default();
+                    SAMPLE_EVERY
+                }
+            };
+            tokio::select! {
+                biased;
+                Ok(()) = records.changed() => {}
+                () = sleep(pause) => {}
+            }
+        }
+    }
+
+    async fn begin(&self, Choice { parent, at, reason }: Choice) {
+        let begin = MetaCommand::BeginSplit(BeginSplit { parent, at, automatic: true });
+        match self.meta.decide(begin, deadline()).await {
+            Ok(()) => tracing::info!(shard = %parent, at, ?reason, "splitting a shard automatically"),
+            Err(refusal) => tracing::info!(shard = %parent, %refusal, "an automatic split did not begin"),
+        }
+    }
+
+    /// Executes the next step, and returns the time until the one after it.
+    async fn step(&self, record: &ClusterState, parent: &Parent<'_>) -> Result<Duration, Refusal> {
+        let split = parent.split;
+        match next_step(split, parent.extent(deadline()).await?) {
+            Step::Prepare => parent.prepare(deadline()).await?,
+            Step::Commit => {
+                if !self.is_prepared(record, split).await {
+                    return Ok(PROGRESS_EVERY);
+                }
+                // Routers look for the child in the record first, so it is listed without delay.
+                parent.commit(deadline()).await?;
+                self.finish(split).await?;
+            }
+            Step::Finish => self.finish(split).await?,
+            Step::Clear => self.meta.decide(MetaCommand::ClearSplit(EndSplit { split }), deadline()).await?,
+        }
+        Ok(STEP_EVERY)
+    }
+
+    async fn finish(&self, split: Split) -> Result<(), Refusal> {
+        self.meta.decide(MetaCommand::FinishSplit(EndSplit { split }), deadline()).await?;
+        counter!(SPLITS).increment(1);
+        tracing::info!(shard = %split.parent, child = %split.child, at = split.at, "split a shard");
+        Ok(())
+    }
+
+    async fn is_prepared(&self, record: &ClusterState, split: Split) -> bool {
+        let placed = record.shards.get(split.parent.0 as usize).map(|placed| &placed.replicas[..]).unwrap_or_default();
+        let mut statuses = self.statuses(placed).await;
+        if !is_in_place(split.parent, placed, &statuses) {
+            // During a move, the leader and other voters can be on any node.
+            statuses.extend(self.statuses(&present_except(record, placed)).await);
+        }
+        preparation(split, &statuses).is_complete
+    }
+
+    /// The reports of the nodes that respond in time.
+    async fn statuses(&self, nodes: &[NodeId]) -> BTreeMap<NodeId, NodeStatus> {
+        let ask = |node: NodeId| async move {
+            let answer = timeout(ANSWER_WITHIN, self.transport.tell(node, NodeCall::Status(StatusQuery {}))).await;
+            Some((node, NodeStatus::decode_from(answer.ok()?.ok()?).ok()?))
+        };
+        join_all(nodes.iter().copied().map(ask)).await.into_iter().flatten().collect()
+    }
+}

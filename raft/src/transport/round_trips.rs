@@ -1,0 +1,125 @@
+//! Measurement of the round trip to each peer.
+//!
+//! Owns: the pings, their metrics, the warning when peers are farther away than configured, and the clock's transit times.
+//! Must not know: which timers depend on the round trip.
+//! Invariants: a measurement never changes a timer. A peer's round trip is the shortest of its recent samples, because load on
+//! either node only adds to a sample.
+
+use super::lane::LinkError;
+use super::links::Links;
+use super::method::{Lane, Method};
+use crate::clock::HybridClock;
+use crate::metric_names::{ROUND_TRIP_EXCEEDED, ROUND_TRIP_SECONDS, VOTE_REQUESTS};
+use crate::types::META_GROUP;
+use bytes::Bytes;
+use futures_util::future::join_all;
+use messenger_proto::ids::NodeId;
+use metrics::{counter, gauge};
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+use tokio::time::{Instant, MissedTickBehavior, interval};
+
+/// The interval between two pings to a peer.
+const PING_EVERY: Duration = Duration::from_secs(5);
+/// How long a ping may take.
+const PING_TIMEOUT: Duration = Duration::from_secs(2);
+/// The number of samples that are kept per peer, and that a warning requires.
+const SAMPLES: usize = 6;
+/// How far a round trip may exceed the configured one without a warning. The timers have much larger margins.
+const TOLERANCE: Duration = Duration::from_millis(20);
+
+/// The recent samples of the peers that responded to the last ping.
+#[derive(Debug, Default)]
+struct Samples(BTreeMap<NodeId, VecDeque<Duration>>);
+
+impl Samples {
+    /// Adds one round of samples, and forgets the peers that are not in it.
+    fn add(&mut self, round: &BTreeMap<NodeId, Duration>) {
+        self.0.retain(|peer, _| round.contains_key(peer));
+        for (peer, sample) in round {
+            let samples = self.0.entry(*peer).or_default();
+            samples.truncate(SAMPLES - 1);
+            samples.push_front(*sample);
+        }
+    }
+
+    /// The round trip of each peer that has at least `count` samples.
+    fn round_trips(&self, count: usize) -> impl Iterator<Item = (Duration, NodeId)> {
+        let measured = self.0.iter().filter(move |(_, samples)| samples.len() >= count);
+        measured.filter_map(|(peer, samples)| Some((*samples.iter().min()?, *peer)))
+    }
+
+    /// The most distant peer, if it is consistently farther away than `configured`.
+    fn exceeding(&self, configured: Duration) -> Option<(Duration, NodeId)> {
+        self.round_trips(SAMPLES).max().filter(|(round_trip, _)| *round_trip > configured + TOLERANCE)
+    }
+}
+
+/// Measures the round trips of these links. Never returns.
+pub async fn measure_round_trips(links: Links, clock: HybridClock) {
+    let (configured, mut samples, mut was_exceeded) = (links.round_trip(), Samples::default(), false);
+    let mut tick = interval(PING_EVERY);
+    tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    counter!(VOTE_REQUESTS).increment(0);
+    loop {
+        tick.tick().await;
+        let round = join_all(links.connected().into_iter().map(|peer| ping(&links, peer))).await;
+        samples.add(&round.into_iter().flatten().collect());
+        for (round_trip, peer) in samples.round_trips(1) {
+            // The cap keeps a congested link from hiding a clock that is ahead.
+            clock.set_transit(peer, round_trip.min(configured) / 2);
+        }
+        let longest = samples.round_trips(1).map(|(round_trip, _)| round_trip).max().unwrap_or_default();
+        gauge!(ROUND_TRIP_SECONDS).set(longest.as_secs_f64());
+        let exceeding = samples.exceeding(configured);
+        gauge!(ROUND_TRIP_EXCEEDED).set(u8::from(exceeding.is_some()));
+        if let Some((measured, node)) = exceeding.filter(|_| !was_exceeded) {
+            tracing::warn!(
+                "the round trip to node {node} is {} ms, but cluster.round_trip_ms is {}; see docs/regions.md",
+                measured.as_millis(),
+                configured.as_millis()
+            );
+        }
+        was_exceeded = exceeding.is_some();
+    }
+}
+
+async fn ping(links: &Links, peer: NodeId) -> Option<(NodeId, Duration)> {
+    let sent = Instant::now();
+    match links.call(peer, Lane::Priority, Method::Ping, META_GROUP, Bytes::new(), sent + PING_TIMEOUT).await {
+        // An earlier release rejects the method, which takes the same time.
+        Ok(_) | Err(LinkError::Refused(_)) => Some((peer, sent.elapsed())),
+        Err(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ms(count: u64) -> Duration {
+        Duration::from_millis(count)
+    }
+
+    fn round(near: u64, far: u64) -> BTreeMap<NodeId, Duration> {
+        [(NodeId(2), ms(near)), (NodeId(3), ms(far))].into()
+    }
+
+    #[test]
+    fn only_a_peer_that_is_consistently_too_far_away_is_reported() {
+        let mut samples = Samples::default();
+        for _ in 0..SAMPLES {
+            assert_eq!(samples.exceeding(ms(0)), None, "too few samples");
+            samples.add(&round(80, 150));
+        }
+        assert_eq!(samples.exceeding(ms(0)), Some((ms(150), NodeId(3))));
+        assert_eq!(samples.exceeding(ms(130)), None, "within the tolerance");
+        for _ in 0..SAMPLES {
+            assert_eq!(samples.exceeding(ms(150)), None, "one short sample is enough");
+            samples.add(&round(80, 900));
+        }
+        assert_eq!(samples.exceeding(ms(150)), Some((ms(900), NodeId(3))));
+        samples.add(&[(NodeId(2), ms(80))].into());
+        assert_eq!(samples.exceeding(ms(150)), None, "the peer is gone");
+    }
+}
