@@ -246,7 +246,7 @@ impl StateMachine {
         membership: Option<StoredMembership>,
     ) -> Result<(), StoreError> {
         let (engine, queue, group) = (&self.log.store.engine, &self.log.store.writer, &self.log.group);
-        // Before the write, so that whoever sees a row finds it here.
+        // Before the write, so that a backup that reads a row also finds it among the changes.
         group.touched().note(applied.log_id.map_or(0, |at| at.index), writes.keys().map(Vec::as_slice));
         engine.write(batch)?;
         self.splitter.note(writes);

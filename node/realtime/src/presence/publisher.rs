@@ -5,7 +5,7 @@
 //! Must not know: sockets; what a status follows from (see [`table`]).
 //! Invariants: a change is told by a node that led the user's shard in one term from before the user's threads were read,
 //! with a quorum, until after it: so one that was cut off tells nothing. At most [`PUBLISHING`] changes are under way; the
-//! others wait in the table, one per user, so a crowd that comes at once is told of in turn. Reading the threads also
+//! others wait in the table, one per user, so simultaneous changes are published in turn. Reading the threads also
 //! reveals a split, so a parent publishes nothing about its child's users.
 //!
 //! [`table`]: super::table

@@ -43,7 +43,7 @@ impl Host {
         self.voice(shard).map(|replica| replica.tail().follow(changes))
     }
 
-    /// A shard's replica, if it runs here and hears of what happens.
+    /// A shard's replica, if it runs on this node and is current enough to serve subscriptions.
     fn voice(&self, shard: ShardId) -> Option<Replica> {
         self.shard(shard).filter(|replica| replica.votes() && replica.is_level() && !self.inner.stall.is_stuck())
     }

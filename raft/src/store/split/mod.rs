@@ -156,7 +156,7 @@ impl Splitter {
             batch.put_cf(engine.family(keys::META), keys::meta(child.id, Kind::Purged), codec::encode_log_id(&start));
         }
 
-        // Before the write, so that whoever has read the divided rows also finds the new extent.
+        // Before the write, so that a reader of the divided rows also finds the new extent.
         parent.machine().extent = extent;
         *parent.touched() = Touched::after(index);
         engine.write(batch)?;
