@@ -65,7 +65,13 @@ export interface Attachment {
 /** How a message can be read: `plain` came unencrypted, `absent` was not meant for this device. */
 export type Content = "plain" | "encrypted" | "unreadable" | "absent" | "deleted" | "expired";
 
-export interface Message {
+export interface Extras {
+  /** The root of the reply thread that the message belongs to. */
+  rootId?: string;
+  forwarded?: boolean;
+}
+
+export interface Message extends Extras {
   /** A ULID, in the thread's order. One that is still to be sent has an id that follows all of them ({@link pendingId}). */
   id: string;
   thread: string;
@@ -82,6 +88,11 @@ export interface Message {
   edited: Millis | null;
   expires: Millis | null;
   replyTo: string | null;
+  /** The users that it mentions by name. */
+  mentions?: readonly string[];
+  mentionAll?: boolean;
+  /** The user deleted it for themselves. It is not displayed. */
+  hidden?: boolean;
   reactions: Reaction[];
   /** Own ones that are not in the thread yet. */
   outgoing: "waiting" | "failed" | null;
@@ -117,7 +128,7 @@ export interface Note {
   /** The thread's event number. One event may leave two notes. */
   seq: number;
   at: Millis;
-  kind: "added" | "removed" | "title" | "about" | "picture" | "admin";
+  kind: "added" | "removed" | "title" | "about" | "picture" | "admin" | "dismissed" | "rules";
   /** The user who made the change, or empty if no frame announced it. Users who add or remove themselves join or leave. */
   by: string;
   /** Whom it is about. */
@@ -128,9 +139,41 @@ export interface Note {
   after?: Millis;
 }
 
+export interface Channel {
+  /** Whether anyone can find and join it. */
+  public: boolean;
+  /** The number of members. `Thread.members` lists only this user and some admins. */
+  count: number;
+  /** An archived channel is read-only. */
+  archived: boolean;
+}
+
+/** The state of a reply thread that this user follows. */
+export interface Followed {
+  unread: number;
+  /** How many unread replies mention this user. */
+  mentions: number;
+  /** The last reply that was read. */
+  read: string;
+  /** The newest reply that is counted. */
+  last: string;
+}
+
+export type Action = "post" | "add_members" | "pin" | "edit_details" | "mention_all";
+
 export interface Thread {
   id: string;
+  /** Also set for a channel. */
   group: boolean;
+  channel?: Channel | undefined;
+  /** Who may do what, as the API reports it. Use {@link may}. */
+  rules?: Partial<Record<Action, string>> | undefined;
+  /** An unread message mentions this user. */
+  mentioned?: boolean;
+  /** The followed reply threads, by root. */
+  followed?: Record<string, Followed>;
+  /** The user marked the thread as unread. */
+  markedUnread?: boolean;
   /** Whether the server can read the messages. Absent if the thread was stored by an earlier release, which means that it is encrypted. */
   readable?: boolean;
   /** The server has presented the thread both as encrypted and as readable. It is treated as encrypted. */
@@ -229,6 +272,8 @@ export type Change =
   | { t: "connection"; state: Connection }
   | { t: "thread"; thread: Thread }
   | { t: "thread_gone"; id: string }
+  /** A frame changed something about a thread that pages request themselves, such as a channel's members. */
+  | { t: "event"; thread: string; op: string }
   | { t: "message"; message: Message }
   | { t: "message_gone"; thread: string; id: string }
   | { t: "person"; person: Person }
@@ -262,9 +307,29 @@ export function isSaid({ content }: Message): boolean {
 }
 
 /** Whether a user joined a group after its creation. Messages from before then are not available to that user. */
-export function joinedLate({ group, members, created }: Thread, user: string | undefined): boolean {
+export function joinedLate({ group, channel, members, created }: Thread, user: string | undefined): boolean {
   const joined = members.find((member) => member.id === user)?.joined;
-  return group && joined !== undefined && joined > (created ?? Math.min(...members.map((member) => member.joined)));
+  return group && channel === undefined && joined !== undefined && joined > (created ?? Math.min(...members.map((member) => member.joined)));
+}
+
+/** Whether the thread's rules allow a user to do something. The server enforces them. */
+export function may({ group, channel, rules, members }: Thread, user: string | undefined, action: Action): boolean {
+  if (channel?.archived) return false;
+  const isForAdmins = group && (rules?.[action] ?? (action === "add_members" || action === "edit_details" ? "admins" : "everyone")) === "admins";
+  return !isForAdmins || members.some(({ id, admin }) => id === user && admin);
+}
+
+/** When a user joined a channel; 0 in any other thread. The earlier history of a channel is never unread. */
+export function unreadSince({ channel, members }: Thread, user: string | undefined): Millis {
+  return (channel && members.find(({ id }) => id === user)?.joined) ?? 0;
+}
+
+export function unreadReplies(thread: Thread | undefined): number {
+  return Object.values(thread?.followed ?? {}).reduce((sum, { unread }) => sum + unread, 0);
+}
+
+export function isMentioned({ sender, mentions, mentionAll }: Message, user: string | undefined): boolean {
+  return sender !== user && (mentionAll === true || mentions?.includes(user ?? "") === true);
 }
 
 const DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";

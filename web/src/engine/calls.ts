@@ -1,8 +1,8 @@
 // What pages can ask of the engine. Arguments and results are plain data, since they cross tabs. A call may be made twice, when
 // the tab that runs the engine closes in the midst of it: those that make something carry a key of their own.
 
-import type { KeyRequest, NotificationPreferences } from "messenger-sdk";
-import type { AskingDevice, FoundPerson, Hit, Kind, Member, Message, Millis, Presence, Snapshot } from "../model";
+import type { Call, KeyRequest, NotificationPreferences, RawAnswer } from "messenger-sdk";
+import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, Message, Millis, Presence, Snapshot } from "../model";
 
 export interface SessionInfo extends AskingDevice {
   kind: "device" | "app" | "api_key";
@@ -145,10 +145,27 @@ export interface FileToSend {
 
 export interface Calls {
   snapshot(args: Record<string, never>): Snapshot;
+  /** Sends an authenticated request for a page. See `state/api.ts`. */
+  request(args: Omit<Call, "signal" | "isStream">): Omit<RawAnswer, "headers" | "stream"> & { headers: [string, string][] };
+  /** Fetches a thread again, for example after a page has created, joined or changed it with a request. */
+  syncThread(args: { thread: string }): null;
+  /** Loads the profiles of users that a page displays. */
+  wantPeople(args: { users: string[] }): null;
   /** Messages before one, oldest first; `more` says whether there are older ones. `downTo` asks for all from there on. */
   history(args: { thread: string; before: string | null; downTo?: string }): { messages: Message[]; more: boolean };
   message(args: { thread: string; id: string }): Message | null;
-  send(args: { thread: string; key: string; text: string; replyTo: string | null; files?: FileToSend[] }): null;
+  send(args: { thread: string; key: string; text: string; replyTo: string | null; files?: FileToSend[]; extras?: Extras }): null;
+  forward(args: { from: string; id: string; to: string; key: string }): null;
+  /** Deletes up to 100 messages on all of this user's devices. */
+  deleteForMe(args: { thread: string; ids: string[] }): null;
+  /** Clearing the marker also marks the thread as read, unless `onlyMarker` is set. */
+  markUnread(args: { thread: string; on: boolean; onlyMarker?: boolean }): null;
+  /** Applies the given changes to a reply thread, and updates `Thread.followed`. */
+  replyThread(args: { root: string; following?: boolean; readUpTo?: string }): null;
+  /** A page of replies from the server, oldest first. `cursor` continues with older ones. */
+  replies(args: { thread: string; root: string; cursor: string | null }): { messages: Message[]; cursor: string | null };
+  /** A page of messages with files, like {@link Calls.replies}. It may be empty and still have a cursor. */
+  media(args: { thread: string; cursor: string | null }): { messages: Message[]; cursor: string | null };
   /** A file of a message, or its thumbnail, opened. What this device has sent or shown is there without a connection, too. */
   file(args: { thread: string; message: string; id: string; thumbnail: boolean }): Blob;
   /** Bytes of a file from one place to another, without the rest of it. */

@@ -12,6 +12,11 @@ export interface StoredThread extends Thread {
   isReadUntold?: boolean;
   /** How many displayed messages follow the read marker, which stays before a message that may still be recovered. */
   held?: number;
+  /** The conversation has an unread mention until this message is read. */
+  mentionedUntil?: string;
+  /** How many messages the user has deleted for themselves, and how many of those this device has erased. */
+  deletedForMe?: number;
+  erased?: number;
   /** The newest event that was heard of. */
   seq: number;
 }

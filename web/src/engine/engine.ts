@@ -4,12 +4,14 @@
 // Must not know: tabs, and what a page looks like.
 
 import { EncryptionError, GapReader, MessengerError, type Api, type DeviceNews, type FullEncryption, type GapFrame, type KeptMessage, type LiveFrame, type MessagePage, type Taken, type ThreadFrame, type ThreadPage } from "messenger-sdk";
-import type { Change, Connection, Durability, KeyNews, Message, Snapshot, Thread } from "../model";
+import { may, type Change, type Connection, type Durability, type KeyNews, type Message, type Snapshot, type Thread } from "../model";
 import { Backup } from "./backup";
 import type { Database, Known, StoredThread } from "./database";
 import { setLifetime } from "./disappearing";
 import { behind, between, END, fetched, streamed } from "./holes";
 import type { DeviceFiles } from "./files";
+import { countReply, loadFollowed, takeReplyThread } from "./followed";
+import { HiddenMessages } from "./hidden";
 import { withKind } from "./kinds";
 import { Pinning, reconciled, withRecipient } from "./members";
 import { messageOf } from "./messages";
@@ -18,7 +20,8 @@ import { OwnDevices } from "./own-devices";
 import { People, personOf, unnamed } from "./people";
 import type { Pictures } from "./pictures";
 import { Retry } from "./retry";
-import { summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads";
+import { summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads";
+import type { ReplyThread } from "./wire";
 
 /** Messages of a page, from this device; a page of the cluster has fewer. */
 const PAGE = 150;
@@ -54,6 +57,7 @@ export class Engine {
   readonly outbox: Outbox;
   readonly backup: Backup;
   readonly ownDevices: OwnDevices;
+  readonly hidden = new HiddenMessages(this);
   blocks: string[] = [];
   private durability: Durability = "durable";
   private keyNews: KeyNews[] = [];
@@ -86,6 +90,8 @@ export class Engine {
     if (await this.backup.connected()) await this.restored();
   });
   private readonly listing = new Retry(() => this.catchUp());
+  private readonly following = new Retry(() => loadFollowed(this));
+  private readonly erasing = new Retry(() => this.hidden.sync());
   private readonly marking = new Retry(() => this.sendMarks());
 
   constructor(
@@ -133,7 +139,7 @@ export class Engine {
     const keyNews = this.database.value<KeyNews[]>(KEY_NEWS);
     const hasFiles = this.database.value<boolean>(HAS_FILES);
     const outbox = this.database.value<Failures>(FAILURES).then((failures) => this.outbox.load(failures));
-    const [latest, news = [], blocks = []] = await Promise.all([this.keep.latest(), keyNews, this.database.value<string[]>(BLOCKS), outbox, this.ownDevices.load()]);
+    const [latest, news = [], blocks = []] = await Promise.all([this.keep.latest(), keyNews, this.database.value<string[]>(BLOCKS), outbox, this.ownDevices.load(), this.hidden.load()]);
     this.blocks = blocks;
     // What was not uploaded yet goes on, and comes to the pages when it does.
     this.hasFiles = (await hasFiles) === true;
@@ -142,6 +148,7 @@ export class Engine {
     for (const kept of latest) {
       const thread = this.threads.get(kept.threadId);
       if (thread !== undefined) thread.last = this.shown(kept);
+      if (thread !== undefined && this.hidden.has(kept.id)) await this.hidden.replacePreview(thread.id);
     }
   }
 
@@ -247,7 +254,12 @@ export class Engine {
   }
 
   shown(kept: KeptMessage): Message {
-    const message = messageOf(kept, this.threads.get(kept.threadId)?.expiring[kept.id]);
+    const thread = this.threads.get(kept.threadId);
+    // A restored backup may contain the text of a hidden message.
+    if (this.hidden.has(kept.id)) return { ...messageOf({ ...kept, kind: "deleted", text: "", files: [], reactions: [] }), hidden: true };
+    const message = messageOf(kept, thread?.expiring[kept.id]);
+    // The server cannot check the rule against an encrypted text.
+    if (message.mentionAll && thread !== undefined && !thread.readable && !may(thread, message.sender, "mention_all")) message.mentionAll = false;
     const key = this.outbox.keys.get(message.key);
     return key === undefined ? message : { ...message, key };
   }
@@ -296,11 +308,12 @@ export class Engine {
   set(changed: StoredThread): void {
     const before = this.threads.get(changed.id);
     if (before === changed) return;
-    const thread = reconciled(before, withKind(before, changed, this.encrypted.has(changed.id)), this.user);
+    const thread = withMentioned(reconciled(before, withKind(before, changed, this.encrypted.has(changed.id)), this.user));
     // Pages must drop the unencrypted messages that they have loaded.
     if (before?.readable && !thread.readable) this.push({ t: "restored" });
     this.threads.set(thread.id, thread);
     if (thread.notes !== before?.notes) this.people.want(thread.notes.filter(({ by }) => by === "").map(({ who }) => who));
+    if ((thread.deletedForMe ?? 0) > (before?.deletedForMe ?? 0)) this.erasing.start();
     this.unsaved.add(thread.id);
     this.push({ t: "thread", thread: this.told(thread) });
   }
@@ -348,6 +361,7 @@ export class Engine {
     this.publishing.start();
     this.listing.start();
     this.marking.start();
+    this.erasing.start();
     this.recover();
   }
 
@@ -430,6 +444,7 @@ export class Engine {
     for (const wire of requested.threads) this.set(summaryOf(wire, this.threads.get(wire.id)));
     await this.save();
     await this.previews(requested);
+    this.following.start();
     const recent = [...this.threads.values()].sort((a, b) => b.active - a.active).slice(0, RENEWED);
     this.people.want([this.user, ...recent.flatMap((thread) => (thread.group ? [] : thread.members.map((member) => member.id)))], true);
     this.people.want(recent.flatMap((thread) => thread.members.slice(0, 5).map((member) => member.id)));
@@ -437,7 +452,7 @@ export class Engine {
   }
 
   /** Stores the last message of each readable thread, so that a new device has previews at once. */
-  private async previews({ threads }: ThreadPage): Promise<void> {
+  private async previews({ threads }: { threads: readonly Pick<ThreadPage["threads"][number], "id" | "last_message">[] }): Promise<void> {
     const messages = threads.flatMap(({ id, last_message: last }) => (last?.thread_id === id && this.threads.get(id)?.readable ? [last] : []));
     if (messages.length === 0) return;
     // The stream may not have reached these messages yet, so the holes before them are recorded first.
@@ -466,6 +481,7 @@ export class Engine {
           await this.save();
         }
         await this.pin(frame.thread_id);
+        await countReply(this, frame);
         return this.took(await this.keep.take(frame), true);
       case "gap":
         return this.readGap(frame);
@@ -485,7 +501,8 @@ export class Engine {
         this.setConnection("online");
         return;
       case "thread":
-        return this.threadChanged(frame);
+        await this.threadChanged(frame);
+        return this.push({ t: "event", thread: frame.thread_id, op: frame.op });
       case "me": {
         const thread = this.threads.get(frame.thread_id);
         if (thread !== undefined) this.set(withSettings(thread, frame));
@@ -506,7 +523,9 @@ export class Engine {
       case "prekeys_low":
         return this.keep.publish();
       default:
-        return;
+        if ((frame as { t: string }).t !== "reply_thread") return;
+        takeReplyThread(this, frame as unknown as ReplyThread);
+        return this.save();
     }
   }
 
@@ -521,6 +540,10 @@ export class Engine {
     const partner = thread.group ? undefined : thread.members.find((member) => member.id !== this.user);
     if (partner !== undefined) void this.people.look(partner.id);
     await this.save();
+    // The stream of a channel starts at the join. If this request fails, the preview appears when the channel is opened.
+    if (thread.channel === undefined || thread.last !== null || wire.last_msg_id === null) return;
+    const last = await this.api.get("/v1/messages/{message_id}", { path: { message_id: wire.last_msg_id } }).catch(() => null);
+    await this.previews({ threads: [{ id, last_message: last }] });
   }
 
   private async threadChanged(frame: ThreadFrame): Promise<void> {
@@ -536,7 +559,9 @@ export class Engine {
     const noted = withNotes(before, frame);
     const isKnown = frame.seq <= before.seq && frame.op !== "pinned" && frame.op !== "unpinned";
     this.set(isKnown ? noted : withFrame(noted, frame, this.user));
-    this.people.want([frame.by, frame.participant?.user_id, frame.user_id].filter((user) => user !== undefined));
+    if (before.channel === undefined || noted !== before) this.people.want([frame.by, frame.participant?.user_id, frame.user_id].filter((user) => user !== undefined));
+    // A channel's member who becomes an admin may not be listed yet.
+    if (before.channel !== undefined && frame.promoted != null) await this.meet(before.id).catch(() => undefined);
     await this.save();
   }
 
@@ -568,6 +593,7 @@ export class Engine {
       this.push({ t: "message", message });
       this.push({ t: "typing", thread: message.thread, user: message.sender, until: 0 });
       this.people.want([message.sender]);
+      if (message.hidden && thread !== undefined) await this.hidden.replacePreview(thread.id);
     }
     if (messages.length > 0) this.backup.changed();
     for (const id of new Set(messages.map(({ threadId }) => threadId))) await this.noteRecovered(id);
@@ -599,6 +625,7 @@ export class Engine {
     for (const kept of await this.keep.latest()) {
       const thread = this.threads.get(kept.threadId);
       if (thread !== undefined) this.set({ ...thread, last: this.shown(kept) });
+      if (thread !== undefined) await this.hidden.replacePreview(thread.id);
     }
     await this.save();
     this.push({ t: "restored" });
@@ -715,7 +742,7 @@ export class Engine {
     this.isClosed = true;
     this.opened?.close();
     this.openingPictures?.then((pictures) => pictures.close()).catch(() => undefined);
-    for (const work of [this.publishing, this.restoring, this.listing, this.marking, this.ownDevices]) work.close();
+    for (const work of [this.publishing, this.restoring, this.listing, this.marking, this.following, this.erasing, this.ownDevices]) work.close();
     this.outbox.close();
     this.backup.close();
     clearTimeout(this.flushing);

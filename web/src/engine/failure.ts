@@ -10,7 +10,8 @@ export function failureOf(error: unknown): CallError {
   if (error instanceof CallError) return error;
   if (error instanceof MessengerError || error instanceof EncryptionError) {
     // The API has no separate code for a feature whose cluster version is not active.
-    if (error instanceof MessengerError && error.code === "unavailable" && error.detail.includes("cluster finalize")) return new CallError("not_activated", error.detail);
+    const detail = error instanceof MessengerError ? error.detail : error.message;
+    if (error.code === "unavailable" && detail.includes("cluster finalize")) return new CallError("not_activated", detail);
     const code = UNREACHED.has(error.code) ? "offline" : error.code;
     if (!(error instanceof MessengerError)) return new CallError(code, error.message);
     const [first] = error.fields;

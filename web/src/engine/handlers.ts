@@ -1,7 +1,7 @@
 // Answers what pages ask of the engine.
 
 import { successor, type Mark } from "../model";
-import type { CallName, Handlers, RecipientInfo } from "./calls";
+import { CallError, type CallName, type Handlers, type RecipientInfo } from "./calls";
 import type { Engine } from "./engine";
 import { failureOf } from "./failure";
 import { Sends } from "./sends";
@@ -39,6 +39,9 @@ export type ManagementCall = (typeof MANAGEMENT)[number];
 const INTEGRATIONS = ["commands", "exportChat", "chatExport", "cancelExport", "webhooks", "createWebhook", "revokeWebhook"] as const satisfies readonly CallName[];
 export type IntegrationCall = (typeof INTEGRATIONS)[number];
 
+const MESSAGING = ["forward", "deleteForMe", "markUnread", "replyThread", "replies", "media"] as const satisfies readonly CallName[];
+export type MessagingCall = (typeof MESSAGING)[number];
+
 /** Returns handlers that load their implementation when they are called. */
 function onDemand<N extends CallName>(names: readonly N[], load: () => Promise<Pick<Handlers, N>>): Pick<Handlers, N> {
   const handlers = names.map((name) => [name, async (args: never): Promise<unknown> => ((await load())[name] as (args: never) => unknown)(args)]);
@@ -53,7 +56,16 @@ export function handlersOf(engine: Engine, device: Device, stores: Stores): Hand
     ...onDemand(LOOKUPS, async () => (await import("./lookups")).lookupHandlers(engine, stores)),
     ...onDemand(MANAGEMENT, async () => (await import("./management")).managementHandlers(engine)),
     ...onDemand(INTEGRATIONS, async () => (await import("./integrations")).integrationHandlers(engine)),
+    ...onDemand(MESSAGING, async () => (await import("./messaging")).messagingHandlers(engine, stores, sends)),
     snapshot: () => engine.snapshot(),
+    async request(call) {
+      // The path is appended to a server's origin, and the token must not be sent anywhere else.
+      if (!call.path.startsWith("/v1/")) throw new CallError("invalid_request", "the path must start with /v1/");
+      const { headers, ...response } = await api.answer(call);
+      return { ...response, headers: [...headers] };
+    },
+    syncThread: async ({ thread }) => (await engine.meet(thread), null),
+    wantPeople: ({ users }) => (people.want(users), null),
     async unconfirmedEmail() {
       const { email, verified, can_verify } = await api.get("/v1/auth/email");
       return can_verify && !verified ? email : null;
@@ -66,13 +78,13 @@ export function handlersOf(engine: Engine, device: Device, stores: Stores): Hand
       const [taken] = await engine.takeFetched(thread, [wire]);
       return taken === undefined ? null : engine.shown(taken);
     },
-    async send({ thread, key, text, replyTo, files = [] }) {
+    async send({ thread, key, text, replyTo, files = [], extras = {} }) {
       await stores.confirm(thread);
-      if (files.length === 0) await sends.once({ key, thread, text }, () => outbox.add(thread, text, replyTo));
-      else await (await engine.files()).send({ thread, key, text, replyTo, files });
+      if (files.length === 0) await sends.once({ key, thread, text }, () => outbox.add(thread, text, replyTo, {}, extras));
+      else await (await engine.files()).send({ thread, key, text, replyTo, files, extras });
       const before = engine.thread(thread);
       if (before.state === "requested") engine.set({ ...before, state: "accepted" });
-      engine.set({ ...engine.thread(thread), draft: "" });
+      if (extras.rootId === undefined) engine.set({ ...engine.thread(thread), draft: "" });
       await engine.save();
       return null;
     },
@@ -145,7 +157,7 @@ export function handlersOf(engine: Engine, device: Device, stores: Stores): Hand
       engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id) });
       const own = (await keep.history(thread, 100)).findLast((message) => message.senderId === user && message.kind !== "deleted");
       const isKnown = (mark: Mark | undefined): boolean => mark !== undefined && mark.read >= (own?.id ?? "");
-      if (own !== undefined && !before.members.every((member) => member.id === user || isKnown(before.marks[member.id]))) await recipients(thread, own.id);
+      if (own !== undefined && before.channel === undefined && !before.members.every((member) => member.id === user || isKnown(before.marks[member.id]))) await recipients(thread, own.id);
       await engine.save();
       return before.members;
     },

@@ -1,6 +1,6 @@
 // Starts the engine of an account, in the tab that holds its lock.
 
-import { Api, Live, Servers, tokensOf, type CallCluster, type FullEncryption, type LiveState } from "messenger-sdk";
+import { Api, Live, SendFields, Servers, tokensOf, type CallCluster, type FullEncryption, type LiveState } from "messenger-sdk";
 import type { Change, Durability } from "../model";
 import { Database } from "./database";
 import { withLifetime } from "./disappearing";
@@ -9,6 +9,7 @@ import { Engine } from "./engine";
 import { handlersOf } from "./handlers";
 import { identityOf, storageOf, TOKEN } from "./identity";
 import type { Running } from "./link";
+import { withMarks } from "./marks";
 import { unnamed } from "./people";
 import { CallError } from "./calls";
 import { Retry } from "./retry";
@@ -74,7 +75,8 @@ export async function startEngine(account: string, push: (changes: Change[]) => 
   const isFirstStart = (await database.run(["values"], "readonly", ({ values }) => values.count())) === 0;
   if (isFirstStart) await (await retention()).resume(api, database, user, device);
   const send = withLifetime(call, database, (thread) => engine.thread(thread).ttl);
-  const opening = openKeep(user, device, send, (news) => engine.heard(news), isInMemory);
+  const fields = new SendFields();
+  const opening = openKeep(user, device, (request) => send(fields.call(request)), (news) => engine.heard(news), isInMemory);
   // A failure is handled below, but may occur before then.
   opening.catch(() => undefined);
   // The list does not wait for the encryption, which has only the last messages to add.
@@ -86,7 +88,7 @@ export async function startEngine(account: string, push: (changes: Change[]) => 
     sawEncrypted: (thread) => engine.sawEncrypted(thread),
     sawContent: (thread) => engine.dispute(thread),
   };
-  const keep = storesOf(await opening, kinds, database.name, send);
+  const keep = storesOf(await withMarks(await opening, fields, database), kinds, database.name, send);
   const engine: Engine = new Engine(user, device, api, database, keep, push);
   await engine.load(known);
   void durabilityOf(keep, isGranted).then((durability) => engine.setDurability(durability));

@@ -23,7 +23,11 @@ function missingFrom(members: readonly Member[], others: readonly Member[]): str
 }
 
 /** Applies this module's invariants to a thread that is about to replace `before`. */
-export function reconciled(before: StoredThread | undefined, thread: StoredThread, me: string): StoredThread {
+export function reconciled(before: StoredThread | undefined, given: StoredThread, me: string): StoredThread {
+  // A channel lists only some members. The server must not be able to hide an encrypted group's recipients by calling it a channel.
+  const isChannel = given.channel !== undefined && given.readable === true && (before ?? given).group;
+  if (isChannel) return given;
+  const thread = given.channel === undefined ? given : { ...given, channel: undefined };
   if (before === undefined) {
     if (thread.group) return thread;
     const partner = thread.members.find(({ id }) => id !== me);

@@ -1,7 +1,7 @@
 // Messages as pages show them, from those that the encryption keeps.
 
 import type { KeptMessage, MessageFile } from "messenger-sdk";
-import { pendingId, type Attachment, type Message, type Millis } from "../model";
+import { pendingId, type Attachment, type Extras, type Message, type Millis } from "../model";
 import { isShownReaction } from "../text/reactions";
 
 /** The same for a message that waits and the one that it becomes. */
@@ -45,6 +45,10 @@ export function attachmentOf({ id, type, size, name, width, height, durationMs, 
   };
 }
 
+export function extrasOf({ rootId, forwarded }: Extras): Extras {
+  return { ...(rootId !== undefined && { rootId }), ...(forwarded && { forwarded }) };
+}
+
 /** `expires` is when it disappears, here too if nobody says so. */
 export function messageOf(kept: KeptMessage, expires: Millis | null = null): Message {
   const reactions = new Map<string, string[]>();
@@ -63,6 +67,9 @@ export function messageOf(kept: KeptMessage, expires: Millis | null = null): Mes
     edited: kept.editedAt === undefined ? null : Date.parse(kept.editedAt),
     expires,
     replyTo: kept.replyTo ?? null,
+    ...extrasOf(kept),
+    ...(kept.mentions && { mentions: kept.mentions }),
+    ...(kept.mentionAll && { mentionAll: true }),
     reactions: isOver ? [] : [...reactions].map(([emoji, by]) => ({ emoji, by })),
     outgoing: null,
     error: null,
@@ -74,6 +81,7 @@ export interface Outgoing {
   thread: string;
   text: string;
   replyTo: string | null;
+  extras?: Extras | undefined;
   files: readonly MessageFile[];
   at: Millis;
   error: string | null;
@@ -99,6 +107,7 @@ export function messageToSend(outgoing: Outgoing, user: string, device: string):
     edited: null,
     expires: null,
     replyTo: outgoing.replyTo,
+    ...outgoing.extras,
     reactions: [],
     outgoing: outgoing.error === null ? "waiting" : "failed",
     error: outgoing.error ?? outgoing.delay ?? null,

@@ -2,9 +2,9 @@
 // What a server refused for good is shown as failed; what met no server waits.
 
 import type { FullEncryption, KeptMessage, MessageFile } from "messenger-sdk";
-import type { Message } from "../model";
-import { rejectionOf, UNREACHED } from "./failure";
-import { keyOf, messageToSend, type Outgoing } from "./messages";
+import type { Extras, Message } from "../model";
+import { failureOf, rejectionOf, UNREACHED } from "./failure";
+import { extrasOf, keyOf, messageToSend, type Outgoing } from "./messages";
 
 const PAUSE_MS = 1000;
 const PAUSE_MAX_MS = 30_000;
@@ -52,7 +52,7 @@ export class Outbox {
     for (const queued of await this.keep.waiting()) {
       const { clientSeq, threadId, text, replyTo = null, files = [] } = queued;
       // A `clientSeq` is the time at which the message was written, in microseconds.
-      this.waiting.set(clientSeq, { clientSeq, thread: threadId, text, replyTo, files, at: Math.floor(clientSeq / 1000), error: failures[clientSeq] ?? null });
+      this.waiting.set(clientSeq, { clientSeq, thread: threadId, text, replyTo, files, extras: extrasOf(queued), at: Math.floor(clientSeq / 1000), error: failures[clientSeq] ?? null });
     }
   }
 
@@ -66,12 +66,11 @@ export class Outbox {
   }
 
   /** Returns the message's `clientSeq`. */
-  async add(thread: string, text: string, replyTo: string | null, uploaded?: Uploaded): Promise<number> {
-    const { files = [], ttl, as } = uploaded ?? {};
-    const clientSeq = await this.keep.queue(thread, text, { ...(replyTo === null ? {} : { replyTo }), ...(files.length === 0 ? {} : { files }) });
+  async add(thread: string, text: string, replyTo: string | null, { files = [], ttl, as }: Partial<Uploaded> = {}, extras: Extras = {}): Promise<number> {
+    const clientSeq = await this.keep.queue(thread, text, { ...extras, ...(replyTo === null ? {} : { replyTo }), ...(files.length === 0 ? {} : { files }) });
     await this.owner.queued(clientSeq, thread, ttl);
     if (as !== undefined) this.keys.set(keyOf(this.owner.device, clientSeq), as.key);
-    const outgoing = { clientSeq, thread, text, replyTo, files, at: Date.now(), error: null, as };
+    const outgoing = { clientSeq, thread, text, replyTo, files, extras, at: Date.now(), error: null, as };
     this.waiting.set(clientSeq, outgoing);
     this.owner.changed(this.shown(outgoing));
     this.run();
@@ -146,6 +145,8 @@ export class Outbox {
         if (!this.waiting.has(next.clientSeq)) continue;
         next.reason = rejectionOf(error);
         if (!retryable) next.error = code;
+        // A message that needs a newer cluster version must not hold up the following ones until the upgrade ends.
+        else if (failureOf(error).code === "not_activated") next.error = "not_activated";
         else if (code === "nobody" && this.owner.isAbandoned(thread)) next.error = "user_deleted";
         if (next.error !== null) void this.saveFailures();
         // The page already reports a lost connection.

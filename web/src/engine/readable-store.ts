@@ -5,7 +5,7 @@
 // Invariants: nothing is sent unless the thread is readable at that moment; a queued message is sent under the same idempotency key until
 // it is committed or discarded; an outdated response never undoes an edit or a deletion.
 
-import { attachmentOf, EncryptionError, freshKey, problemOf, textOf, type CallCluster, type KeptMessage, type LiveFrame, type Message, type QueuedMessage, type QueueOptions, type Taken } from "messenger-sdk";
+import { attachmentOf, EncryptionError, fieldsOf, freshKey, problemOf, textOf, type CallCluster, type KeptMessage, type LiveFrame, type Message, type QueuedMessage, type QueueOptions, type Taken } from "messenger-sdk";
 import { Connection } from "./database";
 import { END } from "./holes";
 
@@ -135,7 +135,7 @@ export class ReadableStore {
     const queued = await this.database.run(["queue"], "readonly", ({ queue }) => queue.get(clientSeq) as IDBRequest<Queued | undefined>);
     if (queued === undefined) return null;
     const { threadId, text, replyTo, files, key } = queued;
-    const body = { client_seq: clientSeq, content: text, reply_to_msg_id: replyTo, attachments: files?.map(attachmentOf) };
+    const body = { client_seq: clientSeq, content: text, reply_to_msg_id: replyTo, attachments: files?.map(attachmentOf), ...fieldsOf(queued, true) };
     const sent = await this.send(threadId, "POST", `/v1/threads/${threadId}/messages`, key, body);
     await this.giveUp(clientSeq);
     return sent;

@@ -1,34 +1,46 @@
 // What a device knows of its threads, and how events change it. Pure.
 
 import type { KeptMessage, MeFrame, OwnThreadSettings, Participant, Thread as WireThread, ThreadFrame, ThreadSummary } from "messenger-sdk";
-import type { Member, Message, Millis, Note } from "../model";
+import { isMentioned, successor, unreadSince, type Member, type Message, type Millis, type Note } from "../model";
 import type { StoredThread } from "./database";
 import { behind, streamed, UNKNOWN } from "./holes";
 import { withNote } from "./members";
+import type { PersonalFields, ThreadFields } from "./wire";
 
 /** The cluster says so as well by then, and the encryption keeps it. */
 const EXPIRED_KEPT_MS = 30 * 86_400_000;
+/** A larger channel has no notes about other users joining and leaving. */
+const ANNOUNCED_MAX = 100;
 
 function memberOf(participant: Participant): Member {
   return { id: participant.user_id, admin: participant.role === "admin", joined: Date.parse(participant.joined_at) };
 }
 
-function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "archived" | "favourite" | "hidden" | "state"> {
+function settingsOf(me: OwnThreadSettings & PersonalFields): Pick<StoredThread, "mutedUntil" | "archived" | "favourite" | "hidden" | "state" | "markedUnread" | "deletedForMe"> {
   return {
     mutedUntil: me.muted_until === null ? null : Date.parse(me.muted_until),
     archived: me.archived,
     favourite: me.favourite,
     hidden: me.hidden,
     state: me.state,
+    markedUnread: me.marked_unread === true,
+    deletedForMe: me.deleted_for_me ?? 0,
   };
 }
 
+function channelOf({ channel }: ThreadFields, count: number): StoredThread["channel"] {
+  return channel ? { public: channel.visibility === "public", archived: channel.archived, count } : undefined;
+}
+
 /** A thread as REST and `created` have it, with what only this device knows of it. */
-export function threadOf(wire: WireThread, before: StoredThread | undefined, id = before?.id ?? wire.id): StoredThread {
+export function threadOf(wire: WireThread & ThreadFields, before: StoredThread | undefined, id = before?.id ?? wire.id): StoredThread {
   // Otherwise the server could move the draft of an encrypted thread into a readable one.
   if (wire.id !== id) throw new Error("the server returned another conversation");
   const newest = wire.last_msg_id ?? "";
   const known = before?.newest ?? "";
+  const isOvertaken = before !== undefined && wire.last_seq < before.seq;
+  // A user who returns to a channel can read what was written meanwhile, but the stream does not deliver it.
+  const missed = wire.channel && before?.left && newest > known ? [{ after: "", before: successor(newest) }] : [];
   return {
     last: null,
     unread: 0,
@@ -41,24 +53,26 @@ export function threadOf(wire: WireThread, before: StoredThread | undefined, id 
     ttl: 0,
     ...before,
     id: wire.id,
-    group: wire.type === "GROUP",
+    group: wire.type !== "1_TO_1",
+    channel: isOvertaken ? before.channel : channelOf(wire, wire.member_count ?? 0),
+    rules: isOvertaken ? before.rules : (wire.rules ?? undefined),
     readable: wire.encryption === "server",
     title: wire.title,
     about: wire.description,
     picture: wire.picture ?? null,
     // A response that was overtaken by a frame would undo the frame's change, and leave a false note.
-    members: before !== undefined && wire.last_seq < before.seq ? before.members : wire.participants.map(memberOf),
+    members: isOvertaken ? before.members : wire.participants.map(memberOf),
     created: Date.parse(wire.created_at),
     active: Math.max(Date.parse(wire.updated_at), before?.active ?? 0),
     ...settingsOf(wire.me),
     left: false,
     seq: wire.last_seq,
     newest: newest > known ? newest : known,
-    holes: before === undefined ? [...UNKNOWN] : newest > known ? behind(before.holes, known) : before.holes,
+    holes: before === undefined ? [...UNKNOWN] : newest > known ? [...behind(before.holes, known), ...missed] : before.holes,
   };
 }
 
-export function summaryOf(wire: ThreadSummary, before: StoredThread | undefined): StoredThread {
+export function summaryOf(wire: ThreadSummary & { unread_mentions?: number }, before: StoredThread | undefined): StoredThread {
   const thread = threadOf(wire, before);
   const read = wire.last_read_msg_id ?? "";
   // A read mark that is still under way is further on than what the cluster says.
@@ -66,12 +80,28 @@ export function summaryOf(wire: ThreadSummary, before: StoredThread | undefined)
   if (isAhead) return thread;
   // The server also counts the messages that were displayed here behind its marker.
   const held = read < (thread.seen ?? "") ? (thread.held ?? 0) : 0;
-  return { ...thread, read, held, unread: Math.max(0, wire.unread_count - held) };
+  // The server's count includes the mentions in followed reply threads.
+  const hasMention = (wire.unread_mentions ?? 0) > mentionsInReplies(thread);
+  return { ...thread, read, held, unread: Math.max(0, wire.unread_count - held), mentionedUntil: hasMention ? thread.newest : "" };
+}
+
+function mentionsInReplies({ followed = {} }: StoredThread): number {
+  return Object.values(followed).reduce((sum, { mentions }) => sum + mentions, 0);
+}
+
+/** Derives `mentioned` from the read markers. */
+export function withMentioned(thread: StoredThread): StoredThread {
+  const { mentionedUntil: before = "" } = thread;
+  const mentionedUntil = thread.unread > 0 && before > thread.read ? before : "";
+  const mentioned = mentionedUntil !== "" || mentionsInReplies(thread) > 0;
+  return mentionedUntil === before && mentioned === (thread.mentioned ?? false) ? thread : { ...thread, mentionedUntil, mentioned };
 }
 
 /** Counts the unread messages among the `recent` ones. Messages that were displayed are not unread, even if the read marker is before them. */
 export function withUnread(thread: StoredThread, recent: readonly KeptMessage[], me: string): StoredThread {
-  const counted = recent.filter(({ id, senderId, kind }) => id > thread.read && senderId !== me && kind !== "deleted");
+  const since = unreadSince(thread, me);
+  const isEarlier = ({ createdAt }: KeptMessage): boolean => Date.parse(createdAt) < since;
+  const counted = recent.filter((kept) => kept.id > thread.read && kept.senderId !== me && kept.kind !== "deleted" && kept.rootId === undefined && !isEarlier(kept));
   const held = counted.filter(({ id }) => id <= (thread.seen ?? "")).length;
   return { ...thread, held, unread: counted.length - held };
 }
@@ -97,7 +127,7 @@ export function withExpiry(thread: StoredThread, id: string, at: Millis): Stored
 export function withMessage(thread: StoredThread, message: Message, me: string): StoredThread {
   const isNews = message.id > thread.newest;
   const isOwn = message.sender === me;
-  const counts = isNews && !isOwn && message.id > thread.read && message.content !== "deleted";
+  const counts = isNews && !isOwn && message.id > thread.read && message.content !== "deleted" && message.rootId === undefined;
   const isQuiet = thread.mutedUntil !== null && thread.mutedUntil > Date.now();
   return {
     ...thread,
@@ -105,6 +135,7 @@ export function withMessage(thread: StoredThread, message: Message, me: string):
     holes: streamed(thread.holes, message.id),
     active: isNews ? Math.max(thread.active, message.at) : thread.active,
     unread: counts ? Math.min(thread.unread + 1, 999) : thread.unread,
+    ...(counts && isMentioned(message, me) && { mentionedUntil: message.id }),
     last: (thread.last?.id ?? "") <= message.id ? message : thread.last,
     // The next message brings a thread back; no frame says so.
     archived: thread.archived && (!isNews || isQuiet),
@@ -112,19 +143,25 @@ export function withMessage(thread: StoredThread, message: Message, me: string):
   };
 }
 
-export function withFrame(thread: StoredThread, frame: ThreadFrame, me: string): StoredThread {
+/** Adds or replaces a member. A channel keeps only this user and the admins. */
+function withMember({ members, channel }: StoredThread, member: Member, me: string): Member[] {
+  const others = members.filter(({ id }) => id !== member.id);
+  return channel === undefined || member.admin || member.id === me ? [...others, member] : others;
+}
+
+export function withFrame(thread: StoredThread, frame: ThreadFrame & ThreadFields, me: string): StoredThread {
+  const counted = (step: number): StoredThread["channel"] => thread.channel && { ...thread.channel, count: thread.channel.count + step };
   const seq = Math.max(thread.seq, frame.seq);
   switch (frame.op) {
     case "participant_added": {
       if (frame.participant === undefined) return { ...thread, seq };
-      const member = memberOf(frame.participant);
-      return { ...thread, seq, members: [...thread.members.filter((other) => other.id !== member.id), member] };
+      return { ...thread, seq, channel: counted(1), members: withMember(thread, memberOf(frame.participant), me) };
     }
     case "participant_removed": {
       const members = thread.members
         .filter((member) => member.id !== frame.user_id)
         .map((member) => (member.id === frame.promoted ? { ...member, admin: true } : member));
-      return { ...thread, seq, members, left: thread.left || frame.user_id === me };
+      return { ...thread, seq, members, channel: counted(-1), left: thread.left || frame.user_id === me };
     }
     case "updated":
       return {
@@ -133,6 +170,9 @@ export function withFrame(thread: StoredThread, frame: ThreadFrame, me: string):
         title: frame.title === undefined ? thread.title : frame.title,
         about: frame.description === undefined ? thread.about : frame.description,
         picture: frame.picture === undefined ? thread.picture : frame.picture,
+        rules: frame.rules ?? thread.rules,
+        channel: thread.channel && (channelOf(frame, thread.channel.count) ?? thread.channel),
+        members: frame.participant ? withMember(thread, memberOf(frame.participant), me) : thread.members,
       };
     case "pinned":
       return { ...thread, seq, pins: [...thread.pins.filter((id) => id !== frame.message_id), frame.message_id ?? ""] };
@@ -143,7 +183,7 @@ export function withFrame(thread: StoredThread, frame: ThreadFrame, me: string):
   }
 }
 
-function notesOf(frame: ThreadFrame): Note[] {
+function notesOf(frame: ThreadFrame & ThreadFields): Note[] {
   const note = { seq: frame.seq, at: Date.parse(frame.at), by: frame.by, who: frame.user_id ?? frame.participant?.user_id ?? "", title: frame.title ?? "" };
   switch (frame.op) {
     case "participant_added":
@@ -155,6 +195,8 @@ function notesOf(frame: ThreadFrame): Note[] {
         ...(frame.title === undefined ? [] : [{ ...note, kind: "title" as const }]),
         ...(frame.description === undefined ? [] : [{ ...note, kind: "about" as const }]),
         ...(frame.picture === undefined ? [] : [{ ...note, kind: "picture" as const, title: frame.picture ?? "" }]),
+        ...(frame.participant ? [{ ...note, kind: frame.participant.role === "admin" ? ("admin" as const) : ("dismissed" as const) }] : []),
+        ...(frame.rules ? [{ ...note, kind: "rules" as const }] : []),
       ];
     default:
       return [];
@@ -163,6 +205,7 @@ function notesOf(frame: ThreadFrame): Note[] {
 
 /** Notes what happened to a group. Frames may come again, and later than what the cluster's list says of the thread. */
 export function withNotes(thread: StoredThread, frame: ThreadFrame): StoredThread {
+  if ((thread.channel?.count ?? 0) > ANNOUNCED_MAX && frame.op !== "updated") return thread;
   const added = thread.group && !thread.notes.some((note) => note.seq === frame.seq && note.by !== "") ? notesOf(frame) : [];
   return added.reduce(withNote, thread);
 }

@@ -5,7 +5,7 @@
 // Must not: change anything on the cluster, or write to any store of the page, except to refresh the session.
 // Invariant: every push shows a message or goes through `showIfRequired`, even if a step fails or hangs. Browsers end subscriptions otherwise.
 
-import { textOf, type KeptMessage, type Message } from "messenger-sdk";
+import { textOf, unmarked, type KeptMessage, type Message } from "messenger-sdk";
 import { peek } from "../../../sdk/typescript/src/encryption/peek";
 import { Database, type StoredThread } from "../engine/database";
 import { messageOf } from "../engine/messages";
@@ -121,7 +121,7 @@ async function showMessage(push: MessagePush): Promise<Notice | null> {
   const nameOf = (user: string): string => known.people.get(user)?.name ?? user;
   const from = known.people.get(push.sender_id)?.name ?? strings.appName;
   const title = known.thread?.group === true ? `${from} · ${groupTitle(known.thread, owner.user, nameOf, strings)}` : from;
-  const message = kept && messageOf(kept);
+  const message = kept && messageOf(unmarked(kept));
   const text = message && isSaid(message) ? said(message, strings) : "";
   const result = await show(title, text);
   // A page in the background that receives the message later must not notify again.

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Message, Note } from "../model";
-import { place, rowOf, rowsOf, type Row } from "./rows";
+import { place, replyCounts, rowOf, rowsOf, type Row } from "./rows";
 
 const DAY = 86_400_000;
 const NOON = new Date(2030, 0, 1, 12).getTime();
@@ -10,7 +10,7 @@ function message(id: string, content: Message["content"], at = NOON, sender = "a
 }
 
 const note = (seq: number, at: number): Note => ({ seq, at, kind: "added", by: "ann", who: "ben", title: "" });
-const told = (rows: readonly Row[]): string[] => rows.map((row) => (row.kind === "message" ? row.message.id : row.kind === "before" ? `${row.from}-${row.upTo}:${row.count}` : `note ${row.note.seq}`));
+const told = (rows: readonly Row[]): string[] => rows.map((row) => (row.kind === "message" ? row.message.id : row.kind === "before" ? `${row.from}-${row.upTo}:${row.count}` : row.kind === "replies" ? `replies ${row.root}` : `note ${row.note.seq}`));
 
 test("a run of messages of before the device is one row, whichever of it is looked for", () => {
   const messages = [message("1", "absent"), message("2", "absent"), message("3", "deleted"), message("4", "absent"), message("5", "encrypted")];
@@ -43,4 +43,13 @@ test("a day is named once, and a note ends a run of messages by one person", () 
   const places = rows.map((_, index) => place(rows, index));
   expect(places.map(({ newDay }) => newDay)).toEqual([true, false, false, false, true, false]);
   expect(places.map(({ first, last }) => [first, last])).toEqual([[true, false], [false, true], [true, true], [true, true], [true, true], [true, true]]);
+});
+
+test("replies are counted under their root, and a root that is not displayed gets a placeholder", () => {
+  const reply = (id: string, rootId: string, content: Message["content"] = "plain"): Message => ({ ...message(id, content), rootId });
+  const messages = [message("2", "plain"), reply("3", "2"), reply("4", "1"), reply("5", "2", "deleted"), { ...message("6", "deleted"), hidden: true }, reply("7", "6"), reply("8", "1")];
+  expect([...replyCounts(messages)]).toEqual([["2", 1], ["1", 2], ["6", 1]]);
+  expect(told(rowsOf({ messages, more: false, ready: true }, []))).toEqual(["2", "replies 1", "replies 6"]);
+  // The older root may still be loaded.
+  expect(told(rowsOf({ messages, more: true, ready: true }, []))).toEqual(["2", "replies 6"]);
 });

@@ -1,7 +1,7 @@
 // What a conversation shows, row by row: messages, what happened to a group between them, and one row for each run of messages that
 // this device never could read. Pure.
 
-import { isPending, type Message, type Millis, type Note } from "../model";
+import { isPending, isSaid, type Message, type Millis, type Note } from "../model";
 import type { Timeline } from "./timeline";
 
 interface Common {
@@ -15,6 +15,8 @@ export type Row =
   | (Common & { kind: "message"; message: Message })
   /** Messages of before this device; `from` is the oldest. */
   | (Common & { kind: "before"; from: string; count: number })
+  /** Stands in for a root that is not displayed, for example because it was sent before the user joined. */
+  | (Common & { kind: "replies"; root: string })
   | (Common & { kind: "note"; note: Note });
 
 /** Moves failed messages from the end, where all unsent messages are, to the time at which they were written. */
@@ -29,6 +31,13 @@ function inOrder(messages: readonly Message[]): readonly Message[] {
   return ordered;
 }
 
+/** The number of replies under each root. A timeline has no holes, so it has all replies of the roots that it has. */
+export function replyCounts(messages: readonly Message[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const message of messages) if (message.rootId !== undefined && isSaid(message)) counts.set(message.rootId, (counts.get(message.rootId) ?? 0) + 1);
+  return counts;
+}
+
 export function rowsOf({ messages, more }: Timeline, notes: readonly Note[]): Row[] {
   const rows: Row[] = [];
   const oldest = messages[0]?.at ?? 0;
@@ -41,7 +50,22 @@ export function rowsOf({ messages, more }: Timeline, notes: readonly Note[]): Ro
       rows.push({ kind: "note", key: `note.${note.seq}.${note.kind}.${note.who}.${note.at}`, at: note.at, upTo, note });
     }
   };
+  const displayed = new Set<string>();
   for (const message of inOrder(messages)) {
+    const { rootId: root } = message;
+    if (root !== undefined) {
+      if (displayed.has(root) || !isSaid(message) || (more && root < (messages[0]?.id ?? ""))) continue;
+      displayed.add(root);
+      rows.push({ kind: "replies", key: `replies.${root}`, at: rows.at(-1)?.at ?? message.at, upTo, root });
+      continue;
+    }
+    if (message.hidden) {
+      // The read marker must be able to pass it.
+      const last = rows.at(-1);
+      if (last !== undefined) last.upTo = message.id;
+      continue;
+    }
+    if (message.content !== "absent") displayed.add(message.id);
     addNotes((note) => note.at < message.at || (note.at === message.at && note.seq < message.seq));
     // One that waits to be sent has no place among them yet.
     if (!isPending(message.id)) upTo = message.id;
@@ -89,7 +113,7 @@ function isRun(before: Row | undefined, after: Row | undefined): boolean {
 export function place(rows: readonly Row[], index: number): Place {
   const row = rows[index];
   let dated = index - 1;
-  while (rows[dated]?.kind === "before") dated--;
+  while (rows[dated]?.kind === "before" || rows[dated]?.kind === "replies") dated--;
   const before = rows[dated];
   const newDay = row !== undefined && row.kind !== "before" && (before === undefined || !isSameDay(before.at, row.at));
   return { newDay, first: !isRun(rows[index - 1], row), last: !isRun(row, rows[index + 1]) };

@@ -7,6 +7,7 @@ import { connect, type Link } from "../engine/link";
 import { startEngine } from "../engine";
 import { sentence, t } from "../i18n";
 import type { AskingDevice, Change, Connection, Durability, KeyNews, Message, Offer, Person, Presence, Snapshot, Thread, UnverifiedDevice } from "../model";
+import { unreadReplies } from "../model";
 import { groupTitle } from "../text/brief";
 import { wanted, withNotifications } from "./notifications";
 import { preference } from "./preferences";
@@ -40,6 +41,9 @@ const timelines = new Map<string, Signal<Timeline>>();
 
 /** The messages that the engine reported as new or changed most recently. */
 export const changedMessages = signal<readonly Message[]>([]);
+
+/** The latest `thread` frame. Pages that display members or join requests load them again when it is for their thread. */
+export const threadEvent = signal<{ thread: string; op: string } | null>(null);
 
 let link: Link | null = null;
 
@@ -225,7 +229,8 @@ function take(changes: Change[]): void {
       change(threads, (map) => {
         for (const item of changedThreads) {
           if (item.t === "thread") {
-            isRead ||= item.thread.read !== map.get(item.thread.id)?.read;
+            const before = map.get(item.thread.id);
+            isRead ||= item.thread.read !== before?.read || unreadReplies(item.thread) < unreadReplies(before);
             map.set(item.thread.id, item.thread);
           } else map.delete(item.id);
         }
@@ -259,6 +264,7 @@ function take(changes: Change[]): void {
       const timeline = timelines.get(item.thread);
       if (timeline !== undefined) timeline.value = without(timeline.peek(), item.id);
     }
+    for (const item of of("event")) threadEvent.value = item;
     for (const item of of("keys")) keyNews.value = item.news;
     for (const item of of("offer")) offer.value = item.offer;
     for (const item of of("durability")) durability.value = item.durability;
@@ -318,11 +324,15 @@ export function isMuted(thread: Thread): boolean {
   return thread.mutedUntil !== null && thread.mutedUntil > Date.now();
 }
 
+export function isUnread(thread: Thread): boolean {
+  return thread.unread > 0 || thread.markedUnread === true || unreadReplies(thread) > 0;
+}
+
 /** Those to show, newest first; favourites do not jump the queue, they have a filter of their own. */
 export const sorted = computed(() =>
   [...threads.value.values()].filter((thread) => !thread.hidden && thread.state !== "declined").sort((a, b) => b.active - a.active || (a.id < b.id ? 1 : -1)),
 );
 
 export const unreadTotal = computed(
-  () => sorted.value.filter((thread) => thread.unread > 0 && thread.state === "accepted" && !thread.archived && !isMuted(thread)).length,
+  () => sorted.value.filter((thread) => thread.state === "accepted" && (thread.mentioned || (isUnread(thread) && !thread.archived && !isMuted(thread)))).length,
 );

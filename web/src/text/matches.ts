@@ -1,5 +1,6 @@
 // Matches message texts against a search query, and cuts the excerpt that a result displays. Pure.
 
+import { MENTION } from "messenger-sdk";
 import type { Highlight } from "../model";
 import { printable } from "./parse";
 import { normal } from "./search";
@@ -58,7 +59,12 @@ export interface Piece {
 }
 
 /** Returns one line of a text that starts shortly before its first match. Highlights may overlap, and invalid ones are ignored. */
-export function excerptOf(text: string, highlights: readonly Highlight[]): Piece[] {
+export function excerptOf(written: string, matches: readonly Highlight[]): Piece[] {
+  // A mention is displayed as `@Name`, which moves the matches after it.
+  const text = written.replace(MENTION, "@$1");
+  const removed = [...written.matchAll(MENTION)].flatMap(({ index, 0: all, 1: name = "" }) => [[index + 1, index + 2], [index + 2 + name.length, index + all.length]] as const);
+  const moved = (at: number): number => removed.reduce((to, [start, end]) => to - Math.max(0, Math.min(at, end) - start), at);
+  const highlights = matches.map(({ start, end }) => ({ start: moved(start), end: moved(end) }));
   const whole = (at: number): number => ((text.codePointAt(at - 1) ?? 0) > 0xffff ? at - 1 : at);
   const ranges = highlights.filter(({ start, end }) => start >= 0 && start < end && end <= text.length).sort((a, b) => a.start - b.start);
   let at = whole(Math.max(0, (ranges[0]?.start ?? 0) - LEAD));

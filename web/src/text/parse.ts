@@ -1,12 +1,31 @@
-// Splits a message into text, links and code. What others wrote becomes text nodes, never markup.
+// Parses a message's Markdown subset: paragraphs, quotes, lists, code, links, emphasis, mentions and custom emoji.
+//
+// Owns: the syntax. The result is a flat list, so no input causes recursion.
+// Must not know: users, which emoji exist, or the DOM.
+// Invariants: a part holds only text, never markup; a link displays its own address; the time is linear in the length of the text.
 
-export type Inline = { t: "text" | "code"; text: string } | { t: "link"; text: string; href: string };
-export type Block = { t: "inline"; parts: Inline[] } | { t: "code"; text: string };
+import { MENTION } from "messenger-sdk";
+import { emphasized } from "./emphasis";
+
+/** `style` combines the flags of `emphasis.ts`. `user` is null in `@all`. An `emoji` only has the syntax of a custom emoji. */
+export type Inline = ({ t: "text" | "code" | "emoji" } | { t: "link"; href: string } | { t: "mention"; user: string | null }) & { text: string; style?: number };
+export interface Item {
+  t: "item";
+  parts: Inline[];
+  /** Null for a bullet. */
+  number: number | null;
+  isNested: boolean;
+}
+export type Block = { t: "inline" | "quote"; parts: Inline[] } | Item | { t: "code"; text: string };
 
 /* eslint-disable no-control-regex -- they are what is looked for */
 const LINK = /\bhttps?:\/\/[^\s<>"'`\u0000-\u001f\u202a-\u202e\u2066-\u2069]+/giu;
-const FENCE = /(^|\n)```[^\n`]*\n([\s\S]*?)\n?```(?=\n|$)/g;
+const FENCE = /^```[^`]*$/;
 const CODE = /`([^`\n]+)`/g;
+/** `@all` or `:name:`, unless it continues a word, as in an email address or a time. */
+const NAME = /(?<![\p{L}\p{N}@/])(?:@all(?![\p{L}\p{N}@-]|\.\w)|:[a-z\d_-]{2,32}:)/gu;
+const QUOTE = /^>(?: |$)/;
+const ITEM = /^( {0,8})(?:[-*+]|(\d{1,3})[.)]) (?=\S)/;
 /** Beyond this, a text is shown as it is: nobody reads so many links. */
 const PARSED_MAX = 20_000;
 
@@ -19,13 +38,16 @@ export function printable(text: string): string {
 
 /** A closing bracket or full stop behind an address belongs to the sentence. */
 function trimLink(link: string): string {
-  for (;;) {
-    const last = link.at(-1) ?? "";
-    const isOpen = (open: string, close: string): boolean =>
-      last === close && link.split(open).length < link.split(close).length;
-    if (!".,:;!?…'\"*_".includes(last) && !isOpen("(", ")") && !isOpen("[", "]") && !isOpen("{", "}")) return link;
-    link = link.slice(0, -1);
+  const unopened = ["()", "[]", "{}"].map(([open = "", close = ""]) => link.split(close).length - link.split(open).length);
+  let end = link.length;
+  for (; end > 0; end--) {
+    const last = link.charAt(end - 1);
+    const bracket = ")]}".indexOf(last);
+    const surplus = unopened[bracket] ?? 0;
+    if (surplus > 0) unopened[bracket] = surplus - 1;
+    else if (!".,:;!?…'\"*_~".includes(last)) break;
   }
+  return link.slice(0, end);
 }
 
 function safeHref(text: string): string | null {
@@ -37,47 +59,70 @@ function safeHref(text: string): string | null {
   }
 }
 
-function links(text: string): Inline[] {
-  const parts: Inline[] = [];
+/** Splits a text at the matches for which `partOf` returns a part and its length. `rest` parses the text between them. */
+function split(text: string, pattern: RegExp, partOf: (...match: string[]) => [Inline, number] | null, rest: (text: string) => Inline[]): Inline[] {
+  const parts: Inline[][] = [];
   let from = 0;
-  for (const match of text.matchAll(LINK)) {
-    const link = trimLink(match[0]);
-    const href = safeHref(link);
-    if (href === null) continue;
-    if (match.index > from) parts.push({ t: "text", text: text.slice(from, match.index) });
-    parts.push({ t: "link", text: link, href });
-    from = match.index + link.length;
+  for (const match of text.matchAll(pattern)) {
+    const found = partOf(...match);
+    if (found === null) continue;
+    parts.push(rest(text.slice(from, match.index)), [found[0]]);
+    from = match.index + found[1];
   }
-  if (from < text.length) parts.push({ t: "text", text: text.slice(from) });
-  return parts;
+  return [...parts.flat(), ...rest(text.slice(from))];
+}
+
+function names(text: string): Inline[] {
+  return split(text, NAME, (name) => [name === "@all" ? { t: "mention", text: name, user: null } : { t: "emoji", text: name }, name.length], (text) => [{ t: "text", text }]);
+}
+
+function linkOf(match: string): [Inline, number] | null {
+  const text = trimLink(match);
+  const href = safeHref(text);
+  return href === null ? null : [{ t: "link", text, href }, text.length];
+}
+
+function mentions(text: string): Inline[] {
+  return split(text, MENTION, (all, name, user) => [{ t: "mention", text: `@${name}`, user }, all.length], (text) => split(text, LINK, linkOf, names));
 }
 
 function inline(text: string): Inline[] {
-  const parts: Inline[] = [];
-  let from = 0;
-  for (const match of text.matchAll(CODE)) {
-    parts.push(...links(text.slice(from, match.index)), { t: "code", text: match[1] ?? "" });
-    from = match.index + match[0].length;
-  }
-  parts.push(...links(text.slice(from)));
-  return parts;
+  return emphasized(split(text, CODE, (code) => [{ t: "code", text: code.slice(1, -1) }, code.length], mentions));
 }
 
 export function parse(raw: string): Block[] {
   const text = printable(raw).trimEnd();
   if (text.length > PARSED_MAX) return [{ t: "inline", parts: [{ t: "text", text }] }];
+  const lines = text.split("\n");
+  const lastFence = lines.findLastIndex((line) => line.endsWith("```"));
   const blocks: Block[] = [];
-  const add = (piece: string): void => {
-    const trimmed = piece.replace(/^\n|\n$/g, "");
-    if (trimmed !== "") blocks.push({ t: "inline", parts: inline(trimmed) });
+  let kind: "inline" | "quote" = "inline";
+  let collected: string[] = [];
+  const flush = (): void => {
+    const paragraph = collected.join("\n").replace(/^\n|\n$/g, "");
+    if (paragraph !== "") blocks.push({ t: kind, parts: inline(paragraph) });
+    collected = [];
   };
-  let from = 0;
-  for (const match of text.matchAll(FENCE)) {
-    add(text.slice(from, match.index));
-    blocks.push({ t: "code", text: match[2] ?? "" });
-    from = match.index + match[0].length;
+  for (let at = 0; at < lines.length; at++) {
+    const line = lines[at] as string;
+    const item = ITEM.exec(line);
+    if (at < lastFence && FENCE.test(line)) {
+      flush();
+      const first = ++at;
+      while (!lines[at]?.endsWith("```")) at++;
+      blocks.push({ t: "code", text: lines.slice(first, at + 1).join("\n").slice(0, -3).replace(/\n$/, "") });
+    } else if (item !== null) {
+      flush();
+      const [marker, indent = "", number] = item;
+      blocks.push({ t: "item", parts: inline(line.slice(marker.length)), number: number === undefined ? null : Number(number), isNested: indent.length > 1 });
+    } else {
+      const next = QUOTE.test(line) ? "quote" : "inline";
+      if (next !== kind) flush();
+      kind = next;
+      collected.push(line.replace(QUOTE, ""));
+    }
   }
-  add(text.slice(from));
+  flush();
   return blocks;
 }
 
@@ -88,7 +133,13 @@ export function isEmojiOnly(text: string): boolean {
   return text.length <= 64 && EMOJI_ONLY.test(text.trim());
 }
 
-/** One line for lists and quotes. */
+function plain(block: Block): string {
+  if (block.t === "code") return block.text;
+  const marker = block.t !== "item" ? "" : block.number === null ? "• " : `${block.number}. `;
+  return marker + block.parts.map(({ text }) => text).join("");
+}
+
+/** One line without formatting, for lists and quotes. */
 export function summary(text: string): string {
-  return printable(text.slice(0, 400)).replace(/```[^\n`]*/g, "").replace(/\s+/g, " ").trim().slice(0, 200);
+  return parse(text.slice(0, 400)).map(plain).join(" ").replace(/```[^\n`]*/g, "").replace(/\s+/g, " ").trim().slice(0, 200);
 }

@@ -1,7 +1,7 @@
 // What a device keeps of files: blobs as the cluster has them, and messages whose files are not uploaded yet.
 
 import type { MessageFile } from "messenger-sdk";
-import type { Millis } from "../../model";
+import type { Extras, Millis } from "../../model";
 import { Connection } from "../database";
 
 /** One blob that is to be uploaded. */
@@ -34,6 +34,7 @@ export interface Sending {
   thread: string;
   text: string;
   replyTo: string | null;
+  extras?: Extras | undefined;
   /** Seconds after which it disappears. */
   ttl: number;
   at: Millis;

@@ -5,7 +5,7 @@
 
 import { FileCipher, freshFileKey, giveUpUpload, MessengerError, upload, type About, type Api, type MessageFile, type StoredFile } from "messenger-sdk";
 import { cleanFileName } from "../../../../sdk/typescript/src/files/name";
-import { pendingId, type Attachment, type Message } from "../../model";
+import { pendingId, type Attachment, type Extras, type Message } from "../../model";
 import type { FileToSend } from "../calls";
 import { failureOf } from "../failure";
 import { bytesToBase64, messageToSend, type Outgoing } from "../messages";
@@ -23,6 +23,7 @@ export interface NewMessage {
   key: string;
   text: string;
   replyTo: string | null;
+  extras?: Extras;
   files: readonly FileToSend[];
 }
 
@@ -127,7 +128,7 @@ export class Uploads {
   }
 
   /** Shows a message, and comes back when it is kept. */
-  async add({ thread, key, text, replyTo, files }: NewMessage): Promise<void> {
+  async add({ thread, key, text, replyTo, extras, files }: NewMessage): Promise<void> {
     if (this.calls.has(key)) return;
     const id = this.freshId();
     const blobs = new Map<string, Blob>();
@@ -140,7 +141,7 @@ export class Uploads {
       thumbnail: file.thumbnail === null ? null : partOf(file.thumbnail, `${id}.${index}.thumbnail`, file.thumbnail.type),
       about: aboutOf(file),
     }));
-    const active = this.begin({ id, call: key, thread, text, replyTo, ttl: this.owner.ttl(thread), at: Date.now(), files: sendingFiles, error: null });
+    const active = this.begin({ id, call: key, thread, text, replyTo, extras, ttl: this.owner.ttl(thread), at: Date.now(), files: sendingFiles, error: null });
     for (const [name, blob] of blobs) active.chosen.set(name, blob);
     this.tell(active);
     try {
@@ -174,8 +175,8 @@ export class Uploads {
   }
 
   private shown({ sending, progress }: Active): Message {
-    const { id, thread, text, replyTo, at, error } = sending;
-    const message = messageToSend({ clientSeq: 0, thread, text, replyTo, at, error, files: filesOf(sending), as: { id, key: id } }, this.owner.user, this.owner.device);
+    const { id, thread, text, replyTo, extras, at, error } = sending;
+    const message = messageToSend({ clientSeq: 0, thread, text, replyTo, extras, at, error, files: filesOf(sending), as: { id, key: id } }, this.owner.user, this.owner.device);
     const files = sending.files.map((file, index): Attachment => ({
       ...(message.files[index] as Attachment),
       id: file.file.blob,
@@ -259,7 +260,7 @@ export class Uploads {
   }
 
   /** A message to be uploaded again from the copies of its files; null if one is not here any more. */
-  again({ thread, text, replyTo, files }: Outgoing, copies: ReadonlyMap<string, Copy>): Sending | null {
+  again({ thread, text, replyTo, extras, files }: Outgoing, copies: ReadonlyMap<string, Copy>): Sending | null {
     const partOf = ({ id, key, size, type }: StoredFile): Part | null => {
       const copy = copies.get(id);
       return copy === undefined ? null : { blob: copy.blob, ...(key === undefined ? {} : { key }), size, type, asset: null, done: null };
@@ -272,7 +273,7 @@ export class Uploads {
       again.push({ file, thumbnail: small, about });
     }
     const id = this.freshId();
-    return { id, call: id, thread, text, replyTo, ttl: this.owner.ttl(thread), at: Date.now(), files: again, error: null };
+    return { id, call: id, thread, text, replyTo, extras, ttl: this.owner.ttl(thread), at: Date.now(), files: again, error: null };
   }
 
   /** It follows those of all messages that are queued. */

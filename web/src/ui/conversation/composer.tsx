@@ -1,17 +1,22 @@
 // Where messages are written.
 
+import { mentionsOf } from "messenger-sdk";
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { duration, t } from "../../i18n";
 import { rejectionOf } from "../../engine/failure";
 import { startFailure } from "../../engine/link";
 import type { FileToSend } from "../../engine/calls";
-import type { Message, Thread } from "../../model";
+import { may, type Message, type Thread } from "../../model";
 import { preview } from "../../state/preview";
-import { account, call, explain, nameOf, say, titleOf } from "../../state/store";
+import { account, call, explain, me, nameOf, say, titleOf } from "../../state/store";
+import { fromTyped, toTyped, type Labels } from "../../text/mentions";
 import { Attachments, parts, withParts } from "./attachments";
 import type { CommandsProps } from "./commands";
 import { useDrop } from "./drop";
+import { hasCommand, loadExtras } from "./extras";
+import { activate, activeComposer } from "./field";
+import type { MentionsProps } from "./mentions";
 import { pickEmoji } from "./pick-emoji";
 import { Icon, IconButton } from "../shared/icons";
 import { isComposing } from "../shared/keys";
@@ -43,6 +48,9 @@ export interface Mode {
 
 interface Props {
   thread: Thread;
+  /** The root that this composer replies under. The draft of a reply is kept only in this tab. */
+  root?: string;
+  hidden?: boolean;
   mode: Mode | null;
   onMode(mode: Mode | null): void;
   onSent(): void;
@@ -66,14 +74,32 @@ function Commands(props: CommandsProps): JSX.Element | null {
   return loaded && <loaded.Commands {...props} />;
 }
 
-export function Composer({ thread, mode, onMode, onSent, onUp }: Props): JSX.Element {
+function Mentions(props: MentionsProps): JSX.Element | null {
+  const extras = useLoaded(loadExtras);
+  return extras && <extras.Mentions {...props} />;
+}
+
+/** The delimiters that a formatting shortcut puts around the selection. */
+function delimiterOf(event: KeyboardEvent): string | undefined {
+  const delimiters: Record<string, string> = event.shiftKey ? { x: "~~" } : { b: "**", i: "_" };
+  return hasCommand(event) ? delimiters[event.key.toLowerCase()] : undefined;
+}
+
+export function Composer({ thread, root, hidden = false, mode, onMode, onSent, onUp }: Props): JSX.Element {
   // Another account may be in the same conversation, and open before this one's last call has failed.
   const { current: owner } = useRef(account.peek());
-  const place = `${owner} ${thread.id}`;
-  const [text, setText] = useState(unsaved.get(place) ?? thread.draft);
+  /** The key of the chosen files and the recording. */
+  const tray = root === undefined ? thread.id : `${thread.id}.${root}`;
+  const place = `${owner} ${tray}`;
+  const stored = root === undefined ? thread.draft : "";
+  // `text` is the message as it is sent, and `typed` is what the field displays.
+  const [text, setText] = useState(unsaved.get(place) ?? stored);
+  const [labels] = useState<Labels>(() => new Map());
+  const typed = toTyped(text, labels);
+  const form = useRef<HTMLFormElement>(null);
   const [why, setWhy] = useState("");
   const input = useRef<HTMLTextAreaElement>(null);
-  const latest = useRef({ text, saved: thread.draft, typedAt: 0, before: "" });
+  const latest = useRef({ text, saved: root === undefined ? stored : text, typedAt: 0, before: "" });
   latest.current.text = text;
   const isEdit = mode?.kind === "edit";
 
@@ -83,7 +109,7 @@ export function Composer({ thread, mode, onMode, onSent, onUp }: Props): JSX.Ele
 
   // Another tab may have written or sent it.
   useEffect(() => {
-    if (isEdit || thread.draft === latest.current.saved || document.activeElement === input.current) return;
+    if (isEdit || root !== undefined || thread.draft === latest.current.saved || document.activeElement === input.current) return;
     latest.current.saved = thread.draft;
     setText(thread.draft);
   }, [thread.draft]);
@@ -104,6 +130,7 @@ export function Composer({ thread, mode, onMode, onSent, onUp }: Props): JSX.Ele
     if (draft === saved) return;
     latest.current.saved = draft;
     unsaved.set(place, draft);
+    if (root !== undefined) return;
     call("draft", { thread: thread.id, text: draft }).then(
       () => unsaved.get(place) === draft && unsaved.delete(place),
       () => {
@@ -135,8 +162,8 @@ export function Composer({ thread, mode, onMode, onSent, onUp }: Props): JSX.Ele
   };
 
   const type = (value: string): void => {
-    setText(value);
-    if (isEdit) return;
+    setText(fromTyped(value, labels));
+    if (isEdit || root !== undefined) return;
     if (value === "") stopTyping();
     else if (Date.now() - latest.current.typedAt > TYPING_MS) {
       latest.current.typedAt = Date.now();
@@ -152,30 +179,30 @@ export function Composer({ thread, mode, onMode, onSent, onUp }: Props): JSX.Ele
 
   const loaded = parts.value;
   /** Files that go with the message. */
-  const chosen = isEdit ? 0 : (loaded?.chosenIn(thread.id) ?? 0);
+  const chosen = isEdit ? 0 : (loaded?.chosenIn(tray) ?? 0);
   const choose = (files: File[], folders: string[] = []): void => {
-    if (files.length + folders.length > 0) withParts((loaded) => loaded.choose(thread.id, files, false, folders));
+    if (files.length + folders.length > 0) withParts((loaded) => loaded.choose(tray, files, false, folders));
     input.current?.focus();
   };
-  const isDropping = useDrop(choose);
+  const isDropping = useDrop(choose, () => activeComposer() === form.current);
 
   const post = (said: string, files: FileToSend[], undo: () => void): void => {
     onMode(null);
     // Until the files are kept on this device, a reload would lose them.
     const ask = (event: Event): void => event.preventDefault();
     if (files.length > 0) addEventListener("beforeunload", ask);
-    const sent = call("send", { thread: thread.id, key: freshKey(), text: said, replyTo: mode?.message.id ?? null, files });
+    const sent = call("send", { thread: thread.id, key: freshKey(), text: said, replyTo: mode?.message.id ?? null, files, extras: root === undefined ? {} : { rootId: root } });
     sent.finally(() => removeEventListener("beforeunload", ask)).then(onSent, (error: unknown) => {
       // Nothing typed or chosen is lost.
       undo();
-      if (account.peek() === owner) loaded?.giveBack(thread.id, files);
+      if (account.peek() === owner) loaded?.giveBack(tray, files);
       say(explain(error));
     });
     input.current?.focus();
   };
 
   const postWritten = (files: FileToSend[]): void => {
-    const said = latest.current.text.trim();
+    const said = fromTyped(toTyped(latest.current.text, labels), labels).trim();
     latest.current.saved = "";
     unsaved.delete(place);
     setText("");
@@ -217,13 +244,17 @@ export function Composer({ thread, mode, onMode, onSent, onUp }: Props): JSX.Ele
       say(explain(startFailure.value.error));
       return;
     }
+    if (!isEdit && mentionsOf(said).mentionAll && !may(thread, me.peek()?.id, "mention_all")) {
+      say(t().adminsMentionAll);
+      return;
+    }
     if (mode?.kind === "edit") {
       if (said !== mode.message.text) saveEdit(mode.message, said);
       leaveMode();
       return;
     }
     if (chosen === 0) postWritten([]);
-    else void loaded?.collect(thread.id).then((files) => files !== null && postWritten(files));
+    else void loaded?.collect(tray).then((files) => files !== null && postWritten(files));
   };
 
   /** Whoever holds the button speaks until they let go. */
@@ -231,11 +262,17 @@ export function Composer({ thread, mode, onMode, onSent, onUp }: Props): JSX.Ele
     const press = { isHeld: event.type === "pointerdown", x: event.clientX };
     const end = (): void => void (press.isHeld = false);
     for (const kind of ["pointerup", "pointercancel"]) addEventListener(kind, end, { once: true });
-    withParts((loaded) => loaded.record(thread.id, press));
+    withParts((loaded) => loaded.record(tray, press));
   };
 
   const keys = (event: KeyboardEvent): void => {
     if (isComposing(event)) return;
+    const delimiter = delimiterOf(event);
+    if (delimiter !== undefined) {
+      event.preventDefault();
+      wrap(delimiter);
+      return;
+    }
     // A touch keyboard has no other way to begin a line.
     if (event.key === "Enter" && !event.shiftKey && !event.altKey && matchMedia("(hover: hover)").matches) {
       event.preventDefault();
@@ -243,26 +280,48 @@ export function Composer({ thread, mode, onMode, onSent, onUp }: Props): JSX.Ele
     } else if (event.key === "Escape" && mode !== null) {
       event.stopPropagation();
       leaveMode();
-    } else if (event.key === "ArrowUp" && text === "") {
+    } else if (event.key === "ArrowUp" && text === "" && !event.altKey) {
       event.preventDefault();
       onUp();
     }
   };
 
-  const insert = (emoji: string): void => {
+  /** Changes the field at once, so that the next keystroke finds the caret in place. */
+  const replace = (from: number, to: number, piece: string): void => {
     const element = input.current;
-    const [from, to] = [element?.selectionStart ?? text.length, element?.selectionEnd ?? text.length];
-    type(text.slice(0, from) + emoji + text.slice(to));
-    requestAnimationFrame(() => {
-      element?.focus();
-      element?.setSelectionRange(from + emoji.length, from + emoji.length);
-    });
+    if (element === null) return;
+    element.focus();
+    element.setRangeText(piece, from, to, "end");
+    type(element.value);
   };
 
-  const isRecording = loaded?.isRecordingIn(thread.id) === true;
+  const insert = (emoji: string): void => {
+    const [from, to] = [input.current?.selectionStart ?? typed.length, input.current?.selectionEnd ?? typed.length];
+    // `:name:` is not recognized directly after a word.
+    replace(from, to, emoji.startsWith(":") && /[\p{L}\p{N}@/]/u.test(typed.charAt(from - 1)) ? ` ${emoji}` : emoji);
+  };
+
+  /** Puts a delimiter around the selected text, or removes it. */
+  const wrap = (delimiter: string): void => {
+    const { value, selectionStart, selectionEnd } = input.current as HTMLTextAreaElement;
+    const selected = value.slice(selectionStart, selectionEnd).trim();
+    const from = value.indexOf(selected, selectionStart);
+    const to = from + selected.length;
+    const isWrapped = value.endsWith(delimiter, from) && value.startsWith(delimiter, to);
+    const shift = isWrapped ? -delimiter.length : delimiter.length;
+    if (isWrapped) replace(from + shift, to - shift, selected);
+    else replace(from, to, delimiter + selected + delimiter);
+    input.current?.setSelectionRange(from + shift, to + shift);
+  };
+
+  const isRecording = loaded?.isRecordingIn(tray) === true;
   return (
     <form
+      ref={form}
       class="composer"
+      hidden={hidden}
+      onFocusIn={() => activate(form.current)}
+      onPointerDown={() => activate(form.current)}
       onSubmit={(event) => {
         event.preventDefault();
         send();
@@ -287,20 +346,21 @@ export function Composer({ thread, mode, onMode, onSent, onUp }: Props): JSX.Ele
         </label>
       )}
       {thread.readable && !isEdit && text.startsWith("/") && <Commands thread={thread.id} text={text} field={input} onPick={type} />}
-      <p id="composer-kind" class={thread.readable ? "seal" : "sr"}>{thread.readable ? <><Icon name="eye" size={14} />{t().readableHere}</> : t().kinds.e2e}</p>
+      {typed.includes("@") && <Mentions thread={thread} text={typed} field={input} labels={labels} onPick={replace} />}
+      <p id={`composer-kind${root ?? ""}`} class={thread.readable && root === undefined ? "seal" : "sr"}>{thread.readable ? <><Icon name="eye" size={14} />{t().readableHere}</> : t().kinds.e2e}</p>
       {isDropping && <div class="drop">{t().dropHere}</div>}
-      {chosen > 0 && loaded !== null && <loaded.Tray thread={thread.id} />}
-      {isRecording && <loaded.Recorder thread={thread.id} onDone={(file) => post("", [file], () => undefined)} />}
+      {chosen > 0 && loaded !== null && <loaded.Tray thread={tray} />}
+      {isRecording && <loaded.Recorder thread={tray} onDone={(file) => post("", [file], () => undefined)} />}
       <div class="write" hidden={isRecording}>
         <IconButton icon="smile" label={t().emoji} onClick={(event) => pickEmoji(event, t().emoji, insert)} />
         <textarea
           ref={input}
           rows={1}
           dir="auto"
-          value={text}
-          placeholder={thread.readable ? t().message : t().encryptedMessage}
-          aria-describedby="composer-kind"
-          aria-label={t().writeTo(titleOf(thread))}
+          value={typed}
+          placeholder={root !== undefined ? t().replyInThread : thread.readable ? t().message : t().encryptedMessage}
+          aria-describedby={`composer-kind${root ?? ""}`}
+          aria-label={root === undefined ? t().writeTo(titleOf(thread)) : t().replyInThread}
           onInput={(event) => type(event.currentTarget.value)}
           onKeyDown={keys}
           onBlur={stopTyping}
@@ -313,7 +373,7 @@ export function Composer({ thread, mode, onMode, onSent, onUp }: Props): JSX.Ele
           }}
         />
         {thread.ttl !== 0 && <span class="ttl quiet" title={t().disappearsAfter(duration(thread.ttl))}><Icon name="timer" size={18} label={t().disappearsAfter(duration(thread.ttl))} /></span>}
-        {!isEdit && <IconButton icon="clip" label={t().attach} onClick={(event) => attach(event, thread.id)} />}
+        {!isEdit && <IconButton icon="clip" label={t().attach} onClick={(event) => attach(event, tray)} />}
         {isEmpty && !isEdit && "MediaRecorder" in window ? (
           <button
             type="button"

@@ -4,18 +4,23 @@ import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { startFailure } from "../../engine/link";
 import { moment, t } from "../../i18n";
-import { isPending, joinedLate, type Thread } from "../../model";
+import { isPending, joinedLate, unreadReplies, unreadSince, type Message, type Thread } from "../../model";
 import { back, go, route } from "../../state/route";
 import { attempt, call, connection, explain, isBlocked, keyNews, leaveTimeline, loadOlder, me, nameOf, partner, people, presence, say, threads, timelineOf, titleOf, typing } from "../../state/store";
 import { preview, spoken } from "../../state/preview";
-import { place, rowOf, rowsOf, type Row } from "../../state/rows";
+import { place, replyCounts, rowOf, rowsOf } from "../../state/rows";
 import { ThreadAvatar } from "../shared/avatar";
 import { Composer, type Mode } from "./composer";
+import { whyClosed } from "./closed";
+import { loadExtras, openGallery, withExtras } from "./extras";
+import { focusField, focusLast, moveFocus } from "./field";
+import { openMenu, type MenuItem } from "../shared/dialog";
 import { Icon, IconButton } from "../shared/icons";
 import { KindMark } from "../shared/kind";
 import { useLoaded } from "../shared/loaded";
+import { OnDemand } from "../shared/on-demand";
 import { LoadedWarning } from "../shared/loaded-warning";
-import { MessageRow, pointed, type Actions } from "./message";
+import { estimate, MessageRow, point, ReplyCount, type Actions } from "./message";
 import { BeforeRow, NoteRow } from "./notes";
 import { useReferenced } from "./referenced";
 import { openPage } from "../open-page";
@@ -25,12 +30,14 @@ import { VirtualList, type VirtualHandle } from "./virtual";
 const LIT_MS = 1600;
 /** Messages of before this device from which on older ones are loaded by hand. */
 const MANY = 50;
+/** What one request can delete. */
+const SELECTED_MAX = 100;
 
 function Status({ thread }: { thread: Thread }): JSX.Element | null {
   const writing = [...(typing.value.get(thread.id)?.keys() ?? [])].filter((user) => user !== me.value?.id);
   if (writing.length > 0) return <span class="clip typing">{thread.group ? t().typingWho(writing.map(nameOf)) : t().typing}</span>;
   if (connection.value === "connecting") return <span class="clip">{t().connecting}</span>;
-  if (thread.group) return <span class="clip">{t().members(thread.members.length)}</span>;
+  if (thread.group) return <span class="clip">{t().members(thread.channel?.count ?? thread.members.length)}</span>;
   const status = presence.value.get(partner(thread) ?? "");
   if (status === undefined) return null;
   if (status.status === "online") return <span class="clip">{t().online}</span>;
@@ -72,18 +79,45 @@ function KeyWarnings({ thread }: { thread: Thread }): JSX.Element | null {
   return all.length === 0 || thread.readable ? null : <LoadedWarning draw={({ KeyWarning }) => <KeyWarning all={all} />} />;
 }
 
-/** The height of a row that was not drawn yet, in pixels. */
-function estimate(row: Row): number {
-  if (row.kind !== "message") return 34;
-  const { message } = row;
-  const lines = message.text.split("\n").length + Math.floor(message.text.length / 60);
-  return 38 + Math.min(lines, 60) * 20 + (message.files.length > 0 ? 200 : 0);
+/** Leads to the unread replies, whose roots may be far up in the conversation. */
+function UnreadReplies({ thread, open }: { thread: Thread; open: string | undefined }): JSX.Element | null {
+  const unread = Object.entries(thread.followed ?? {}).filter(([root, { unread }]) => unread > 0 && root !== open);
+  const [first] = unread;
+  if (first === undefined) return null;
+  return (
+    <button type="button" class="pins" onClick={() => (unread.length === 1 ? go({ page: "thread", thread: thread.id, root: first[0] }) : withExtras(({ openFollowed }) => openFollowed(thread.id)))}>
+      <Icon name="thread" size={18} />
+      <span class="grow small name">{t().unreadReplies(unreadReplies({ ...thread, followed: Object.fromEntries(unread) }))}</span>
+      <Icon name="forward" size={18} />
+    </button>
+  );
+}
+
+function Extra({ draw }: { draw(extras: Awaited<ReturnType<typeof loadExtras>>): JSX.Element }): JSX.Element | null {
+  const extras = useLoaded(loadExtras);
+  return extras && draw(extras);
+}
+
+function chatActions({ id, left }: Thread, select: () => void): MenuItem[] {
+  const items: (MenuItem | false)[] = [
+    { icon: "photo", label: t().media, run: () => openGallery(id) },
+    { icon: "thread", label: t().followedThreads, run: () => withExtras(({ openFollowed }) => openFollowed(id)) },
+    { icon: "select", label: t().selectMessages, run: select },
+    !left && { icon: "unread", label: t().markUnread, run: () => withExtras(({ markUnread }) => markUnread(id)) },
+    { icon: "keyboard", label: t().shortcuts, run: () => withExtras(({ runShortcut }) => runShortcut("help")) },
+  ];
+  return items.filter((item) => item !== false);
 }
 
 export function Conversation({ id }: { id: string }): JSX.Element {
   const thread = threads.value.get(id);
   const timeline = timelineOf(id).value;
   const rows = useMemo(() => rowsOf(timeline, thread?.notes ?? []), [timeline, thread?.notes]);
+  const counts = useMemo(() => replyCounts(timeline.messages), [timeline]);
+  const root = route.value.page === "thread" ? route.value.root : undefined;
+  const section = useRef<HTMLElement>(null);
+  /** The ids of the selected messages; null unless the user is selecting. */
+  const [selection, setSelection] = useState<ReadonlySet<string> | null>(null);
   const list = useRef<VirtualHandle>(null);
   const [mode, setMode] = useState<Mode | null>(null);
   const [atEnd, setAtEnd] = useState(true);
@@ -105,6 +139,7 @@ export function Conversation({ id }: { id: string }): JSX.Element {
     void call("members", { thread: id }).catch(() => undefined);
     const other = thread === undefined ? null : partner(thread);
     if (other !== null) void call("presence", { user: other }).catch(() => undefined);
+    if (thread?.markedUnread) void call("markUnread", { thread: id, on: false, onlyMarker: true }).catch(() => undefined);
     return () => leaveTimeline(id);
   }, [id, isStarting]);
 
@@ -114,6 +149,8 @@ export function Conversation({ id }: { id: string }): JSX.Element {
   const jump = (message: string): void => {
     const show = async (): Promise<void> => {
       if (!toRow(message)) {
+        const found = await call("message", { thread: id, id: message }).catch(() => null);
+        if (found?.rootId !== undefined) return go({ page: "thread", thread: id, root: found.rootId });
         await loadOlder(id, message);
         // Drawn first, then found.
         await new Promise(requestAnimationFrame);
@@ -134,49 +171,62 @@ export function Conversation({ id }: { id: string }): JSX.Element {
   }, [target, timeline.ready]);
 
   const actions = useMemo<Actions>(
-    () => ({ reply: (message) => setMode({ kind: "reply", message }), edit: (message) => setMode({ kind: "edit", message }), jump }),
+    () => ({ reply: (message) => setMode({ kind: "reply", message }), edit: (message) => setMode({ kind: "edit", message }), select, jump }),
     [id],
   );
+  function select(message: Message): void {
+    setSelection((before) => {
+      const next = new Set(before);
+      if (next.delete(message.id)) return next;
+      if (next.size < SELECTED_MAX) return next.add(message.id);
+      say(t().selectLimit(SELECTED_MAX));
+      return next;
+    });
+  }
+
+  // The focus returns to the conversation when the panel or the selection bar is removed.
+  const isAside = root !== undefined || selection !== null;
+  const wasAside = useRef(isAside);
+  useEffect(() => {
+    if (wasAside.current && !isAside && document.activeElement === document.body && matchMedia("(hover: hover)").matches) focusField();
+    wasAside.current = isAside;
+  }, [isAside]);
 
   const markRead = (): void => {
     const now = threads.peek().get(id);
     if (now === undefined || now.state !== "accepted" || document.hidden || !document.hasFocus()) return;
+    // The reply panel covers the conversation on a narrow screen.
+    if (section.current !== null && getComputedStyle(section.current).visibility === "hidden") return;
     if (seen.current > now.read && (now.unread > 0 || (now.seen ?? "") > now.read)) void call("read", { thread: id, upTo: seen.current }).catch(() => undefined);
   };
   useEffect(() => {
     addEventListener("focus", markRead);
     return () => removeEventListener("focus", markRead);
   }, [id]);
-  useEffect(markRead, [thread?.unread, thread?.newest]);
+  useEffect(markRead, [thread?.unread, thread?.newest, root]);
 
   // Screen readers hear what comes in while the conversation is open.
   const last = timeline.messages.at(-1);
   useEffect(() => {
     if (last === undefined) return;
-    if (announced.current !== null && last.key !== announced.current && last.sender !== me.peek()?.id) setNews(`${nameOf(last.sender)}: ${spoken(last)}`);
+    if (announced.current !== null && last.key !== announced.current && last.sender !== me.peek()?.id && !last.hidden) setNews(`${nameOf(last.sender)}: ${spoken(last)}`);
     announced.current = last.key;
   }, [last?.key]);
 
   if (thread === undefined) return <section class="conversation" />;
-  const firstUnread = opened.current.unread === 0 ? undefined : timeline.messages.find((message) => message.id > opened.current.read && message.sender !== me.value?.id && message.content !== "absent" && !isPending(message.id));
+  const since = unreadSince(thread, me.value?.id);
+  const firstUnread = opened.current.unread === 0 ? undefined : timeline.messages.find((message) => message.id > opened.current.read && message.sender !== me.value?.id && message.content !== "absent" && !isPending(message.id) && message.rootId === undefined && !message.hidden && message.at >= since);
   // What this device can't read is no reason to load more of it, and there may be years of it.
   const [oldest] = rows;
   const isBefore = timeline.more && oldest?.kind === "before" && oldest.count >= MANY;
-  const focusLast = (): void => {
-    const shown = document.querySelectorAll<HTMLElement>(".conversation .message");
-    shown[shown.length - 1]?.focus();
-  };
-  const point = (event: Event): void => {
-    const row = event.target instanceof Element ? event.target.closest<HTMLElement>(".message") : null;
-    if (row !== null) pointed.value = row.dataset["key"] ?? "";
-  };
   const title = titleOf(thread);
   const other = partner(thread) ?? "";
   const isDeleted = people.value.get(other)?.deleted === true;
-  const isOpen = thread.state === "accepted" && !thread.left && !isDeleted && !isBlocked(thread);
+  const closed = whyClosed(thread);
+  const canUnblock = !isDeleted && isBlocked(thread);
 
-  return (
-    <section class="conversation" aria-label={title}>
+  const conversation = (
+    <section ref={section} class="conversation" aria-label={title}>
       <header class="bar">
         <IconButton icon="back" label={t().back} class="to-list" onClick={back} />
         <button type="button" class="title" title={t().details} onClick={() => openPage(({ Details }) => <Details id={id} />)}>
@@ -186,27 +236,16 @@ export function Conversation({ id }: { id: string }): JSX.Element {
             <span class="status"><KindMark thread={thread} full /><Status thread={thread} /></span>
           </span>
         </button>
-        <IconButton icon="search" label={t().searchChat} onClick={() => openPage(({ ChatSearch }) => <ChatSearch id={id} last={query} />)} />
+        <IconButton icon="search" label={t().searchChat} class="search-chat" onClick={() => openPage(({ ChatSearch }) => <ChatSearch id={id} last={query} />)} />
         <IconButton icon="info" label={t().details} onClick={() => openPage(({ Details }) => <Details id={id} />)} />
+        <IconButton icon="more" label={t().chatActions} onClick={(event) => openMenu(event, chatActions(thread, () => setSelection(new Set())))} />
       </header>
+      {thread.rules && !thread.left && thread.members.some((member) => member.admin && member.id === me.value?.id) && <OnDemand draw={({ JoinRequestsBar }) => <JoinRequestsBar id={id} />} />}
       <Pins thread={thread} jump={jump} />
+      <UnreadReplies thread={thread} open={root} />
       {thread.disputed && <p class="warning small" role="alert"><Icon name="alert" />{t().disputed}</p>}
       <KeyWarnings thread={thread} />
-      <div
-        class="timeline"
-        onMouseMove={point}
-        onFocusIn={point}
-        onKeyDown={(event) => {
-          const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
-          const current = event.target instanceof HTMLElement ? event.target.closest<HTMLElement>(".message") : null;
-          if (step === undefined || current === null || event.target !== current) return;
-          event.preventDefault();
-          const shown = [...document.querySelectorAll<HTMLElement>(".conversation .message")];
-          const next = shown[shown.indexOf(current) + step];
-          if (next === undefined && step === 1) document.querySelector<HTMLElement>(".composer textarea")?.focus();
-          else next?.focus();
-        }}
-      >
+      <div class="timeline" onMouseMove={point} onFocusIn={point} onKeyDown={moveFocus}>
         {timeline.ready && (
           <VirtualList
             key={id}
@@ -230,7 +269,7 @@ export function Conversation({ id }: { id: string }): JSX.Element {
                   <>
                     <ThreadAvatar thread={thread} size="l" />
                     <strong><bdi>{title}</bdi></strong>
-                    <span class="quiet small">{joinedLate(thread, me.value?.id) ? t().joinedLate : t().beginning}</span>
+                    <span class="quiet small">{joinedLate(thread, me.value?.id) ? t().joinedLate : thread.channel ? t().channelBeginning : t().beginning}</span>
                     <span class="seal small"><Icon name={thread.readable ? "eye" : "lock"} size={15} />{thread.readable ? t().readableHere : t().encryptedHere}</span>
                   </>
                 )}
@@ -239,9 +278,10 @@ export function Conversation({ id }: { id: string }): JSX.Element {
             render={(row, index) => {
               const { newDay, first, last: isLast } = place(rows, index);
               if (row.kind === "before") return <BeforeRow />;
-              if (row.kind === "note") return <NoteRow note={row.note} newDay={newDay} />;
+              if (row.kind === "note") return <NoteRow note={row.note} newDay={newDay} isChannel={thread.channel !== undefined} />;
+              if (row.kind === "replies") return <p class="note">{t().unavailable} <ReplyCount thread={thread} root={row.root} count={counts.get(row.root) ?? 0} /></p>;
               const { message } = row;
-              return <MessageRow thread={thread} message={message} newDay={newDay} first={first} last={isLast} isFirstUnread={message === firstUnread} highlighted={lit === message.id} actions={actions} />;
+              return <MessageRow thread={thread} message={message} newDay={newDay} first={first} last={isLast} isFirstUnread={message === firstUnread} highlighted={lit === message.id} replies={counts.get(message.id)} selected={selection?.has(message.id)} actions={actions} />;
             }}
           />
         )}
@@ -255,15 +295,22 @@ export function Conversation({ id }: { id: string }): JSX.Element {
         )}
       </div>
       <div class="sr" role="log" aria-live="polite">{news}</div>
-      {thread.left && <p class="over quiet">{t().leftGroup}</p>}
-      {isDeleted && <p class="over quiet">{t().errors.user_deleted} {t().cannotReply}</p>}
-      {!isDeleted && isBlocked(thread) && thread.state === "accepted" && (
+      {closed && selection === null && (
         <p class="over quiet">
-          {t().youBlocked(title)} <button type="button" class="link" onClick={() => void attempt("block", { user: other, on: false })}>{t().unblock}</button>
+          {closed} {canUnblock && <button type="button" class="link" onClick={() => void attempt("block", { user: other, on: false })}>{t().unblock}</button>}
         </p>
       )}
       {thread.state === "requested" && <Request thread={thread} />}
-      {isOpen && <Composer key={id} thread={thread} mode={mode} onMode={setMode} onSent={() => list.current?.toEnd()} onUp={focusLast} />}
+      {closed === null && <Composer key={id} thread={thread} hidden={selection !== null} mode={mode} onMode={setMode} onSent={() => list.current?.toEnd()} onUp={() => focusLast(section.current)} />}
+      {selection !== null && (
+        <Extra draw={({ SelectionBar }) => <SelectionBar thread={thread} messages={timeline.messages.filter((message) => selection.has(message.id) && !message.hidden)} onEnd={() => setSelection(null)} />} />
+      )}
     </section>
+  );
+  return (
+    <>
+      {conversation}
+      {root !== undefined && <Extra draw={({ ReplyPanel }) => <ReplyPanel key={root} thread={thread} root={root} closed={closed} jump={jump} />} />}
+    </>
   );
 }

@@ -7,13 +7,13 @@ function hasFiles(event: DragEvent): boolean {
 }
 
 /** Whether files are held above the window. `folders` are the names of those among what was dropped: browsers read none as a file. */
-export function useDrop(take: (files: File[], folders: string[]) => void): boolean {
+export function useDrop(take: (files: File[], folders: string[]) => void, isTarget: () => boolean): boolean {
   const [isOver, setOver] = useState(false);
   const latest = useRef(take);
   latest.current = take;
   useEffect(() => {
     const hear = (event: DragEvent): void => {
-      if (!hasFiles(event)) return;
+      if (!hasFiles(event) || !isTarget()) return;
       // Otherwise the browser would leave the page and open the file.
       event.preventDefault();
       // Whoever leaves the window goes nowhere.

@@ -4,9 +4,11 @@ import "../../styles/emoji.css";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { language, t } from "../../i18n";
+import { customEmoji, loadCustomEmoji } from "../../state/emoji";
 import { preference } from "../../state/preferences";
 import { closeMenu } from "../shared/dialog";
 import { Icon } from "../shared/icons";
+import { CustomEmoji } from "./custom-emoji";
 
 /** The emoji, the words that find it, and its group. */
 export type Emoji = readonly [emoji: string, words: string, group: number];
@@ -24,6 +26,9 @@ export function EmojiPicker({ onPick }: { onPick(emoji: string): void }): JSX.El
   const [query, setQuery] = useState("");
   const [shown, setShown] = useState(1);
   useEffect(() => void load(language.value).then(setAll), [language.value]);
+  useEffect(() => loadCustomEmoji(0), []);
+  const custom = [...customEmoji.value.keys()].map((text) => [text, text] as const);
+  const recent = preference.emoji.value.filter((emoji) => !emoji.startsWith(":") || customEmoji.value.has(emoji));
   const pick = (emoji: string): void => {
     preference.emoji.value = [emoji, ...preference.emoji.peek().filter((other) => other !== emoji)].slice(0, RECENT);
     closeMenu();
@@ -33,7 +38,7 @@ export function EmojiPicker({ onPick }: { onPick(emoji: string): void }): JSX.El
   const grid = (list: readonly (readonly [string, string, ...unknown[]])[]): JSX.Element => (
     <div class="grid">
       {list.map(([emoji, words]) => (
-        <button key={emoji} type="button" title={words.split("|")[0]} aria-label={words.split("|")[0]} onClick={() => pick(emoji)}>{emoji}</button>
+        <button key={emoji} type="button" title={words.split("|")[0]} aria-label={words.split("|")[0]} onClick={() => pick(emoji)}>{emoji.startsWith(":") ? <CustomEmoji text={emoji} /> : emoji}</button>
       ))}
     </div>
   );
@@ -54,10 +59,11 @@ export function EmojiPicker({ onPick }: { onPick(emoji: string): void }): JSX.El
         }}
       >
         {wanted !== "" ? (
-          grid(all.filter(([emoji, text]) => emoji === wanted || text.split("|").some((word) => word.startsWith(wanted) || word.includes(` ${wanted}`))).slice(0, FOUND))
+          grid([...custom.filter(([text]) => text.includes(wanted)), ...all.filter(([emoji, text]) => emoji === wanted || text.split("|").some((word) => word.startsWith(wanted) || word.includes(` ${wanted}`)))].slice(0, FOUND))
         ) : (
           <>
-            {preference.emoji.value.length > 0 && <><h3>{t().recent}</h3>{grid(preference.emoji.value.map((emoji) => [emoji, words.get(emoji) ?? emoji]))}</>}
+            {recent.length > 0 && <><h3>{t().recent}</h3>{grid(recent.map((emoji) => [emoji, words.get(emoji) ?? emoji]))}</>}
+            {custom.length > 0 && <section><h3>{t().customEmoji}</h3>{grid(custom)}</section>}
             {groups.slice(0, shown + 1).map((name, group) => name !== "" && <section key={group}><h3>{name}</h3>{grid(all.filter((emoji) => emoji[2] === group))}</section>)}
           </>
         )}

@@ -9,6 +9,7 @@ import type { Message } from "../../model";
 import { call, explain, nameOf } from "../../state/store";
 import { Avatar } from "../shared/avatar";
 import { Dialog } from "../shared/dialog";
+import { Emoji } from "./rich-text";
 
 function Reactions({ message }: { message: Message }): JSX.Element {
   // The device knows who reacted, and the server adds the times.
@@ -22,7 +23,7 @@ function Reactions({ message }: { message: Message }): JSX.Element {
           <li key={`${user} ${emoji}`} class="person">
             <Avatar id={user} name={nameOf(user)} size="s" />
             <bdi class="grow clip">{nameOf(user)}</bdi>
-            <span>{emoji}</span>
+            <span><Emoji text={emoji} /></span>
             {at !== null && <time class="quiet small" dateTime={new Date(at).toISOString()}>{when(at)}</time>}
           </li>
         ))}

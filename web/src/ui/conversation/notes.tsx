@@ -5,9 +5,10 @@ import { day, t, when } from "../../i18n";
 import type { Note } from "../../model";
 import { me, nameOf } from "../../state/store";
 
-function said({ kind, by, who, title }: Note): string {
+function said({ kind, by, who, title }: Note, isChannel: boolean): string {
   const name = (user: string): string | null => (user === me.value?.id ? null : nameOf(user));
   const notes = t().notes;
+  if (isChannel && (kind === "title" || kind === "about" || kind === "picture")) return notes.channel(name(by));
   switch (kind) {
     case "added":
       if (by === "") return notes.receives(name(who));
@@ -23,14 +24,18 @@ function said({ kind, by, who, title }: Note): string {
       return title === "" ? notes.unpictured(name(by)) : notes.pictured(name(by));
     case "admin":
       return notes.admin(name(who));
+    case "dismissed":
+      return notes.dismissed(name(who));
+    case "rules":
+      return notes.rules(name(by));
   }
 }
 
-export function NoteRow({ note, newDay }: { note: Note; newDay: boolean }): JSX.Element {
+export function NoteRow({ note, newDay, isChannel }: { note: Note; newDay: boolean; isChannel: boolean }): JSX.Element {
   return (
     <>
       {newDay && <h3 class="day"><span>{day(note.at)}</span></h3>}
-      <p class="note" title={when(note.at)}>{said(note)}</p>
+      <p class="note" title={when(note.at)}>{said(note, isChannel)}</p>
     </>
   );
 }

@@ -3,7 +3,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { failureOf } from "../../engine/failure";
 import type { Message } from "../../model";
-import { call, connection, timelineOf } from "../../state/store";
+import { call, changedMessages, connection, timelineOf } from "../../state/store";
 
 /** Returns `undefined` while loading, and `null` if the user cannot see the message, for example because it was sent before they joined. */
 export function useReferenced(thread: string, id: string | undefined): Message | null | undefined {
@@ -16,5 +16,12 @@ export function useReferenced(thread: string, id: string | undefined): Message |
       (error: unknown) => ["not_found", "not_a_member", "forbidden"].includes(failureOf(error).code) && setFound({ id, message: null }),
     );
   }, [loaded === undefined, id, connection.value === "online"]);
+  useEffect(() => {
+    if (loaded !== undefined) return undefined;
+    return changedMessages.subscribe((changed) => {
+      const message = changed.findLast((other) => other.id === id && other.thread === thread);
+      if (message !== undefined) setFound({ id: message.id, message });
+    });
+  }, [loaded === undefined, id]);
   return loaded ?? (found?.id === id ? found?.message : undefined);
 }

@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { clock, size, words } from "../../i18n/files";
 import type { Attachment, Message } from "../../model";
-import { attempt, threads } from "../../state/store";
+import { attempt, threads, timelineOf } from "../../state/store";
 import { openDialog } from "../shared/dialog";
 import { Icon } from "../shared/icons";
 import { useFile } from "./blobs";
@@ -17,10 +17,10 @@ import { Viewer } from "./viewer";
 import { focusWriting } from "./writing";
 
 /** Photos without a thumbnail that are loaded without being asked for, in bytes. */
-const LOADED_MAX = 8_000_000;
+export const LOADED_MAX = 8_000_000;
 
 /** Nobody has to see what a stranger sends. */
-function isStrange({ thread }: Message): boolean {
+export function isStrange({ thread }: Message): boolean {
   return threads.value.get(thread)?.state === "requested";
 }
 
@@ -47,7 +47,9 @@ function Picture({ message, file, at, of, span }: { message: Message; file: Atta
   const isHidden = !isWanted && isStrange(message);
   const { url, failed, retry } = useFile(message, file, file.hasThumbnail, (file.hasThumbnail || isSmall) && !isHidden);
   const [isLoaded, setLoaded] = useState(false);
-  const open = (): void => (isHidden ? setWanted(true) : failed ? retry() : openDialog(<Viewer thread={message.thread} start={{ key: message.key, at: message.files.indexOf(file) }} />));
+  // A reply panel may display a message that the conversation has not loaded.
+  const among = (): Message[] | undefined => (timelineOf(message.thread).peek().messages.some(({ key }) => key === message.key) ? undefined : [message]);
+  const open = (): void => (isHidden ? setWanted(true) : failed ? retry() : openDialog(<Viewer thread={message.thread} start={{ key: message.key, at: message.files.indexOf(file) }} among={among()} />));
   const label = isHidden ? words().show : failed ? words().notThere : isVideo ? words().openVideo(at, of) : words().openPhoto(at, of);
   const alone = of === 1 ? single(file, message.text !== "") : null;
   return (
@@ -68,7 +70,7 @@ function Picture({ message, file, at, of, span }: { message: Message; file: Atta
   );
 }
 
-function FileRow({ message, file, isSending }: { message: Message; file: Attachment; isSending: boolean }): JSX.Element {
+export function FileRow({ message, file, isSending }: { message: Message; file: Attachment; isSending: boolean }): JSX.Element {
   const [busy, setBusy] = useState(false);
   const name = nameOf(file);
   const ending = /\.([\p{L}\p{N}]{1,5})$/u.exec(name)?.[1];

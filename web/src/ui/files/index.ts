@@ -7,6 +7,7 @@ export { fileSentence } from "../../i18n/files";
 export { openAttachMenu } from "./attach-menu";
 export { chosenIn, choose, collect, giveBack } from "./chosen";
 export { Files, Small } from "./files";
+export { openGallery } from "./gallery";
 export { isRecordingIn, record, Recorder } from "./recorder";
 export { saveAll } from "./save";
 export { Tray } from "./tray";

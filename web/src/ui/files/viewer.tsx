@@ -7,7 +7,9 @@ import { words } from "../../i18n/files";
 import { isSaid, type Attachment, type Message } from "../../model";
 import { route } from "../../state/route";
 import { loadOlder, me, nameOf, timelineOf } from "../../state/store";
+import { toTyped } from "../../text/mentions";
 import { printable } from "../../text/parse";
+import { useChanges } from "../conversation/paged";
 import { closeDialog } from "../shared/dialog";
 import { IconButton } from "../shared/icons";
 import { useFile } from "./blobs";
@@ -88,12 +90,15 @@ function Ahead({ message, file }: Shown): null {
   return null;
 }
 
-export function Viewer({ thread, start }: { thread: string; start: Place }): JSX.Element | null {
+/** Steps through `among`, or else through the conversation. */
+export function Viewer({ thread, start, among }: { thread: string; start: Place; among?: readonly Message[] | undefined }): JSX.Element | null {
   const element = useRef<HTMLDialogElement>(null);
   const stage = useRef<HTMLDivElement>(null);
   const [place, setPlace] = useState(start);
   const timeline = timelineOf(thread).value;
-  const items = itemsOf(timeline.messages);
+  const [given, setGiven] = useState(among);
+  useChanges((changed) => setGiven((before) => before?.map((message) => changed.findLast(({ id }) => id === message.id) ?? message)));
+  const items = itemsOf(given ?? timeline.messages);
   const index = items.findIndex(({ key, at }) => key === place.key && at === place.at);
   const item = items[index];
   const isOpen = item !== undefined && route.value.page === "thread" && route.value.thread === thread;
@@ -114,7 +119,7 @@ export function Viewer({ thread, start }: { thread: string; start: Place }): JSX
     if (!isOpen) closeDialog();
   }, [isOpen]);
   useEffect(() => {
-    if (index === 0 && timeline.more) void loadOlder(thread).catch(() => undefined);
+    if (index === 0 && timeline.more && among === undefined) void loadOlder(thread).catch(() => undefined);
   }, [index, timeline.more]);
   if (item === undefined) return null;
   const { message, file } = item;
@@ -131,7 +136,7 @@ export function Viewer({ thread, start }: { thread: string; start: Place }): JSX
   };
   const neighbours = [items[index + 1], items[index - 1]].filter((item) => item !== undefined);
   const isPhoto = shownAs(file) === "photo";
-  const caption = printable(message.text).trim();
+  const caption = printable(toTyped(message.text)).trim();
   return (
     <dialog
       ref={element}

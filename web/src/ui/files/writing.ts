@@ -1,5 +1,7 @@
 // Back to the text that is being written, when what had the focus is gone.
 
+import { focusField } from "../conversation/field";
+
 export function focusWriting(): void {
-  requestAnimationFrame(() => document.querySelector<HTMLElement>(".composer textarea")?.focus());
+  requestAnimationFrame(() => focusField());
 }
