@@ -45,6 +45,8 @@ impl Rule for PinMessage {
 fn pin<T: Tables>(step: &mut Step<'_, T>, op: &PinMessage) -> Result<Outcome, Stop> {
     let View { member, visibility, .. } = View::open(&step.rows, op.thread, &op.actor)?;
     access::check_member(step, (op.thread, &op.actor), &member)?;
+    super::thread_policy::permits(step, op.thread, &member, super::thread_policy::Action::Pin)?;
+    super::channels::check_open(&step.rows, op.thread, &step.head(op.thread)?)?;
     let place = step.get(&MessageIdKey { id: op.id })?.filter(|place| place.thread == op.thread);
     let Some(place) = place else {
         return refuse(ErrorCode::NotFound, "there is no such message in the thread");
@@ -64,7 +66,7 @@ fn add<T: Tables>(step: &mut Step<'_, T>, op: &PinMessage, key: MessageKey) -> R
     changes::check_present(step, &message)?;
     let mut thread = rows::expect(&step.rows, &ThreadKey { thread: op.thread })?;
     if !thread.pins.iter().any(|pinned| pinned.seq == key.seq) {
-        if thread.pins.len() >= PINS_MAX {
+        if thread.pins.len() >= PINS_MAX && thread.channel.is_none() {
             let members = members(&step.rows, op.thread)?;
             let sees = |seq| members.iter().any(|(_, member)| member.present() && member.sees(seq));
             // What nobody sees nobody can unpin.

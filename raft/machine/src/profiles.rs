@@ -131,6 +131,10 @@ impl Rule for UpdateProfile {
         rename(&mut profile.last_name, self.last_name.as_ref());
         rewrite(&mut profile.picture, self.picture.as_ref());
         rewrite(&mut profile.status_message, self.status_message.as_ref());
+        if let Some(metadata) = &self.metadata {
+            super::thread_policy::check_metadata(step, metadata)?;
+            profile.metadata = metadata.stored();
+        }
         put(step, &self.user, profile)?;
         let reply = Reply { replayed: false, body: own(&step.rows, &self.user)?, barrier: None };
         Ok(Outcome { reply, reference: Some(Reference::Profile(Nothing {})) })
@@ -184,7 +188,7 @@ impl Lookup for ProfilesQuery {
             }
             let is_blocked = blocks::own::of(tables, user)?.binary_search(&self.viewer).is_ok();
             if is_blocked {
-                profile.status_message = None;
+                (profile.status_message, profile.metadata) = (None, None);
             }
             let privacy = privacy::of(tables, user)?;
             let hides = is_blocked || profile.deleted || privacy.presence == PresenceAudience::Nobody;

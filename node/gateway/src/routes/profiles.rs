@@ -9,6 +9,7 @@ use crate::GatewayState;
 use crate::middleware::programs;
 use crate::parse::extract::{Caller, Params, UserPath, json_body};
 use crate::parse::input::Object;
+use crate::parse::metadata::MetadataInput;
 use crate::parse::read::{Members, request};
 use crate::parse::values::{Bounded, Change, Picture};
 use axum::extract::{Request, State};
@@ -108,6 +109,9 @@ request! {
         picture: Change<Picture>,
         #[schemars(with = "Option<Bounded<STATUS_MESSAGE_MAX>>")]
         status_message: Change<Bounded<STATUS_MESSAGE_MAX>>,
+        /// Replaces the whole object. Every user who can see your status message can read it.
+        #[schemars(with = "Option<MetadataInput>")]
+        metadata: Change<MetadataInput>,
     }
 }
 
@@ -180,6 +184,7 @@ pub(crate) async fn update(
         last_name: asked.last_name.text(|Bounded(text)| text),
         picture: asked.picture.text(|Picture(url)| url),
         status_message: asked.status_message.text(|Bounded(text)| text),
+        metadata: asked.metadata.metadata(),
     };
     let seen = profiles::update(state.actor(&actor), change, state.now()).await?;
     let view = view(&seen);

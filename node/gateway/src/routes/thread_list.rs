@@ -4,12 +4,13 @@
 //! Must not know: how a page is chosen (see [`order`]), or where shards live.
 //! Invariants: a shard that does not answer fails the request, so that no row is silently missing.
 
+mod filter;
 mod order;
 
 use super::operation::{CURSOR, Operation, PAGE_SIZE, READ, parameter, success};
 use super::respond::json;
 use crate::GatewayState;
-use crate::parse::cursor::{CursorSeal, List, NextCursor, invalid_cursor};
+use crate::parse::cursor::{CursorSeal, NextCursor, invalid_cursor};
 use crate::parse::extract::{Caller, Params};
 use axum::extract::State;
 use axum::http::{StatusCode, Uri};
@@ -21,8 +22,9 @@ use messenger_base::auth::Identity;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{MessageId, Millis};
 use messenger_proto::inbox::ThreadList;
+use messenger_proto::metadata::ThreadFilter;
 use messenger_proto::model::ThreadSummary;
-use messenger_service::use_cases::threads;
+use messenger_service::use_cases::{groups, threads};
 use order::Place;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -37,7 +39,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
     tag: "threads",
     summary: "List your threads",
     about: "Threads are sorted by latest activity, newest first, as of the request for the first page.",
-    query: &[parameter::<ThreadList>("state", REQUESTED), PAGE_SIZE, CURSOR],
+    query: &[parameter::<ThreadList>("state", REQUESTED), filter::TYPE, filter::METADATA_KEY, filter::METADATA_VALUE, PAGE_SIZE, CURSOR],
     successes: &[success::<Page>(200, "A page of threads.")],
     errors: &[E::InvalidCursor],
     ..READ
@@ -65,8 +67,9 @@ pub(crate) async fn list(
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
     let known = |text: &str| ThreadList::parse(text).ok_or_else(|| "must be one of accepted, requested".into());
     let list = params.take("state", known).unwrap_or(ThreadList::Accepted);
+    let filter = filter::take(&mut params);
     params.finish()?;
-    let (rows, next) = page(&state, &viewer, list, cursor, limit).await?;
+    let (rows, next) = filtered_page(&state, &viewer, (list, filter.as_ref()), cursor, limit).await?;
     let page = Page { threads: rows.iter().map(SummaryView::of).collect(), next_cursor: NextCursor(next) };
     let size = 128 + rows.iter().map(|row| 1536 + 128 * row.thread.participants.len()).sum::<usize>();
     json(&state, StatusCode::OK, &page, size)
@@ -80,7 +83,17 @@ pub(crate) async fn page(
     cursor: Option<String>,
     limit: usize,
 ) -> Result<(Vec<ThreadSummary>, Option<String>), ApiError> {
-    let seal = CursorSeal::new(&state.secret()?, &viewer.user, List::Threads(list));
+    filtered_page(state, viewer, (list, None), cursor, limit).await
+}
+
+async fn filtered_page(
+    state: &GatewayState,
+    viewer: &Identity,
+    selection: (ThreadList, Option<&ThreadFilter>),
+    cursor: Option<String>,
+    limit: usize,
+) -> Result<(Vec<ThreadSummary>, Option<String>), ApiError> {
+    let seal = CursorSeal::new(&state.secret()?, &viewer.user, filter::list(selection));
     let place = match cursor {
         Some(cursor) => Some(Place::of_bytes(&seal.open(&cursor)?).ok_or_else(invalid_cursor)?),
         None => None,
@@ -88,12 +101,12 @@ pub(crate) async fn page(
     let actor = state.actor(viewer);
     let begun = state.now();
     let threads = threads::of_user(actor, &viewer.user).await?;
-    let activity = threads::active(actor, list, &threads, place.as_ref().map_or(NOW, |place| place.as_of)).await?;
+    let activity = groups::active_matching(actor, selection, &threads, place.as_ref().map_or(NOW, |place| place.as_of)).await?;
     let chosen = match place {
         None => order::first_page(&activity, begun, limit),
         Some(place) => {
             let unsure = place.unsure(&activity);
-            let earlier = threads::active(actor, list, &unsure, place.recent_from).await?;
+            let earlier = groups::active_matching(actor, selection, &unsure, place.recent_from).await?;
             order::next_page(&activity, &earlier, &place, limit)
         }
     };

@@ -60,6 +60,8 @@ pub struct ProfileChange {
     pub picture: Option<TextChange>,
     /// What one is up to.
     pub status_message: Option<TextChange>,
+    /// Replaces the metadata.
+    pub metadata: Option<messenger_proto::metadata::Metadata>,
 }
 
 /// Refuses while nodes that know of no profiles may take part.
@@ -163,6 +165,9 @@ async fn presences(actor: Actor<'_>, users: Vec<UserId>, published: bool) -> Has
 /// [`ErrorCode::InvalidRequest`] for a name that is too long; the shard's refusal.
 pub async fn update(actor: Actor<'_>, change: ProfileChange, now: Millis) -> Result<SeenUser, Refusal> {
     check_version(actor)?;
+    if change.metadata.is_some() {
+        super::bot_commands::require_version(actor)?;
+    }
     // Or what its token says of it would never be looked at.
     let current = own(actor, now).await?.profile.picture;
     let picture = change.picture.as_ref().and_then(|change| change.to.as_deref());
@@ -179,7 +184,7 @@ pub async fn update(actor: Actor<'_>, change: ProfileChange, now: Millis) -> Res
         first_name: named(change.first_name),
         last_name: named(change.last_name),
         picture: change.picture,
-        status_message: change.status_message.map(tidied),
+        status_message: change.status_message.map(tidied), metadata: change.metadata
     };
     let profile = actor.do_once(op).await?.profile;
     Ok(SeenUser { user, profile, last_active_at: Some(now), status: None })

@@ -1,0 +1,8 @@
+/** Group administration, invite links, channels, retention and server administration. Import it as `messenger-sdk/team`. */
+export * from "./channels.js";
+export * from "./groups.js";
+export * from "./invites.js";
+export * from "./retention.js";
+export * from "./admin.js";
+export * from "./emoji.js";
+export * from "./two-factor.js";

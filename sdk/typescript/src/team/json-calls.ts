@@ -1,0 +1,31 @@
+/** JSON requests and paged lists, shared by the modules of this directory. */
+import type { Api } from "../api.js";
+import { MessengerError } from "../errors.js";
+import { problemOf } from "../problem.js";
+
+/** A template tag that percent-encodes the values in a path. */
+export function route(parts: TemplateStringsArray, ...values: string[]): string {
+  return String.raw({ raw: parts }, ...values.map(encodeURIComponent));
+}
+
+/** Sends a request and returns its JSON response, or `undefined` if it has none. */
+export async function call<T = undefined>(api: Api, method: string, path: string, body?: object): Promise<T> {
+  const answer = await api.answer({ method, path, body: body && JSON.stringify(body) });
+  if (answer.status >= 300) throw problemOf(answer.status, answer.body, answer.retryAfter);
+  try {
+    return (answer.body === "" ? undefined : JSON.parse(answer.body)) as T;
+  } catch (cause) {
+    throw new MessengerError("Invalid response", { code: "protocol", status: answer.status, cause });
+  }
+}
+
+/** Yields the items of a paged list, and requests each page when it is needed. */
+export async function* items<T>(api: Api, path: string, member: string, filters: Record<string, string> = {}): AsyncGenerator<T, void> {
+  const query = new URLSearchParams({ ...filters, page_size: "100" });
+  for (;;) {
+    const page = await call<Record<string, unknown> & { next_cursor: string | null }>(api, "GET", `${path}?${query.toString()}`);
+    yield* page[member] as T[];
+    if (page.next_cursor === null) return;
+    query.set("cursor", page.next_cursor);
+  }
+}

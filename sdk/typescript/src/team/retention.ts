@@ -1,0 +1,72 @@
+/** The maximum age of messages, and legal holds. A maximum age also erases existing messages, permanently. */
+import type { Api } from "../api.js";
+import { call, items, route } from "./json-calls.js";
+
+export interface ThreadRetention {
+  readonly max_age_seconds: number | null;
+  readonly cluster_max_age_seconds: number | null;
+  /** The lower of the two. */
+  readonly effective_max_age_seconds: number | null;
+}
+
+export interface ClusterRetention {
+  readonly max_age_seconds: number | null;
+}
+
+export interface LegalHold {
+  readonly thread_id: string;
+  readonly title: string | null;
+  readonly reason: string | null;
+  readonly placed_by: string;
+  readonly created_at: string;
+}
+
+export class Retention {
+  readonly #api: Api;
+
+  constructor(api: Api) {
+    this.#api = api;
+  }
+
+  ofThread(threadId: string): Promise<ThreadRetention> {
+    return call(this.#api, "GET", route`/v1/threads/${threadId}/retention`);
+  }
+
+  /** For an admin of the group or channel. `null` removes the maximum age. */
+  setForThread(threadId: string, seconds: number | null): Promise<void> {
+    return this.#set(route`/v1/threads/${threadId}/retention`, seconds);
+  }
+
+  /** This method and the following ones require a server admin. */
+  ofCluster(): Promise<ClusterRetention> {
+    return call(this.#api, "GET", "/v1/admin/retention");
+  }
+
+  setForCluster(seconds: number | null): Promise<void> {
+    return this.#set("/v1/admin/retention", seconds);
+  }
+
+  /** Like `setForThread`, but also for a one-to-one thread and without being a participant. */
+  setForAnyThread(threadId: string, seconds: number | null): Promise<void> {
+    return this.#set(route`/v1/admin/retention/threads/${threadId}`, seconds);
+  }
+
+  holds(): AsyncGenerator<LegalHold, void> {
+    return items(this.#api, "/v1/admin/legal-holds", "legal_holds");
+  }
+
+  /** Exempts a thread from every maximum age. */
+  placeHold(threadId: string, reason?: string): Promise<void> {
+    return call(this.#api, "PUT", route`/v1/admin/legal-holds/${threadId}`, { reason });
+  }
+
+  releaseHold(threadId: string): Promise<void> {
+    return call(this.#api, "DELETE", route`/v1/admin/legal-holds/${threadId}`);
+  }
+
+  async #set(path: string, seconds: number | null): Promise<void> {
+    // JSON would turn NaN into null, which removes the maximum age.
+    if (Number.isNaN(seconds)) throw new RangeError("The maximum age is not a number");
+    await call(this.#api, "PUT", path, { max_age_seconds: seconds });
+  }
+}
