@@ -35,6 +35,12 @@ pub(super) const ROUTES: &[Route] = &[
     Route { path: "/admin/accounts/{account}/role", methods: || post(set_role), role: Role::Full, recorded: true },
     Route { path: "/admin/accounts/{account}/reset", methods: || post(reset), role: Role::Full, recorded: true },
     Route { path: "/admin/accounts/{account}/delete", methods: || post(delete), role: Role::Full, recorded: true },
+    Route {
+        path: "/admin/accounts/{account}/reset-two-factor",
+        methods: || post(reset_two_factor),
+        role: Role::Full,
+        recorded: true,
+    },
     Route { path: "/admin/invitations", methods: || post(invite), role: Role::Full, recorded: true },
 ];
 
@@ -137,6 +143,19 @@ fn login_of(params: &RawPathParams) -> Result<Login, Problem> {
 /// `POST /admin/accounts/{account}/reset`
 async fn reset(State(context): State<Arc<AdminContext>>, _: Named, params: RawPathParams) -> Result<Response, Problem> {
     code_of(&context.accounts()?, &login_of(&params)?).await
+}
+
+/// `POST /admin/accounts/{account}/reset-two-factor`
+async fn reset_two_factor(
+    State(context): State<Arc<AdminContext>>,
+    _: Named,
+    params: RawPathParams,
+) -> Result<Response, Problem> {
+    let accounts = context.accounts()?;
+    let user = accounts.user_of(&login_of(&params)?).await?;
+    let user = user.ok_or_else(|| ApiError::new(ErrorCode::NotFound, "No account has this name."))?;
+    accounts.reset_two_factor(&user).await?;
+    json_about(&user, &row(accounts.listed(&user).await?))
 }
 
 /// `POST /admin/accounts/{account}/role`

@@ -4,7 +4,7 @@
 //! Must not know: how reports are kept, or what follows from a suspension.
 //! Invariants: the user's shard says who moderates, whatever a token says: a role that was taken away is worth nothing at once.
 
-use super::operation::{CURSOR, DONE, Operation, PAGE_SIZE, READ, Verb, WRITE, success};
+use super::operation::{CURSOR, DONE, Operation, PAGE_SIZE, Parameter, READ, Shape, Verb, WRITE, success};
 use super::respond::{json, no_content};
 use crate::GatewayState;
 use crate::parse::cursor::{CursorSeal, List, NextCursor};
@@ -21,7 +21,7 @@ use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::ReportId;
 use messenger_proto::moderation::ReportsQuery;
 use messenger_service::use_cases::{messages, reports, users};
-use schemars::JsonSchema;
+use schemars::{JsonSchema, json_schema};
 use serde::Serialize;
 
 pub(crate) const OPERATIONS: &[Operation] = &[
@@ -31,7 +31,16 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "listReports",
         tag: "moderation",
         summary: "List reports",
-        query: &[PAGE_SIZE, CURSOR],
+        query: &[
+            Parameter {
+                name: "status",
+                about: "Return only open or only resolved reports. A page can then be empty without being the last.",
+                shape: Shape::inline(|_| json_schema!({ "type": "string", "enum": ["open", "resolved"] })),
+                is_required: false,
+            },
+            PAGE_SIZE,
+            CURSOR,
+        ],
         successes: &[success::<Reports>(200, "A page of reports, oldest first.")],
         errors: &[E::Forbidden, E::InvalidCursor],
         ..READ
@@ -96,6 +105,10 @@ async fn role_of(state: &GatewayState, who: &Identity) -> Result<ServerRole, Api
 /// `GET /v1/moderation/reports`
 async fn list(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri) -> Result<Response, ApiError> {
     let mut params = Params::of(&uri)?;
+    let resolved = params.take("status", |text| match text {
+        "open" | "resolved" => Ok(text == "resolved"),
+        _ => Err("must be one of open, resolved".into()),
+    });
     let limit = params.page_size();
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
     params.finish()?;
@@ -114,7 +127,9 @@ async fn list(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri) 
     let page = reports::page(state.router(), &query, state.deadline()).await;
     let last = page.reports.last().filter(|_| page.more).map(|last| seal.seal(&last.id.0.to_be_bytes()));
     let size = 64 + 1_024 * page.reports.len();
-    let reports = page.reports.into_iter().map(ReportRow::of).collect();
+    let matching =
+        page.reports.into_iter().filter(|kept| resolved.is_none_or(|it| it == kept.report.resolution.is_some()));
+    let reports = matching.map(ReportRow::of).collect();
     json(&state, StatusCode::OK, &Reports { reports, next_cursor: NextCursor(last) }, size)
 }
 

@@ -77,6 +77,8 @@ pub struct Target {
     pub shard: Option<ShardId>,
     /// A webhook.
     pub webhook: Option<WebhookId>,
+    /// What an admin changed, such as `role=moderator`. It is short, and contains no secrets or free text.
+    pub detail: Option<String>,
 }
 
 /// How a write ended.
@@ -197,6 +199,8 @@ struct Line<'a> {
     target_shard: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     webhook_id: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    detail: Option<&'a str>,
 }
 
 /// A record of the log's own: a segment begins, or something is missing.
@@ -292,6 +296,7 @@ pub fn write_record(buf: &mut Vec<u8>, place: Place, record: &Record, before: Ch
         target_node: target.node.map(|id| id.0),
         target_shard: target.shard.map(|id| id.0),
         webhook_id: target.webhook.map(|id| id.to_string()),
+        detail: target.detail.as_deref(),
     };
     write_line(buf, &line, before)
 }
@@ -417,6 +422,7 @@ pub(crate) mod tests {
             node: Some(NodeId(u64::MAX)),
             shard: Some(ShardId(u32::MAX)),
             webhook: Some(WebhookId(u128::MAX)),
+            detail: Some("x".repeat(128)),
         };
         let mut buf = Vec::new();
         write_record(&mut buf, PLACE, &longest, Chain::default());

@@ -22,7 +22,7 @@ Examples:
 
 pub(super) const CREATE_EXAMPLES: &str = "Examples:
   messenger user create ann --name 'Ann Smith' --email ann@example.com
-  messenger user create root --role admin
+  messenger user create root --role admin --url https://chat.example.org
   messenger user create helper --name Helper --bot
 
 Prints a one-time code that the user needs to set a password, in an app or with `messenger login ann --code CODE`.";
@@ -43,6 +43,11 @@ pub(super) const RESET_EXAMPLES: &str = "Examples:
   messenger user reset ann@example.com
 
 Prints a code that is valid for one hour. The user sets a new password with `messenger login ann --code CODE`.";
+
+pub(super) const RESET_TWO_FACTOR_EXAMPLES: &str = "Examples:
+  messenger user reset-two-factor ann
+
+Verify the user's identity first: afterward, the password alone is enough to sign in.";
 
 pub(super) const DELETE_EXAMPLES: &str = "Examples:
   messenger user delete ann
@@ -100,6 +105,9 @@ pub(super) struct CreateArgs {
     /// Create a bot account, which has no password and authenticates with a key from `messenger key create`
     #[arg(long, conflicts_with_all = ["email", "role"])]
     bot: bool,
+    /// Address of the web client: print a link that sets the password, instead of the code
+    #[arg(long, value_name = "URL", conflicts_with = "bot")]
+    url: Option<messenger_client::ServerUrl>,
     #[command(flatten)]
     admin: AdminArgs,
 }
@@ -200,12 +208,20 @@ fn table(rows: &[AccountRow]) -> String {
 }
 
 pub(super) async fn create(args: &CreateArgs) -> Result<(), CliError> {
-    let CreateArgs { username, name, email, role, bot, admin } = args;
+    let CreateArgs { username, name, email, role, bot, url, admin } = args;
     let body = json!({ "username": username, "display_name": name, "email": email, "role": role.name(), "bot": bot });
     let made: AccountCode = admin.ask(&post("/admin/accounts".into(), &body)).await?.read()?;
     if *bot {
         outln!("{}", made.user_id);
         eprintln!("created {username}; create an API key for it with `messenger key create --user {username}`");
+        return Ok(());
+    }
+    if let Some(url) = url {
+        outln!("{}/#code={}&for={}", url.to_string().trim_end_matches('/'), made.code, encoded(username));
+        eprintln!(
+            "created {username} with user id {}; open the link within one hour to set the password",
+            made.user_id
+        );
         return Ok(());
     }
     outln!("{}", made.code);
@@ -237,6 +253,13 @@ pub(super) async fn reset(args: &ResetArgs) -> Result<(), CliError> {
     let code: AccountCode = args.admin.ask(&post(path_of(&login, "reset"), &json!({}))).await?.read()?;
     outln!("{}", code.code);
     eprintln!("the code is for {person} and can be used once within one hour; do not share it with anyone else");
+    Ok(())
+}
+
+pub(super) async fn reset_two_factor(args: &ResetArgs) -> Result<(), CliError> {
+    let (person, login) = people::account(&args.admin, &args.account).await?;
+    let _: AccountRow = args.admin.ask(&post(path_of(&login, "reset-two-factor"), &json!({}))).await?.read()?;
+    outln!("removed the second factors of {person}");
     Ok(())
 }
 

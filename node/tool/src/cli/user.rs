@@ -73,6 +73,9 @@ enum UserCommand {
     /// Print a password reset code
     #[command(after_help = accounts::RESET_EXAMPLES)]
     Reset(accounts::ResetArgs),
+    /// Remove a user's passkeys, authenticator apps and recovery codes, and sign the user out
+    #[command(after_help = accounts::RESET_TWO_FACTOR_EXAMPLES)]
+    ResetTwoFactor(accounts::ResetArgs),
     /// Permanently delete a user, remove them from all threads and release their names
     #[command(after_help = accounts::DELETE_EXAMPLES)]
     Delete(accounts::DeleteArgs),
@@ -136,6 +139,7 @@ pub async fn run(args: UserArgs) -> Result<(), CliError> {
         UserCommand::Role(args) => accounts::role(&args).await,
         UserCommand::Invite(args) => accounts::invite(&args).await,
         UserCommand::Reset(args) => accounts::reset(&args).await,
+        UserCommand::ResetTwoFactor(args) => accounts::reset_two_factor(&args).await,
         UserCommand::Delete(args) => accounts::delete(&args).await,
         UserCommand::Id(args) => id(&args),
     }

@@ -135,7 +135,7 @@ impl Post {
 
 impl MailError {
     /// Removes the secrets and all email addresses, which a server may repeat in another case or encoding.
-    fn without(self, secrets: &[&str]) -> Self {
+    pub(super) fn without(self, secrets: &[&str]) -> Self {
         let hide = |text: String| {
             let secrets = secrets.iter().filter(|secret| !secret.is_empty());
             without_addresses(&secrets.fold(text, |text, secret| text.replace(secret, "…")))
@@ -173,6 +173,13 @@ impl Mailer {
     pub fn new(post: Option<Post>) -> Self {
         let post = Arc::new(ArcSwapOption::from_pointee(post));
         Self { post, room: Arc::new(Semaphore::new(AT_ONCE)), outage: Arc::default() }
+    }
+
+    /// The name of the service in mails: the sender's display name, or else its domain.
+    #[must_use]
+    pub fn service_name(&self) -> Option<String> {
+        let post = self.post.load_full()?;
+        Some(post.from.name.as_deref().unwrap_or(post.from.email.domain()).to_owned())
     }
 
     /// Whether it sends anything.

@@ -103,7 +103,11 @@ impl Layout {
                 operators: Some(operators.clone()),
                 allowed_origins: vec![DEV_ORIGIN.into()],
             },
-            accounts: Some(AccountsConfig { registration: Registration::Open, ..AccountsConfig::default() }),
+            accounts: Some(AccountsConfig {
+                registration: Registration::Open,
+                two_factor: on_localhost(),
+                ..AccountsConfig::default()
+            }),
             limits: LimitsConfig::default(),
             rate_limits: RateLimitsConfig::never_met(),
             proxies: ProxiesConfig::default(),
@@ -286,6 +290,8 @@ impl Layout {
             .collect();
         format!(
             "{count} nodes are ready:\n{rows}\n\n{browser}\
+             Create the first admin, then open the printed link:\n  \
+             {me} user create admin --role admin --url {first} --data {data} --admin http://{admin}\n\n\
              Create a thread (through node 1):\n  \
              TOKEN=$({me} token alice --data {data})\n  \
              curl -sS {first}/v1/threads -H \"Authorization: Bearer $TOKEN\" -H 'Content-Type: application/json' \\\n    \
@@ -334,6 +340,11 @@ fn configured_shards(root: &Path) -> Option<u32> {
     let layout = Layout { root: root.to_owned(), nodes: Vec::new() };
     let text = std::fs::read_to_string(layout.config_path(1)).ok().filter(|_| layout.has_started())?;
     toml::from_str::<Config>(&text).ok()?.cluster.shards
+}
+
+/// Browsers offer passkeys at `http://localhost`, but not at an IP address.
+fn on_localhost() -> messenger_base::config::TwoFactorConfig {
+    messenger_base::config::TwoFactorConfig { rp_id: Some("localhost".into()), ..Default::default() }
 }
 
 fn mail_dir(root: &Path) -> PathBuf {

@@ -73,7 +73,9 @@ pub(super) fn create(
     for this in &nodes {
         let folder = PathBuf::from(format!("node-{}", this.id));
         let issued = this.certificate(&authority, cluster, &node.names)?;
-        let config = template::identity(this, &nodes, cluster, node) + &template::shared(options, &media);
+        let config = template::identity(this, &nodes, cluster, node)
+            + &template::shared(options, &media)
+            + &template::passkeys(hosts, node);
         let own = [("node.toml", config), (template::CERT, issued.certificate), (template::KEY, issued.key)];
         for (name, contents) in shared.iter().chain(&own) {
             staging.write(folder.join(name), contents)?;

@@ -166,6 +166,10 @@ pub fn run(args: &InitArgs) -> Result<(), CliError> {
         Registration::Invitation => outln!("  messenger user invite\n\nUsers sign up with an invitation at {page}."),
         Registration::Closed => outln!("  messenger user create NAME\n\nUsers sign in at {page}."),
     }
+    outln!(
+        "\nCreate the first admin, who can then invite people in the web client:\n  \
+         messenger user create admin --role admin --url {page}\n"
+    );
     if args.cluster.client_cert.is_none() {
         outln!("Browsers must trust {dir}/ca/ca.pem, unless you set another certificate under [tls.client].");
     }

@@ -115,6 +115,14 @@ pub(super) fn shared(options: &ClusterOptions, media: &str) -> String {
     )
 }
 
+/// The section that enables passkeys, if users reach the cluster at one name: the first `--name`, or that of the only host.
+pub(super) fn passkeys(hosts: &[Host], options: &NodeOptions) -> String {
+    let only_host = hosts.first().map(Host::name).filter(|name| hosts.iter().all(|host| host.name() == *name));
+    let name = options.names.first().cloned().or(only_host).filter(|name| messenger_base::config::is_rp_id(name));
+    let about = "# Passkeys work only on this domain, and stop working if it changes. See docs/two-factor.md.";
+    name.map(|name| format!("\n[accounts.two_factor]\n{about}\n{}", line("rp_id", Some(name)))).unwrap_or_default()
+}
+
 /// Runs the checks of `messenger config check` on a staged configuration.
 pub(super) fn validate(staging: &Staging, file: &Path) -> Result<(), CliError> {
     let problems = match Config::read(&staging.path(file), &Overrides::default()) {

@@ -1,0 +1,242 @@
+/** Administration of a cluster: accounts, invites, reports, channels, API keys and storage. */
+import type { Api } from "../api.js";
+import { call, route } from "./json-calls.js";
+
+export type ServerRole = "user" | "moderator" | "admin";
+export type GrantedScope = "chat.read" | "chat.write" | "webhooks";
+
+/** A page can be short or empty without being the last. Pass `next` as the cursor of the following request. */
+export interface AdminPage<T> {
+  readonly items: readonly T[];
+  readonly next: string | null;
+}
+
+export interface AdminOverview {
+  readonly role: ServerRole;
+  readonly sends_mail: boolean;
+  readonly stores_files: boolean;
+}
+
+export interface ManagedAccount {
+  readonly user_id: string;
+  readonly username: string | null;
+  readonly display_name: string | null;
+  readonly email: string | null;
+  readonly email_verified: boolean;
+  readonly role: ServerRole;
+  readonly suspended: boolean;
+  readonly created_at: string;
+  readonly sign_in_methods: readonly ("password" | "provider" | "two_factor")[];
+  /** Null in a list. */
+  readonly files_bytes: number | null;
+}
+
+export interface AccountSearch {
+  /** The start of each word of a name, a part of an email address, or a user id. */
+  readonly q?: string | undefined;
+  readonly role?: ServerRole | undefined;
+  readonly suspended?: boolean | undefined;
+}
+
+export interface AccountInviteOptions {
+  /** Default: seven days. */
+  readonly expires_in_seconds?: number;
+  /** Default: 1, which is also the limit with `email` or a role other than `user`. */
+  readonly max_uses?: number;
+  readonly role?: ServerRole;
+  /** Sends the link to this address. Requires `origin`. */
+  readonly email?: string;
+  /** The origin of the web client, such as `https://chat.example.org`. */
+  readonly origin?: string;
+}
+
+export interface AccountInvite {
+  readonly id: string;
+  readonly created_by: string;
+  readonly created_at: string;
+  readonly expires_at: string;
+  readonly role: ServerRole;
+  readonly max_uses: number;
+  readonly uses: number;
+  readonly email: string | null;
+  /** False if no uses are left, or if the creator is suspended or is no longer an admin. */
+  readonly active: boolean;
+}
+
+export interface AbuseReport {
+  readonly report_id: string;
+  readonly at: string;
+  readonly reporter: string;
+  readonly reason: "spam" | "abuse" | "illegal" | "other";
+  readonly note: string | null;
+  readonly message_id?: string;
+  readonly sender_id?: string;
+  readonly sent_at?: string;
+  readonly thread_id?: string;
+  readonly thread_created_by?: string;
+  readonly user_id?: string;
+  readonly resolved_by?: string;
+  readonly resolved_at?: string;
+}
+
+export interface ManagedChannel {
+  readonly id: string;
+  readonly title: string;
+  readonly description: string | null;
+  readonly visibility: "public" | "private";
+  /** Whether new accounts join it. */
+  readonly default: boolean;
+  readonly archived: boolean;
+  readonly member_count: number;
+  readonly joined: boolean;
+}
+
+export interface ManagedApiKey {
+  readonly user_id: string;
+  readonly device_id: string;
+  readonly name: string | null;
+  readonly scopes: readonly string[];
+  readonly networks: readonly string[];
+  readonly created_at: string;
+  readonly expires_at: string | null;
+  readonly last_used_at: string | null;
+}
+
+export interface ApiKeyOptions {
+  /** Your own id, or a bot's. */
+  readonly user_id: string;
+  readonly scopes: readonly GrantedScope[];
+  readonly name?: string;
+  readonly expires_in_seconds?: number;
+}
+
+export interface StorageUse {
+  readonly total_bytes: number;
+  readonly users_with_files: number;
+  /** Null if file storage is not configured. */
+  readonly user_quota_bytes: number | null;
+  readonly top_users: readonly { readonly user_id: string; readonly bytes: number }[];
+  /** Whether a very large cluster was counted only in part. */
+  readonly partial: boolean;
+}
+
+/** The link that opens the web client's registration form with an invite. */
+export function joinLink(origin: string, code: string): string {
+  return `${new URL(origin).origin}/#join=${encodeURIComponent(code)}`;
+}
+
+/** Requires an admin's own session, unless a method states that moderators can call it. API keys and apps are rejected. */
+export class Administration {
+  readonly #api: Api;
+
+  constructor(api: Api) {
+    this.#api = api;
+  }
+
+  async #page<T>(path: string, member: string, cursor: string | null, filters: object = {}): Promise<AdminPage<T>> {
+    const given = Object.entries({ ...filters, cursor, page_size: 100 }).filter(([, value]) => (value ?? "") !== "");
+    const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)]));
+    const page = await call<Record<string, unknown> & { next_cursor: string | null }>(this.#api, "GET", `${path}?${query.toString()}`);
+    return { items: page[member] as T[], next: page.next_cursor };
+  }
+
+  /** Returns your current role. Rejects with `forbidden` unless you are an admin or a moderator. */
+  overview(): Promise<AdminOverview> {
+    return call(this.#api, "GET", "/v1/admin");
+  }
+
+  /** Searches all accounts, in no particular order. Moderators can call it. */
+  users(search: AccountSearch = {}, cursor: string | null = null): Promise<AdminPage<ManagedAccount>> {
+    return this.#page("/v1/admin/users", "users", cursor, search);
+  }
+
+  /** Moderators can call it. */
+  user(user: string): Promise<ManagedAccount> {
+    return call(this.#api, "GET", route`/v1/admin/users/${user}`);
+  }
+
+  /** You cannot change your own role. */
+  setRole(user: string, role: ServerRole): Promise<undefined> {
+    return call(this.#api, "PUT", route`/v1/admin/users/${user}/role`, { role });
+  }
+
+  /** Moderators can call it. The user's role must be lower than yours. */
+  setSuspended(user: string, suspended: boolean): Promise<undefined> {
+    return call(this.#api, suspended ? "PUT" : "DELETE", route`/v1/moderation/suspensions/${user}`);
+  }
+
+  /** Returns a one-time code with which the user sets a new password. */
+  resetPassword(user: string): Promise<{ readonly code: string; readonly expires_at: string }> {
+    return call(this.#api, "POST", route`/v1/admin/users/${user}/password-reset`);
+  }
+
+  /** Removes all second factors, and signs the user out. */
+  resetTwoFactor(user: string): Promise<undefined> {
+    return call(this.#api, "DELETE", route`/v1/admin/users/${user}/two-factor`);
+  }
+
+  /** Deletes an account permanently. An admin must be demoted first. */
+  deleteUser(user: string, { eraseMessages = false }: { readonly eraseMessages?: boolean } = {}): Promise<undefined> {
+    return call(this.#api, "DELETE", route`/v1/admin/users/${user}?erase_messages=${String(eraseMessages)}`);
+  }
+
+  /** Only this call returns the `code`; see {@link joinLink}. */
+  createInvite(options: AccountInviteOptions = {}): Promise<AccountInvite & { readonly code: string }> {
+    return call(this.#api, "POST", "/v1/admin/invites", options);
+  }
+
+  invites(cursor: string | null = null): Promise<AdminPage<AccountInvite>> {
+    return this.#page("/v1/admin/invites", "invites", cursor);
+  }
+
+  revokeInvite({ created_by, id }: Pick<AccountInvite, "created_by" | "id">): Promise<undefined> {
+    return call(this.#api, "DELETE", route`/v1/admin/invites/${created_by}/${id}`);
+  }
+
+  /** Lists reports, oldest first. Moderators can call it. */
+  reports(status?: "open" | "resolved", cursor: string | null = null): Promise<AdminPage<AbuseReport>> {
+    return this.#page("/v1/moderation/reports", "reports", cursor, { status });
+  }
+
+  /** Moderators can call it. */
+  setResolved({ reporter, report_id }: Pick<AbuseReport, "reporter" | "report_id">, resolved: boolean): Promise<undefined> {
+    return call(this.#api, resolved ? "PUT" : "DELETE", route`/v1/admin/reports/${reporter}/${report_id}/resolution`);
+  }
+
+  /** Deletes a message in any thread. Moderators can call it. */
+  deleteMessage(message: string): Promise<undefined> {
+    return call(this.#api, "DELETE", route`/v1/moderation/messages/${message}`);
+  }
+
+  /** Lists all channels, including private and archived ones. Create and change them with `Channels`. */
+  channels(q = "", cursor: string | null = null): Promise<AdminPage<ManagedChannel>> {
+    return this.#page("/v1/admin/channels", "channels", cursor, { q });
+  }
+
+  /** Joins any channel as one of its admins. */
+  async joinChannel(channel: string): Promise<void> {
+    await call(this.#api, "POST", route`/v1/admin/channels/${channel}/join`);
+  }
+
+  keys(cursor: string | null = null): Promise<AdminPage<ManagedApiKey>> {
+    return this.#page("/v1/admin/keys", "keys", cursor);
+  }
+
+  /** Creates an account that has no password and can own API keys. */
+  createBot(names: { readonly username: string; readonly display_name?: string }): Promise<ManagedAccount> {
+    return call(this.#api, "POST", "/v1/admin/bots", names);
+  }
+
+  /** Only this call returns the `key`. */
+  createKey(options: ApiKeyOptions): Promise<{ readonly user_id: string; readonly device_id: string; readonly key: string }> {
+    return call(this.#api, "POST", "/v1/admin/keys", options);
+  }
+
+  revokeKey({ user_id, device_id }: Pick<ManagedApiKey, "user_id" | "device_id">): Promise<undefined> {
+    return call(this.#api, "DELETE", route`/v1/admin/keys/${user_id}/${device_id}`);
+  }
+
+  storage(): Promise<StorageUse> {
+    return call(this.#api, "GET", "/v1/admin/storage");
+  }
+}
