@@ -13,22 +13,25 @@ mod events;
 pub use self::answers::{authenticated, error, sent, subscribed};
 pub use self::ephemeral::{presence, typing};
 
-use super::event::{EventKind, SharedEvent};
+use super::event::{EventKind, OwnRead, SharedEvent};
 use super::session::{Frame, FrameBody};
 use bytes::Bytes;
 use messenger_base::api::frames::{
-    AssetFrame, CaughtUpFrame, DeviceFrame, GapFrame, Head, HelloFrame, MsgFrame, PingFrame, PrekeysLowFrame, UserFrame,
+    AssetFrame, CaughtUpFrame, DeviceFrame, GapFrame, Head, HelloFrame, MsgFrame, PingFrame, PrekeysLowFrame,
+    ReadFrame, ReplyThreadFrame, UserFrame,
 };
 use messenger_base::api::time::Rfc3339;
-use messenger_base::api::view::{AssetView, KindView, MessageView, ProfileView, Text, Told};
+use messenger_base::api::view::{AssetView, KindView, MessageView, ProfileView, ReplyThreadView, Text, Told};
 use messenger_base::auth::Identity;
 use messenger_proto::asset::KeptAsset;
+use messenger_proto::channel_reads::ChannelRead;
 use messenger_proto::envelope::{Envelope, EnvelopeKind};
 use messenger_proto::event::{ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{ConnectionId, DeviceId, Millis, ThreadId, UserId};
 use messenger_proto::model::{Message, ReceiptKind};
 use messenger_proto::profile::ProfileEvent;
 use messenger_proto::query::Gap;
+use messenger_proto::replies::ReplyThread;
 use serde::Serialize;
 use std::io::Write;
 
@@ -204,6 +207,19 @@ pub fn hello(identity: &Identity, connection: ConnectionId, now: Millis, ping_in
         server_time: Rfc3339(now),
         ping_interval_s,
     })
+}
+
+/// A read in a channel, for the reader's other devices.
+#[must_use]
+pub fn own_read(read: &ChannelRead) -> OwnRead {
+    let body = members(&ReadFrame { thread_id: read.thread, up_to: read.up_to, by: &read.user, at: Rfc3339(read.at) });
+    OwnRead { thread: read.thread, device: read.device.clone(), up_to: read.up_to, body }
+}
+
+/// The user's own state in a reply thread changed.
+#[must_use]
+pub fn reply_thread(state: &ReplyThread) -> Bytes {
+    members(&ReplyThreadFrame { state: ReplyThreadView::of(state) })
 }
 
 /// A user's devices changed.

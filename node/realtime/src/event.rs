@@ -6,7 +6,7 @@
 //! envelope) is not in it.
 
 use bytes::Bytes;
-use messenger_proto::ids::{DeviceId, Position, Rev, Seq, ThreadId, UserId};
+use messenger_proto::ids::{DeviceId, MessageId, Position, Rev, Seq, ThreadId, UserId};
 use messenger_proto::inbox::ThreadState;
 use messenger_proto::trace::SpanName;
 use messenger_proto::weight::ITEM;
@@ -91,6 +91,19 @@ pub enum EventKind {
         /// Whether it has let the thread in.
         state: ThreadState,
     },
+}
+
+/// A user's read marker in a channel, encoded for the user's other devices.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OwnRead {
+    /// The channel.
+    pub thread: ThreadId,
+    /// The device that moved the marker, if it is known.
+    pub device: Option<DeviceId>,
+    /// The newest message that was read.
+    pub up_to: MessageId,
+    /// The members of the `read` frame, in the format of [`SharedEvent::body`].
+    pub body: Bytes,
 }
 
 /// Something that is told once and stored nowhere.

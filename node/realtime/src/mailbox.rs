@@ -6,7 +6,7 @@
 //! taken before the mail that came after them. What is ephemeral lies beside the mail, at most [`EPHEMERAL_MAX`] of it,
 //! is taken when there is no mail, and leaves no mark.
 
-use super::event::{EphemeralFrame, EphemeralKind, LateReads, SharedEvent};
+use super::event::{EphemeralFrame, EphemeralKind, LateReads, OwnRead, SharedEvent};
 use messenger_base::auth::{Identity, KeyMark};
 use messenger_proto::asset::{Asset, KeptAsset};
 use messenger_proto::event::UserEvent;
@@ -33,6 +33,8 @@ pub enum Mail {
     Event(Arc<SharedEvent>),
     /// Reads that were held back.
     Late(Arc<LateReads>),
+    /// The user read a channel.
+    Read(Arc<OwnRead>),
     /// The user's index changed.
     Index(UserEvent),
     /// One of the user's devices changed.
@@ -47,6 +49,8 @@ pub enum Mail {
     Profile(Arc<ProfileEvent>),
     /// The cluster looked into a file of the user's.
     Asset(Arc<KeptAsset>),
+    /// The user's state in a reply thread changed: the members of the frame.
+    ReplyThread(bytes::Bytes),
 }
 
 impl Mail {
@@ -54,10 +58,12 @@ impl Mail {
         match self {
             Self::Event(event) => event.weight(),
             Self::Late(late) => late.reads.iter().map(|read| read.weight()).sum(),
+            Self::Read(read) => size_of::<OwnRead>() + read.body.len(),
             Self::Index(_) => size_of::<UserEvent>(),
             Self::Device(_) => size_of::<DeviceEvent>(),
             Self::Low(_) => size_of::<PrekeysLow>(),
             Self::Suspension(_) => size_of::<SuspensionEvent>(),
+            Self::ReplyThread(frame) => size_of::<Self>() + frame.len(),
             Self::Member(_) => size_of::<MemberDevices>(),
             // Sessions share it.
             Self::Profile(_) => size_of::<ProfileEvent>(),
@@ -219,11 +225,14 @@ impl Mailbox {
             Mail::Late(late) if !fits || inner.losses.threads.contains(&late.thread) => {
                 inner.losses.threads.insert(late.thread);
             }
+            Mail::Read(read) if !fits => {
+                inner.losses.threads.insert(read.thread);
+            }
             Mail::Index(_) | Mail::Device(_) | Mail::Low(_) if !fits || inner.losses.index => {
                 inner.losses.index = true;
             }
             // It is news for those who listen, and kept nowhere.
-            Mail::Member(_) | Mail::Profile(_) | Mail::Asset(_) if !fits => {}
+            Mail::Member(_) | Mail::Profile(_) | Mail::ReplyThread(_) | Mail::Asset(_) if !fits => {}
             _ => {
                 inner.bytes += weight;
                 inner.mail.push_back(mail);

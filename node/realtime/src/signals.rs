@@ -13,6 +13,7 @@ use messenger_proto::ephemeral::{Ephemeral, PresenceStatus, Typing};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{DeviceId, ThreadId};
 use messenger_proto::inbox::ThreadState;
+use messenger_proto::model::ThreadKind;
 use messenger_proto::rpc::RegisterConnection;
 use messenger_service::use_cases::idempotency::BodyHash;
 use messenger_service::use_cases::{Actor, presence, threads};
@@ -75,7 +76,9 @@ impl Realtime {
             tokio::try_join!(threads::one(actor, thread), presence::blocks(actor.router, user, actor.deadline))?;
         // A user who has not accepted the thread is invisible to its members.
         if current.settings.is_none_or(|settings| settings.state == ThreadState::Accepted) {
-            let typing = Typing { thread, user: user.clone(), stop, away: blocks.users, version: blocks.version };
+            let channel = current.kind == ThreadKind::Channel;
+            let typing =
+                Typing { channel, thread, user: user.clone(), stop, away: blocks.users, version: blocks.version };
             self.tell(&Ephemeral::Typing(typing));
         }
         Ok(())

@@ -60,14 +60,15 @@ impl Acks {
     }
 
     /// Notes what a device took.
-    pub fn note(&self, user: &UserId, device: &DeviceId, progress: &[Progress]) {
+    pub fn note(&self, user: &UserId, device: &DeviceId, progress: &[Progress], is_channel: impl Fn(ThreadId) -> bool) {
         let (now, mut sooner) = (Instant::now(), false);
         let mut shards = self.shared.lock();
         for Progress { thread, delivered, position } in progress {
             let key = Key { thread: *thread, user: user.clone(), device: device.clone() };
             let acks = shards.entry(self.shared.shard_of(*thread)).or_default();
             let before = acks.pending.due();
-            if !acks.pending.note(key, *delivered, *position, now) {
+            let note = if is_channel(*thread) { PendingAcks::note_in_channel } else { PendingAcks::note };
+            if !note(&mut acks.pending, key, *delivered, *position, now) {
                 metrics::counter!(names::ACKS_DROPPED).increment(1);
             }
             sooner |= !acks.under_way && (before.is_none() || acks.pending.due() < before);

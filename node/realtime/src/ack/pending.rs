@@ -12,6 +12,9 @@ use std::time::{Duration, Instant};
 
 /// How long a delivery waits for company.
 pub(super) const DELIVERY_LINGER: Duration = Duration::from_millis(50);
+/// How long a delivery in a channel waits. It produces no receipt, and only has to be stored before a push job gives up
+/// waiting for the device.
+pub(super) const CHANNEL_LINGER: Duration = Duration::from_millis(750);
 /// How long a position waits, unless a delivery of its device takes it along.
 pub(super) const POSITION_LINGER: Duration = Duration::from_secs(4);
 /// Entries per shard at most.
@@ -43,6 +46,8 @@ pub(super) struct PendingAcks {
     entries: HashMap<Key, Entry>,
     /// No entry is due before; `None` when there is none.
     next: Option<Instant>,
+    /// When the current batch of channel deliveries is due.
+    channels_due: Option<Instant>,
 }
 
 impl PendingAcks {
@@ -50,6 +55,21 @@ impl PendingAcks {
     pub(super) fn note(&mut self, key: Key, delivered: Seq, position: Option<Position>, now: Instant) -> bool {
         let linger = if delivered > Seq(0) { DELIVERY_LINGER } else { POSITION_LINGER };
         self.merge(key, Entry { delivered, position, due: now + linger })
+    }
+
+    /// The same for a channel, where a device's deliveries are written once per [`CHANNEL_LINGER`] however many there are.
+    pub(super) fn note_in_channel(
+        &mut self,
+        key: Key,
+        delivered: Seq,
+        position: Option<Position>,
+        now: Instant,
+    ) -> bool {
+        let linger = if delivered > Seq(0) { CHANNEL_LINGER } else { POSITION_LINGER };
+        // Devices share a due time. Otherwise each one would become due separately, and take a separate log entry.
+        let shared = self.channels_due.filter(|due| *due > now).unwrap_or(now + CHANNEL_LINGER);
+        self.channels_due = Some(shared);
+        self.merge(key, Entry { delivered, position, due: shared + linger.saturating_sub(CHANNEL_LINGER) })
     }
 
     fn merge(&mut self, key: Key, new: Entry) -> bool {
@@ -161,6 +181,18 @@ mod tests {
         assert_eq!(batch.len(), 1);
         assert_eq!((batch[0].delivered, batch[0].position), (Seq(5), at(5)));
         assert_eq!((pending.due(), pending.is_empty()), (None, true));
+    }
+
+    #[test]
+    fn deliveries_in_channels_are_due_together_however_they_are_spread() {
+        let (mut pending, now) = (PendingAcks::default(), Instant::now());
+        for n in 0..100 {
+            pending.note_in_channel(key(n), Seq(3), at(3), now + CHANNEL_LINGER * u32::from(n) / 100);
+        }
+        pending.note_in_channel(key(200), Seq(0), at(3), now);
+        assert_eq!(pending.due(), Some(now + CHANNEL_LINGER));
+        assert_eq!(pending.take(now + CHANNEL_LINGER).len(), 100);
+        assert_eq!(pending.due(), Some(now + POSITION_LINGER));
     }
 
     #[test]

@@ -13,7 +13,7 @@ use messenger_proto::limits::TYPING_TTL;
 /// A member types, or stopped.
 #[must_use]
 pub fn typing(typing: &Typing) -> EphemeralFrame {
-    let Typing { thread, user, stop, away, version: _ } = typing;
+    let Typing { thread, user, stop, away, .. } = typing;
     let ttl_s = if *stop { 0 } else { TYPING_TTL.as_secs() };
     let body = members(&TypingFrame { thread_id: *thread, user_id: user, ttl_s });
     let (from, kind) = (user.clone(), EphemeralKind::Typing(*thread));

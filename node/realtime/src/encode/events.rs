@@ -33,7 +33,12 @@ pub(super) fn left(head: Head, removed: &ParticipantRemoved) -> Bytes {
 
 /// Members that did not change are left out; null is one that was taken away.
 pub(super) fn updated(head: Head, updated: &Updated) -> Bytes {
-    let frame = ThreadFrame::new(ThreadOp::Updated, head, &updated.by);
+    let mut frame = ThreadFrame::new(ThreadOp::Updated, head, &updated.by);
+    frame.channel = updated.channel.as_ref().map(messenger_base::api::view::ChannelSettingsView::of);
+    frame.policy = messenger_base::api::view::PolicyUpdateView::of(updated.policy.as_ref());
+    if let Some(messenger_proto::thread_policy::PolicyUpdate::Role(member)) = &updated.policy {
+        frame.participant = Some(ParticipantView::of(member));
+    }
     let title = updated.title.as_ref().map(|title| title.to.as_deref());
     let description = updated.description.as_ref().map(|description| description.to.as_deref());
     let picture = updated.picture.as_ref().map(|picture| picture.to.as_deref());

@@ -8,6 +8,7 @@
 
 pub mod audience;
 mod block_versions;
+mod channel_typists;
 mod queue;
 pub(super) mod show;
 pub(super) mod throttle;
@@ -213,6 +214,7 @@ mod tests {
             stop: false,
             away: vec![],
             version: 0,
+            channel: false,
         })
     }
 

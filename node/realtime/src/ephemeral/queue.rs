@@ -166,7 +166,14 @@ mod tests {
 
     fn typing(n: usize) -> Ephemeral {
         let user = UserId::new(&format!("u{n}")).unwrap();
-        Ephemeral::Typing(Typing { thread: ThreadId([1; 16]), user, stop: false, away: vec![], version: 0 })
+        Ephemeral::Typing(Typing {
+            thread: ThreadId([1; 16]),
+            user,
+            stop: false,
+            away: vec![],
+            version: 0,
+            channel: false,
+        })
     }
 
     #[test]

@@ -8,6 +8,7 @@
 //! What was told of a user before it blocked somebody is not shown to that one after word of the block.
 
 use super::block_versions::BlockVersions;
+use super::channel_typists::ChannelTypists;
 use super::throttle::Throttle;
 use crate::encode;
 use crate::event::{EphemeralFrame, EphemeralKind};
@@ -29,6 +30,7 @@ const TYPING_MAX: usize = 16_384;
 /// What shows.
 pub(crate) struct Show {
     typing: Throttle<(ThreadId, UserId)>,
+    channel_typists: ChannelTypists,
     now_blocked: BlockVersions,
     hub: Hub,
     publisher: PresencePublisher,
@@ -40,6 +42,7 @@ impl Show {
     pub(crate) fn new(hub: Hub, publisher: PresencePublisher, shown_users: Arc<Mutex<ShownUsers>>) -> Self {
         Self {
             typing: Throttle::new(AT_LEAST, TYPING_MAX),
+            channel_typists: ChannelTypists::default(),
             now_blocked: BlockVersions::default(),
             hub,
             publisher,
@@ -62,6 +65,10 @@ impl Show {
     }
 
     fn typing(&mut self, mut typing: Typing) {
+        // This comes first, because collecting a channel's listeners is expensive.
+        if typing.channel && !self.channel_typists.admits(typing.thread, &typing.user, typing.stop, Instant::now()) {
+            return;
+        }
         let listeners = self.hub.listeners(&[typing.thread]);
         let key = (typing.thread, typing.user.clone());
         if !listeners.is_empty() && self.typing.passes(key, typing.stop, Instant::now()) {

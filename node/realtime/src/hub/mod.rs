@@ -262,6 +262,14 @@ fn release(routes: &Mutex<Routes>, held: &mut HeldReads, now: Instant) {
 fn deliver(routes: &Mutex<Routes>, held: &mut HeldReads, event: &Event) {
     let (topic, mail) = match event {
         Event::Thread(event) => return deliver_in_thread(routes, held, event),
+        Event::ReplyThread(changed) => {
+            let mail = || Mail::ReplyThread(encode::reply_thread(&changed.state));
+            return lock(routes).deliver_to_user(&Topic::Thread(changed.state.thread), &changed.user, mail);
+        }
+        Event::ChannelRead(read) => {
+            let mail = || Mail::Read(Arc::new(encode::own_read(read)));
+            return lock(routes).deliver_to_user(&Topic::Thread(read.thread), &read.user, mail);
+        }
         Event::User(event) => (Topic::User(event.user.clone()), Mail::Index(event.clone())),
         Event::Device(event) => (Topic::User(event.user.clone()), Mail::Device(event.clone())),
         Event::Suspension(event) => (Topic::User(event.user.clone()), Mail::Suspension(event.clone())),

@@ -2,11 +2,12 @@
 //!
 //! Owns: the table from topics to sessions' mailboxes.
 //! Must not know: streams, tasks, what mail says.
-//! Invariants: a mailbox is listed once per topic; a topic without listeners is not listed.
+//! Invariants: a mailbox is listed once per topic; a topic without listeners is not listed; a topic's listeners are sorted by
+//! user, so that finding one among the thousands of a channel is a binary search.
 
 use crate::mailbox::{Mail, Mailbox};
 use messenger_base::metric_names as names;
-use messenger_proto::ids::ShardId;
+use messenger_proto::ids::{ShardId, UserId};
 use messenger_router::Topic;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,15 +22,17 @@ impl Routes {
     /// Adds a listener.
     pub(super) fn add(&mut self, topic: Topic, mailbox: &Arc<Mailbox>) {
         let listeners = self.topics.entry(topic).or_insert_with(|| Vec::with_capacity(1));
-        if !listeners.iter().any(|listener| Arc::ptr_eq(listener, mailbox)) {
-            listeners.push(Arc::clone(mailbox));
+        if let Err(index) = find(listeners, mailbox) {
+            listeners.insert(index, Arc::clone(mailbox));
         }
     }
 
     /// Takes a listener away; whether it was the topic's last.
     pub(super) fn remove(&mut self, topic: &Topic, mailbox: &Arc<Mailbox>) -> bool {
         let Some(listeners) = self.topics.get_mut(topic) else { return false };
-        listeners.retain(|listener| !Arc::ptr_eq(listener, mailbox));
+        if let Ok(index) = find(listeners, mailbox) {
+            listeners.remove(index);
+        }
         let last = listeners.is_empty();
         if last {
             self.topics.remove(topic);
@@ -76,6 +79,17 @@ impl Routes {
         }
     }
 
+    /// Delivers mail to one user's listeners of a topic, without visiting the others.
+    pub(super) fn deliver_to_user(&self, topic: &Topic, user: &UserId, mail: impl Fn() -> Mail) {
+        let Some(listeners) = self.topics.get(topic) else { return };
+        let first = listeners.partition_point(|listener| user_of(listener) < Some(user));
+        for listener in listeners[first..].iter().take_while(|listener| user_of(listener) == Some(user)) {
+            if !listener.push(mail()) {
+                metrics::counter!(names::MAIL_DROPPED).increment(1);
+            }
+        }
+    }
+
     /// Those who listen to a topic.
     pub(super) fn listeners(&self, topic: &Topic) -> impl Iterator<Item = &Arc<Mailbox>> {
         self.topics.get(topic).into_iter().flatten()
@@ -88,6 +102,16 @@ impl Routes {
             listener.interrupted(shard);
         }
     }
+}
+
+fn user_of(mailbox: &Mailbox) -> Option<&UserId> {
+    mailbox.owner().map(|owner| &owner.user)
+}
+
+/// The index of a mailbox among a topic's listeners, or the index at which it belongs.
+fn find(listeners: &[Arc<Mailbox>], mailbox: &Arc<Mailbox>) -> Result<usize, usize> {
+    let wanted = (user_of(mailbox), Arc::as_ptr(mailbox));
+    listeners.binary_search_by(|listener| (user_of(listener), Arc::as_ptr(listener)).cmp(&wanted))
 }
 
 #[cfg(test)]

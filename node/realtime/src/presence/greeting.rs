@@ -13,6 +13,7 @@ use crate::Realtime;
 use messenger_proto::ephemeral::{Presence, PresenceStatus};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ShardId, ThreadId, UserId};
+use messenger_proto::model::ThreadKind;
 use messenger_proto::privacy::PresencePart;
 use messenger_proto::query::{BlocksAnswer, ThreadActivity};
 use messenger_service::use_cases::presence as use_cases;
@@ -211,6 +212,10 @@ async fn members(
                 shards.remove(&shard);
                 continue;
             };
+            // The session may not have known yet that a thread it has just joined is a channel.
+            if thread.kind == ThreadKind::Channel {
+                continue;
+            }
             for member in thread.participants {
                 if members.len() >= MEMBERS_MAX {
                     return Ok(members);

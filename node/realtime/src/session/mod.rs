@@ -6,7 +6,9 @@
 //! storage arrive in, but for reads that a large group is told of late, and may hear again; `caught_up` comes once, after the
 //! first pass over storage of every thread there was at the start; an acknowledgement never speaks of what was not told.
 
+mod acks;
 mod behind;
+mod channels;
 mod cursor;
 mod ephemeral;
 mod former;
@@ -52,6 +54,8 @@ pub struct Session {
     behind: VecDeque<ThreadId>,
     /// Where the device was in threads its user left: it may come back.
     gone: BTreeMap<ThreadId, Cursor>,
+    /// Those of `threads` that are known to be channels.
+    channels: BTreeMap<ThreadId, channels::ReadMarker>,
     /// `None`: every thread.
     filter: Option<BTreeSet<ThreadId>>,
     window: Window,
@@ -76,6 +80,7 @@ impl Session {
             threads: BTreeMap::new(),
             behind: VecDeque::new(),
             gone: BTreeMap::new(),
+            channels: BTreeMap::new(),
             filter: None,
             window: Window::default(),
             frames: Queue::default(),
@@ -174,6 +179,7 @@ impl Session {
 
     fn remove(&mut self, thread: ThreadId) {
         let Some(cursor) = self.threads.remove(&thread) else { return };
+        self.channels.remove(&thread);
         let former = cursor.stay != Stay::Present;
         if !matches!(cursor.feed, Feed::Muted) && !former {
             self.forget.push(thread);
@@ -340,6 +346,9 @@ impl Session {
             }
             self.tell(event);
         }
+        if !resumed.more && !resumed.left {
+            self.send_marker(thread);
+        }
         self.settle(resumed);
         self.catch_up();
     }
@@ -429,22 +438,5 @@ impl Session {
     /// The threads that may be listened to when the connection ends: those it follows, and those it was about to forget.
     pub fn take_heard(&mut self) -> Vec<ThreadId> {
         self.threads.keys().copied().chain(std::mem::take(&mut self.forget)).collect()
-    }
-
-    /// The client took `frame` and all before it; what that means for each thread.
-    ///
-    /// # Errors
-    /// [`AckBeyondEnd`] when no such frame was sent.
-    pub fn ack(&mut self, frame: FrameSeq) -> Result<Vec<Progress>, AckBeyondEnd> {
-        let taken = self.window.ack(frame)?;
-        let progress = taken.into_values().map(|taken| {
-            let thread = taken.thread;
-            let cursor = self.threads.get(&thread).or_else(|| self.gone.get(&thread));
-            // With nothing on its way, what was stepped over silently is behind the device too.
-            let all = cursor.filter(|cursor| cursor.last_frame <= frame.0);
-            let position = all.map_or(taken.position, Cursor::resume_from);
-            Progress { thread, delivered: taken.delivered, position }
-        });
-        Ok(progress.collect())
     }
 }

@@ -322,6 +322,7 @@ impl Connection {
                     self.session.live(&event);
                 }
                 Some(Mail::Late(late)) => self.session.late(&late),
+                Some(Mail::Read(read)) => self.session.own_read(&read),
                 Some(Mail::Index(event)) if event.present => self.session.joined(event.thread, event.source_seq),
                 Some(Mail::Index(event)) => self.session.left(event.thread, event.source_seq),
                 Some(
@@ -330,6 +331,7 @@ impl Connection {
                     | Mail::Suspension(_)
                     | Mail::Member(_)
                     | Mail::Profile(_)
+                    | Mail::ReplyThread(_)
                     | Mail::Asset(_)),
                 ) => {
                     if let Some(frame) = self.told.frame(&mail, &self.identity) {

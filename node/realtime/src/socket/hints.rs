@@ -120,7 +120,8 @@ impl Hints {
         let throttle = self.typing.get_or_insert_with(|| Box::new(Throttle::new(TYPING_INTERVAL, THREADS_MAX)));
         if throttle.passes(thread, stop, Instant::now()) {
             let (user, (away, version)) = (user.clone(), session.kept_away());
-            node.relay().tell(&Ephemeral::Typing(Typing { thread, user, stop, away, version }));
+            let channel = session.is_channel(thread);
+            node.relay().tell(&Ephemeral::Typing(Typing { thread, user, stop, away, version, channel }));
         }
     }
 }

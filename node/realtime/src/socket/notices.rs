@@ -73,8 +73,9 @@ impl Told {
                 let news = is_told && self.profiles.are_new(&event.user, event.version);
                 news.then(|| encode::user(event, &me.user))
             }
+            Mail::ReplyThread(frame) => Some(frame.clone()),
             Mail::Asset(kept) => Some(encode::asset(kept)),
-            Mail::Event(_) | Mail::Late(_) | Mail::Index(_) | Mail::Suspension(_) => None,
+            Mail::Event(_) | Mail::Late(_) | Mail::Read(_) | Mail::Index(_) | Mail::Suspension(_) => None,
         }
     }
 }

@@ -276,6 +276,9 @@ impl Replay {
                 for thread in answer.threads {
                     let state = if thread.requested { ThreadState::Requested } else { ThreadState::Accepted };
                     session.stands(thread.thread, state);
+                    if let Some(channel) = &thread.channel {
+                        session.mark_channel(thread.thread, channel.read.as_ref().map(encode::own_read).as_ref());
+                    }
                     session.resumed(&shared(thread));
                 }
                 // Those it had no room for, and those that it was not asked for yet.
@@ -388,6 +391,7 @@ mod tests {
             left: false,
             hidden: false,
             requested: false,
+            channel: None,
         };
         let threads: Vec<_> = query.threads.iter().map(|from| from.thread).collect();
         let answer = ResumeAnswer { threads: threads.iter().map(|thread| empty(*thread)).collect() };

@@ -138,6 +138,7 @@ mod tests {
             ttl_s: None,
             notify: None,
             body_hash: n,
+            extras: None,
         };
         Send {
             thread: ThreadId([thread; 16]),

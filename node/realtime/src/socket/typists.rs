@@ -54,7 +54,9 @@ impl Typists {
         let place = self.0.iter().position(|typist| (typist.thread, &typist.user) == (event.thread, sender))?;
         let Typist { thread, user, since } = self.0.remove(place);
         let is_shown = now.saturating_duration_since(since) < TYPING_TTL;
-        is_shown.then(|| encode::typing(&Typing { thread, user, stop: true, away: Vec::new(), version: 0 }).body)
+        is_shown.then(|| {
+            encode::typing(&Typing { thread, user, stop: true, away: Vec::new(), version: 0, channel: false }).body
+        })
     }
 }
 
@@ -69,7 +71,7 @@ mod tests {
 
     fn typing(user: &str, stop: bool) -> EphemeralFrame {
         let user = UserId::new(user).unwrap();
-        encode::typing(&Typing { thread: THREAD, user, stop, away: Vec::new(), version: 0 })
+        encode::typing(&Typing { thread: THREAD, user, stop, away: Vec::new(), version: 0, channel: false })
     }
 
     fn message(sender: &str, thread: ThreadId) -> FrameBody {

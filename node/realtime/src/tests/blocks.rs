@@ -49,6 +49,7 @@ async fn keyed(cluster: &Cluster, thread: ThreadId, sender: &str, key: u8) {
         notify: None,
         readable: false,
         invokes: None,
+        extras: None,
     });
     let id = messenger_proto::ids::CommandId([key; 16]);
     cluster
@@ -218,7 +219,8 @@ async fn presence_that_was_told_before_a_block_is_not_shown_after_it() {
     // It was on its way when she blocked him; to carol it is news all the same.
     cluster.nodes[0].tell(&told_by(&cluster, &thread, PresenceStatus::Online, before));
     assert_eq!(presence(&mut carol).await, shown("alice", "online"));
-    let typing = |version| Typing { thread: thread.id, user: user("alice"), stop: false, away: vec![], version };
+    let typing =
+        |version| Typing { thread: thread.id, user: user("alice"), stop: false, away: vec![], version, channel: false };
     cluster.nodes[0].tell(&Ephemeral::Typing(typing(before)));
     assert_eq!(carol.expect("typing").await["user_id"], json!("alice"));
     // Word of a block that has ended since takes nothing back.

@@ -69,6 +69,8 @@ impl Subscriber {
             Event::Device(event) => user(&event.user),
             Event::Suspension(event) => user(&event.user),
             Event::PrekeysLow(event) => user(&event.user),
+            Event::ReplyThread(changed) => thread(changed.state.thread),
+            Event::ChannelRead(read) => thread(read.thread),
             Event::MemberDevices(event) => thread(event.thread),
             Event::Asset(kept) => user(&kept.asset.owner),
             Event::Profile(event) => event.thread.map_or_else(|| user(&event.user), thread),
@@ -460,6 +462,8 @@ impl Cluster {
             access: None,
             requests: Vec::new(),
             encryption: messenger_proto::model::Encryption::E2e,
+            channel: None,
+            metadata: None,
         });
         match self.command(Slot::of_thread(thread), op).await.unwrap().body {
             ReplyBody::Thread(reply) => reply.thread,
@@ -485,6 +489,7 @@ impl Cluster {
             notify: None,
             readable: false,
             invokes: None,
+            extras: None,
         });
         match self.command(Slot::of_thread(thread), op).await.unwrap().body {
             ReplyBody::Message(reply) => reply.message,

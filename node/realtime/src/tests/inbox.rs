@@ -19,6 +19,7 @@ async fn archive(cluster: &Cluster, thread: ThreadId, archived: bool) {
         favourite: None,
         hidden: None,
         state: None,
+        marked_unread: None,
     });
     let bearer = Some(Bearer { device: DeviceId::new("phone").unwrap(), issued_at: Millis(1) });
     cluster.command_as(Command { bearer, ..plain(op) }, Slot::of_thread(thread)).await;
@@ -71,6 +72,8 @@ async fn a_request_shows_neither_of_the_two_to_the_other_before_it_is_accepted()
         access: None,
         requests: vec![user("bob")],
         encryption: messenger_proto::model::Encryption::E2e,
+        channel: None,
+        metadata: None,
     });
     cluster.command(Slot::of_thread(thread), op).await.unwrap();
     let known = cluster.group("ann", &["bob", "eve"]).await;
@@ -108,6 +111,7 @@ async fn a_request_shows_neither_of_the_two_to_the_other_before_it_is_accepted()
         favourite: None,
         hidden: None,
         state: Some(ThreadState::Accepted),
+        marked_unread: None,
     });
     // Whatever eve was told of it would come before this.
     cluster.say(thread, "eve", 2, 8).await;

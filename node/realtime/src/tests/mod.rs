@@ -2,6 +2,7 @@
 
 mod blocks;
 mod changes;
+mod channel_typing;
 mod chat;
 mod cluster;
 pub(crate) mod described_frames;

@@ -23,6 +23,7 @@ impl Cluster {
             last_name: None,
             picture: None,
             status_message: Some(TextChange { to: Some(status.to_owned()) }),
+            metadata: None,
         });
         self.command(Slot::of_user(&user("bob")), op).await.unwrap();
     }

@@ -1,5 +1,6 @@
 //! Tests of a session against a model that loses, repeats and reorders events.
 
 mod cases;
+mod channels;
 mod properties;
 mod world;

@@ -38,7 +38,8 @@ impl Connection {
         match self.session.ack(frame) {
             Ok(progress) => {
                 if !progress.is_empty() {
-                    self.node.acks().note(&self.identity.user, &self.identity.device, &progress);
+                    let is_channel = |thread| self.session.is_channel(thread);
+                    self.node.acks().note(&self.identity.user, &self.identity.device, &progress, is_channel);
                 }
                 Ok(())
             }
@@ -136,7 +137,8 @@ impl Connection {
     /// Finds out who is there, behind what the device missed.
     pub(super) fn greet(&mut self, greeting: u32) {
         let (node, user) = (self.node.clone(), self.identity.user.clone());
-        let threads = self.session.heard_threads();
+        let mut threads = self.session.heard_threads();
+        threads.retain(|thread| !self.session.is_channel(*thread));
         self.work.push(Box::pin(async move { Done::Greeted(greeting, greeting::greet(node, user, threads).await) }));
     }
 
@@ -193,10 +195,11 @@ impl Connection {
             return;
         }
         let (node, identity, until) = (self.node.clone(), Arc::clone(&self.identity), self.until());
+        let is_channel = self.session.is_channel(thread);
         self.note(request_id, async move {
             let message = messages::one_of(node.actor(&identity, until), thread, up_to).await?;
             let progress = Progress { thread, delivered: message.seq, position: None };
-            node.acks().note(&identity.user, &identity.device, &[progress]);
+            node.acks().note(&identity.user, &identity.device, &[progress], |_| is_channel);
             Ok(())
         });
     }
