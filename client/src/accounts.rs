@@ -5,6 +5,10 @@
 //! Invariants: a refresh token that replaces another one is handed over to be kept before a token that came with it is used;
 //! no password or token is ever shown.
 
+mod two_factor;
+
+pub use two_factor::{TotpSetup, TwoFactorChallenge};
+
 use crate::address::Servers;
 use crate::backoff::{Backoff, Pause};
 use crate::call::{Call, IDEMPOTENCY_KEY, from_json, key_value, to_json};

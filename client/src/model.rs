@@ -32,7 +32,7 @@ pub struct Thread {
     /// Its id.
     #[serde(with = "shown")]
     pub id: ThreadId,
-    /// `1_TO_1` or `GROUP`.
+    /// `1_TO_1`, `GROUP` or `CHANNEL`.
     #[serde(rename = "type")]
     pub kind: String,
     /// Groups may have one.
@@ -43,7 +43,7 @@ pub struct Thread {
     pub description: Option<String>,
     /// RFC 3339.
     pub created_at: String,
-    /// Present members.
+    /// Present members; in a channel, only the user and some admins.
     pub participants: Vec<Participant>,
     /// The newest message.
     #[serde(default, with = "shown_option")]
@@ -86,6 +86,9 @@ pub struct Message {
     /// The content; `None` once deleted, and where envelopes were sent and none for this device.
     #[serde(default, with = "base64_option")]
     pub ciphertext: Option<Bytes>,
+    /// The type that the sender gave this device's envelope: a number or a name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub envelope_type: Option<serde_json::Value>,
     /// `text`, `image_ref`, …
     #[serde(default)]
     pub content_type: String,

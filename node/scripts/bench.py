@@ -143,6 +143,13 @@ def mixed(run: Run) -> None:
         chat_on_cluster(run, "mixed", "Messenger with groups and read markers", started, *groups)
 
 
+def channel(run: Run) -> None:
+    with run.cluster(3) as started:
+        size = ["--members", run.size(10_000, 20), "--online", run.size(2000, 5)]
+        operations = ["--messages", run.size(100, 1), "--joins", run.size(40, 1)]
+        run.results["channel"] = run.report("channel", *started.target(), *pids(started.pids), *size, *operations)
+
+
 def fill(run: Run, started: Cluster, messages: int) -> int:
     """Stores about that many messages, or as many as two minutes allow, and returns their number."""
     stored, seconds, deadline = 0, run.size(10, 1), time.monotonic() + 120
@@ -279,6 +286,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "baseline": (baseline, 120),
     "ejabberd": (xmpp, 180),
     "mixed": (mixed, 120),
+    "channel": (channel, 300),
     "split": (split, 300),
     "scale": (scale, 150),
     "planner": (planner, 90),

@@ -112,6 +112,26 @@ def targets(results: Any) -> str:
     return table(["Ratio", "Target", "Measured", "Result"], rows) if rows else ""
 
 
+def channel(results: Any) -> str:
+    def row(members: int, name: str, cost: Any) -> list[object]:
+        times = [ms(cost[part][rank]) for part in ("response", "reached_all") for rank in ("p50_ms", "p99_ms")]
+        return [name, members, *times, ms(cost["cpu_ms"])]
+
+    def target(name: str, limit: float, measured: float, show: Callable[[float], str]) -> list[object]:
+        return [name, f"at most {show(limit)}", show(measured), "met" if measured <= limit else "**missed**"]
+
+    of = results["channel"]
+    goals = [target("A message reaches all online members, p99", 500, of["large"]["send"]["reached_all"]["p99_ms"], ms)]
+    costs = []
+    for key in ("send", "join"):
+        costs += [row(of[which]["members"], key.capitalize(), of[which][key]) for which in ("large", "small")]
+        for part, name in (("response", "median response time"), ("cpu", "server CPU time")):
+            label = f"{key.capitalize()}, large channel against small: {name}"
+            goals.append(target(label, 1.5, of[f"{key}_ratio"][part], "{:.2f}".format))
+    head = ["Operation", "Members at the end", "Response p50", "p99", "Reached all p50", "p99", "Server CPU"]
+    return f"{table(['Measurement', 'Target', 'Measured', 'Result'], goals)}\n\n{table(head, costs)}"
+
+
 def split(results: Any) -> str:
     def row(name: str, windows: Sequence[Any]) -> list[object]:
         figures = [p99(windows, of, summary) for of in ("send", "delivery") for summary in (statistics.median, max)]
@@ -222,7 +242,7 @@ def sizing(results: Any) -> str:
 def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
-    for make in (targets, closed_loop, open_loop, split, scale, sockets, stored, planner, logs, features, search, sizing):
+    for make in (targets, closed_loop, open_loop, channel, split, scale, sockets, stored, planner, logs, features, search, sizing):
         name = make.__name__.replace("_", " ")
         try:
             if text := make(results):

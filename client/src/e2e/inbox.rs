@@ -151,6 +151,11 @@ impl KeyStore {
         if own {
             tx.delete(OUTBOX, &outgoing_key(number))?;
         }
+        // The server exempts control messages from a group's rule on posting, so their text is never shown.
+        let is_control = message.envelope_type.as_ref().is_some_and(|kind| *kind == messenger_proto::envelope::CONTROL);
+        if is_control && matches!(read.kind, RecordKind::Plain | RecordKind::Encrypted) {
+            read.control.get_or_insert_default();
+        }
         let (control, news) = (read.control.take(), std::mem::take(&mut read.news));
         if read.kind == RecordKind::Plain {
             read.files = within_bounds(files);

@@ -1,4 +1,4 @@
-//! Server-readable threads, and the calls that go with them: search, edit history, capabilities and unread counts.
+//! Server-readable threads, and the calls that go with them: channels, search, edit history, capabilities and unread counts.
 //!
 //! Owns: the two kinds of thread, and the types that add plain text to the crate's other types.
 //! Must not know: keys, and what a device has seen of a thread; [`crate::e2e::KeyStore::pin_encryption`] records that.
@@ -8,11 +8,13 @@
 //! fields. The types here wrap them, and are `#[non_exhaustive]`.
 
 mod calls;
+mod channels;
 mod model;
 mod search;
 #[cfg(test)]
 mod tests;
 
+pub use channels::{Channel, ChannelChange, ChannelPage, ChannelQuery, MemberPage, NewChannel, Visibility};
 pub use model::{
     Capabilities, DirectMessages, DirectQuery, FullMessage, FullMessagePage, ListedThread, MessageVersion, Readable,
     TextDraft, ThreadInfo, ThreadList, Unread, UnreadThread,

@@ -153,3 +153,12 @@ fn the_last_earlier_texts_are_kept_until_the_message_is_deleted() {
         assert_eq!(store.versions(THREAD, id).unwrap(), []);
     }
 }
+
+#[test]
+fn text_that_is_labelled_as_a_control_message_is_not_shown() {
+    let mut world = world();
+    for mut sent in [world.send(0, THREAD, "a post"), world.plain("alice", "curl", THREAD, b"a post")] {
+        sent.message.envelope_type = Some("control".into());
+        assert!(matches!(world.receive(1, &sent), Arrival::Control(_)));
+    }
+}

@@ -7,6 +7,7 @@
 
 #![allow(clippy::cast_precision_loss, reason = "what a run counts and times is far below 2^52")]
 
+mod channel;
 mod chat;
 mod corpus;
 mod deliver;
@@ -35,6 +36,7 @@ mod search_cost;
 mod send_rest;
 mod send_socket;
 
+pub use channel::{ChannelCosts, ChannelLoad, ChannelReport, CostRatio, OperationCost, channel};
 pub use chat::{
     Chat, ChatEvent, ChatMode, ChatObserver, ChatReport, ChatTarget, DELIVERY_P95_MS, GROUP_SIZE_MAX, MessengerTarget,
     PAYLOAD_MIN, SEND_P95_MS, Workload, XmppTarget, chat,

@@ -202,6 +202,9 @@ impl Conversation {
     }
 
     async fn who(&mut self) -> Result<String, E2eError> {
+        if self.thread.is_channel() {
+            return Ok(super::channels::who(&self.rest, &mut self.view, self.thread.id).await?);
+        }
         self.thread = self.rest.thread(self.thread.id).await?;
         let recipients = match self.view.last_own() {
             Some(id) => self.rest.recipients(id).await?,

@@ -71,6 +71,12 @@ pub enum ChatError {
     /// There is no such group, and nobody to create it with.
     #[error("there is no group named {0:?}; to create it, list its members with --with")]
     NoGroup(String),
+    /// The user has no channel with this name, and there is no public one.
+    #[error("there is no channel named {0:?} that you can join")]
+    NoChannel(String),
+    /// Several channels have the name; these are their ids.
+    #[error("several channels have this name; pass one of these ids to --channel: {}", .0.join(", "))]
+    AmbiguousChannel(Vec<String>),
     /// An encrypted conversation was requested.
     #[error("the server reports that this conversation is not encrypted; to open it anyway, add --readable")]
     IsReadable,
@@ -182,8 +188,9 @@ pub(super) async fn converse(config: ChatConfig, console: impl FnOnce(&str) -> C
     view.is_readable = config.encryption == Encryption::Server;
     let mut before = Vec::new();
     if opened.offline.is_none() {
-        view.names.learn(&rest, opened.thread.participants.iter().map(|participant| &participant.user_id)).await;
         before = newest(&rest, opened.thread.id, config.history).await;
+        let members = opened.thread.participants.iter().map(|participant| &participant.user_id);
+        view.names.learn(&rest, members.chain(before.iter().map(|message| &message.sender_id))).await;
     }
     // Plain text does not have to wait for the replay.
     before.iter().filter(|_| view.is_readable).try_for_each(|message| store_missing(&key_store, message).map(drop))?;

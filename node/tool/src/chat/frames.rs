@@ -63,6 +63,7 @@ impl Conversation {
             }
             ServerFrame::Thread(frame) if frame.thread_id == self.thread.id => self.thread_changed(&frame).await,
             ServerFrame::Typing(typing) if typing.thread_id == self.thread.id => {
+                self.learn_channel_member(&typing.user_id).await;
                 self.show_some(|view| view.typing(&typing));
             }
             ServerFrame::Presence(there) if self.is_member(&there.user_id) => {
@@ -152,6 +153,7 @@ impl Conversation {
             }
             return Ok(());
         }
+        self.learn_channel_member(&record.sender).await;
         if record.waits() && self.backlog.is_none() {
             // What follows is shown behind it.
             self.backlog = Some(Backlog::new(self.history, Vec::new()));
@@ -252,6 +254,10 @@ impl Conversation {
 
     async fn thread_changed(&mut self, frame: &ThreadFrame) {
         let is_new = match frame.change() {
+            // A large channel has too many of these to show, and each would cost a request for the user's name.
+            ThreadChange::Added(user) | ThreadChange::Removed(user) if self.thread.is_channel() => {
+                user == self.key_store.user().as_str()
+            }
             ThreadChange::Added(user) => {
                 self.queue.hurry();
                 match UserId::new(user) {

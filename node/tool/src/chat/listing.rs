@@ -20,7 +20,13 @@ impl View {
             let title = summary.thread.title.as_deref().map_or(String::new(), |name| format!("{}: ", title(name)));
             let unread =
                 if summary.unread_count > 0 { format!(", {} unread", summary.unread_count) } else { String::new() };
-            format!("  {what}{title}{names}{unread}  {}{kind}", self.style.dim(&summary.thread.id.to_string()))
+            // A channel's participants are only a few of its members.
+            let label = if summary.thread.is_channel() {
+                format!("#{}", title.strip_suffix(": ").unwrap_or_default())
+            } else {
+                title + &names
+            };
+            format!("  {what}{label}{unread}  {}{kind}", self.style.dim(&summary.thread.id.to_string()))
         });
         let mut lines = lines.collect::<Vec<_>>();
         if !requests.is_empty() {

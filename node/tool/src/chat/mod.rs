@@ -5,6 +5,7 @@
 //! Invariants: nothing another user wrote reaches the terminal but as printable text.
 
 mod backup;
+mod channels;
 mod clock;
 mod commands;
 mod conversation;

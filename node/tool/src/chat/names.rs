@@ -44,7 +44,9 @@ impl Names {
 
     /// Asks for those that are not known. Where the cluster doesn't say soon, their ids have to do.
     pub async fn learn(&mut self, rest: &Rest, users: impl Iterator<Item = &UserId>) {
-        let unknown: Vec<&str> = users.filter(|user| !self.0.contains_key(user)).map(UserId::as_str).collect();
+        let mut unknown: Vec<&str> = users.filter(|user| !self.0.contains_key(user)).map(UserId::as_str).collect();
+        unknown.sort_unstable();
+        unknown.dedup();
         let asking = async {
             for some in unknown.chunks(ASKED_MAX) {
                 let Ok(Users { users, .. }) = by_ids(rest, some).await else { return };

@@ -35,6 +35,8 @@ pub enum Target {
         /// Whom to invite.
         members: Vec<UserId>,
     },
+    /// The channel with this name or id. A public one is joined first.
+    Channel(String),
     /// This very one.
     Thread(ThreadId),
 }
@@ -63,6 +65,7 @@ impl Target {
         match self {
             Self::With(user) => format!("{kind}with {user}"),
             Self::Group { title, .. } => format!("{kind}group {title}"),
+            Self::Channel(name) => format!("{kind}channel {name}"),
             Self::Thread(id) => format!("{kind}thread {id}"),
         }
     }
@@ -156,6 +159,7 @@ async fn find(
 ) -> Result<(Thread, Encryption), ChatError> {
     let found = match target {
         Target::With(user) => rest.create_thread_as(&NewThread::one_to_one(user), wanted, &fresh_key()).await?,
+        Target::Channel(name) => super::channels::open(rest, name).await?,
         Target::Thread(id) => {
             let found = rest.thread_info(*id).await?;
             if found.thread.id != *id {

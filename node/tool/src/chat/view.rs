@@ -182,6 +182,7 @@ impl View {
     pub fn header(&self, thread: &Thread) -> String {
         let others: Vec<_> = thread.participants.iter().map(|p| self.names.of(&p.user_id)).collect();
         let names = match &thread.title {
+            Some(name) if thread.is_channel() => format!("#{}", title(name)),
             Some(name) => format!("{} ({})", title(name), others.join(", ")),
             None => others.join(", "),
         };

@@ -3,6 +3,7 @@
 //! Owns: the arguments of each measurement, progress while it runs, and printing what it gave.
 //! Must not know: how load is made.
 
+mod channel;
 mod chat;
 mod encrypted_group;
 mod fan_out;
@@ -15,6 +16,7 @@ mod receipts;
 mod search;
 mod webhooks;
 
+use self::channel::ChannelArgs;
 use self::chat::{ChatArgs, XmppArgs};
 use self::encrypted_group::EncryptedGroupArgs;
 use self::fan_out::FanOutArgs;
@@ -76,6 +78,7 @@ enum BenchCommand {
     Send(SendArgs),
     Deliver(DeliverArgs),
     FanOut(FanOutArgs),
+    Channel(ChannelArgs),
     EncryptedGroup(EncryptedGroupArgs),
     IdleSockets(IdleArgs),
     Read(ReadArgs),
@@ -231,6 +234,7 @@ pub async fn run(args: BenchArgs) -> Result<(), CliError> {
         BenchCommand::Send(args) => send(args).await,
         BenchCommand::Deliver(args) => deliver(args).await,
         BenchCommand::FanOut(args) => fan_out::fan_out(args).await,
+        BenchCommand::Channel(args) => channel::channel(args).await,
         BenchCommand::EncryptedGroup(args) => encrypted_group::encrypted_group(args).await,
         BenchCommand::IdleSockets(args) => idle(args).await,
         BenchCommand::Read(args) => reading::read(args).await,
