@@ -80,10 +80,15 @@ fn idle(record: &Record) -> Vec<&'static str> {
         ("disappearing", expiry.told.values().any(|told| !told.is_empty())),
         // A run without readable threads has no searches at all.
         ("searching", search.afterward.is_empty() || (!search.searches.is_empty() && !search.notes.is_empty())),
+        ("joining the channel", record.channel.members.users.is_empty() || channel_joins(record) > 0),
         ("comparing replicas at the same entry", oracle::replicas::compared(&record.replicas) > 0),
         ("comparing their rows", oracle::replicas::compared(&record.holdings) > 0),
     ];
     parts.into_iter().filter(|(_, happened)| !happened).map(|(part, _)| part).collect()
+}
+
+fn channel_joins(record: &Record) -> usize {
+    record.channel.members.turns.iter().filter(|turn| turn.add && turn.fate == Fate::Acknowledged).count()
 }
 
 fn accepted(record: &Record) -> usize {
@@ -132,6 +137,8 @@ fn counts(record: &Record) -> Vec<(&'static str, usize)> {
         ("looks at them", expiry.looks.len()),
         ("searches", search.searches.len()),
         ("search results checked", search.searches.iter().map(|search| search.hits.len()).sum()),
+        ("channel joins", channel_joins(record)),
+        ("channel messages", record.channel.members.sends.iter().filter(|send| send.id().is_some()).count()),
         ("shard splits", record.splits),
         ("shards whose replicas were compared", oracle::replicas::compared(&record.replicas)),
         ("shards whose replicas were compared row by row", oracle::replicas::compared(&record.holdings)),

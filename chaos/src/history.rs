@@ -6,6 +6,7 @@
 
 pub mod blocks;
 pub mod changes;
+pub mod channel;
 pub mod devices;
 pub mod envelopes;
 pub mod expiry;
@@ -255,6 +256,8 @@ pub struct Record {
     pub expiry: expiry::Expiry,
     /// Of a readable group that users search.
     pub search: search::Searches,
+    /// Of a channel that users join and leave.
+    pub channel: channel::ChannelRecord,
 }
 
 impl Record {

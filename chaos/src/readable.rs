@@ -17,8 +17,13 @@ impl ReadableThreads {
     /// Creates a readable group and registers it.
     pub async fn create(&self, owner: &Device, title: &str, others: &[&str]) -> Thread {
         let thread = owner.readable_group(title, others).await;
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(thread.clone());
+        self.register(&thread);
         thread
+    }
+
+    /// Registers a readable thread that the caller has created.
+    pub fn register(&self, thread: &str) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(thread.to_owned());
     }
 
     /// Whether a thread is readable.

@@ -23,7 +23,7 @@ pub struct Shape {
     pub least: usize,
     /// How long each actor rests after everything it did, beyond what it does anyway.
     pub rest: Duration,
-    /// Whether the run has server-readable threads and searches them.
+    /// Whether the run has server-readable threads, searches and a channel.
     pub readable: bool,
 }
 
@@ -135,6 +135,12 @@ pub enum Actor {
     Searcher,
     /// The operator who splits shards in a simulation.
     Splitter,
+    /// The user who sends to the channel.
+    ChannelHost,
+    /// The users who join and leave the channel.
+    ChannelVisits,
+    /// A device that listens to the channel.
+    ChannelEar,
 }
 
 /// How many rounds of faults: `CHAOS_ROUNDS`, or `default`.

@@ -6,6 +6,7 @@
 mod audience;
 pub mod blocks;
 pub mod changes;
+pub mod channel;
 pub mod deletions;
 pub mod envelopes;
 pub mod expiry;
@@ -40,6 +41,7 @@ pub struct Actors {
     expiry: expiry::ExpiryActors,
     deletions: deletions::DeletionActors,
     search: Option<search::SearchActors>,
+    channel: Option<channel::ChannelActors>,
 }
 
 impl Actors {
@@ -48,6 +50,7 @@ impl Actors {
         Self {
             // It starts first, because it creates many groups before its load begins.
             search: if stage.has_readable { Some(search::SearchActors::start(stage).await) } else { None },
+            channel: if stage.has_readable { Some(channel::ChannelActors::start(stage).await) } else { None },
             changes: changes::ChangeActors::start(stage, users).await,
             prekeys: prekeys::PrekeyActors::start(stage).await,
             blocks: blocks::BlockActors::start(stage).await,
@@ -73,6 +76,9 @@ impl Actors {
         record.envelopes = self.envelopes.finish(stage).await;
         record.expiry = self.expiry.finish(stage).await;
         record.devices = self.deletions.finish(stage).await;
+        if let Some(channel) = self.channel {
+            record.channel = channel.finish(stage).await;
+        }
         if let Some(search) = self.search {
             record.search = search.finish(stage).await;
         }

@@ -15,7 +15,20 @@ use std::collections::{BTreeMap, BTreeSet};
 /// What breaks the invariant.
 #[must_use]
 pub fn check(record: &Record) -> Vec<String> {
-    let record = &record.members;
+    judge(&record.members, History::OfMembership)
+}
+
+/// Which messages a member can read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum History {
+    /// Those that were sent during the membership, as in a group.
+    OfMembership,
+    /// All, as in a channel. The caller checks that.
+    Whole,
+}
+
+/// The violations in the record of one group or channel.
+pub(super) fn judge(record: &Members, readable: History) -> Vec<String> {
     let mut broken = Vec::new();
     let refused = record.turns.iter().filter(|turn| turn.fate.denial().is_some());
     broken.extend(refused.map(|turn| format!("nothing spoke against {turn:?}")));
@@ -29,7 +42,7 @@ pub fn check(record: &Record) -> Vec<String> {
     let present = present(&record.sends, &told);
     for user in &record.users {
         broken.extend(memberships(record, user).into_iter().map(|what| format!("{user}: {what}")));
-        broken.extend(messages(record, user, &present).into_iter().map(|what| format!("{user}: {what}")));
+        broken.extend(messages(record, user, &present, readable).into_iter().map(|what| format!("{user}: {what}")));
     }
     broken
 }
@@ -69,12 +82,12 @@ fn memberships(record: &Members, user: &str) -> Vec<String> {
 }
 
 /// What the first node tells a user of the group's messages, if it may see them.
-fn history<'a>(record: &'a Members, user: &str) -> Option<&'a [Stored]> {
+pub(super) fn history<'a>(record: &'a Members, user: &str) -> Option<&'a [Stored]> {
     record.told.get(user)?.values().next()?.history.as_deref()
 }
 
 /// Messages that a user was shown and should not have been, or the other way round.
-fn messages(record: &Members, user: &str, present: &[Send]) -> Vec<String> {
+fn messages(record: &Members, user: &str, present: &[Send], readable: History) -> Vec<String> {
     let told = history(record, user);
     let mut broken = strays(&record.sends.iter().collect::<Vec<_>>(), told.unwrap_or_default());
     let events = record.heard.get(user).map_or(&[][..], Vec::as_slice);
@@ -85,7 +98,9 @@ fn messages(record: &Members, user: &str, present: &[Send]) -> Vec<String> {
     for send in present {
         let Outcome::Accepted { id, .. } = &send.outcome else { continue };
         let Some(was_in) = record.was_in(user, send) else { continue };
-        if told.is_some_and(|told| told.iter().any(|stored| stored.id == *id) != was_in) {
+        if readable == History::OfMembership
+            && told.is_some_and(|told| told.iter().any(|stored| stored.id == *id) != was_in)
+        {
             broken.push(format!("was a member: {was_in}, and the history says otherwise of {send:?}"));
         }
         if !was_in && heard.contains(id.as_str()) {

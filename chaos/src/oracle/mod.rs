@@ -5,6 +5,7 @@
 
 pub mod blocks;
 pub mod changes;
+pub mod channel;
 pub mod delivery;
 pub mod devices;
 pub mod durable;
@@ -48,7 +49,7 @@ impl fmt::Display for Violation {
 pub type Check = fn(&Record) -> Vec<String>;
 
 /// Every invariant, by name.
-pub const INVARIANTS: [(&str, Check); 21] = [
+pub const INVARIANTS: [(&str, Check); 22] = [
     ("an acknowledged message is stored exactly once, on every node", durable::check),
     ("seq has no gaps, and every node tells the same history", sequence::check),
     ("what ended before another began comes before it", order::check),
@@ -64,6 +65,7 @@ pub const INVARIANTS: [(&str, Check); 21] = [
     ("a receipt is told no sooner than it is true, and the latest to everybody whom it concerns", receipts_told::check),
     ("what is sent while a block is in force is never shown to the blocker, all else is", blocks::check),
     ("a group is listed by those who are its members, and shows each what was sent during its stay", members::check),
+    ("a channel's members read all its history, receive its new messages, and see no receipts", channel::check),
     ("each device is shown its own envelopes, and none of a message that was refused", envelopes::check),
     ("nothing is accepted of a device once its deletion was answered", devices::check),
     ("a message that is to disappear is there until its time, and never after it", expiry::check),

@@ -2,6 +2,7 @@
 
 mod blocks;
 mod changes;
+mod channel;
 mod devices;
 mod envelopes;
 mod expiry;
