@@ -148,6 +148,8 @@ crate::wire_struct! {
         12 => next_email: Option<NewEmail>,
         /// When a reset code was last mailed. Since version 8.
         13 => reset_mailed_at: Option<Millis>,
+        /// The second factors. Since version 8.
+        48 => two_factor: Option<Box<crate::two_factor::TwoFactor>>,
     }
 }
 
@@ -294,7 +296,7 @@ crate::wire_struct! {
         /// else has it.
         6 => app: Option<AppGrant>,
         /// The [`Account::password_mark`] at the time the user was authenticated. From version 8, the sign-in is rejected if the
-        /// password has changed since.
+        /// password has changed since. For an account with a second factor, it must be the [`Account::factor_mark`].
         7 => password_mark: Option<u64>,
     }
 }

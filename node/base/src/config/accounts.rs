@@ -5,6 +5,7 @@
 
 use super::check::{Problems, within};
 use super::providers::{self, ProviderConfig};
+use super::two_factor::TwoFactorConfig;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -39,6 +40,9 @@ pub struct AccountsConfig {
     /// Other providers that people sign in by, each by the id that paths have.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub providers: BTreeMap<String, ProviderConfig>,
+    /// Two-factor sign-in and passkeys.
+    #[serde(skip_serializing_if = "TwoFactorConfig::is_default")]
+    pub two_factor: TwoFactorConfig,
 }
 
 impl Default for AccountsConfig {
@@ -50,6 +54,7 @@ impl Default for AccountsConfig {
             // Where `messenger login --provider` listens.
             redirect_uris: vec!["http://127.0.0.1/".into()],
             providers: BTreeMap::new(),
+            two_factor: TwoFactorConfig::default(),
         }
     }
 }
@@ -58,6 +63,7 @@ impl AccountsConfig {
     pub(super) fn check(&self, found: &mut Problems) {
         found.add(within("accounts.access_token_seconds", self.access_token_seconds.into(), 60..=86_400));
         found.add(within("accounts.hashes", self.hashes.into(), 1..=1_024));
+        self.two_factor.check(found);
         providers::check(&self.providers, &self.redirect_uris, found);
     }
 

@@ -7,8 +7,10 @@
 pub(crate) mod attempts;
 pub(crate) mod credentials;
 pub(crate) mod deletion;
+pub(crate) mod factors;
 pub(crate) mod identities;
 pub(crate) mod providers;
+pub(crate) mod second_step;
 pub(crate) mod sessions;
 pub(super) mod values;
 
@@ -68,7 +70,14 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         key: Key::Honoured,
         body: body::<Registration>(|| json!({ "username": "ann", "password": "correct horse battery" })),
         successes: &[success::<SignedInView>(201, "The account was created and the device is signed in.")],
-        errors: &[E::UsernameTaken, E::EmailTaken, E::RegistrationClosed, E::InvalidInvitation, E::Suspended],
+        errors: &[
+            E::UsernameTaken,
+            E::EmailTaken,
+            E::RegistrationClosed,
+            E::InvalidInvitation,
+            E::Suspended,
+            E::TwoFactorRequired,
+        ],
         ..SIGN_IN
     },
     Operation {
@@ -77,10 +86,10 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "login",
         summary: "Sign in with a password",
         about: "Replaces any earlier session on the same device: its tokens are revoked and its connections are closed. The \
-            device keeps its encryption keys.",
+            device keeps its encryption keys. After `two_factor_required`, continue with `POST /v1/auth/two-factor`.",
         body: body::<Credentials>(|| json!({ "username": "ann", "password": "correct horse battery" })),
         successes: &[success::<SignedInView>(200, "The device is signed in.")],
-        errors: &[E::WrongCredentials, E::Suspended],
+        errors: &[E::WrongCredentials, E::Suspended, E::TwoFactorRequired],
         ..SIGN_IN
     },
     Operation {
@@ -110,7 +119,7 @@ request! {
         /// The address that receives password reset codes, once it is verified.
         email: Option<Email>,
         password: NewPasswordText,
-        /// An invitation created with `messenger user invite`.
+        /// The code of an admin's invite, or an invitation from `messenger user invite`.
         invitation: Option<Bounded<TOKEN_MAX>>,
         display_name: Option<Bounded<NAME_MAX>>,
         first_name: Option<Bounded<NAME_MAX>>,
@@ -223,7 +232,7 @@ async fn register(State(state): State<GatewayState>, request: Request) -> Result
     let Registration { username, email, password: NewPasswordText(password), invitation, .. } = asked;
     let device = device(asked.device_id, asked.device_type, asked.platform)?;
     attempts::registration(&state, &username).await?;
-    let invitation = context.invited(invitation.as_ref().map(|Bounded(text)| text.as_str()))?;
+    let admission = context.admission(invitation.as_ref().map(|Bounded(text)| text.as_str())).await?;
     let (user, existing) = context.newcomer(key.as_ref(), (&username, email.as_ref()), &password).await?;
     let was_made_before = existing.is_some();
     let authenticated = if let Some(authenticated) = existing {
@@ -236,7 +245,7 @@ async fn register(State(state): State<GatewayState>, request: Request) -> Result
             email: email.clone().map(|email| (email, false)),
             password: Some(context.accounts.passwords().hash(password).await?),
             identity: None,
-            invitation,
+            invitation: None,
             role: ServerRole::User,
             profile: Profile {
                 display_name: name(asked.display_name),
@@ -245,7 +254,7 @@ async fn register(State(state): State<GatewayState>, request: Request) -> Result
                 ..Profile::default()
             },
         };
-        context.create(account).await?
+        context.create_admitted(&admission, account).await?
     };
     if context.accounts.mails() && email.is_some() {
         // It can be asked for again.

@@ -7,11 +7,13 @@
 pub mod apps;
 mod attempts;
 pub mod device_tokens;
+pub mod invite_codes;
 mod keys;
 pub mod names;
 mod passwords;
 mod providers;
 mod tokens;
+pub mod two_factor;
 
 pub use attempts::Attempt;
 pub use keys::follow;

@@ -34,7 +34,7 @@ const INVITATION: &str = "inv_";
 /// Characters of a one-time code: 60 bits.
 const CODE_LENGTH: usize = 12;
 /// Letters and digits that are not taken for each other (Crockford's base 32).
-const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+pub(super) const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 /// An access token, and for how long it is good.
 #[derive(Clone)]
@@ -233,7 +233,7 @@ impl Secrets {
 }
 
 /// A code without what only helps to read it, and with the letters that were meant.
-fn plain(code: &str) -> String {
+pub(super) fn plain(code: &str) -> String {
     let letters = code.chars().filter(char::is_ascii_alphanumeric).map(|char| match char.to_ascii_uppercase() {
         'O' => '0',
         'I' | 'L' => '1',

@@ -6,19 +6,26 @@
 //! claimed that no account lists takes it over. An unknown name and a wrong password are answered alike, after as long.
 
 mod addresses;
+mod admission;
 pub mod apps;
 pub mod batch;
 mod codes;
+mod factors;
 mod identities;
 mod imported;
+mod managed;
 mod names;
 mod passwords;
 mod schemas;
+mod second_step;
 mod upgrade;
 
+pub use admission::Admission;
 pub use codes::OneTimeCode;
+pub use factors::AddedFactor;
 pub use identities::{Begun, Proof};
 pub use passwords::{Authenticated, Candidate};
+pub use second_step::{Consent, FactorAnswer};
 pub use upgrade::upgrade_names;
 
 use super::idempotency::IdempotencyKey;
@@ -272,12 +279,8 @@ impl AccountContext<'_> {
         }
     }
 
-    /// Signs an authenticated user in, which ends any earlier sign-in on the same device.
-    ///
-    /// # Errors
-    /// [`ErrorCode::WrongCredentials`] if the password has changed since it was checked, [`ErrorCode::Suspended`]; a shard's
-    /// refusal.
-    pub async fn sign_in(&self, authenticated: Authenticated, device: NewDevice) -> Result<Admitted, Refusal> {
+    /// Opens the session of a user who has passed all steps of [`Self::sign_in`].
+    async fn open_session(&self, authenticated: Authenticated, device: NewDevice) -> Result<Admitted, Refusal> {
         let Authenticated { user, password_mark } = authenticated;
         let NewDevice { id: device, device_type, platform } = device;
         let (id, app) = (SignInId(rand::random()), None);
@@ -327,6 +330,7 @@ impl AccountContext<'_> {
     }
 
     async fn go_on(&self, token: RefreshToken) -> Result<Admitted, Refusal> {
+        self.check_enrolled(&token).await?;
         let RefreshToken { user, device, id, generation, .. } = token.clone();
         let signed_in = self.run(RefreshSignIn { user, device, id, generation }).await?;
         let Some(generation) = signed_in.generation else {

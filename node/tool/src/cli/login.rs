@@ -10,13 +10,18 @@ use super::{CliError, DataArgs, ServerArgs};
 use clap::Args;
 use http::Method;
 use messenger_base::config::is_provider_id;
-use messenger_client::accounts::{Accounts, Credentials, ProviderCode, Registration, SignedIn, User};
-use messenger_client::{Call, Rest, RestConfig, TokenSource};
+use messenger_client::accounts::{
+    Accounts, Credentials, ProviderCode, Registration, SignedIn, TwoFactorChallenge, User,
+};
+use messenger_client::{Call, ClientError, Rest, RestConfig, TokenSource};
 use messenger_proto::ids::DeviceId;
 use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
 use serde_json::json;
 use std::io::IsTerminal;
 use std::path::Path;
+
+/// How often a user at a terminal is asked for a two-factor code.
+const CODE_ATTEMPTS: u32 = 3;
 
 const LOGIN_EXAMPLES: &str = "\
 Examples:
@@ -28,7 +33,8 @@ Examples:
   messenger login ann --server https://chat.example < password-file
   messenger chat --as ann --with ben
 
-Prompts for the password, or reads it from standard input. The session is stored in DATA/logins.";
+Prompts for the password and any two-factor code, or reads them from standard input, one per line.
+The session is stored in DATA/logins.";
 
 const LOGOUT_EXAMPLES: &str = "\
 Examples:
@@ -156,10 +162,10 @@ pub async fn run(args: LoginArgs) -> Result<(), CliError> {
     let signed_in = if args.register {
         let LoginArgs { invitation, email, name: display_name, .. } = args;
         let new = Registration { username, password, email, invitation, display_name, device_id };
-        accounts.register(&new).await?
+        second_step(&accounts, accounts.register(&new).await).await?
     } else {
         accounts.set_device_token(device_token(&args.data.data, &account));
-        accounts.login(&Credentials { username, password, device_id }).await?
+        second_step(&accounts, accounts.login(&Credentials { username, password, device_id }).await).await?
     };
     let token = TokenSource::fixed(&signed_in.access_token);
     welcome(&args.data.data, &account, signed_in)?;
@@ -174,6 +180,46 @@ pub async fn run(args: LoginArgs) -> Result<(), CliError> {
         outln!("To receive password reset codes, verify your email address: messenger login {account} --verify CODE");
     }
     Ok(())
+}
+
+/// Asks for a code if the sign-in needs a second factor. A terminal cannot use passkeys.
+async fn second_step(accounts: &Accounts, first: Result<SignedIn, ClientError>) -> Result<SignedIn, CliError> {
+    let Some(challenge) = first.as_ref().err().and_then(TwoFactorChallenge::of) else { return Ok(first?) };
+    let prompt = if let Some(totp) = &challenge.totp {
+        outln!(
+            "This account must use two-factor sign-in. Add this key to an authenticator app:\n\n{}\n{}\n",
+            totp.secret,
+            totp.uri
+        );
+        "code from your authenticator app"
+    } else if challenge.methods.iter().any(|method| method == "totp") {
+        "code from your authenticator app, or a recovery code"
+    } else {
+        "recovery code (passkeys work only in a browser)"
+    };
+    let input = std::io::stdin();
+    let mut attempts_left = if input.is_terminal() { CODE_ATTEMPTS } else { 1 };
+    loop {
+        if input.is_terminal() {
+            eprint!("{prompt}: ");
+        }
+        let mut code = String::new();
+        input.read_line(&mut code)?;
+        if code.trim().is_empty() {
+            return Err(CliError::Usage(format!("this account requires a {prompt}")));
+        }
+        attempts_left -= 1;
+        match accounts.complete_sign_in(&challenge, code.trim()).await {
+            Ok((signed_in, recovery_codes)) => {
+                if !recovery_codes.is_empty() {
+                    outln!("Store these recovery codes safely. Each works once:\n\n{}\n", recovery_codes.join("\n"));
+                }
+                return Ok(signed_in);
+            }
+            Err(error) if error.code() == "invalid_code" && attempts_left > 0 => eprintln!("The code is incorrect."),
+            Err(error) => return Err(error.into()),
+        }
+    }
 }
 
 /// Has somebody sign in at a provider.
@@ -192,7 +238,7 @@ async fn in_browser(
         }
         Returned::Code { code, state, .. } => {
             let code = ProviderCode { code, state, session: started.session, invitation, device_id };
-            Ok(accounts.login_by(provider, &code).await?)
+            second_step(accounts, accounts.login_by(provider, &code).await).await
         }
         Returned::Refused(error) => Err(CliError::Refused(format!("the provider rejected the sign-in: {error}"))),
     }

@@ -7,6 +7,7 @@
 
 mod names;
 mod sign_ins;
+mod two_factor;
 
 use super::apply::Outcome;
 use super::jobs;
@@ -76,6 +77,7 @@ impl Rule for CreateAccount {
         let account = Account { created_at: step.now, version: 0, ..(*self.account).clone() };
         put(step, &self.user, account);
         profiles::put(step, &self.user, (*self.profile).clone())?;
+        crate::channels::welcome(step, &self.user, &self.account, command.id)?;
         webhooks::events::of_user(step, EventType::UserCreated, &self.user, None, command.id)?;
         Ok(Outcome::done(None))
     }
@@ -146,6 +148,7 @@ fn change<T: Tables>(
     mut account: Account,
 ) -> Result<Option<OutboxBarrier>, Stop> {
     let (mut barrier, former_email) = (None, account.email.clone());
+    let was_welcomed = crate::channels::can_sign_in(&account);
     let is_eighth = step.shard.version >= Version::EIGHT;
     match change {
         AccountChange::Password(new) => {
@@ -210,6 +213,9 @@ fn change<T: Tables>(
         }
         account.names.clone_from(&list.names);
     }
+    if !was_welcomed {
+        crate::channels::welcome(step, user, &account, command)?;
+    }
     put(step, user, account);
     Ok(barrier)
 }
@@ -247,7 +253,12 @@ impl Lookup for AccountsQuery {
         let found = rows::collect::<AccountKey>(tables, &range, Direction::Forward, limit)?;
         let next = found.last().filter(|_| found.len() == limit).map(|(key, _)| key.user.clone());
         for (AccountKey { user }, row) in found {
-            let Some(account) = row.there() else { continue };
+            let Some(mut account) = row.there() else { continue };
+            if let Some(state) = &mut account.two_factor {
+                // A list shows only whether there is a factor, and must stay small.
+                state.factors.truncate(1);
+                (state.recovery_codes, state.used) = (Vec::new(), Vec::new());
+            }
             let profile = profiles::of(tables, &user)?.unwrap_or_default();
             let suspended = suspension::of(tables, &user)?.since.is_some();
             accounts.push(ListedAccount { user, account, profile, suspended });

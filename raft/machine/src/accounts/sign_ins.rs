@@ -20,7 +20,7 @@ use crate::step::{Step, Stop, refuse};
 use crate::suspension;
 use crate::tables::{Direction, TableError, Tables};
 use messenger_proto::accounts::{
-    Account, EndSignIns, KeptSignIn, REFRESH_REPEAT_MS, RefreshSignIn, SIGN_INS_MAX, SignIn, SignInsAnswer,
+    Account, EndSignIns, KeptSignIn, REFRESH_REPEAT_MS, RefreshSignIn, SIGN_INS_MAX, SignIn, SignInId, SignInsAnswer,
     SignInsQuery, SignedIn,
 };
 use messenger_proto::app::{AppDevicesAnswer, AppDevicesQuery};
@@ -33,6 +33,8 @@ use messenger_proto::version::Version;
 
 /// The number of sign-ins that one [`AppDevicesQuery`] examines.
 const SCANNED_MAX: usize = 1_000;
+/// A sign-in id that no refresh token has.
+const EXPIRED: SignInId = SignInId([0xff; 16]);
 
 fn all(tables: &impl Tables, user: &UserId) -> Result<Vec<(SignInKey, SignInRow)>, TableError> {
     let mut all = KeyWriter::of::<SignInKey>();
@@ -73,6 +75,24 @@ pub(super) fn end<T: Tables>(
     Ok(barrier)
 }
 
+/// Invalidates the refresh tokens of the user's own devices, except one. The devices keep their keys, and can sign in again.
+pub(super) fn expire<T: Tables>(step: &mut Step<'_, T>, user: &UserId, keep: Option<&DeviceId>) -> Result<(), Stop> {
+    for (key, row) in all(&step.rows, user)? {
+        if row.app.is_none() && keep != Some(&key.device) {
+            step.put(&key, &SignInRow { id: EXPIRED, ..row });
+        }
+    }
+    Ok(())
+}
+
+/// Whether a sign-in was authenticated with all that the account requires now.
+fn is_current(mark: Option<u64>, account: &Account) -> bool {
+    if account.has_two_factor() {
+        return mark == Some(account.factor_mark());
+    }
+    mark.is_none_or(|mark| mark == account.password_mark())
+}
+
 /// Whether the code that lets an app in did so before. The same sign-in may come again, as its answer may have been lost.
 fn was_used<T: Tables>(step: &Step<'_, T>, op: &SignIn, before: Option<&SignInRow>) -> Result<bool, TableError> {
     let past = DevicePastKey { user: op.user.clone(), device: op.device.clone() };
@@ -89,7 +109,7 @@ impl Rule for SignIn {
             return refuse(ErrorCode::WrongCredentials, "the account no longer exists");
         };
         let is_eighth = step.shard.version >= Version::EIGHT;
-        if is_eighth && self.password_mark.is_some_and(|mark| mark != account.password_mark()) {
+        if is_eighth && !is_current(self.password_mark, &account) {
             return refuse(ErrorCode::WrongCredentials, "The name or password is incorrect.");
         }
         if suspension::of(&step.rows, &self.user)?.covers(&self.device) {

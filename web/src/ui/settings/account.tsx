@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { AccountInfo, AppInfo, ExportInfo } from "../../engine/calls";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
+import { t2 } from "../../i18n/two-factor";
 import { attempt, call, explain, say } from "../../state/store";
 import { unconfirmedEmail } from "../chat-list/email-reminder";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
@@ -12,6 +13,7 @@ import { Choices, Entry } from "../shared/entries";
 import { PasswordField, typed, useForm, Wrong } from "../shared/form";
 import { Icon, IconButton } from "../shared/icons";
 import { saveFile } from "../shared/save-file";
+import { openTwoFactor } from "../two-factor/settings";
 
 /** Between two questions for how far an export is. */
 const PAUSE_MS = 1_000;
@@ -33,6 +35,7 @@ export function AccountPage(): JSX.Element {
             {info.isOwn && (
               <>
                 <Entry icon="lock" label={td().changePassword} open={page(<Password isSure={isSure} />)} />
+                <Entry icon="key" label={t2().title} open={openTwoFactor} />
                 <Entry icon="mail" label={t().email} value={info.unconfirmed === null ? (info.email ?? "") : td().unconfirmed} open={page(<Email info={info} isSure={isSure} />)} />
                 <Entry icon="apps" label={td().apps} open={page(<Apps />)} />
               </>

@@ -8,6 +8,7 @@ import { td } from "../../i18n/dialogs";
 import { addAccount, openAccount } from "../../state/accounts";
 import { preference } from "../../state/preferences";
 import { account, attempt, call, durability, explain, me, nameOf, say, unverified } from "../../state/store";
+import { AdminEntry } from "../admin/entry";
 import { AccountPage } from "./account";
 import { Avatar, initials } from "../shared/avatar";
 import { Choices, Entry, Switch } from "../shared/entries";
@@ -55,6 +56,7 @@ export function Settings(): JSX.Element {
         <Entry icon="lock" label={td().privacy} open={page(<PrivacyPage />)} />
         <Entry icon="device" label={td().sessions} open={page(<Sessions />)} />
         <Entry icon="archive" label={td().backup} open={page(<BackupPage />)} />
+        <AdminEntry />
         {install !== null && <Entry icon="install" label={td().install} open={() => void install?.prompt()} />}
       </ul>
       <h3 class="part">{td().accounts}</h3>

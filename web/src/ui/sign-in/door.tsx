@@ -5,6 +5,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { openAccount } from "../../state/accounts";
+import { invite } from "../../state/invite";
 import { preference } from "../../state/preferences";
 import { go, route } from "../../state/route";
 import { askWays, providerSteps, register, returned, signIn, ways, type Ways } from "../../state/sign-in";
@@ -57,6 +58,17 @@ function Providers({ form, invitation }: { form: Form; invitation(): string }): 
   );
 }
 
+/** Passkeys work only on the domain that they are bound to. */
+function hasPasskeys(): boolean {
+  const domain = ways.value?.passkey_rp_id;
+  return domain !== undefined && "PublicKeyCredential" in window && `.${location.hostname}`.endsWith(`.${domain}`);
+}
+
+function Passkey(): JSX.Element | null {
+  const loaded = useLoaded(() => import("./passkey"));
+  return loaded && <loaded.PasskeyButton />;
+}
+
 interface PageProps {
   login: string;
   onLogin(login: string): void;
@@ -76,6 +88,7 @@ function SignIn({ login, onLogin, show }: PageProps): JSX.Element {
       <PasswordField label={t().password} form={form} />
       <Wrong form={form} />
       <button class="button main" disabled={form.busy}>{t().signIn}</button>
+      {hasPasskeys() && <Passkey />}
       <p class="choices-beside">
         <button type="button" class="link" onClick={() => show("forgot")}>{t().forgotPassword}</button>
         <button type="button" class="link" onClick={() => show("code")}>{t().haveCode}</button>
@@ -108,7 +121,8 @@ function Register({ invitation, show }: { invitation: string; show(page: Page): 
       {t().haveAccount} <button type="button" class="link" onClick={() => show("in")}>{t().signIn}</button>
     </p>
   );
-  if (registration === "closed") {
+  // An admin's invite is valid even if registration is closed.
+  if (registration === "closed" && !invitation.startsWith("join_")) {
     return (
       <div class="form">
         <p>{t().registrationClosed}</p>
@@ -179,7 +193,7 @@ export function Door(): JSX.Element {
   if (ways.value === null && isPatient) return <main class="door" aria-busy="true" />;
 
   const page = chosen ?? firstPage(ways.value ?? { providers: [] });
-  const isClosed = ways.value?.registration === "closed";
+  const isClosed = ways.value?.registration === "closed" && !(at.page === "invite" && at.code.startsWith("join_"));
   const hasAccounts = ways.value?.registration !== null;
   const isDeleted = signedOut.value === "account_deleted";
   const back = preference.accounts.value.length > 0 || (signedOut.value !== null && !isDeleted) ? t().welcome : t().signIn;
@@ -195,6 +209,7 @@ export function Door(): JSX.Element {
       {page === "up" && at.page === "invite" && !isClosed && <p class="quiet">{t().invited}</p>}
       {page === "in" && signedOut.value !== null && signedOut.value !== "" && <p class="quiet" role="status">{isDeleted ? t().accountDeleted : t().signedOutOnce}</p>}
       {page === "in" && more !== null && <more.RetainedNote />}
+      {invite.value !== null && <p class="quiet">{t().invitedToChat}</p>}
       {!isSecureContext && <p class="wrong" role="note">{t().durability.insecure}</p>}
       {reason !== null && <p class="wrong" role="alert">{reason}</p>}
       {page === "in" && <SignIn login={login} onLogin={setLogin} show={show} />}

@@ -75,6 +75,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             E::RegistrationClosed,
             E::InvalidInvitation,
             E::Suspended,
+            E::TwoFactorRequired,
         ],
         ..SIGN_IN
     },
@@ -128,6 +129,10 @@ struct ProvidersView<'a> {
     /// Who can create an account: `open`, `invitation` or `closed`. `null` if built-in accounts are disabled.
     registration: Option<Registration>,
     providers: Vec<ProviderView<'a>>,
+    /// The domain on which users can sign in with a passkey. Absent if passkeys are not configured.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    passkey_rp_id: Option<&'a str>,
 }
 
 /// An identity provider that users can sign in with.
@@ -206,7 +211,8 @@ async fn providers(State(state): State<GatewayState>, uri: Uri) -> Result<Respon
     let providers: Vec<_> = all.map(|one| ProviderView { provider: one.id(), name: one.name() }).collect();
     let size = 32 + 128 * providers.len();
     let registration = accounts.map(|accounts| accounts.config().registration);
-    json(&state, StatusCode::OK, &ProvidersView { registration, providers }, size)
+    let passkey_rp_id = accounts.and_then(|accounts| accounts.config().two_factor.rp_id.as_deref());
+    json(&state, StatusCode::OK, &ProvidersView { registration, providers, passkey_rp_id }, size)
 }
 
 /// `POST /v1/auth/oauth/{provider}/start`

@@ -2,7 +2,7 @@
 //!
 //! Owns: `GET` and `POST /oauth/authorize`: what an app asks for, the page that asks the person, and the way back to the app.
 //! Must not know: what becomes of a code.
-//! Invariants: nobody is sent to an address that is not registered; the page runs no script, stands in no other page, and takes
+//! Invariants: nobody is sent to an address that is not registered; the page runs no script but its own for passkeys, stands in no other page, and takes
 //! no text for markup; what a person says counts only from the page itself, with a password or a sign-in of a moment ago.
 
 use super::form::{Form, Wrong};
@@ -16,6 +16,7 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use messenger_base::api::error::ApiError;
+use messenger_base::api::two_factor::{TwoFactorChallenge, TwoFactorMethod};
 use messenger_base::config::is_listed;
 use messenger_proto::api_key::KeyScope;
 use messenger_proto::app::{AppGrant, AppId};
@@ -23,7 +24,7 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_service::accounts::Password;
 use messenger_service::accounts::apps::challenge;
 use messenger_service::use_cases::accounts::apps::Wish;
-use messenger_service::use_cases::accounts::{AccountContext, Login};
+use messenger_service::use_cases::accounts::{AccountContext, Consent, FactorAnswer, Login};
 use minijinja::{Environment, context};
 use sha2::{Digest, Sha256};
 use std::sync::LazyLock;
@@ -31,10 +32,16 @@ use std::sync::LazyLock;
 const STYLE: &str = include_str!("page.css");
 /// What a content security policy lets the style pass by.
 static STYLE_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(STYLE)));
+const PASSKEY_SCRIPT: &str = include_str!("passkey.js");
+static PASSKEY_SCRIPT_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(PASSKEY_SCRIPT)));
+
 static PAGES: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut pages = Environment::new();
-    for (name, page) in [("consent.html", include_str!("consent.html")), ("refusal.html", include_str!("refusal.html"))]
-    {
+    for (name, page) in [
+        ("consent.html", include_str!("consent.html")),
+        ("refusal.html", include_str!("refusal.html")),
+        ("second_factor.html", include_str!("second_factor.html")),
+    ] {
         pages.add_template(name, page).expect("the test reads it, too");
     }
     pages
@@ -151,6 +158,24 @@ impl Asked {
         // Browsers hold the redirect that answers a form against the policy, too.
         html(status, &format!("'self' {}", source(uri)), "consent.html", facts)
     }
+
+    /// The page that asks for a second factor.
+    fn second_step(&self, challenge: &TwoFactorChallenge, problem: Option<&str>) -> Result<Response, ApiError> {
+        let uri = &self.wish.redirect_uri;
+        let facts = context! {
+            style => STYLE,
+            script => PASSKEY_SCRIPT,
+            app => self.name.as_str(),
+            place => source(uri),
+            query => self.query.as_str(),
+            challenge => challenge.challenge.as_str(),
+            totp => challenge.methods.contains(&TwoFactorMethod::Totp),
+            options => challenge.passkey_options.as_ref().map(ToString::to_string),
+            problem,
+        };
+        let policy = format!("'self' {}; script-src 'sha256-{}'", source(uri), *PASSKEY_SCRIPT_HASH);
+        html(StatusCode::FORBIDDEN, &policy, "second_factor.html", facts)
+    }
 }
 
 /// Sends the person back to the app.
@@ -220,7 +245,7 @@ pub(super) async fn decide(State(state): State<GatewayState>, request: Request) 
         Err(Wrong::App(_)) => return refused(Complaint::Person("The form is malformed."), &issuer),
     };
     let Asked { wish, state: kept, .. } = &asked;
-    let answer = |answer| back(&wish.redirect_uri, kept.as_deref(), &issuer, &[answer]);
+    let answer = |answer: (&str, &str)| back(&wish.redirect_uri, kept.as_deref(), &issuer, &[answer]);
     if said.get("decision") != Some("allow") {
         return answer(("error", "access_denied"));
     }
@@ -229,21 +254,43 @@ pub(super) async fn decide(State(state): State<GatewayState>, request: Request) 
         let providers = provider::offered(&context, &issuer);
         asked.page(StatusCode::FORBIDDEN, Visitor { username, problem: Some(problem), providers, recognised: None })
     };
-    if let Some(recognised) = said.get("recognised") {
-        return match context.let_in_recognised(recognised, wish.clone())? {
-            Some(code) => answer(("code", &code)),
-            None => again("Your sign-in has expired. Sign in again."),
+    let (wrong, expired) = ("The username or password is incorrect.", "Your sign-in has expired. Sign in again.");
+    let consent = if let Some(challenge) = said.get("challenge") {
+        let factor = match said.get("passkey") {
+            Some(response) => FactorAnswer::Passkey(response.to_owned()),
+            None => FactorAnswer::Code(said.get("code").unwrap_or_default().to_owned()),
         };
-    }
-    let wrong = "The username or password is incorrect.";
-    let password = said.get("password").and_then(|typed| Password::typed(typed).ok());
-    let Some((login, password)) = Login::new(username).ok().zip(password) else { return again(wrong) };
-    let candidate = context.candidate(&login).await?;
-    attempts::password(&state, context, &candidate, attempts::Client::default()).await?;
-    match context.authenticate(candidate, password).await {
-        Ok(authenticated) => answer(("code", &context.let_in(authenticated, wish.clone())?)),
-        Err(refusal) if refusal.code == ErrorCode::WrongCredentials => again(wrong),
-        Err(refusal) => Err(refusal.into()),
+        if !factor.is_bounded() {
+            return refused(Complaint::Person("The form is malformed."), &issuer);
+        }
+        context.finish_consent(challenge, &factor, wish.clone()).await
+    } else {
+        let first = if let Some(recognised) = said.get("recognised") {
+            let Some(first) = context.recognised(recognised, wish.grant.app)? else { return again(expired) };
+            first
+        } else {
+            let password = said.get("password").and_then(|typed| Password::typed(typed).ok());
+            let Some((login, password)) = Login::new(username).ok().zip(password) else { return again(wrong) };
+            let candidate = context.candidate(&login).await?;
+            attempts::password(&state, context, &candidate, attempts::Client::default()).await?;
+            match context.authenticate(candidate, password).await {
+                Err(refusal) if refusal.code == ErrorCode::WrongCredentials => return again(wrong),
+                first => first?,
+            }
+        };
+        context.consent(first, wish.clone()).await.map(|consent| (consent, None)).map_err(ApiError::from)
+    };
+    match consent {
+        Ok((Consent::Granted(code), _)) => answer(("code", &code)),
+        Ok((Consent::Challenged(challenge), problem)) => asked.second_step(&challenge, problem.as_deref()),
+        Ok((Consent::NotEnrolled, _)) => {
+            again("Your account must use two-factor sign-in. Sign in to Messenger to set it up.")
+        }
+        Err(error) => match error.code() {
+            ErrorCode::InvalidChallenge | ErrorCode::WrongCredentials => again(expired),
+            ErrorCode::Suspended => again("Your account is suspended."),
+            _ => Err(error),
+        },
     }
 }
 

@@ -75,7 +75,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         successes: &[
             SENT_BACK,
             BAD_PAGE,
-            bare(403, "The consent page with an error: the username or password is incorrect."),
+            bare(403, "The consent page with an error, or the page that asks for a second factor."),
         ],
         ..SIGN_IN
     },

@@ -105,15 +105,13 @@ impl AccountContext<'_> {
         about.secret == secret.map(hash)
     }
 
-    /// Lets an app in for who was recognised; `None` if nobody was, or too long ago.
+    /// The user whom a provider has authenticated for a consent to this app; `None` if there is none, or it was too long ago.
     ///
     /// # Errors
     /// [`ErrorCode::Unavailable`] before the cluster has secrets.
-    pub fn let_in_recognised(&self, recognised: &str, wish: Wish) -> Result<Option<String>, Refusal> {
-        let found = self.accounts.secrets()?.open_recognised(recognised, wish.grant.app, self.accounts.now());
-        found
-            .map(|Recognised { user, password_mark, .. }| self.let_in(Authenticated { user, password_mark }, wish))
-            .transpose()
+    pub fn recognised(&self, recognised: &str, app: AppId) -> Result<Option<Authenticated>, Refusal> {
+        let found = self.accounts.secrets()?.open_recognised(recognised, app, self.accounts.now());
+        Ok(found.map(|Recognised { user, password_mark, .. }| Authenticated { user, password_mark }))
     }
 
     /// Notes that the user whom another provider vouches for is about to decide about an app; `None` if it has no account here.
@@ -132,7 +130,7 @@ impl AccountContext<'_> {
     ///
     /// # Errors
     /// [`ErrorCode::Unavailable`] before the cluster has secrets.
-    pub fn let_in(&self, authenticated: Authenticated, wish: Wish) -> Result<String, Refusal> {
+    pub(super) fn let_in(&self, authenticated: Authenticated, wish: Wish) -> Result<String, Refusal> {
         let Authenticated { user, password_mark } = authenticated;
         let Wish { grant, redirect_uri, challenge } = wish;
         let now = self.accounts.now();
@@ -177,7 +175,7 @@ impl AccountContext<'_> {
             Err(refusal) if refusal.code == ErrorCode::WrongCredentials => {
                 return refused(
                     ErrorCode::InvalidCode,
-                    "The user changed the password or deleted the account after the code was issued.",
+                    "The user changed the credentials or deleted the account after the code was issued.",
                 );
             }
             signed_in => signed_in?,

@@ -8,8 +8,9 @@
 use super::{AccountContext, Admitted, Authenticated, Login, NewAccount, NewDevice, addresses, new_user, refused};
 use crate::accounts::{Attempt, Person, Provider, ReturnedIssuer, Username};
 use crate::use_cases::profiles;
+use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
-use messenger_proto::accounts::{Account, AccountChange, LinkedIdentity, ServerRole, UnlinkName};
+use messenger_proto::accounts::{Account, AccountChange, LinkedIdentity, UnlinkName};
 use messenger_proto::command::{ClaimKey, Retention};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{CommandId, DeviceId, UserId};
@@ -124,13 +125,13 @@ impl AccountContext<'_> {
     ///
     /// # Errors
     /// [`ErrorCode::RegistrationClosed`] and [`ErrorCode::InvalidInvitation`] for somebody new, [`ErrorCode::InvalidSignIn`]
-    /// for an ID token that was used, [`ErrorCode::Suspended`]; a shard's refusal.
+    /// for an ID token that was used; as for [`Self::sign_in`].
     pub async fn sign_in_vouched(
         &self,
         person: &Person,
         invitation: Option<&str>,
         device: NewDevice,
-    ) -> Result<(Admitted, bool), Refusal> {
+    ) -> Result<(Admitted, bool), ApiError> {
         self.use_up(person, &device.id).await?;
         for _ in 0..TRIES {
             if let Some((user, _)) = self.find(person.identity.name).await? {
@@ -148,10 +149,10 @@ impl AccountContext<'_> {
                 Err(refusal) if matches!(refusal.code, ErrorCode::IdentityTaken | ErrorCode::Conflict) => {
                     sleep(PAUSE).await;
                 }
-                Err(refusal) => return Err(refusal),
+                Err(refusal) => return Err(refusal.into()),
             }
         }
-        refused(ErrorCode::Unavailable, "Another sign-in for the same identity is in progress; try again.")
+        Err(Refusal::new(ErrorCode::Unavailable, "another sign-in for the same identity is in progress").into())
     }
 
     /// The account that is linked to a person by the address that both are known to have.
@@ -180,8 +181,8 @@ impl AccountContext<'_> {
 
     /// Makes an account for somebody new, with what is free of what the provider says.
     async fn welcome(&self, person: &Person, invitation: Option<&str>) -> Result<UserId, Refusal> {
-        let invitation = self.invited(invitation)?;
-        let user = new_user(rand::random());
+        let (admission, user) = (self.admission(invitation).await?, new_user(rand::random()));
+        self.count_use(&admission, &user).await?;
         let mut usernames = usernames(person.claims.preferred_username.as_deref()).into_iter();
         let (mut username, mut email) = (usernames.next(), person.email.clone());
         loop {
@@ -191,15 +192,19 @@ impl AccountContext<'_> {
                 email: email.clone().map(|email| (email, true)),
                 password: None,
                 identity: Some(person.identity.clone()),
-                invitation,
-                role: ServerRole::User,
+                invitation: admission.invitation,
+                role: admission.role,
                 profile: profiles::of_claims(&person.claims),
             };
             match self.create(account).await {
                 Err(refusal) if refusal.code == ErrorCode::UsernameTaken => username = usernames.next(),
                 // The account with this address is linked to another identity of the same provider.
                 Err(refusal) if refusal.code == ErrorCode::EmailTaken => email = None,
-                done => return done.map(|_| user),
+                done => {
+                    done?;
+                    self.complete_use(&admission, &user).await;
+                    return Ok(user);
+                }
             }
         }
     }
