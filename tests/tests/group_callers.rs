@@ -4,7 +4,7 @@ use http::Method;
 use messenger_tests::cluster::Cluster;
 use messenger_tests::device::{Device, text, unique};
 use messenger_tests::http::{Answer, form};
-use messenger_tests::wait::eventually;
+use messenger_tests::wait::{PATIENCE, eventually, until};
 use serde_json::{Value, json};
 
 /// Sends a request with an optional JSON body, again while the cluster is busy.
@@ -26,11 +26,13 @@ fn outcome(answer: &Answer) -> String {
     if answer.status.is_success() { "ok".into() } else { text(&answer.json(), "code") }
 }
 
+/// The output of an operator's command, which is repeated while the cluster is busy.
 fn command(cluster: &Cluster, arguments: &[&str]) -> String {
     let admin = format!("http://{}", cluster.admin_addr(1));
-    let output = cluster.messenger(&[arguments, &["--admin", &admin]].concat());
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).expect("text").trim().to_owned()
+    until(&arguments.join(" "), PATIENCE, || {
+        let output = cluster.messenger(&[arguments, &["--admin", &admin]].concat());
+        output.status.success().then(|| String::from_utf8(output.stdout).expect("text").trim().to_owned())
+    })
 }
 
 async fn app(cluster: &Cluster) -> Device {
@@ -63,7 +65,8 @@ impl Callers {
         let admin = phone("admin");
         let key = command(cluster, &["key", "create", "--id", &admin.user, "--scopes", "chat.read"]);
         let reader = Device::new(cluster.client_addr(3), &admin.user, "key", key);
-        let [member, blocked, stranger, former, banned] = ["member", "blocked", "stranger", "former", "banned"].map(phone);
+        let [member, blocked, stranger, former, banned] =
+            ["member", "blocked", "stranger", "former", "banned"].map(phone);
         let block = format!("/v1/users/me/blocks/{}", blocked.user);
         let _ = call(&admin, &Method::PUT, &block, &Value::Null).await.expect(204);
         Self { admin, member, blocked, stranger, former, banned, reader, app: app(cluster).await }
@@ -97,7 +100,12 @@ impl Callers {
             (&self.app, app),
             (&self.admin, "ok"),
         ] {
-            assert_eq!(outcome(&call(caller, &method, &path, &body).await), expected, "{method} {path} by {}", caller.user);
+            assert_eq!(
+                outcome(&call(caller, &method, &path, &body).await),
+                expected,
+                "{method} {path} by {}",
+                caller.user
+            );
         }
     }
 }
@@ -125,7 +133,12 @@ async fn each_route_of_a_group_or_channel_admits_only_its_callers() {
             (&callers.app, "ok", "ok"),
         ] {
             for (path, expected) in [("/v1/invites/preview", preview), ("/v1/invites/accept", accept)] {
-                assert_eq!(outcome(&call(caller, &Method::POST, path, &code).await), expected, "{path} by {}", caller.user);
+                assert_eq!(
+                    outcome(&call(caller, &Method::POST, path, &code).await),
+                    expected,
+                    "{path} by {}",
+                    caller.user
+                );
             }
         }
         callers.check(at(Method::POST, "/invites", json!({})), "forbidden", "missing_scope").await;
@@ -153,31 +166,6 @@ async fn each_route_of_a_group_or_channel_admits_only_its_callers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_a_server_admin_reaches_the_clusters_retention_and_holds() {
-    let cluster = Cluster::shared();
-    let callers = Callers::new(&cluster).await;
-    let moderator = crate::administration::with_role(&cluster, "moderator").await;
-    let thread = callers.thread("GROUP").await;
-    let hold = format!("/v1/admin/legal-holds/{thread}");
-    for (method, path, body) in [
-        (Method::GET, "/v1/admin/retention", Value::Null),
-        (Method::PUT, "/v1/admin/retention", json!({})),
-        (Method::PUT, &format!("/v1/admin/retention/threads/{thread}"), json!({})),
-        (Method::GET, "/v1/admin/legal-holds", Value::Null),
-        (Method::PUT, &hold, json!({})),
-        (Method::DELETE, &hold, Value::Null),
-    ] {
-        let Callers { admin, member, blocked, stranger, former, banned, reader, app } = &callers;
-        for caller in [admin, member, blocked, stranger, former, banned, &moderator] {
-            assert_eq!(outcome(&call(caller, &method, path, &body).await), "forbidden", "{method} {path}");
-        }
-        for program in [reader, app] {
-            assert_eq!(outcome(&call(program, &method, path, &body).await), "missing_scope", "{method} {path}");
-        }
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn metadata_is_hidden_from_blocked_users_and_from_write_only_tokens() {
     let cluster = Cluster::shared();
     let [ann, bob] = ["ann", "bob"].map(|name| cluster.device(1, &unique(name), "phone"));
@@ -190,7 +178,9 @@ async fn metadata_is_hidden_from_blocked_users_and_from_write_only_tokens() {
 
     let _ = call(&ann, &Method::PUT, &format!("/v1/users/me/blocks/{}", bob.user), &Value::Null).await.expect(204);
     assert_eq!(call(&bob, &Method::GET, &profile, &Value::Null).await.expect(200).get("metadata"), None);
-    let writer = Device::new(cluster.client_addr(1), &ann.user, "w", cluster.key().token_for(&ann.user, "w", "chat.write"));
-    let changed = call(&writer, &Method::PATCH, &format!("{thread}/rules"), &json!({"post": "admins"})).await.expect(200);
+    let writer =
+        Device::new(cluster.client_addr(1), &ann.user, "w", cluster.key().token_for(&ann.user, "w", "chat.write"));
+    let changed =
+        call(&writer, &Method::PATCH, &format!("{thread}/rules"), &json!({"post": "admins"})).await.expect(200);
     assert_eq!((changed.get("metadata"), &changed["rules"]["post"]), (None, &json!("admins")));
 }

@@ -23,7 +23,8 @@ pub(super) fn register(kinds: Kinds, cross: &Arc<RouterCross>) -> Kinds {
 }
 
 async fn run(cross: Arc<RouterCross>, task: Task) -> Result<(), Failure> {
-    let run = RetentionRun::decode_from(task.payload).map_err(|_| Failure::for_good("the job has an invalid payload"))?;
+    let run =
+        RetentionRun::decode_from(task.payload).map_err(|_| Failure::for_good("the job has an invalid payload"))?;
     let router = cross.router().ok_or_else(|| Failure::new("the node is starting"))?;
     match task.subject {
         JobSubject::Thread(subject) => retention::enforce_in_thread(&router, subject.thread, &run).await,

@@ -47,7 +47,8 @@ impl Rule for SetBan {
         }
         let mut outcome = Outcome::done(None);
         if banned && step.get(&MemberKey { thread, user: user.clone() })?.is_some() {
-            outcome = membership::remove(step, &RemoveParticipant { thread, actor: actor.clone(), user: user.clone() })?;
+            outcome =
+                membership::remove(step, &RemoveParticipant { thread, actor: actor.clone(), user: user.clone() })?;
         }
         if is_banned(&step.rows, thread, user)? == banned {
             return Ok(outcome);

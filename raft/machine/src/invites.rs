@@ -123,7 +123,11 @@ pub(crate) fn delete_unauthorized<T: Tables>(step: &mut Step<'_, T>, thread: Thr
 }
 
 /// Deletes the invites and the request of a user who leaves the thread.
-pub(crate) fn member_left<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, user: &UserId) -> Result<(), TableError> {
+pub(crate) fn member_left<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    user: &UserId,
+) -> Result<(), TableError> {
     let mut row = load(&step.rows, thread, step.now)?;
     row.invites.retain(|invite| invite.creator != *user);
     row.requests.retain(|request| request.user != *user);
@@ -221,7 +225,10 @@ impl Rule for AcceptThreadInvite {
             JoinStatus::None if requires_approval => {
                 channels::check_open(&step.rows, thread, &step.head(thread)?)?;
                 if row.requests.len() >= JOIN_REQUESTS_MAX {
-                    return refuse(ErrorCode::QuotaExceeded, "too many users are waiting for approval; try again later");
+                    return refuse(
+                        ErrorCode::QuotaExceeded,
+                        "too many users are waiting for approval; try again later",
+                    );
                 }
                 row.requests.push(JoinRequest { user: user.clone(), invite: id, at: step.now });
                 save(step, thread, row)?;

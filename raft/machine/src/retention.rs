@@ -261,7 +261,8 @@ impl Lookup for LegalHoldsQuery {
         }
         let limit = self.limit.min(PAGE_MAX + 1) as usize;
         let mut threads = Vec::new();
-        for (LegalHoldKey { thread }, hold) in rows::collect::<LegalHoldKey>(tables, &range, Direction::Forward, limit)? {
+        for (LegalHoldKey { thread }, hold) in rows::collect::<LegalHoldKey>(tables, &range, Direction::Forward, limit)?
+        {
             threads.push(HeldThread { thread, title: rows::expect(tables, &ThreadKey { thread })?.title, hold });
         }
         Ok(LegalHolds { threads })

@@ -40,7 +40,9 @@ async fn not_for_members_or_pairs(scene: &Scene, admin: &Device, member: &Device
     let pair = format!("/v1/threads/{pair}");
     let invite = text(&post(admin, &format!("{thread}/invites"), &json!({})).await.expect(201), "id");
     let user = &admin.user;
-    for (device, thread, status, code) in [(member, thread, 403, "forbidden"), (&partner, pair.as_str(), 409, "not_a_group")] {
+    for (device, thread, status, code) in
+        [(member, thread, 403, "forbidden"), (&partner, pair.as_str(), 409, "not_a_group")]
+    {
         for answer in [
             device.patch(&format!("{thread}/participants/{user}"), &json!({"role": "member"})).await,
             device.patch(&format!("{thread}/rules"), &json!({"post": "admins"})).await,
@@ -70,8 +72,7 @@ async fn roles_and_rules(ann: &Device, bob: &Device, thread: &str, socket: &mut 
         assert_eq!((text(&participant, "user_id"), text(&participant, "role")), (bob.user.clone(), role.to_owned()));
     }
     let rules = ann.patch(&format!("{thread}/rules"), &json!({"post": "admins"})).await.expect(200)["rules"].clone();
-    let expected =
-        json!({"post": "admins", "add_members": "admins", "pin": "everyone", "edit_details": "admins", "mention_all": "everyone"});
+    let expected = json!({"post": "admins", "add_members": "admins", "pin": "everyone", "edit_details": "admins", "mention_all": "everyone"});
     assert_eq!((&rules, &changed(socket, "rules").await), (&expected, &expected));
 }
 
@@ -79,7 +80,10 @@ async fn invites(scene: &Scene, ann: &Device, thread: &str, socket: &mut Socket)
     let [cid, dan, eve] = ["cid", "dan", "eve"].map(|name| scene.phone(2, name));
     let once = link(ann, thread, &json!({"max_uses": 1, "expires_in_seconds": 600})).await;
     let preview = post(&cid, "/v1/invites/preview", &once).await.expect(200);
-    assert_eq!((&preview["title"], &preview["member_count"], &preview["status"]), (&json!("a title"), &json!(2), &json!("none")));
+    assert_eq!(
+        (&preview["title"], &preview["member_count"], &preview["status"]),
+        (&json!("a title"), &json!(2), &json!("none"))
+    );
     let joined = post(&cid, "/v1/invites/accept", &once).await.expect(200);
     assert_eq!(ids_of(&cid.get("/v1/threads").await.expect(200), "threads"), [text(&joined["thread"], "id")]);
     for code in [once, json!({"code": "ti_mistyped"})] {
@@ -155,7 +159,8 @@ async fn retention(scene: &Scene, ann: &Device, thread: &str, socket: &mut Socke
     assert_eq!(changed(socket, "max_age_seconds").await, 90_000);
     let _ = admin.put("/v1/admin/retention", &age(json!(80_000))).await.expect(204);
     assert_eq!(admin.get("/v1/admin/retention").await.expect(200), age(json!(80_000)));
-    let expected = json!({"max_age_seconds": 90_000, "cluster_max_age_seconds": 80_000, "effective_max_age_seconds": 80_000});
+    let expected =
+        json!({"max_age_seconds": 90_000, "cluster_max_age_seconds": 80_000, "effective_max_age_seconds": 80_000});
     assert_eq!(ann.get(&path).await.expect(200), expected);
     let _ = admin.put("/v1/admin/retention", &age(Value::Null)).await.expect(204);
     let _ = admin.put(&format!("/v1/admin/retention/threads/{thread}"), &age(Value::Null)).await.expect(204);
@@ -178,7 +183,9 @@ async fn retention(scene: &Scene, ann: &Device, thread: &str, socket: &mut Socke
     let nowhere = scene.no_such_thread();
     let (any, hold) = (format!("/v1/admin/retention/threads/{nowhere}"), format!("/v1/admin/legal-holds/{nowhere}"));
     for (device, status, code) in [(&admin, 404, "not_found"), (ann, 403, "forbidden")] {
-        for answer in [device.put(&any, &json!({})).await, device.put(&hold, &json!({})).await, device.delete(&hold).await] {
+        for answer in
+            [device.put(&any, &json!({})).await, device.put(&hold, &json!({})).await, device.delete(&hold).await]
+        {
             answer.expect_problem(status, code);
         }
     }
@@ -195,8 +202,12 @@ async fn without_capacity(scene: &Scene, ann: &Device) {
     let (full, gus) = (format!("/v1/threads/{group}"), scene.phone(2, "gus"));
     let _ = post(ann, &format!("{full}/participants"), &json!({"user_ids": others})).await.expect(200);
     post(&gus, "/v1/invites/accept", &link(ann, &full, &json!({})).await).await.expect_problem(409, "thread_full");
-    let _ = post(&gus, "/v1/invites/accept", &link(ann, &full, &json!({"requires_approval": true})).await).await.expect(200);
-    bare(ann, Method::POST, &format!("{full}/join-requests/{}/approve", gus.user)).await.expect_problem(409, "thread_full");
+    let _ = post(&gus, "/v1/invites/accept", &link(ann, &full, &json!({"requires_approval": true})).await)
+        .await
+        .expect(200);
+    bare(ann, Method::POST, &format!("{full}/join-requests/{}/approve", gus.user))
+        .await
+        .expect_problem(409, "thread_full");
 
     let channel = text(&post(ann, "/v1/threads", &json!({"type": "CHANNEL", "title": "Old"})).await.expect(201), "id");
     let code = link(ann, &format!("/v1/threads/{channel}"), &json!({})).await;

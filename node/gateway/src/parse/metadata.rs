@@ -7,7 +7,9 @@ use super::read::{FromJson, Wrong};
 use super::values::Change;
 use messenger_base::api::schema::described_as;
 use messenger_base::api::view::MetadataView;
-use messenger_proto::metadata::{METADATA_BYTES_MAX, METADATA_KEY_MAX, METADATA_KEYS_MAX, Metadata, MetadataEntry, is_key};
+use messenger_proto::metadata::{
+    METADATA_BYTES_MAX, METADATA_KEY_MAX, METADATA_KEYS_MAX, Metadata, MetadataEntry, is_key,
+};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;

@@ -181,7 +181,8 @@ async fn list_bans(
     let BansAnswer { bans, more } = groups::bans(state.actor(&who), thread, after, limit).await?;
     let next_cursor = NextCursor(bans.last().filter(|_| more).map(|last| seal.seal(last.user.as_str().as_bytes())));
     let size = 192 + 224 * bans.len();
-    let bans = bans.into_iter().map(|ban| BanView { user_id: ban.user, banned_by: ban.by, created_at: Rfc3339(ban.at) });
+    let bans =
+        bans.into_iter().map(|ban| BanView { user_id: ban.user, banned_by: ban.by, created_at: Rfc3339(ban.at) });
     json(&state, StatusCode::OK, &BanPage { bans: bans.collect(), next_cursor }, size)
 }
 

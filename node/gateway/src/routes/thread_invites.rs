@@ -297,7 +297,11 @@ async fn revoke(
 }
 
 /// `POST /v1/invites/preview`
-async fn preview(State(state): State<GatewayState>, Caller(who): Caller, request: Request) -> Result<Response, ApiError> {
+async fn preview(
+    State(state): State<GatewayState>,
+    Caller(who): Caller,
+    request: Request,
+) -> Result<Response, ApiError> {
     let ThreadInviteCode { code: Bounded(code) } = parsed(&state, request).await?;
     let preview = thread_invites::preview(state.actor(&who), &code).await?;
     let view = ThreadInvitePreview {
@@ -316,7 +320,11 @@ async fn preview(State(state): State<GatewayState>, Caller(who): Caller, request
 }
 
 /// `POST /v1/invites/accept`
-async fn accept(State(state): State<GatewayState>, Caller(who): Caller, request: Request) -> Result<Response, ApiError> {
+async fn accept(
+    State(state): State<GatewayState>,
+    Caller(who): Caller,
+    request: Request,
+) -> Result<Response, ApiError> {
     let ThreadInviteCode { code: Bounded(code) } = parsed(&state, request).await?;
     let (thread_id, thread) = thread_invites::accept(state.actor(&who), &code).await?;
     let status = if thread.is_some() { JoinStatus::Joined } else { JoinStatus::Pending };

@@ -39,7 +39,14 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
     tag: "threads",
     summary: "List your threads",
     about: "Threads are sorted by latest activity, newest first, as of the request for the first page.",
-    query: &[parameter::<ThreadList>("state", REQUESTED), filter::TYPE, filter::METADATA_KEY, filter::METADATA_VALUE, PAGE_SIZE, CURSOR],
+    query: &[
+        parameter::<ThreadList>("state", REQUESTED),
+        filter::TYPE,
+        filter::METADATA_KEY,
+        filter::METADATA_VALUE,
+        PAGE_SIZE,
+        CURSOR,
+    ],
     successes: &[success::<Page>(200, "A page of threads.")],
     errors: &[E::InvalidCursor],
     ..READ
@@ -101,7 +108,8 @@ async fn filtered_page(
     let actor = state.actor(viewer);
     let begun = state.now();
     let threads = threads::of_user(actor, &viewer.user).await?;
-    let activity = groups::active_matching(actor, selection, &threads, place.as_ref().map_or(NOW, |place| place.as_of)).await?;
+    let activity =
+        groups::active_matching(actor, selection, &threads, place.as_ref().map_or(NOW, |place| place.as_of)).await?;
     let chosen = match place {
         None => order::first_page(&activity, begun, limit),
         Some(place) => {

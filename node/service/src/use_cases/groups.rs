@@ -46,7 +46,12 @@ pub async fn set_ban(actor: Actor<'_>, thread: ThreadId, user: UserId, banned: b
 ///
 /// # Errors
 /// `unavailable` before version 8; the shard's refusal.
-pub async fn bans(actor: Actor<'_>, thread: ThreadId, after: Option<UserId>, limit: u32) -> Result<BansAnswer, Refusal> {
+pub async fn bans(
+    actor: Actor<'_>,
+    thread: ThreadId,
+    after: Option<UserId>,
+    limit: u32,
+) -> Result<BansAnswer, Refusal> {
     require_version(actor)?;
     actor.ask(BansQuery { thread, viewer: actor.identity.user.clone(), after, limit }).await
 }

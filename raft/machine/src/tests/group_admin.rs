@@ -180,7 +180,8 @@ fn metadata_follows_the_rules_and_selects_threads() {
     shard.run(CreateThread { metadata: Some(metadata("order", "1")), ..pair }.into()).unwrap();
     assert_eq!(shard.refused(set_metadata(GROUP, "bob", metadata("order", "2")).into()), ErrorCode::Forbidden);
     assert_eq!(shard.refused(set_metadata(GROUP, "ann", metadata("a b", "2")).into()), ErrorCode::InvalidRequest);
-    let renames = UpdateThread { title: Some(TextChange { to: None }), ..set_metadata(PAIR, "bob", metadata("x", "3")) };
+    let renames =
+        UpdateThread { title: Some(TextChange { to: None }), ..set_metadata(PAIR, "bob", metadata("x", "3")) };
     assert_eq!(shard.refused(renames.into()), ErrorCode::NotAGroup);
     shard.run(set_metadata(GROUP, "ann", metadata("order", "2")).into()).unwrap();
     let listed = |shard: &Shard, kind, any_of: Metadata| {

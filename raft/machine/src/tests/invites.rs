@@ -130,7 +130,9 @@ fn a_link_pauses_with_a_suspension_and_ends_with_its_api_key() {
 fn a_request_reserves_a_use_until_it_is_decided() {
     for mut shard in [group(), channel()] {
         let expires_at = Some(Millis(shard.now + 10));
-        shard.run(store(ThreadInvite { requires_approval: true, max_uses: Some(2), expires_at, ..invite("ann", 1) })).unwrap();
+        shard
+            .run(store(ThreadInvite { requires_approval: true, max_uses: Some(2), expires_at, ..invite("ann", 1) }))
+            .unwrap();
         for name in ["dan", "dan", "eve"] {
             assert_eq!(accept(&mut shard, name, 1), Ok(JoinStatus::Pending));
         }

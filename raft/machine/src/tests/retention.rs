@@ -62,7 +62,10 @@ fn only_an_admin_sets_a_maximum_age_within_the_limits() {
     assert_eq!(shard.refused(max_age("bob", Some(60)).into()), ErrorCode::Forbidden);
     assert_eq!(shard.refused(max_age("ann", Some(0)).into()), ErrorCode::InvalidRequest);
     shard.run(create(PAIR, ThreadKind::OneToOne, "ann", &["bob"])).unwrap();
-    assert_eq!(shard.refused(SetThreadMaxAge { thread: PAIR, ..max_age("ann", Some(60)) }.into()), ErrorCode::NotAGroup);
+    assert_eq!(
+        shard.refused(SetThreadMaxAge { thread: PAIR, ..max_age("ann", Some(60)) }.into()),
+        ErrorCode::NotAGroup
+    );
     shard.run(SetThreadMaxAge { thread: PAIR, as_server_admin: true, ..max_age("root", Some(60)) }.into()).unwrap();
     assert_eq!(shard.thread(PAIR, "bob").unwrap().policy.unwrap().max_age_s, Some(60));
 }
@@ -95,7 +98,8 @@ fn a_batch_is_bounded_and_the_lower_age_applies() {
     }
     shard.run(max_age("ann", Some(3_600)).into()).unwrap();
     shard.now += 60_000;
-    let overdue = |shard: &Shard, max_age_s| ask(shard, OverdueThreadsQuery { max_age_s, after: None }).unwrap().threads;
+    let overdue =
+        |shard: &Shard, max_age_s| ask(shard, OverdueThreadsQuery { max_age_s, after: None }).unwrap().threads;
     assert_eq!((overdue(&shard, 60), overdue(&shard, 61)), (vec![GROUP], vec![]));
     for left in [1, 0] {
         let ReplyBody::RetentionProgress(progress) = shard.run(by_cluster(60)).unwrap().body else { unreachable!() };
@@ -148,7 +152,10 @@ fn the_clusters_job_has_one_successor_while_there_is_a_maximum_age() {
     shard.run(set(Some(600))).unwrap();
     shard.run(set(Some(6_000))).unwrap();
     shard.now += 10;
-    assert_eq!(run_due(&mut shard, &CLUSTER_RETENTION, |run| ContinueRetention { run: run.due, from: Some(cursor) }.into()), 2);
+    assert_eq!(
+        run_due(&mut shard, &CLUSTER_RETENTION, |run| ContinueRetention { run: run.due, from: Some(cursor) }.into()),
+        2
+    );
     shard.now += 10;
     let finish = |run: RetentionRun| -> Op { ContinueRetention { run: run.due, from: None }.into() };
     let resumed = run_due(&mut shard, &CLUSTER_RETENTION, |run| {

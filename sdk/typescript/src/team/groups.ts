@@ -1,37 +1,18 @@
 /** Roles, rules and bans of groups and channels, and metadata. */
 import type { Api } from "../api.js";
-import type { Thread, ThreadSummary, User } from "../generated/schema.js";
+import type { Ban, Thread, ThreadRules, ThreadSummary, User } from "../generated/schema.js";
 import { call, items, route } from "./json-calls.js";
 
 export type ThreadRole = "admin" | "member";
 export type Audience = "everyone" | "admins";
 
 /** Who may do what. Admins may always do everything. */
-export interface Rules {
-  readonly post: Audience;
-  /** Also decides who may create invite links. */
-  readonly add_members: Audience;
-  readonly pin: Audience;
-  /** The title, description, picture and metadata. */
-  readonly edit_details: Audience;
-  readonly mention_all: Audience;
-}
+export type Rules = Readonly<ThreadRules>;
 
 /** Data that an application defines: up to 32 keys and 4,096 bytes. It is not encrypted. */
 export type Metadata = Readonly<Record<string, unknown>>;
 
-/** The members of a thread that its admins control. */
-export interface ThreadPolicy {
-  readonly rules?: Rules | undefined;
-  readonly max_age_seconds?: number | undefined;
-  readonly metadata?: Metadata | undefined;
-}
-
-export interface Ban {
-  readonly user_id: string;
-  readonly banned_by: string;
-  readonly created_at: string;
-}
+export type { Ban };
 
 export interface ThreadFilter {
   readonly type?: "1_TO_1" | "GROUP" | "CHANNEL";
@@ -61,12 +42,12 @@ export class Groups {
   }
 
   /** Appoints or dismisses an admin. Rejects with `last_admin` if no admin would remain. */
-  setRole(threadId: string, userId: string, role: ThreadRole): Promise<Thread & ThreadPolicy> {
+  setRole(threadId: string, userId: string, role: ThreadRole): Promise<Thread> {
     return call(this.#api, "PATCH", route`/v1/threads/${threadId}/participants/${userId}`, { role });
   }
 
   /** Changes the given rules and keeps the others. */
-  setRules(threadId: string, rules: Partial<Rules>): Promise<Thread & ThreadPolicy> {
+  setRules(threadId: string, rules: Partial<Rules>): Promise<Thread> {
     return call(this.#api, "PATCH", route`/v1/threads/${threadId}/rules`, rules);
   }
 
@@ -84,17 +65,17 @@ export class Groups {
   }
 
   /** Replaces a thread's metadata. `null` removes it. */
-  setMetadata(threadId: string, metadata: Metadata | null): Promise<Thread & ThreadPolicy> {
+  setMetadata(threadId: string, metadata: Metadata | null): Promise<Thread> {
     return call(this.#api, "PATCH", route`/v1/threads/${threadId}`, { metadata });
   }
 
   /** Replaces the metadata of the user's profile, which other users can read. `null` removes it. */
-  setProfileMetadata(metadata: Metadata | null): Promise<User & { readonly metadata?: Metadata }> {
+  setProfileMetadata(metadata: Metadata | null): Promise<User> {
     return call(this.#api, "PATCH", "/v1/users/me", { metadata });
   }
 
   /** The user's threads that match the filter, by latest activity. `last_message` is not decrypted. */
-  list({ type, metadata }: ThreadFilter = {}): AsyncGenerator<ThreadSummary & ThreadPolicy, void> {
+  list({ type, metadata }: ThreadFilter = {}): AsyncGenerator<ThreadSummary, void> {
     const filters = { ...(type && { type }), ...(metadata && { metadata_key: metadata.key, metadata_value: String(metadata.value) }) };
     return items(this.#api, "/v1/threads", "threads", filters);
   }

@@ -1,7 +1,6 @@
 /** Invite links of groups and channels, and requests to join. */
 import type { Api } from "../api.js";
-import type { Thread } from "../generated/schema.js";
-import type { ThreadPolicy } from "./groups.js";
+import type { CreatedThreadInvite as CreatedInvite, JoinRequest, Thread, ThreadInvite as Invite, ThreadInvitePreview as InvitePreview } from "../generated/schema.js";
 import { call, route } from "./json-calls.js";
 
 /** The limits of a new invite. By default, it has none. */
@@ -11,44 +10,11 @@ export interface InviteOptions {
   readonly requires_approval?: boolean | undefined;
 }
 
-export interface Invite {
-  readonly id: string;
-  readonly thread_id: string;
-  readonly created_by: string;
-  readonly created_at: string;
-  readonly expires_at: string | null;
-  readonly max_uses: number | null;
-  readonly uses: number;
-  readonly requires_approval: boolean;
-}
-
-export interface CreatedInvite extends Invite {
-  /** The secret part of the link. The server does not return it again. */
-  readonly code: string;
-}
-
-export interface InvitePreview {
-  readonly thread_id: string;
-  readonly type: "GROUP" | "CHANNEL";
-  readonly encryption: "e2e" | "server";
-  readonly title: string | null;
-  readonly description: string | null;
-  readonly member_count: number;
-  readonly invited_by: string;
-  readonly expires_at: string | null;
-  readonly requires_approval: boolean;
-  readonly status: "none" | "pending" | "joined";
-}
+export type { CreatedInvite, Invite, InvitePreview, JoinRequest };
 
 export type AcceptedInvite =
-  | { readonly status: "joined"; readonly thread_id: string; readonly thread: Thread & ThreadPolicy }
+  | { readonly status: "joined"; readonly thread_id: string; readonly thread: Thread }
   | { readonly status: "pending"; readonly thread_id: string; readonly thread: null };
-
-export interface JoinRequest {
-  readonly user_id: string;
-  readonly invite_id: string;
-  readonly created_at: string;
-}
 
 /** The link that opens an invite in the web client. The code is in the fragment, which a browser does not send to servers. */
 export function inviteLink(origin: string, code: string): string {
@@ -67,6 +33,7 @@ export class Invites {
     this.#api = api;
   }
 
+  /** Only this call returns the `code`. */
   create(threadId: string, options: InviteOptions = {}): Promise<CreatedInvite> {
     return call(this.#api, "POST", route`/v1/threads/${threadId}/invites`, options);
   }

@@ -1,25 +1,9 @@
 /** The maximum age of messages, and legal holds. A maximum age also erases existing messages, permanently. */
 import type { Api } from "../api.js";
+import type { ClusterRetention, LegalHold, ThreadRetention } from "../generated/schema.js";
 import { call, items, route } from "./json-calls.js";
 
-export interface ThreadRetention {
-  readonly max_age_seconds: number | null;
-  readonly cluster_max_age_seconds: number | null;
-  /** The lower of the two. */
-  readonly effective_max_age_seconds: number | null;
-}
-
-export interface ClusterRetention {
-  readonly max_age_seconds: number | null;
-}
-
-export interface LegalHold {
-  readonly thread_id: string;
-  readonly title: string | null;
-  readonly reason: string | null;
-  readonly placed_by: string;
-  readonly created_at: string;
-}
+export type { ClusterRetention, LegalHold, ThreadRetention };
 
 export class Retention {
   readonly #api: Api;

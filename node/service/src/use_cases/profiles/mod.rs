@@ -184,7 +184,8 @@ pub async fn update(actor: Actor<'_>, change: ProfileChange, now: Millis) -> Res
         first_name: named(change.first_name),
         last_name: named(change.last_name),
         picture: change.picture,
-        status_message: change.status_message.map(tidied), metadata: change.metadata
+        status_message: change.status_message.map(tidied),
+        metadata: change.metadata,
     };
     let profile = actor.do_once(op).await?.profile;
     Ok(SeenUser { user, profile, last_active_at: Some(now), status: None })
