@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { attach, composer, message, photo, signIn, stage } from "./harness.mjs";
-import { chatAction, choose, create, look, member, open, PHONE, post, row, sent, toList } from "./messaging.mjs";
+import { chatAction, choose, create, eventually, look, member, open, PHONE, post, row, sent, toList } from "./messaging.mjs";
 
 const all = stage();
 let team;
@@ -136,6 +136,7 @@ test("custom emoji appear in the picker, in text and in reactions", async () => 
 test("deleting for oneself and the unread marker reach the user's other devices, and nobody else", async () => {
   const { ann, ben } = await people();
   const other = await signIn(all, ben);
+  await eventually("both devices have keys", async () => (await ben.api("GET", `/v1/users/${ben.id}/devices`)).devices.filter(({ has_keys }) => has_keys).length === 2);
   for (const title of ["Open notes", "Secret plans"]) {
     await open(ann.page, title);
     for (const text of ["Keep this", "Hide this"]) await post(ann.page, text);

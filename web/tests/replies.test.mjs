@@ -12,7 +12,7 @@ const panel = (page) => page.getByRole("complementary", { name: "Thread" });
 const lastOf = async ({ api }, thread) => (await api("GET", `/v1/threads/${thread}/messages`)).messages[0];
 
 for (const kind of ["encrypted", "channel"]) {
-  test(`a mention is suggested, highlighted and notified in a muted ${kind} chat`, async () => {
+  test(`a mention is suggested, highlighted and notified in a muted chat (${kind})`, async () => {
     const { ann, ben } = await people();
     const title = `Mentions ${kind}`;
     const thread = await create(ann, kind, title, [ben]);
@@ -62,7 +62,7 @@ for (const kind of ["encrypted", "channel"]) {
     await row(ben.page, title).getByRole("img", { name: "You were mentioned" }).waitFor({ state: "detached" });
   });
 
-  test(`replies have a count, a panel and their own unread state in a ${kind} chat`, async () => {
+  test(`replies have a count, a panel and their own unread state (${kind})`, async () => {
     const { ann, ben } = await people();
     const title = `Replies ${kind}`;
     const thread = await create(ann, kind, title, [ben]);
@@ -134,4 +134,20 @@ test("a new member reads a channel's history, and its rules close the composer",
   await composer(ben.page).waitFor();
   await ann.api("PATCH", `/v1/channels/${thread}`, { archived: true });
   await ben.page.getByText("This channel is archived.").waitFor();
+});
+
+test("a mention in a reply leads to a root that is older than the loaded history", async () => {
+  const { ann, ben } = await people();
+  const thread = await create(ann, "channel", "Long ago", []);
+  let number = 0;
+  const write = (content, more) => ann.api("POST", `/v1/threads/${thread}/messages`, { client_seq: ++number, content, ...more });
+  const root = await write("An old question");
+  await write("An old answer", { root_id: root.id });
+  for (let batch = 0; batch < 11; batch++) await Promise.all(Array.from({ length: 10 }, () => write("Filler")));
+  await ben.api("POST", `/v1/channels/${thread}/join`);
+  await open(ben.page, "Long ago");
+  await write(`Do you know, @[Somebody else](${ben.id})?`, { root_id: root.id, mentions: [ben.id] });
+  await ben.page.getByRole("button", { name: "1 unread reply", exact: true }).click();
+  for (const text of ["An old question", "An old answer", `Do you know, @${ben.name}?`]) await message(ben.page, text).waitFor();
+  await eventually("the server has Ben's read marker", async () => (await ben.api("GET", `/v1/messages/${root.id}/reply-thread`)).unread_count === 0);
 });

@@ -146,7 +146,7 @@ export interface FileToSend {
 export interface Calls {
   snapshot(args: Record<string, never>): Snapshot;
   /** Sends an authenticated request for a page. See `state/api.ts`. */
-  request(args: Omit<Call, "signal" | "isStream">): Omit<RawAnswer, "headers" | "stream"> & { headers: [string, string][] };
+  request(args: Omit<Call, "signal" | "isStream" | "isFinal">): Omit<RawAnswer, "headers" | "stream"> & { headers: [string, string][] };
   /** Fetches a thread again, for example after a page has created, joined or changed it with a request. */
   syncThread(args: { thread: string }): null;
   /** Loads the profiles of users that a page displays. */

@@ -21,7 +21,6 @@ import { People, personOf, unnamed } from "./people";
 import type { Pictures } from "./pictures";
 import { Retry } from "./retry";
 import { summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads";
-import type { ReplyThread } from "./wire";
 
 /** Messages of a page, from this device; a page of the cluster has fewer. */
 const PAGE = 150;
@@ -522,10 +521,11 @@ export class Engine {
         return frame.deleted ? this.outbox.run() : undefined;
       case "prekeys_low":
         return this.keep.publish();
-      default:
-        if ((frame as { t: string }).t !== "reply_thread") return;
-        takeReplyThread(this, frame as unknown as ReplyThread);
+      case "reply_thread":
+        takeReplyThread(this, frame);
         return this.save();
+      default:
+        return;
     }
   }
 

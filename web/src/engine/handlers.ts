@@ -61,7 +61,8 @@ export function handlersOf(engine: Engine, device: Device, stores: Stores): Hand
     async request(call) {
       // The path is appended to a server's origin, and the token must not be sent anywhere else.
       if (!call.path.startsWith("/v1/")) throw new CallError("invalid_request", "the path must start with /v1/");
-      const { headers, ...response } = await api.answer(call);
+      // A feature that awaits `cluster finalize` does not become available within the deadline.
+      const { headers, ...response } = await api.answer({ ...call, isFinal: (error) => failureOf(error).code === "not_activated" });
       return { ...response, headers: [...headers] };
     },
     syncThread: async ({ thread }) => (await engine.meet(thread), null),
