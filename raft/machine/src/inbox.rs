@@ -22,7 +22,7 @@ use super::step::{Step, Stop, refuse};
 use super::tables::{TableError, Tables};
 use super::{access, blocks, membership, outbox, receipts, withdrawal};
 use messenger_proto::command::{Command, OutboxBarrier, RemoveParticipant, Reply, ReplyBody};
-use messenger_proto::error::ErrorCode;
+use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::event::{Shown, ThreadEventBody};
 use messenger_proto::ids::{Seq, ThreadId, UserId};
 use messenger_proto::inbox::{SetThreadSettings, SettingsChanged, ThreadSettings, ThreadSettingsReply, ThreadState};
@@ -39,6 +39,9 @@ impl Rule for SetThreadSettings {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
         if step.shard.version < Version::SEVEN {
             return refuse(ErrorCode::Unavailable, "thread settings require version 7, which is not active yet");
+        }
+        if self.marked_unread.is_some() && step.shard.version < Version::EIGHT {
+            return Err(Refusal::needs_version(Version::EIGHT).into());
         }
         if self.state == Some(ThreadState::Declined) && is_declined(step, self)? {
             return Ok(done(DECLINED, None));
@@ -72,6 +75,8 @@ const DECLINED: ThreadSettings = ThreadSettings {
     favourite: false,
     hidden: false,
     state: ThreadState::Declined,
+    marked_unread: false,
+    deleted_for_me: 0,
 };
 
 /// Whether a member declined the thread before: whoever had no answer asks again.
@@ -95,7 +100,10 @@ pub(crate) fn turn_to<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, user:
     if member.and_then(|member| member.settings).is_some_and(|settings| settings.hidden) {
         let (muted_until, archived, favourite, hidden, state) = (None, None, None, Some(false), None);
         let user = user.clone();
-        change(step, &SetThreadSettings { thread, user, muted_until, archived, favourite, hidden, state })?;
+        change(
+            step,
+            &SetThreadSettings { thread, user, muted_until, archived, favourite, hidden, state, marked_unread: None },
+        )?;
     }
     Ok(())
 }
@@ -127,7 +135,7 @@ pub(crate) fn accept<T: Tables>(
 
 /// Has a member leave a group that it did not let in, and hear no more of a 1:1.
 fn decline<T: Tables>(step: &mut Step<'_, T>, op: &SetThreadSettings, kind: ThreadKind) -> Result<Outcome, Stop> {
-    if kind == ThreadKind::Group {
+    if kind != ThreadKind::OneToOne {
         let leave = RemoveParticipant { thread: op.thread, actor: op.user.clone(), user: op.user.clone() };
         return Ok(done(DECLINED, membership::remove(step, &leave)?.reply.barrier));
     }
@@ -151,6 +159,7 @@ fn change<T: Tables>(step: &mut Step<'_, T>, op: &SetThreadSettings) -> Result<T
         // As of now: no earlier message brings it back, or puts it away again, because it is muted otherwise from now on.
         archived_at: op.archived.unwrap_or(before.archived).then_some(head.seq),
         favourite: op.favourite.unwrap_or(stored.favourite),
+        marked_unread: op.marked_unread.unwrap_or(stored.marked_unread),
         hidden,
         cleared: if hidden && !before.hidden { head.end() } else { stored.cleared },
         ..stored
@@ -163,7 +172,7 @@ fn change<T: Tables>(step: &mut Step<'_, T>, op: &SetThreadSettings) -> Result<T
 }
 
 /// Stores a member's settings, tells its other devices how they are shown, and gives the member as it is then.
-fn store<T: Tables>(
+pub(crate) fn store<T: Tables>(
     step: &mut Step<'_, T>,
     (thread, user): (ThreadId, &UserId),
     (mut head, member): (HeadRow, MemberRow),

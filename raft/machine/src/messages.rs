@@ -14,6 +14,7 @@ use super::membership;
 use super::named_assets;
 use super::query::receipts;
 use super::readable::Form;
+use super::replies;
 use super::resend;
 use super::rows::client_seq::{ClientSeqKey, ClientSeqRow};
 use super::rows::dedupe::{MessageRef, Reference};
@@ -86,24 +87,8 @@ fn send<T: Tables>(step: &mut Step<'_, T>, op: &SendMessage, command: &Command) 
     let id = step.next_message_id(Slot::of_thread(op.thread), command.id)?;
     let (seq, rev) = head.next_event()?;
     let key = MessageKey { thread: op.thread, seq };
-    let row = MessageRow {
-        meta: meta(step, op, id, rev),
-        device: op.device.clone(),
-        client_seq: op.client_seq,
-        content_type: op.content_type,
-        attachments: op.attachments.clone(),
-        reply_to: op.reply_to,
-        edited_at: None,
-        expires_at: op.ttl_s.map(|ttl| Millis(id.created_at().0.saturating_add(u64::from(ttl) * 1_000))),
-        ciphertext: envelopes::shared(&op.ciphertext, op.envelopes.as_ref()),
-        reactions: Vec::new(),
-        enveloped: sealed.is_some(),
-        guarded: Vec::new(),
-        earlier_versions: false,
-        assets: op.assets.clone(),
-        readable: head.readable,
-        last_edit: None,
-    };
+    let extras = replies::sent(step, op, &mut head, &LastMessage { id, seq })?;
+    let row = MessageRow { extras, ..new_row(op, meta(step, op, id, rev), head.readable) };
     head.last = Some(LastMessage { id, seq });
     let sealed = sealed.unwrap_or_default();
     step.put(&key, &row);
@@ -115,7 +100,7 @@ fn send<T: Tables>(step: &mut Step<'_, T>, op: &SendMessage, command: &Command) 
     wake::sent(step, (op.thread, &mut head), (seq, &row.meta), command.id)?;
     step.put(&HeadKey { thread: op.thread }, &head);
     let receipts = ReceiptCounts { of: head.members.saturating_sub(1), delivered: 0, read: 0 };
-    let message = Message { receipts: Some(receipts), ..row.into_message(key) };
+    let message = Message { receipts: (!head.channel).then_some(receipts), ..row.into_message(key) };
     let hidden_from = blocks::keeping_away(&step.rows, &head, op.thread, &op.sender)?;
     let body = ThreadEventBody::Message(message.clone());
     let event = ThreadEvent::new(op.thread, rev, Some(seq), id.created_at(), body);
@@ -148,9 +133,40 @@ fn show<T: Tables>(
     step.head(op.thread)
 }
 
+fn new_row(op: &SendMessage, meta: MessageMeta, readable: bool) -> MessageRow {
+    MessageRow {
+        extras: None,
+        device: op.device.clone(),
+        client_seq: op.client_seq,
+        content_type: op.content_type,
+        attachments: op.attachments.clone(),
+        reply_to: op.reply_to,
+        edited_at: None,
+        expires_at: op.ttl_s.map(|ttl| Millis(meta.id.created_at().0.saturating_add(u64::from(ttl) * 1_000))),
+        ciphertext: envelopes::shared(&op.ciphertext, op.envelopes.as_ref()),
+        reactions: Vec::new(),
+        enveloped: op.envelopes.is_some(),
+        guarded: Vec::new(),
+        earlier_versions: false,
+        assets: op.assets.clone(),
+        readable,
+        last_edit: None,
+        meta,
+    }
+}
+
 fn meta<T: Tables>(step: &Step<'_, T>, op: &SendMessage, id: MessageId, rev: Rev) -> MessageMeta {
     let control = envelopes::are_control(step, op.envelopes.as_ref());
-    MessageMeta { id, rev, sender: op.sender.clone(), deleted: false, changed: Seq(0), control, notify: op.notify }
+    MessageMeta {
+        id,
+        rev,
+        sender: op.sender.clone(),
+        deleted: false,
+        changed: Seq(0),
+        control,
+        notify: op.notify,
+        audience: replies::audience(op),
+    }
 }
 
 fn reply(message: Message, duplicate: bool) -> Reply {
@@ -209,12 +225,17 @@ pub(crate) fn sent<T: Tables>(step: &Step<'_, T>, op: &SendMessage, key: Message
     } else {
         // What others did since is told to those who are in the thread.
         message[0].reactions = Vec::new();
+        if let Some(extras) = &mut message[0].extras {
+            extras.replies = None;
+        }
     }
     let [message] = message;
     Ok(message)
 }
 
 fn validate<T: Tables>(step: &Step<'_, T>, op: &SendMessage, head: &HeadRow, sender: &MemberRow) -> Result<(), Stop> {
+    super::channels::check_open(&step.rows, op.thread, head)?;
+    super::thread_policy::permits_message(step, op.thread, sender, op.envelopes.as_ref())?;
     if head.deserted {
         return refuse(ErrorCode::UserDeleted, "the other user's account was deleted");
     }
@@ -230,6 +251,7 @@ fn validate<T: Tables>(step: &Step<'_, T>, op: &SendMessage, head: &HeadRow, sen
     if op.ttl_s.is_some_and(|ttl| ttl == 0 || u64::from(ttl) > TTL_MAX.as_secs()) {
         return refuse_field("ttl_seconds", "must be between 1 and 31536000 (one year)");
     }
+    replies::validate(step, op, sender)?;
     match op.reply_to {
         Some(id) if !visible(step, (op.thread, &op.sender), sender, id)? => {
             refuse_field("reply_to_msg_id", "must be a message in the thread that is visible to the sender")

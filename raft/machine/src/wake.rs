@@ -8,7 +8,7 @@
 
 use super::apply::Outcome;
 use super::query::view::View;
-use super::rows::head::HeadRow;
+use super::rows::head::{HeadKey, HeadRow};
 use super::rows::key::KeyWriter;
 use super::rows::member::{MemberRow, SeqRange};
 use super::rows::member_devices::{MemberDevicesKey, MemberDevicesRow};
@@ -22,11 +22,12 @@ use super::rows::{self};
 use super::rule::{Lookup, Rule};
 use super::step::{Step, Stop, refuse};
 use super::tables::{Direction, TableError, Tables};
-use super::{jobs, membership, push};
+use super::{audience, jobs, membership, push};
+use messenger_proto::channel_wake::{WAKE_CHANNEL, WakePage};
 use messenger_proto::command::{Command, MarkRead};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{CommandId, DeviceId, MessageId, Millis, Seq, ThreadId, UserId};
-use messenger_proto::job::{JobKind, NewJob};
+use messenger_proto::job::{JobKind, NewJob, SUBJECT_JOBS_MAX};
 use messenger_proto::model::ThreadKind;
 use messenger_proto::push::{DevicePush, WOKEN_COUNTED};
 use messenger_proto::version::Version;
@@ -39,6 +40,8 @@ use std::ops::ControlFlow;
 
 /// Messages of a burst that are looked at; those beyond it come with the first ones.
 const BURST_MAX: usize = 256;
+/// The maximum number of messages that are read to find those.
+const BURST_SCANNED: usize = 20_000;
 
 /// Leaves a job, unless too many wait: then one of them does what it would.
 pub(crate) fn leave<T: Tables>(step: &mut Step<'_, T>, job: NewJob, command: CommandId) -> Result<bool, Stop> {
@@ -49,6 +52,33 @@ pub(crate) fn leave<T: Tables>(step: &mut Step<'_, T>, job: NewJob, command: Com
     }
 }
 
+/// Enqueues the first page of a channel's notifications, and returns whether it did.
+pub(crate) fn begin_pages<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    (page, due): (&WakePage, Millis),
+    command: CommandId,
+) -> Result<bool, Stop> {
+    // A page ends only after it has enqueued the next one, so a full queue of pages would never drain.
+    if jobs::waiting(&step.rows, &thread.into(), &WAKE_CHANNEL)? >= SUBJECT_JOBS_MAX / 2 {
+        return Ok(false);
+    }
+    leave(step, NewJob { kind: WAKE_CHANNEL, subject: thread.into(), due, payload: page.to_wire().into() }, command)
+}
+
+/// Enqueues the job for a burst, and returns whether it did.
+fn schedule<T: Tables>(
+    step: &mut Step<'_, T>,
+    (thread, head): (ThreadId, &HeadRow),
+    (burst, due): (Burst, Millis),
+    command: CommandId,
+) -> Result<bool, Stop> {
+    if head.channel {
+        return begin_pages(step, thread, (&WakePage { burst, withdraws: false, after: None }, due), command);
+    }
+    leave(step, NewJob { kind: WAKE, subject: thread.into(), due, payload: burst.to_wire().into() }, command)
+}
+
 /// A message was stored: has its burst looked into, if it begins one.
 pub(crate) fn sent<T: Tables>(
     step: &mut Step<'_, T>,
@@ -57,12 +87,13 @@ pub(crate) fn sent<T: Tables>(
     command: CommandId,
 ) -> Result<(), Stop> {
     let at = meta.id.created_at();
-    if !head.pushes || meta.control || head.burst_until.is_some_and(|until| at < until) {
+    let notifies_nobody = meta.control || (head.channel && meta.audience.is_none());
+    if !head.pushes || notifies_nobody || head.burst_until.is_some_and(|until| at < until) {
         return Ok(());
     }
     let until = Millis(at.0.saturating_add(WAKE_AFTER_MS));
-    let payload = Burst { after: Seq(seq.0.saturating_sub(1)), until }.to_wire().into();
-    if leave(step, NewJob { kind: WAKE, subject: thread.into(), due: until, payload }, command)? {
+    let burst = Burst { after: Seq(seq.0.saturating_sub(1)), until };
+    if schedule(step, (thread, head), (burst, until), command)? {
         head.burst_until = Some(until);
     }
     Ok(())
@@ -76,12 +107,13 @@ pub(crate) fn arrived<T: Tables>(
     joined: Seq,
     command: CommandId,
 ) -> Result<(), Stop> {
-    let Some(last) = step.head(thread)?.last.filter(|last| last.seq > joined) else { return Ok(()) };
+    let head = step.head(thread)?;
+    let Some(last) = head.last.as_ref().filter(|last| last.seq > joined) else { return Ok(()) };
     // No later than the bursts that have these messages, so that nobody else is woken again.
     let until = Millis(last.id.created_at().0.saturating_add(1));
-    let payload = Burst { after: joined, until }.to_wire().into();
+
     let due = Millis(step.now.0.saturating_add(WAKE_AFTER_MS));
-    leave(step, NewJob { kind: WAKE, subject: thread.into(), due, payload }, command).map(drop)
+    schedule(step, (thread, &head), (Burst { after: joined, until }, due), command).map(drop)
 }
 
 /// A member is about to have read on: its other devices are told, if one may have been woken for what it reads.
@@ -114,7 +146,9 @@ pub(crate) fn can_be_woken(tables: &impl Tables, thread: ThreadId, user: &UserId
 
 impl Lookup for ToWakeQuery {
     fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<ToWakeAnswer, Stop> {
-        let said = said(tables, self)?;
+        let is_channel = rows::get(tables, &HeadKey { thread: self.thread })?.is_some_and(|head| head.channel);
+        let wanted = |meta: &MessageMeta| !meta.deleted && (!is_channel || meta.audience.is_some());
+        let said = messages_of(tables, self.thread, &self.burst, wanted)?;
         if let Some(user) = &self.user {
             let found = to_wake(tables, self.thread, user.clone(), &said, now)?;
             return Ok(ToWakeAnswer { members: found.into_iter().collect() });
@@ -134,19 +168,22 @@ impl Lookup for ToWakeQuery {
     }
 }
 
-/// The burst's messages, oldest first.
-fn said(
+/// The burst's wanted messages, oldest first and without control messages.
+pub(crate) fn messages_of(
     tables: &impl Tables,
-    ToWakeQuery { thread, burst, .. }: &ToWakeQuery,
+    thread: ThreadId,
+    burst: &Burst,
+    wanted: impl Fn(&MessageMeta) -> bool,
 ) -> Result<Vec<(Seq, MessageMeta)>, Stop> {
     let range = SeqRange { first: Seq(burst.after.0.saturating_add(1)), last: Seq(u64::MAX) };
-    let mut said = Vec::new();
-    rows::scan::<MessageKey>(tables, &message::messages(*thread, range), Direction::Forward, |key, row| {
+    let (mut said, mut scanned) = (Vec::new(), 0);
+    rows::scan::<MessageKey>(tables, &message::messages(thread, range), Direction::Forward, |key, row| {
         let meta = message::meta_of(row)?;
-        if meta.id.created_at() >= burst.until || said.len() >= BURST_MAX {
+        scanned += 1;
+        if meta.id.created_at() >= burst.until || said.len() >= BURST_MAX || scanned > BURST_SCANNED {
             return Ok(ControlFlow::Break(()));
         }
-        if !meta.deleted && !meta.control {
+        if wanted(&meta) && !meta.control {
             said.push((key.seq, meta));
         }
         Ok(ControlFlow::Continue(()))
@@ -155,7 +192,7 @@ fn said(
 }
 
 /// What a member is to be woken for, if anything.
-fn to_wake(
+pub(crate) fn to_wake(
     tables: &impl Tables,
     thread: ThreadId,
     user: UserId,
@@ -171,9 +208,12 @@ fn to_wake(
     let read = read_seq(tables, thread, &user, &view.member)?;
     let (mut newest, mut notify) = (None, Notify::Silent);
     for (seq, meta) in said.iter().filter(|(seq, meta)| *seq > read && meta.sender != user) {
-        if view.member.sees(*seq) && !view.visibility.hides(tables, &meta.sender, *seq)? {
+        if view.member.sees(*seq)
+            && !view.visibility.hides(tables, &meta.sender, *seq)?
+            && let Some(level) = audience::notifies(&view, *seq, meta)?
+        {
             newest = Some((*seq, meta));
-            notify = notify.max(meta.notify.unwrap_or_default());
+            notify = notify.max(level);
         }
     }
     let Some((seq, meta)) = newest else { return Ok(None) };
@@ -182,7 +222,7 @@ fn to_wake(
     }
     // Strangers make no sound.
     let notify = if view.member.is_request() { Notify::Silent } else { notify };
-    let is_group = rows::expect(tables, &ThreadKey { thread })?.kind == ThreadKind::Group;
+    let is_group = rows::expect(tables, &ThreadKey { thread })?.kind != ThreadKind::OneToOne;
     let reached = reached(tables, thread, &user, seq)?;
     Ok(Some(ToWake { message: meta.id, sender: meta.sender.clone(), user, notify, is_group, reached }))
 }

@@ -15,13 +15,14 @@ use super::rows::head::{HeadKey, HeadRow};
 use super::rows::key::KeyWriter;
 use super::rows::member::{MemberRow, SeqRange};
 use super::rows::member_devices::MemberDevicesKey;
-use super::rows::message::{self, MessageMeta};
+use super::rows::message::{self, MessageKey, MessageMeta};
 use super::rows::woken_thread::{WokenThreadKey, WokenThreadRow};
 use super::rows::{self};
 use super::rule::{Lookup, Rule};
 use super::step::{Step, Stop, refuse};
 use super::tables::{Direction, TableError, Tables};
-use super::wake;
+use super::{audience, wake};
+use messenger_proto::channel_wake::WakePage;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{CommandId, MessageId, Millis, Seq, ThreadId, UserId};
@@ -29,8 +30,8 @@ use messenger_proto::inbox::{SetThreadSettings, ThreadState};
 use messenger_proto::job::NewJob;
 use messenger_proto::version::Version;
 use messenger_proto::wake::{
-    Burst, Notify, Push, ToWithdraw, ToWithdrawAnswer, ToWithdrawQuery, WAKE_AFTER_MS, WITHDRAW, WithdrawJob,
-    WithdrawNotification, Withdrawn,
+    Burst, Notify, Push, ToWithdraw, ToWithdrawAnswer, ToWithdrawQuery, WAKE_AFTER_MS, WAKE_WITHIN_MS, WITHDRAW,
+    WithdrawJob, WithdrawNotification, Withdrawn,
 };
 use messenger_proto::wire::Wire;
 use std::ops::ControlFlow;
@@ -45,7 +46,7 @@ fn job(thread: ThreadId, user: Option<UserId>, due: Millis) -> NewJob {
 /// Schedules the withdrawal of the notifications of a message that was deleted or has expired.
 pub(crate) fn message_deleted<T: Tables>(
     step: &mut Step<'_, T>,
-    thread: ThreadId,
+    MessageKey { thread, seq }: MessageKey,
     meta: &MessageMeta,
 ) -> Result<(), Stop> {
     if step.shard.version < Version::EIGHT || meta.control {
@@ -58,7 +59,14 @@ pub(crate) fn message_deleted<T: Tables>(
     // The delay lets the message's burst end, and keeps the withdrawal from overtaking a push that is in flight.
     let due = Millis(step.now.0.saturating_add(WAKE_AFTER_MS));
     // A job id takes only its random bits from the command id, and the message id has such bits too.
-    if wake::leave(step, job(thread, None, due), CommandId(meta.id.0.to_be_bytes()))? {
+    let command = CommandId(meta.id.0.to_be_bytes());
+    if head.channel {
+        let until = Millis(meta.id.created_at().0.saturating_add(1));
+        if meta.audience.is_some() && step.now.0 < until.0.saturating_add(WAKE_WITHIN_MS) {
+            let burst = Burst { after: Seq(seq.0.saturating_sub(1)), until };
+            wake::begin_pages(step, thread, (&WakePage { burst, withdraws: true, after: None }, due), command)?;
+        }
+    } else if wake::leave(step, job(thread, None, due), command)? {
         step.put(&HeadKey { thread }, &HeadRow { withdrawal_due: Some(due), ..head });
     }
     Ok(())
@@ -75,12 +83,22 @@ pub(crate) fn settings_changed<T: Tables>(
         || op.archived == Some(true)
         || op.state == Some(ThreadState::Declined)
         || op.muted_until.as_ref().is_some_and(|change| change.to > Some(step.now));
-    if step.shard.version < Version::EIGHT || !dismisses || !wake::can_be_woken(&step.rows, op.thread, &op.user)? {
+    if dismisses { member_dismissed(step, (op.thread, &op.user), member, command) } else { Ok(()) }
+}
+
+/// Schedules a check of a member's notification, after the member has done something that may make it outdated.
+pub(crate) fn member_dismissed<T: Tables>(
+    step: &mut Step<'_, T>,
+    (thread, user): (ThreadId, &UserId),
+    member: &MemberRow,
+    command: CommandId,
+) -> Result<(), Stop> {
+    if step.shard.version < Version::EIGHT || !wake::can_be_woken(&step.rows, thread, user)? {
         return Ok(());
     }
-    let read = wake::read_seq(&step.rows, op.thread, &op.user, member)?;
-    if step.head(op.thread)?.last.is_some_and(|last| last.seq > read) {
-        wake::leave(step, job(op.thread, Some(op.user.clone()), step.now), command)?;
+    let read = wake::read_seq(&step.rows, thread, user, member)?;
+    if step.head(thread)?.last.is_some_and(|last| last.seq > read) {
+        wake::leave(step, job(thread, Some(user.clone()), step.now), command)?;
     }
     Ok(())
 }
@@ -133,7 +151,7 @@ impl Lookup for ToWithdrawQuery {
 }
 
 /// A thread's newest messages, newest first.
-fn newest_messages(tables: &impl Tables, thread: ThreadId) -> Result<Vec<(Seq, MessageMeta)>, TableError> {
+pub(crate) fn newest_messages(tables: &impl Tables, thread: ThreadId) -> Result<Vec<(Seq, MessageMeta)>, TableError> {
     let mut newest = Vec::new();
     message::newest_first(tables, thread, SeqRange { first: Seq(1), last: Seq(u64::MAX) }, |key, row| {
         newest.push((key.seq, message::meta_of(row)?));
@@ -143,7 +161,7 @@ fn newest_messages(tables: &impl Tables, thread: ThreadId) -> Result<Vec<(Seq, M
 }
 
 /// Finds the newest message that justifies a member's notification, and the deleted messages after it.
-fn unread_of(
+pub(crate) fn unread_of(
     tables: &impl Tables,
     thread: ThreadId,
     user: UserId,
@@ -157,7 +175,8 @@ fn unread_of(
         wake::read_seq(tables, thread, &found.user, &view.member)?.max(settings.archived_at.unwrap_or(Seq(0)));
     let is_muted = settings.muted_until > Some(now);
     for (seq, meta) in newest.iter().take_while(|(seq, _)| *seq > dismissed) {
-        let notifies = !meta.control && meta.sender != found.user && (!is_muted || meta.notify == Some(Notify::Urgent));
+        let is_heard = audience::notifies(&view, *seq, meta)?.is_some_and(|level| !is_muted || level == Notify::Urgent);
+        let notifies = !meta.control && meta.sender != found.user && is_heard;
         if !notifies || !view.member.sees(*seq) || view.visibility.hides(tables, &meta.sender, *seq)? {
             continue;
         }

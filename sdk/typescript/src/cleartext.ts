@@ -3,16 +3,17 @@
  * `messenger chat` shows as "(not encrypted)".
  */
 import { freshKey, type Api } from "./api.js";
-import type { Encryption, KeptMessage, QueuedMessage, QueueOptions, Taken } from "./encryption/types.js";
+import type { Encryption, KeptMessage, MessageExtras, QueuedMessage, QueueOptions, Taken } from "./encryption/types.js";
 import { MessengerError } from "./errors.js";
 import { attachmentOf, filesOf } from "./files/attachments.js";
 import type { Message } from "./generated/schema.js";
 import { hasContent, mismatch, type Kinds } from "./kinds.js";
 import type { LiveFrame } from "./live.js";
+import { fieldsOf } from "./marks.js";
 import type { Storage } from "./storage/types.js";
 
-/** What a client needs done about what messages say. {@link Encryption} does it, and {@link ClearText}. */
-export type Content = Pick<Encryption, "take" | "takeMessages" | "queue" | "waiting" | "deliver" | "giveUp" | "edit" | "history" | "close">;
+/** What a client needs done about what messages say. `MarkedContent` does it for {@link Encryption}, and {@link ClearText} for plain text. */
+export type Content = Pick<Encryption, "take" | "takeMessages" | "queue" | "waiting" | "giveUp" | "edit" | "history" | "close">;
 
 /** The lowest `clientSeq` of a readable message of a client with encryption. The encryption module numbers its own queue below it. */
 export const READABLE_FIRST = 2 ** 52;
@@ -30,6 +31,9 @@ interface Queued extends QueuedMessage {
   /** The `Idempotency-Key`, the same at every try. */
   readonly key: string;
 }
+
+/** The filters of the history route. */
+export type HistoryFilter = { readonly root_id: string } | { readonly replies: "exclude" } | { readonly media: true };
 
 export interface ClearTextOptions {
   readonly api: Api;
@@ -86,7 +90,17 @@ export class ClearText implements Content {
 
   async takeMessages(messages: readonly object[]): Promise<Taken> {
     const kept = await this.displayed(messages as readonly Message[]);
+    for (const { rootId, replyNumber: count = 0, id, createdAt } of kept) {
+      // The root's next `changed` event must not have an outdated count.
+      const root = rootId === undefined ? undefined : this.#recent.get(rootId);
+      if (root && count > (root.replies?.count ?? 0)) this.#remember({ ...root, replies: { count, lastReplyId: id, lastReplyAt: createdAt } });
+    }
     return { ...NOTHING, messages: kept.map((message) => this.#remember(message)) };
+  }
+
+  /** Drops the cached copies of messages. */
+  forget(messageIds: readonly string[]): void {
+    for (const id of messageIds) this.#recent.delete(id);
   }
 
   /** Converts the messages that may be displayed. Each is checked by its own thread id, which a dishonest server can choose freely. */
@@ -99,7 +113,7 @@ export class ClearText implements Content {
     return candidates.filter(({ thread_id }) => admitted.has(thread_id)).map(textOf);
   }
 
-  async queue(threadId: string, text: string, options: QueueOptions = {}): Promise<number> {
+  async queue(threadId: string, text: string, options: QueueOptions & MessageExtras = {}): Promise<number> {
     // One after the other, so that each has a number of its own.
     const queued = this.#queueing.then(async () => {
       await this.#kinds.requirePlain(threadId);
@@ -137,17 +151,20 @@ export class ClearText implements Content {
     return this.#remember(textOf(message));
   }
 
-  async #send({ clientSeq, threadId, text, replyTo, files, key }: Queued, signal: AbortSignal): Promise<Message> {
+  async #send(queued: Queued, signal: AbortSignal): Promise<Message> {
+    const { clientSeq, threadId, text, replyTo, files, metadata, key } = queued;
     const rest = {
       client_seq: clientSeq,
       ...(replyTo === undefined ? {} : { reply_to_msg_id: replyTo }),
       ...(files === undefined ? {} : { attachments: files.map(attachmentOf) }),
+      // An encrypted thread rejects it, which is better than dropping it silently.
+      ...(metadata === undefined ? {} : { metadata }),
     };
     return this.#write(threadId, text, signal, async (body) => {
       try {
         // An idempotency key identifies one body, so each form has its own.
         const options = { path: { thread_id: threadId }, key: "content" in body ? `${key}c` : key, signal };
-        return await this.#api.post("/v1/threads/{thread_id}/messages", { ...options, body: { ...rest, ...body } });
+        return await this.#api.post("/v1/threads/{thread_id}/messages", { ...options, body: { ...rest, ...fieldsOf(queued, "content" in body), ...body } });
       } catch (error) {
         // A key is forgotten after a day, the number is not: the message arrived long ago.
         const existing = error instanceof MessengerError ? error.existing : undefined;
@@ -204,9 +221,9 @@ export class ClearText implements Content {
     return this.#remember(textOf(message));
   }
 
-  async history(threadId: string, count: number, beforeId?: string): Promise<KeptMessage[]> {
+  async history(threadId: string, count: number, beforeId?: string, filter?: HistoryFilter): Promise<KeptMessage[]> {
     const found: KeptMessage[] = [];
-    let query: { page_size: number; before?: string; cursor?: string } = beforeId === undefined ? { page_size: 100 } : { page_size: 100, before: beforeId };
+    let query: { page_size: number; before?: string; cursor?: string } = { page_size: 100, ...filter, ...(beforeId === undefined ? {} : { before: beforeId }) };
     for (;;) {
       const page = await this.#api.get("/v1/threads/{thread_id}/messages", { path: { thread_id: threadId }, query });
       found.push(...(await this.displayed(page.messages)));
@@ -254,7 +271,7 @@ function apply(message: KeptMessage, frame: LiveFrame & { t: "edit" | "del" | "r
     case "edit":
       return { ...message, ...read(frame), editedAt: frame.edited_at };
     case "del":
-      return { ...message, kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };
+      return { ...withoutContent(message), kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };
     case "reaction": {
       const others = message.reactions.filter(({ emoji, by }) => emoji !== frame.emoji || by !== frame.by);
       const added = frame.op === "added" ? [{ emoji: frame.emoji, by: frame.by }] : [];
@@ -263,10 +280,22 @@ function apply(message: KeptMessage, frame: LiveFrame & { t: "edit" | "del" | "r
   }
 }
 
+function withoutContent(message: KeptMessage): KeptMessage {
+  const erased = ["mentions", "mentionAll", "forwarded", "metadata"];
+  return Object.fromEntries(Object.entries(message).filter(([name]) => !erased.includes(name))) as unknown as KeptMessage;
+}
+
+function extrasOf({ root_id, reply_number, replies, mentions, mention_all, forwarded, metadata }: Message): Partial<KeptMessage> {
+  const summary = replies && { count: replies.count, lastReplyId: replies.last_reply_id, lastReplyAt: replies.last_reply_at };
+  const extras = { rootId: root_id, replyNumber: reply_number, replies: summary, mentions, mentionAll: mention_all, forwarded, metadata };
+  return Object.fromEntries(Object.entries(extras).filter(([, value]) => value !== undefined));
+}
+
 /** Converts an unencrypted API message. It trusts `content`, so first check that the device has not seen the thread as encrypted. */
 export function textOf(message: Message): KeptMessage {
   const files = message.deleted ? [] : filesOf(message.attachments);
   return {
+    ...extrasOf(message),
     id: message.id,
     threadId: message.thread_id,
     seq: message.seq,

@@ -5,11 +5,13 @@
  * set `allowReadable`.
  */
 import type { Api } from "./api.js";
-import { ClearText, NOTHING, READABLE_FIRST, type Content } from "./cleartext.js";
+import { ClearText, NOTHING, READABLE_FIRST, type Content, type HistoryFilter } from "./cleartext.js";
 import type { Encryption, KeptMessage, QueuedMessage, Taken } from "./encryption/types.js";
 import type { Message } from "./generated/schema.js";
 import { hasContent, type Kinds } from "./kinds.js";
 import type { LiveFrame } from "./live.js";
+import { MarkedContent } from "./marked.js";
+import type { SendFields } from "./marks.js";
 import type { Members } from "./members.js";
 import type { Storage } from "./storage/types.js";
 
@@ -19,6 +21,7 @@ export interface ContentsOptions {
   readonly encryption: Encryption | undefined;
   readonly kinds: Kinds;
   readonly members: Members;
+  readonly sends: SendFields;
 }
 
 function merged(first: Taken, second: Taken): Taken {
@@ -28,24 +31,24 @@ function merged(first: Taken, second: Taken): Taken {
 export class Contents {
   /** Handles all threads of a client without encryption, and otherwise the readable ones. */
   readonly plain: ClearText;
-  readonly #encryption: Encryption | undefined;
+  readonly #encryption: MarkedContent | undefined;
   readonly #kinds: Kinds;
   readonly #members: Members;
 
-  constructor({ api, storage, encryption, kinds, members }: ContentsOptions) {
+  constructor({ api, storage, encryption, kinds, members, sends }: ContentsOptions) {
     this.plain = new ClearText({ api, storage, kinds, isReadableOnly: encryption !== undefined });
-    this.#encryption = encryption;
+    this.#encryption = encryption && new MarkedContent(encryption, storage, sends);
     this.#kinds = kinds;
     this.#members = members;
   }
 
   /** Returns the encryption module if it handles this thread. Sends a request only if the program uses both kinds of thread. */
-  async encryptionOf(threadId: string): Promise<Encryption | undefined> {
+  async encryptionOf(threadId: string): Promise<MarkedContent | undefined> {
     return this.#isMixed && (await this.#kinds.of(threadId)) === "server" ? undefined : this.#encryption;
   }
 
   /** Like {@link encryptionOf}, but waits through network outages. */
-  async encryptionForSend(threadId: string, signal: AbortSignal | undefined): Promise<Encryption | undefined> {
+  async encryptionForSend(threadId: string, signal: AbortSignal | undefined): Promise<MarkedContent | undefined> {
     return this.#isMixed && (await this.#kinds.forSend(threadId, signal)) === "server" ? undefined : this.#encryption;
   }
 
@@ -75,9 +78,35 @@ export class Contents {
     return all.sort((a, b) => (a.clientSeq % READABLE_FIRST) - (b.clientSeq % READABLE_FIRST));
   }
 
-  async deliver({ clientSeq, threadId }: QueuedMessage): Promise<KeptMessage | null> {
-    const queue = this.#queueOf(clientSeq);
-    return queue.deliver(clientSeq, queue === this.plain ? [] : await this.#members.of(threadId));
+  async deliver(message: QueuedMessage): Promise<KeptMessage | null> {
+    const queue = this.#queueOf(message.clientSeq);
+    return queue instanceof MarkedContent ? queue.send(message, await this.#members.of(message.threadId)) : this.plain.deliver(message.clientSeq);
+  }
+
+  /** Converts a result that came directly from the encryption module. */
+  async converted(taken: Taken): Promise<Taken> {
+    return this.#encryption ? this.#encryption.converted(taken) : taken;
+  }
+
+  /** Returns an API message as this device displays it. An encrypted one comes from the store, so nothing is decrypted out of order. */
+  async displayed(message: Message): Promise<KeptMessage | undefined> {
+    if (this.#encryption && !hasContent(message)) return this.#encryption.stored(message.thread_id, message.id);
+    return (await this.plain.displayed([message]))[0];
+  }
+
+  /** Returns the last `count` messages that match a filter, oldest first. */
+  async history(threadId: string, count: number, beforeId?: string, filter?: HistoryFilter): Promise<KeptMessage[]> {
+    const encryption = await this.encryptionOf(threadId);
+    if (!encryption) return this.plain.history(threadId, count, beforeId, filter);
+    if (!filter) return encryption.history(threadId, count, beforeId);
+    if ("root_id" in filter) return encryption.history(threadId, count, beforeId, ({ rootId }) => rootId === filter.root_id, filter.root_id);
+    return encryption.history(threadId, count, beforeId, ({ rootId, files = [] }) => ("media" in filter ? files.length > 0 : rootId === undefined));
+  }
+
+  /** Erases this device's copies of messages that the user deleted for themselves. */
+  async erase(threadId: string, messageIds: readonly string[]): Promise<void> {
+    this.plain.forget(messageIds);
+    if ((await this.#kinds.known(threadId)) !== "server") await this.#encryption?.erase(threadId, messageIds);
   }
 
   giveUp(clientSeq: number): Promise<void> {

@@ -1,21 +1,26 @@
 /** One thread, as a client writes and reads it. */
 import type { Api } from "./api.js";
 import type { Contents } from "./contents.js";
-import type { KeptMessage, MessageFile, QueuedMessage, ThreadEncryption } from "./encryption/types.js";
+import type { Deletions } from "./deletions.js";
+import type { KeptMessage, MessageExtras, MessageFile, QueuedMessage, ThreadEncryption } from "./encryption/types.js";
 import { MessengerError } from "./errors.js";
 import type { Events } from "./events.js";
 import type { Files, FileToSend, UploadOptions } from "./files/files.js";
+import { forwardedFile } from "./files/forward.js";
 import type { Thread } from "./generated/schema.js";
 import { rangeOf, reactionsOf, versionsOf, type HistoryRange, type MessageVersion, type TimedReaction } from "./history.js";
 import { throwIfAborted, type Kinds } from "./kinds.js";
+import { mentionsOf } from "./marks.js";
 import type { Members } from "./members.js";
 import type { Outbox } from "./outbox.js";
+import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions, type ReplyThreadState } from "./replies.js";
 import type { Typing } from "./typing.js";
 
 /** The parts of a client that its threads share. */
 export interface Parts {
   readonly api: Api;
   readonly contents: Contents;
+  readonly deletions: Deletions;
   readonly events: Events;
   readonly files: Files;
   readonly kinds: Kinds;
@@ -29,12 +34,23 @@ export interface Parts {
 export interface SendOptions {
   /** The id of the message to reply to. */
   readonly replyTo?: string;
+  /** Sends the message as a reply in the reply thread under this message. Cannot be combined with `replyTo`. */
+  readonly rootId?: string;
+  /** Treats `@[name](user-id)` and `@all` in the text as mentions, which notify even in a muted thread. Default: `false`. */
+  readonly parseMentions?: boolean;
+  /** The application's own data, up to 4,096 bytes of JSON. Readable threads only. */
+  readonly metadata?: Readonly<Record<string, unknown>>;
   /** Up to 16 attachments: files to upload, or results of {@link Conversation.upload}. */
   readonly files?: readonly (Blob | FileToSend | MessageFile)[];
   /** Reports upload progress, in bytes across all files. */
   readonly onProgress?: (sent: number, of: number) => void;
   /** Aborts the call until the message is queued, including its file uploads. Use `messenger.discard` after that. */
   readonly signal?: AbortSignal;
+}
+
+export interface HistoryOptions {
+  /** Set to `false` to leave out the replies in reply threads. Default: `true`. */
+  readonly replies?: boolean;
 }
 
 export interface EditOptions {
@@ -67,7 +83,22 @@ export class Conversation {
    * a restart. Attachments are uploaded before it is stored, so their uploads do not survive a restart.
    */
   async send(text: string, options: SendOptions = {}): Promise<KeptMessage> {
-    const message = await this.#store(text, options);
+    return this.#commit(await this.#store(text, options));
+  }
+
+  /**
+   * Sends a copy of a message from any thread, with its files, marked as forwarded. It mentions no user. Files are uploaded again only if
+   * one thread is encrypted and the other is not.
+   */
+  async forward(message: KeptMessage, options: Pick<SendOptions, "rootId" | "onProgress" | "signal"> = {}): Promise<KeptMessage> {
+    if (message.kind !== "encrypted" && message.kind !== "plain") throw new TypeError(`a message of the kind "${message.kind}" cannot be forwarded`);
+    const isEncrypted = (await this.#parts.contents.encryptionForSend(this.id, options.signal)) !== undefined;
+    const files = [];
+    for (const file of message.files ?? []) files.push(await forwardedFile(this.#parts.files, file, isEncrypted, options.signal));
+    return this.#commit(await this.#store(message.text, { ...options, files }, { forwarded: true }));
+  }
+
+  async #commit(message: QueuedMessage): Promise<KeptMessage> {
     const committed = this.#parts.outbox.committed(message.clientSeq);
     this.#parts.outbox.add(message);
     const sent = await committed;
@@ -85,12 +116,21 @@ export class Conversation {
     return message;
   }
 
-  async #store(text: string, { replyTo, files: given = [], onProgress, signal }: SendOptions): Promise<QueuedMessage> {
+  async #store(text: string, sendOptions: SendOptions, extras: MessageExtras = {}): Promise<QueuedMessage> {
+    const { replyTo, rootId, parseMentions, metadata, files: given = [], onProgress, signal } = sendOptions;
+    if (replyTo !== undefined && rootId !== undefined) throw new TypeError("replyTo and rootId cannot be combined");
     const { contents } = this.#parts;
     const encryption = await contents.encryptionForSend(this.id, signal);
     const files = await this.#uploadAll(given, encryption !== undefined, onProgress, signal);
     throwIfAborted(signal);
-    const options = { ...(replyTo === undefined ? {} : { replyTo }), ...(files.length === 0 ? {} : { files }) };
+    const options = {
+      ...(replyTo === undefined ? {} : { replyTo }),
+      ...(rootId === undefined ? {} : { rootId }),
+      ...(metadata === undefined ? {} : { metadata }),
+      ...(files.length === 0 ? {} : { files }),
+      ...(parseMentions || Object.keys(mentionsOf(text)).length === 0 ? {} : { ignoresMentions: true }),
+      ...extras,
+    };
     const clientSeq = await (encryption ?? contents.plain).queue(this.id, text, options);
     const message = { clientSeq, threadId: this.id, text, ...options };
     this.#parts.typing.sent(this.id);
@@ -152,6 +192,11 @@ export class Conversation {
     await this.#parts.api.delete("/v1/messages/{message_id}", { path: { message_id: messageId } });
   }
 
+  /** Permanently deletes messages on all of the user's devices. The other members still see them. */
+  deleteForMe(messageIds: string | readonly string[]): Promise<void> {
+    return this.#parts.deletions.delete(this.id, typeof messageIds === "string" ? [messageIds] : messageIds);
+  }
+
   async react(messageId: string, emoji: string): Promise<void> {
     await this.#parts.api.post("/v1/messages/{message_id}/reactions", { path: { message_id: messageId }, body: { emoji } });
   }
@@ -161,9 +206,49 @@ export class Conversation {
   }
 
   /** Returns the latest `count` messages, or the last `count` before `beforeId`, oldest first. */
-  async history(count: number, beforeId?: string): Promise<KeptMessage[]> {
-    const { contents } = this.#parts;
-    return ((await contents.encryptionOf(this.id)) ?? contents.plain).history(this.id, count, beforeId);
+  history(count: number, beforeId?: string, { replies = true }: HistoryOptions = {}): Promise<KeptMessage[]> {
+    return this.#parts.contents.history(this.id, count, beforeId, replies ? undefined : { replies: "exclude" });
+  }
+
+  /** Like {@link history}, for the messages that have files. */
+  media(count: number, beforeId?: string): Promise<KeptMessage[]> {
+    return this.#parts.contents.history(this.id, count, beforeId, { media: true });
+  }
+
+  /** Like {@link history}, for the replies under a root message. */
+  replies(rootId: string, count = 50, beforeId?: string): Promise<KeptMessage[]> {
+    return this.#parts.contents.history(this.id, count, beforeId, { root_id: rootId });
+  }
+
+  /** Fetches the number of replies under a root message, and the user's own state in them. */
+  async replyThread(rootId: string): Promise<ReplyThreadState> {
+    const { api, contents } = this.#parts;
+    return stateOf(contents, await api.get("/v1/messages/{message_id}/reply-thread", { path: { message_id: rootId } }));
+  }
+
+  /** Fetches a page of the messages that have replies, newest root first. */
+  async replyThreads(options: ReplyThreadListOptions = {}): Promise<ReplyThreadList> {
+    const { api, contents } = this.#parts;
+    return listOf(contents, await api.get("/v1/threads/{thread_id}/reply-threads", { path: { thread_id: this.id }, query: queryOf(options) }), "rootId");
+  }
+
+  /** Starts notifications and an unread count for the replies under a root message. */
+  follow(rootId: string): Promise<ReplyThreadState> {
+    return this.#updateReplyThread(rootId, { following: true });
+  }
+
+  unfollow(rootId: string): Promise<ReplyThreadState> {
+    return this.#updateReplyThread(rootId, { following: false });
+  }
+
+  /** Marks the replies under a root message as read, up to one of them. */
+  readReplies(rootId: string, replyId: string): Promise<ReplyThreadState> {
+    return this.#updateReplyThread(rootId, { read_up_to_msg_id: replyId });
+  }
+
+  async #updateReplyThread(rootId: string, body: { following?: boolean; read_up_to_msg_id?: string }): Promise<ReplyThreadState> {
+    const { api, contents } = this.#parts;
+    return stateOf(contents, await api.patch("/v1/messages/{message_id}/reply-thread", { path: { message_id: rootId }, body }));
   }
 
   /** Returns the messages between two message ids or times, oldest first. */
@@ -174,6 +259,11 @@ export class Conversation {
   /** Marks the thread as read up to a message. */
   read(messageId: string): Promise<void> {
     return this.#parts.read(this.id, messageId);
+  }
+
+  /** Marks the thread as unread on all of the user's devices. Reading does not clear the mark: pass `false` when the thread is opened. */
+  async markUnread(isMarked = true): Promise<void> {
+    await this.#parts.api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: this.id }, body: { marked_unread: isMarked } });
   }
 
   /** Shows a typing indicator to the other members. Safe to call on every keystroke. */

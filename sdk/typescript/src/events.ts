@@ -11,6 +11,7 @@ import type {
   UserFrame,
 } from "./generated/schema.js";
 import type { LiveState } from "./live.js";
+import type { ReplyThreadState } from "./replies.js";
 
 /** The events and their payloads. Payloads are plain data, except for errors. */
 export interface MessengerEvents {
@@ -18,7 +19,7 @@ export interface MessengerEvents {
   message: KeptMessage;
   /** The current state of a message after an edit, a deletion, a reaction or a delayed decryption. */
   changed: KeptMessage;
-  /** A message that should no longer be displayed. */
+  /** A message that should no longer be displayed, for example because the user deleted it for themselves on any device. */
   removed: { readonly id: string };
   /** A message was queued on this device. Use this event to display it immediately. */
   queued: QueuedMessage;
@@ -41,6 +42,10 @@ export interface MessengerEvents {
   user: UserFrame;
   /** The user changed their settings for a thread on another device. */
   me: MeFrame;
+  /** The user followed or unfollowed a reply thread or read its replies, on any device. It is not replayed after a reconnect. */
+  replyThread: ReplyThreadState;
+  /** A frame that has no event of its own, such as one of a type that a later server release added. */
+  frame: { readonly t: string };
   /** The server finished processing an unencrypted file that the user uploaded. Other users can now download it. */
   asset: AssetFrame;
   /** A user's devices or encryption keys changed. */

@@ -6,7 +6,8 @@
 import type { Api } from "./api.js";
 import { read } from "./cleartext.js";
 import type { Contents } from "./contents.js";
-import type { Encryption, KeptMessage } from "./encryption/types.js";
+import type { KeptMessage } from "./encryption/types.js";
+import type { MarkedContent } from "./marked.js";
 
 const PAGE = 100;
 
@@ -71,7 +72,7 @@ function compare({ id, createdAt }: KeptMessage, bound: string | Date): number {
 }
 
 /** Reads a range from the device's store, which can only be paged backward. */
-async function storedRange(encryption: Encryption, threadId: string, { since, until, limit }: HistoryRange & { limit: number }): Promise<KeptMessage[]> {
+async function storedRange(encryption: MarkedContent, threadId: string, { since, until, limit }: HistoryRange & { limit: number }): Promise<KeptMessage[]> {
   let found: KeptMessage[] = [];
   let before = typeof until === "string" && !until.includes(":") ? until : undefined;
   for (;;) {
@@ -88,7 +89,7 @@ export async function versionsOf({ api, contents }: HistoryParts, threadId: stri
   const { versions } = await api.get("/v1/messages/{message_id}/edits", { path: { message_id: messageId } });
   const encryption = await contents.encryptionOf(threadId);
   // An earlier ciphertext cannot be decrypted again, because its key was deleted after the first use.
-  const stored = encryption ? await storedVersions(encryption, threadId, messageId) : [];
+  const stored = encryption ? await encryption.versions(threadId, messageId) : [];
   return versions.map((version) => {
     const editedAt = version.version === 0 ? undefined : version.edited_at;
     const known = encryption ? stored.find((message) => message.editedAt === editedAt) : read(version);
@@ -101,13 +102,8 @@ export async function versionsOf({ api, contents }: HistoryParts, threadId: stri
   });
 }
 
-async function storedVersions(encryption: Encryption, threadId: string, messageId: string): Promise<KeptMessage[]> {
-  const latest = await encryption.history(threadId, 1, successorOf(messageId));
-  return [...((await encryption.versions?.(threadId, messageId)) ?? []), ...latest.filter(({ id }) => id === messageId)];
-}
-
 /** The id that follows a message id, which is a number in Crockford's base 32. */
-function successorOf(id: string): string {
+export function successorOf(id: string): string {
   const DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
   const head = id.replace(/Z+$/, "");
   return (head.slice(0, -1) + DIGITS.charAt(DIGITS.indexOf(head.slice(-1)) + 1)).padEnd(id.length, "0");

@@ -2,6 +2,7 @@
 import { Api, type Answer } from "./api.js";
 import { Contents } from "./contents.js";
 import { Conversation } from "./conversation.js";
+import { Deletions } from "./deletions.js";
 import { Echoes } from "./echoes.js";
 import type { DeviceNews, Encryption, EncryptionOptions, FullEncryption, KeptMessage, QueuedMessage, Taken, ThreadEncryption } from "./encryption/types.js";
 import { MessengerError } from "./errors.js";
@@ -10,9 +11,11 @@ import { GapReader } from "./gap.js";
 import type { Credentials, GapFrame, Privacy, PrivacyChange, ProviderSignIn, Registration, SignedIn, Thread, ThreadPage, User, UserPage } from "./generated/schema.js";
 import { Kinds, mismatch, reportedKind } from "./kinds.js";
 import { Live, type LiveFrame, type LiveState } from "./live.js";
+import { SendFields } from "./marks.js";
 import { Members } from "./members.js";
 import { Outbox } from "./outbox.js";
 import { problemFrom } from "./problem.js";
+import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions } from "./replies.js";
 import { searchMessages, type SearchMatches, type SearchOptions } from "./search.js";
 import { Seen } from "./seen.js";
 import { Servers } from "./servers.js";
@@ -79,6 +82,7 @@ export class Messenger {
   readonly #events = new Events();
   readonly #kinds: Kinds;
   readonly #content: Contents;
+  readonly #deletions: Deletions;
   readonly #upkeep: Upkeep | undefined;
   readonly #members: Members;
   readonly #outbox: Outbox;
@@ -97,6 +101,7 @@ export class Messenger {
     encryption: Encryption | undefined;
     storage: Storage;
     allowReadable: boolean;
+    sends: SendFields;
     userId: string;
     deviceId: string;
   }) {
@@ -109,9 +114,10 @@ export class Messenger {
     this.#tokens = parts.tokens;
     this.#kinds = new Kinds({ api, storage, encryption, allowReadable });
     this.#members = new Members(api, parts.userId, encryption, this.#kinds);
-    this.#content = new Contents({ api, storage, encryption, kinds: this.#kinds, members: this.#members });
+    this.#content = new Contents({ api, storage, encryption, kinds: this.#kinds, members: this.#members, sends: parts.sends });
+    this.#deletions = new Deletions({ api, storage, contents: this.#content, events: this.#events });
     this.#upkeep = encryption && new Upkeep(encryption, {
-      onReadable: (taken) => this.#show(taken, () => true),
+      onReadable: async (taken) => this.#show(await this.#content.converted(taken), () => true),
       onError: (error) => void this.#events.emit("error", error),
     });
     this.files = new Files(api, encryption !== undefined);
@@ -180,10 +186,14 @@ export class Messenger {
     }
     const api = new Api({ servers: place.servers, tokens });
     let tell: (news: DeviceNews) => void = () => undefined;
+    const sends = new SendFields();
     const encryption = await options.encryption?.({
       userId,
       deviceId,
-      call: ({ method, path, idempotencyKey, body }) => api.answer({ method, path, key: idempotencyKey, body }),
+      call: (call) => {
+        const { method, path, idempotencyKey, body } = sends.call(call);
+        return api.answer({ method, path, key: idempotencyKey, body });
+      },
       onNews: (news) => {
         tell(news);
       },
@@ -194,7 +204,7 @@ export class Messenger {
       await encryption.close();
       throw new TypeError("allowReadable requires an encryption that implements pinEncryption");
     }
-    const messenger = new Messenger({ api, tokens, session, encryption, storage: place.storage, allowReadable, userId, deviceId });
+    const messenger = new Messenger({ api, tokens, session, encryption, storage: place.storage, allowReadable, sends, userId, deviceId });
     tell = (news) => void messenger.#events.emit("devices", news);
     return messenger;
   }
@@ -230,6 +240,7 @@ export class Messenger {
     return new Conversation(id, {
       api: this.api,
       contents: this.#content,
+      deletions: this.#deletions,
       events: this.#events,
       files: this.files,
       kinds: this.#kinds,
@@ -253,7 +264,7 @@ export class Messenger {
       return await this.api.get("/v1/capabilities");
     } catch (error) {
       // A node without this route has only encrypted threads.
-      if (error instanceof MessengerError && error.status === 404) return { encryption: ["e2e"] };
+      if (error instanceof MessengerError && error.status === 404) return { encryption: ["e2e"], thread_types: ["1_TO_1", "GROUP"] };
       throw error;
     }
   }
@@ -261,6 +272,11 @@ export class Messenger {
   /** Fetches the unread counts, in total and for each thread. */
   unread(): Promise<Answer<"get", "/v1/unread">> {
     return this.api.get("/v1/unread");
+  }
+
+  /** Fetches a page of the reply threads that the user follows, from all threads, latest reply first. */
+  async followed(options: ReplyThreadListOptions = {}): Promise<ReplyThreadList> {
+    return listOf(this.#content, await this.api.get("/v1/reply-threads", { query: queryOf(options) }), "lastReplyId");
   }
 
   /** Fetches the user's privacy settings. */
@@ -469,14 +485,23 @@ export class Messenger {
         // A read mark or a typing notice was refused, as in a thread that one has left: that is no reason to end a program.
         if (this.#events.has("error")) await this.#events.emit("error", problemFrom(frame));
         return;
+      case "me":
+        await this.#deletions.sync(frame.thread_id, frame.deleted_for_me);
+        await this.#events.emit("me", frame);
+        return;
+      case "reply_thread":
+        await this.#events.emit("replyThread", await stateOf(this.#content, frame));
+        return;
       case "asset":
       case "delivered":
       case "read":
       case "typing":
       case "presence":
       case "user":
-      case "me":
         await this.#events.emit(frame.t, frame as never);
+        return;
+      default:
+        await this.#events.emit("frame", frame);
     }
   }
 

@@ -7,15 +7,18 @@
 
 use super::envelopes::{Content, DeviceListVersion, EnvelopeList, FORMS, MessageText, Sealed};
 use super::input::{Complaint, Object, integer, text};
+use super::metadata::MetadataInput;
 use super::read::{FromJson, Members, Wrong, request};
 use super::values::List;
 use messenger_base::api::schema::described_as;
 use messenger_base::api::view::AttachmentView;
 use messenger_proto::asset::AssetId;
-use messenger_proto::ids::{ClientSeq, MessageId};
+use messenger_proto::ids::{ClientSeq, MessageId, UserId};
 use messenger_proto::limits::{ATTACHMENT_MAX, ATTACHMENTS_MAX, TTL_MAX};
 use messenger_proto::model::ContentType;
+use messenger_proto::replies::{Audience, MENTIONS_MAX, SendExtras};
 use messenger_proto::wake::Notify;
+use messenger_proto::wire::Wire;
 use messenger_service::use_cases::idempotency::BodyHash;
 use messenger_service::use_cases::messages::Draft;
 use schemars::JsonSchema;
@@ -39,8 +42,18 @@ request! {
         /// The message disappears after this many seconds.
         ttl_seconds: Option<Ttl>,
         /// How devices that are not connected are notified. `silent` shows a notification without sound. `urgent`
-        /// notifies even if the thread is muted; use it for calls and mentions.
+        /// notifies even if the thread is muted; use it for calls.
         notify: Option<Notify>,
+        /// Makes the message a reply in the reply thread under this message, which must not be such a reply itself.
+        root_id: Option<MessageId>,
+        /// The users to notify even if they have muted the thread. The server does not look for mentions in the text.
+        mentions: Option<List<UserId, 0, MENTIONS_MAX>>,
+        /// Mentions all participants. The request fails with 403 unless the thread's `mention_all` rule allows it.
+        mention_all: Option<bool>,
+        /// Marks the message as forwarded. Server-readable threads only.
+        forwarded: Option<bool>,
+        /// Your application's own data, which is erased with the message. Server-readable threads only.
+        metadata: Option<MetadataInput>,
     }
     one_of FORMS;
     not_both ["attachments", "attachment_id"];
@@ -75,6 +88,7 @@ pub struct SendRequest {
     ttl_s: Option<u32>,
     /// `None` as usual.
     notify: Option<Notify>,
+    extras: Option<Box<SendExtras>>,
 }
 
 impl SendRequest {
@@ -87,6 +101,14 @@ impl SendRequest {
     #[must_use]
     pub fn of(message: NewMessage) -> Option<Self> {
         let short = message.attachment_id.map(Attachment::of_id);
+        let mut mentions = message.mentions.map_or(Vec::new(), |List(users)| users);
+        mentions.sort_unstable();
+        mentions.dedup();
+        let extras = SendExtras {
+            audience: Audience { root: message.root_id, mentions, everyone: message.mention_all.unwrap_or_default() },
+            forwarded: message.forwarded.unwrap_or_default(),
+            metadata: message.metadata.map(|MetadataInput(metadata)| metadata).filter(|metadata| !metadata.is_empty()),
+        };
         Some(Self {
             client_seq: message.client_seq,
             content: Content::of(message.content, message.ciphertext, message.envelopes, message.device_list_version)?,
@@ -94,6 +116,7 @@ impl SendRequest {
             content_type: message.content_type.unwrap_or(ContentType::Text),
             attachments: message.attachments.map_or(Vec::new(), |List(list)| list).into_iter().chain(short).collect(),
             reply_to: message.reply_to_msg_id,
+            extras: extras.if_any(),
             ttl_s: message.ttl_seconds.map(|Ttl(seconds)| seconds),
             notify: message.notify.filter(|notify| *notify != Notify::default()),
         })
@@ -114,7 +137,8 @@ impl SendRequest {
     /// About how many bytes it takes.
     #[must_use]
     pub fn size(&self) -> usize {
-        self.content.size() + self.attachments.iter().map(|attachment| attachment.text.len()).sum::<usize>()
+        let extras = self.extras.as_ref().map_or(0, |extras| extras.weight());
+        extras + self.content.size() + self.attachments.iter().map(|attachment| attachment.text.len()).sum::<usize>()
     }
 
     /// The hash by which a repeat is told from another message.
@@ -134,6 +158,10 @@ impl SendRequest {
         if let Some(notify) = self.notify {
             hash.bytes(notify.as_str().as_bytes());
         }
+        if let Some(extras) = &self.extras {
+            hash.bytes(b"extras");
+            hash.bytes(&extras.to_wire());
+        }
         hash.finish()
     }
 
@@ -150,6 +178,7 @@ impl SendRequest {
             reply_to: self.reply_to,
             ttl_s: self.ttl_s,
             notify: self.notify,
+            extras: self.extras,
         }
     }
 }

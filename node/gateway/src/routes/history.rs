@@ -5,6 +5,7 @@
 //! Invariants: a page goes on exactly where the last one ended; a cursor is good for the list it came from alone.
 
 mod direct;
+mod filter;
 
 use super::operation::{CURSOR, Operation, PAGE_SIZE, Parameter, READ, Shape, parameter, success};
 use super::respond::json;
@@ -24,9 +25,10 @@ use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId};
 use messenger_proto::model::Message;
 use messenger_proto::query::{HistoryRange, IdBound, SeqBound, TimeBound};
+use messenger_proto::replies::HistoryFilter;
 use messenger_proto::slot::Slot;
+use messenger_service::use_cases::history as use_cases;
 use messenger_service::use_cases::idempotency::BodyHash;
-use messenger_service::use_cases::{history as use_cases, messages};
 use schemars::{JsonSchema, json_schema};
 use serde::Serialize;
 
@@ -103,6 +105,7 @@ struct Bounds {
     start: Option<Start>,
     /// The id before which an oldest-first list ends.
     until: Option<MessageId>,
+    filter: Option<HistoryFilter>,
 }
 
 /// Where a page begins: what a cursor holds.
@@ -157,10 +160,14 @@ const OPERATION: Operation = Operation {
     summary: "List messages",
     about: "Returns a thread's messages, newest first. With `since`, they are returned oldest first; with \
         `changed_since`, in order of their latest change. Specify at most one of `before`, `since` and \
-        `changed_since`. `until` can be used alone or with `since`.",
+        `changed_since`. `until` can be used alone or with `since`. Specify at most one of the filters `root_id`, \
+        `replies` and `media`, and none with `changed_since`.",
     query: &[
         PAGE_SIZE,
         CURSOR,
+        filter::ROOT,
+        filter::REPLIES,
+        filter::MEDIA,
         parameter::<MessageId>("before", "Return messages before this message, newest first."),
         Parameter {
             name: "since",
@@ -220,48 +227,58 @@ async fn read_page(
     state: &GatewayState,
     viewer: &Identity,
     thread: ThreadId,
-    Bounds { start, until }: Bounds,
+    Bounds { start, until, filter }: Bounds,
     cursor: Option<String>,
     limit: u32,
 ) -> Result<(Vec<Message>, NextCursor), ApiError> {
     let seal = CursorSeal::new(&state.secret()?, &viewer.user, List::Messages(thread));
-    let (range, order, list, until) = match cursor {
+    let (range, order, list, until, filter) = match cursor {
         None => {
             let start = start.unwrap_or(Start::End);
-            (start.range(), start.order(), start.list(), until)
+            (start.range(), start.order(), start.list(), until, filter)
         }
         Some(cursor) => {
-            let place = Place::of_bytes(&seal.open(&cursor)?).ok_or_else(invalid_cursor)?;
+            let bytes = seal.open(&cursor)?;
+            let (kept, position) = filter::split(&bytes).ok_or_else(invalid_cursor)?;
+            let place = Place::of_bytes(position).ok_or_else(invalid_cursor)?;
             // The cursor says all there is to say, so the parameters may be left out, but must not say otherwise.
             let is_same = |start: Start| {
                 // `until` without `since` reads as `Before`.
                 place.until.is_some_and(|id| start == Start::Before(id)) || start.list() == place.list
             };
-            if !start.is_none_or(is_same) || (until.is_some() && until != place.until) {
+            if !start.is_none_or(is_same)
+                || (until.is_some() && until != place.until)
+                || (filter.is_some() && filter != kept)
+            {
                 return Err(invalid_cursor());
             }
-            (place.range(), place.order, place.list, place.until)
+            (place.range(), place.order, place.list, place.until, kept)
         }
     };
     let actor = state.actor(viewer);
     let answer = match until {
-        Some(until) => use_cases::page_until(actor, thread, range, until, limit).await?,
-        None => messages::history(actor, thread, range, limit).await?,
+        Some(until) => use_cases::page_until(actor, thread, (range, filter), until, limit).await?,
+        None => use_cases::page(actor, thread, (range, filter), limit).await?,
     };
-    let next = answer.next.map(|seq| seal.seal(&Place { order, list, seq, until }.bytes()));
+    let next =
+        answer.next.map(|seq| seal.seal(&[filter::prefix(filter), Place { order, list, seq, until }.bytes()].concat()));
     Ok((answer.messages, NextCursor(next)))
 }
 
 fn take_bounds(params: &mut Params, thread: Option<ThreadId>) -> Bounds {
     let start = take_start(params, thread);
     let until = params.take("until", |text| until(text, thread));
+    let filter = filter::take(params, thread);
+    if filter.is_some() && matches!(start, Some(Start::ChangedSince(_))) {
+        params.complain("changed_since", "must not be given together with root_id, replies or media");
+    }
     match start {
-        None => Bounds { start: until.map(Start::Before), until: None },
+        None => Bounds { start: until.map(Start::Before), until: None, filter },
         Some(given) => {
             if until.is_some() && given.order() != Order::Oldest {
                 params.complain("until", "must not be given together with before or changed_since");
             }
-            Bounds { start, until }
+            Bounds { start, until, filter }
         }
     }
 }

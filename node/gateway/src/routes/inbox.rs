@@ -54,6 +54,8 @@ request! {
         hidden: Option<bool>,
         /// Accepts or declines a message request.
         state: Option<Answer>,
+        /// Marks the thread as unread. Reading does not clear the mark, so clear it when the user opens the thread.
+        marked_unread: Option<bool>,
     }
 }
 
@@ -92,13 +94,13 @@ pub(crate) async fn update(
     object.finish()?;
     let asked =
         thread.zip(change).ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"));
-    let (thread, SettingsChange { muted_until, archived, favourite, hidden, state: answer }) = asked?;
+    let (thread, SettingsChange { muted_until, archived, favourite, hidden, state: answer, marked_unread }) = asked?;
     let muted_until = match muted_until {
         Change::Stays => None,
         Change::To(time) => Some(TimeChange { to: time.map(|Time(at)| at) }),
     };
     let answer = answer.map(|Answer(state)| state);
-    let change = inbox::Change { muted_until, archived, favourite, hidden, state: answer };
+    let change = inbox::Change { muted_until, archived, favourite, hidden, state: answer, marked_unread };
     let settings = inbox::change(state.actor(&actor), |item| state.tell(item), thread, change).await?;
     json_done(&state, StatusCode::OK, &SettingsView::of(&settings), SIZE)
 }

@@ -37,10 +37,20 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
 struct Unread {
     /// The number of unread messages in accepted threads that are neither muted nor archived.
     unread_count: u32,
-    /// The number of threads that contain those messages.
+    /// The number of threads that contain those messages, or that you marked as unread.
     unread_threads: u32,
     /// The number of message requests that have unread messages and are neither muted nor archived.
     unread_requests: u32,
+    /// The number of unread messages that mention you, in accepted threads, even if they are muted or archived.
+    /// Absent if it is 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32")]
+    unread_mentions: Option<u32>,
+    /// The number of unread replies in reply threads that you follow, in threads that are neither muted nor archived.
+    /// Absent if it is 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32")]
+    unread_replies: Option<u32>,
     /// Up to 1,000 threads that have unread messages, most recently active first.
     threads: Vec<ThreadCount>,
     /// Whether more threads have unread messages than are listed. The totals include them.
@@ -54,8 +64,19 @@ struct Unread {
 #[schemars(rename = "UnreadThread")]
 struct ThreadCount {
     thread_id: ThreadId,
-    /// The number of unread messages, up to 999.
+    /// The number of unread messages, up to 999. Replies under a root are not included.
     unread_count: u32,
+    /// The number of unread messages that mention you, including replies. Absent if it is 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32")]
+    unread_mentions: Option<u32>,
+    /// The number of unread replies in reply threads that you follow. Absent if it is 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32")]
+    unread_replies: Option<u32>,
+    /// Present and true if you marked the thread as unread.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    marked_unread: bool,
     muted: bool,
     archived: bool,
     state: ThreadState,
@@ -63,17 +84,38 @@ struct ThreadCount {
 
 impl ThreadCount {
     fn of(thread: &UnreadThread) -> Self {
-        let UnreadThread { thread: thread_id, unread: unread_count, muted, archived, state, .. } = *thread;
-        Self { thread_id, unread_count, muted, archived, state }
+        let UnreadThread { thread: thread_id, unread: unread_count, muted, archived, state, marked_unread, .. } =
+            *thread;
+        let unread_mentions = thread.attention.map(|unread| unread.mentions).filter(|count| *count > 0);
+        let unread_replies = thread.attention.map(|unread| unread.replies).filter(|count| *count > 0);
+        Self { thread_id, unread_count, unread_mentions, unread_replies, marked_unread, muted, archived, state }
     }
 }
 
 /// `GET /v1/unread`
 async fn summary(State(state): State<GatewayState>, Caller(viewer): Caller) -> Result<Response, ApiError> {
-    let UnreadSummary { unread_count, unread_threads, unread_requests, threads, has_more, partial } =
-        unread::summary(state.actor(&viewer)).await?;
+    let UnreadSummary {
+        unread_count,
+        unread_threads,
+        unread_requests,
+        unread_mentions,
+        unread_replies,
+        threads,
+        has_more,
+        partial,
+    } = unread::summary(state.actor(&viewer)).await?;
     let size = 160 + 128 * threads.len();
     let threads = threads.iter().map(ThreadCount::of).collect();
-    let body = Unread { unread_count, unread_threads, unread_requests, threads, has_more, partial };
+    let [unread_mentions, unread_replies] = [unread_mentions, unread_replies].map(|count| (count > 0).then_some(count));
+    let body = Unread {
+        unread_count,
+        unread_threads,
+        unread_requests,
+        unread_mentions,
+        unread_replies,
+        threads,
+        has_more,
+        partial,
+    };
     json(&state, StatusCode::OK, &body, size)
 }

@@ -5,6 +5,7 @@
 //! Invariants: what was true when a job was left is looked up again before anything is sent: who is connected, has read the
 //! message, muted the thread or wants to hear of nothing is left alone. Nobody is woken for what is over a day old.
 
+mod channel;
 mod payload;
 mod withdraw;
 
@@ -114,11 +115,22 @@ impl Pushes {
         let router = self.router()?;
         let query = ToWakeQuery { thread, burst: burst.clone(), user: None };
         let found = router.ask(query, Instant::now() + STEP_WITHIN).await.map_err(Failure::new)?;
+        self.wake_members(&router, thread, &burst, found.members).await
+    }
+
+    /// Notifies the members' shards, and enqueues a separate job for each member whose shard does not respond.
+    async fn wake_members(
+        &self,
+        router: &Router,
+        thread: ThreadId,
+        burst: &Burst,
+        members: Vec<ToWake>,
+    ) -> Result<(), Failure> {
         let failing = async |found: ToWake| {
             let user = found.user.clone();
-            tell(&router, thread, burst.clone(), found).await.err().map(|why| (user, why))
+            tell(router, thread, burst.clone(), found).await.err().map(|why| (user, why))
         };
-        let told: Vec<_> = stream::iter(found.members).map(failing).buffer_unordered(TOLD_AT_ONCE).collect().await;
+        let told: Vec<_> = stream::iter(members).map(failing).buffer_unordered(TOLD_AT_ONCE).collect().await;
         for (user, why) in told.into_iter().flatten() {
             tracing::debug!(%why, "failed to notify a member's shard of a push; retrying later");
             let payload = WakeMember { user, burst: burst.clone() }.to_wire().into();

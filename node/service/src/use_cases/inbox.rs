@@ -22,6 +22,8 @@ pub struct Change {
     pub hidden: Option<bool>,
     /// Of a request: that it is accepted or declined.
     pub state: Option<ThreadState>,
+    /// Whether the thread is marked as unread.
+    pub marked_unread: Option<bool>,
 }
 
 /// Changes the actor's own settings of a thread, and gives them. Those who show presence are told when a request is accepted: the
@@ -35,9 +37,12 @@ pub async fn change(
     thread: ThreadId,
     change: Change,
 ) -> Result<ThreadSettings, Refusal> {
-    let Change { muted_until, archived, favourite, hidden, state } = change;
+    let Change { muted_until, archived, favourite, hidden, state, marked_unread } = change;
+    if marked_unread.is_some() {
+        super::replies::check_version(actor)?;
+    }
     let user = actor.identity.user.clone();
-    let op = SetThreadSettings { thread, user, muted_until, archived, favourite, hidden, state };
+    let op = SetThreadSettings { thread, user, muted_until, archived, favourite, hidden, state, marked_unread };
     let reply = actor.do_once(op).await?;
     if state == Some(ThreadState::Accepted) {
         tell(&Ephemeral::Privacy(PrivacyChange { user: actor.identity.user.clone() }));

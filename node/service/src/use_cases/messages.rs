@@ -18,6 +18,7 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
 use messenger_proto::model::{ContentType, Message, Recipient};
 use messenger_proto::query::{HistoryQuery, HistoryRange, MessageQuery, MessagesAnswer, RecipientsQuery};
+use messenger_proto::replies::SendExtras;
 use messenger_proto::request::{CommandHeader, Replied};
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Version;
@@ -45,6 +46,8 @@ pub struct Draft {
     pub ttl_s: Option<u32>,
     /// How it makes itself heard; `None` as usual.
     pub notify: Option<Notify>,
+    /// Its root, mentions and metadata.
+    pub extras: Option<Box<SendExtras>>,
     /// By which a repeat is told from another message.
     pub body_hash: u64,
 }
@@ -183,7 +186,11 @@ async fn prepare(
     (draft, invokes): (Draft, Option<UserId>),
     begun: Instant,
 ) -> Result<(CommandHeader, SendMessage), Refusal> {
-    let Draft { client_seq, content, content_type, attachments, assets, reply_to, ttl_s, notify, body_hash } = draft;
+    let Draft { client_seq, content, content_type, attachments, assets, reply_to, ttl_s, notify, extras, body_hash } =
+        draft;
+    if extras.is_some() {
+        super::replies::check_version(actor)?;
+    }
     content.check_version(actor.router.version())?;
     // Before, such ids are names that other programs give.
     let assets = if actor.router.version() < Version::SEVEN { BTreeSet::new() } else { assets };
@@ -212,6 +219,7 @@ async fn prepare(
         lacks_asset,
         readable: content.readable,
         invokes,
+        extras,
         // Before, nobody is woken.
         notify: notify.filter(|_| actor.router.version() >= Version::SEVEN),
     };

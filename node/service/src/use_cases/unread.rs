@@ -26,6 +26,10 @@ pub struct UnreadSummary {
     pub unread_threads: u32,
     /// The number of message requests with unread messages that are neither muted nor archived.
     pub unread_requests: u32,
+    /// Unread messages that mention the user, in accepted threads, even if they are muted or archived.
+    pub unread_mentions: u32,
+    /// Unread replies in followed reply threads, in accepted threads that are neither muted nor archived.
+    pub unread_replies: u32,
     /// Up to [`UNREAD_THREADS_MAX`] threads with unread messages, most recently active first.
     pub threads: Vec<UnreadThread>,
     /// Whether more threads have unread messages than are listed.
@@ -57,7 +61,15 @@ fn combine(answers: Vec<Result<UnreadAnswer, Refusal>>) -> Result<UnreadSummary,
     let partial = answers.iter().any(|answer| !answer.as_ref().is_ok_and(|answer| !answer.partial));
     let mut threads: Vec<_> = answers.into_iter().flatten().flat_map(|answer| answer.threads).collect();
     let mut summary = UnreadSummary { partial, has_more: threads.len() > UNREAD_THREADS_MAX, ..Default::default() };
-    for thread in threads.iter().filter(|thread| !thread.muted && !thread.archived) {
+    for thread in threads.iter().filter(|thread| thread.state == ThreadState::Accepted) {
+        let attention = thread.attention.unwrap_or_default();
+        summary.unread_mentions = summary.unread_mentions.saturating_add(attention.mentions);
+        if !thread.muted && !thread.archived {
+            summary.unread_replies = summary.unread_replies.saturating_add(attention.replies);
+        }
+    }
+    let is_unread = |thread: &&UnreadThread| thread.unread > 0 || thread.marked_unread;
+    for thread in threads.iter().filter(is_unread).filter(|thread| !thread.muted && !thread.archived) {
         if thread.state == ThreadState::Accepted {
             summary.unread_count = summary.unread_count.saturating_add(thread.unread);
             summary.unread_threads += 1;
@@ -84,6 +96,8 @@ mod tests {
             muted: false,
             archived: false,
             state: ThreadState::Accepted,
+            attention: None,
+            marked_unread: false,
         };
         UnreadAnswer { threads: (0..threads).map(thread).collect(), partial }
     }

@@ -3,13 +3,15 @@
 //! Owns: the ranges a page is cut from, in either direction.
 //! Must not know: cursors' text form.
 //! Invariants: pages that follow `next` give every visible message once, in order; `next` is absent when there is no
-//! more, and only where blocks hide a great many messages does it lead to a page without any. A page is bounded in bytes,
+//! more, and only where blocks or a filter hide a great many messages does it lead to a page without any. A page is bounded in bytes,
 //! and so is what those take who ask for many and read none.
 
-use super::super::rows::key::KeyRange;
+use super::super::rows::key::{Key, KeyWriter};
 use super::super::rows::message::{self, MessageKey};
+use super::super::rows::message_id::MessageIdKey;
+use super::super::rows::reply::ReplyKey;
 use super::super::rows::{self};
-use super::super::step::{Stop, refuse};
+use super::super::step::{Stop, refuse, refuse_field};
 use super::super::tables::{Direction, TableError, Tables};
 use super::view::View;
 use super::{changed, locate, receipts};
@@ -22,6 +24,7 @@ use messenger_proto::ids::{DeviceId, MessageId, Millis, Seq};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
 use messenger_proto::model::Message;
 use messenger_proto::query::{HistoryQuery, HistoryRange, MessagesAnswer};
+use messenger_proto::replies::{FilteredHistoryQuery, HistoryFilter};
 use messenger_proto::slot::Slot;
 use messenger_proto::weight;
 use std::ops::ControlFlow;
@@ -71,6 +74,33 @@ impl Lookup for HistoryQuery {
     }
 }
 
+impl Lookup for FilteredHistoryQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<MessagesAnswer, Stop> {
+        let view = View::open(tables, self.thread, &self.viewer)?;
+        let (window, limit) = (window(&view, &self.range)?, self.limit.clamp(1, PAGE_MAX) as usize);
+        let root = self.filter.root.map(|id| root_seq(&view, id)).transpose()?;
+        let mut page = page(&view, &self.device, (&window, self.filter, root), limit)?;
+        receipts::count_own(tables, &self.viewer, &mut page.messages)?;
+        Ok(page.within(PAGE_BYTES_MAX))
+    }
+
+    fn conceal(&self, page: &mut MessagesAnswer, now: Millis) {
+        page.messages.iter_mut().for_each(|message| disappear::conceal(message, now));
+    }
+
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        Ok((!is_arriving(tables, self.thread, &self.viewer)?).then_some(self))
+    }
+}
+
+/// The root need not be visible: the viewer may have joined after it was sent, and still sees the later replies.
+fn root_seq<T: Tables>(view: &View<'_, T>, id: MessageId) -> Result<Seq, Stop> {
+    match rows::get(view.tables, &MessageIdKey { id })?.filter(|place| place.thread == view.id) {
+        Some(place) => Ok(place.seq),
+        None => refuse_field("root_id", "must be the id of a message in this thread"),
+    }
+}
+
 /// A page of messages.
 pub(crate) fn history(tables: &impl Tables, query: &HistoryQuery) -> Result<MessagesAnswer, Stop> {
     let view = View::open(tables, query.thread, &query.viewer)?;
@@ -79,7 +109,7 @@ pub(crate) fn history(tables: &impl Tables, query: &HistoryQuery) -> Result<Mess
         HistoryRange::ChangedAfter(bound) => changed::changed(&view, &query.device, bound.seq, limit)?,
         range => {
             let window = window(&view, range)?;
-            self::page(&view, &query.device, &window, limit)?
+            self::page(&view, &query.device, (&window, HistoryFilter::default(), None), limit)?
         }
     };
     receipts::count_own(tables, &query.viewer, &mut page.messages)?;
@@ -118,32 +148,46 @@ fn place<T: Tables>(view: &View<'_, T>, id: MessageId, below: MessageId) -> Resu
     Ok(locate::last_below(view.tables, view.id, &view.head, below)?.seq)
 }
 
-/// Messages that a page steps over since blocks hide them; with more, it is short.
+/// Messages that a page steps over since they are hidden or filtered out; with more, it is short.
 const HIDDEN_MAX: usize = 2_000;
 
 /// Up to `limit` visible messages of a window, and where to go on if there may be more.
-fn page<T: Tables>(view: &View<'_, T>, device: &DeviceId, window: &Window, limit: usize) -> Result<Page, TableError> {
+fn page<T: Tables>(
+    view: &View<'_, T>,
+    device: &DeviceId,
+    (window, filter, root): (&Window, HistoryFilter, Option<Seq>),
+    limit: usize,
+) -> Result<Page, TableError> {
     let mut ranges = view.member.visible(window.after, window.up_to);
     if window.direction == Direction::Backward {
         ranges.reverse();
     }
     let (mut messages, mut hidden, mut next) = (Vec::new(), 0, None);
     for range in ranges {
-        let range: KeyRange = message::messages(view.id, range);
-        rows::scan::<MessageKey>(view.tables, &range, window.direction, |key, row| {
-            if !view.visibility.is_open()
-                && view.visibility.hides(view.tables, &message::meta_of(row)?.sender, key.seq)?
-            {
+        let mut visit = |key: MessageKey, row: &[u8]| -> Result<ControlFlow<()>, TableError> {
+            let row = rows::decode::<MessageKey>(Bytes::copy_from_slice(row))?;
+            let is_filtered_out = (filter.without_replies && row.meta.root().is_some())
+                || (filter.with_attachments && row.attachments.is_empty());
+            if is_filtered_out || view.visibility.hides(view.tables, &row.meta.sender, key.seq)? {
                 hidden += 1;
                 next = (hidden == HIDDEN_MAX).then_some(key.seq);
             } else if messages.len() == limit {
                 next = messages.last().map(|message: &Message| message.seq);
             } else {
-                let row = rows::decode::<MessageKey>(Bytes::copy_from_slice(row))?;
                 messages.push(view.message(Some(device), key, row)?);
             }
             Ok(if next.is_none() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
-        })?;
+        };
+        if let Some(root) = root {
+            let replies = KeyWriter::of::<ReplyKey>().thread(view.id).seq(root).numbers(range.first, range.last);
+            rows::scan::<ReplyKey>(view.tables, &replies, window.direction, |ReplyKey { thread, seq, .. }, _| {
+                let key = MessageKey { thread, seq };
+                let row = view.tables.get(&key.encode())?.ok_or_else(|| TableError("a reply is missing".into()))?;
+                visit(key, &row)
+            })?;
+        } else {
+            rows::scan::<MessageKey>(view.tables, &message::messages(view.id, range), window.direction, visit)?;
+        }
         if next.is_some() {
             break;
         }

@@ -16,7 +16,7 @@ use super::super::rows::{self};
 use super::super::step::Stop;
 use super::super::tables::{Direction, TableError, Tables};
 use super::view::View;
-use super::{locate, receipts};
+use super::{locate, receipts, reply_threads};
 use crate::arrival;
 use crate::contacts;
 use crate::deletion;
@@ -30,6 +30,7 @@ use messenger_proto::query::{
     ActivityAnswer, ActivityQuery, SummariesAnswer, SummariesQuery, ThreadActivity, ThreadCapacityAnswer,
     ThreadCapacityQuery, UserThread, UserThreadsAnswer, UserThreadsQuery,
 };
+use messenger_proto::replies::Attention;
 use std::ops::ControlFlow;
 
 /// Messages that counting the unread looks at: those of the viewer itself don't count, so this is more than
@@ -48,7 +49,7 @@ impl Lookup for UserThreadsQuery {
 /// Every thread the user is in, and those it left of late.
 pub(crate) fn user_threads(tables: &impl Tables, query: &UserThreadsQuery) -> Result<UserThreadsAnswer, Stop> {
     let mut rows = index(tables, &query.user)?;
-    rows.retain(|(_, row)| !(query.accepted && row.requested));
+    rows.retain(|(_, row)| !(query.accepted && (row.requested || row.channel)));
     let threads = rows.into_iter().map(|(key, row)| UserThread { thread: key.thread, source_seq: row.source_seq });
     let threads = threads.collect();
     let left = query.left_since.map_or_else(|| Ok(Vec::new()), |since| departures(tables, &query.user, since))?;
@@ -137,6 +138,9 @@ pub(crate) fn activity(tables: &impl Tables, query: &ActivityQuery) -> Result<Ac
         if query.list.is_some() && query.list != view.list()? {
             continue;
         }
+        if !crate::thread_policy::matches(tables, *thread, &view.head, query.filter.as_ref())? {
+            continue;
+        }
         let last = last_as_of(&view, query.as_of)?;
         let joined = view.member.current().map_or(Millis(0), |span| span.joined_at);
         let at = last.map_or(joined, |last| last.id.created_at().max(joined));
@@ -178,10 +182,12 @@ pub(crate) fn summaries(tables: &impl Tables, query: &SummariesQuery) -> Result<
     for thread in &query.threads {
         let Some(view) = View::find(tables, *thread, &query.viewer)? else { continue };
         let read = last_read(&view, &query.viewer)?;
+        let counted = unread(&view, &query.viewer, read.as_ref().map_or(Seq(0), |read| read.seq))?;
         summaries.push(ThreadSummary {
             thread: view.thread()?,
             last_message: last_message(&view, &query.viewer, &query.device)?,
-            unread: unread(&view, &query.viewer, read.as_ref().map_or(Seq(0), |read| read.seq))?.unread,
+            unread: counted.unread,
+            attention: counted.attention,
             last_read: read.map(|read| read.id),
         });
     }
@@ -212,19 +218,25 @@ fn last_message<T: Tables>(
 /// A count of unread messages, and its cost.
 pub(super) struct UnreadCount {
     pub(super) unread: u32,
+    /// `None` if both of its counts are zero.
+    pub(super) attention: Option<Attention>,
     /// The message rows that were read.
     pub(super) rows: u32,
 }
 
-/// Others' visible, undeleted messages after the read mark, but for those that only devices read.
+/// Others' visible, undeleted messages after the read mark, but for those that only devices read. Replies are counted
+/// separately, against the read marks of their roots.
 pub(super) fn unread<T: Tables>(view: &View<'_, T>, viewer: &UserId, read: Seq) -> Result<UnreadCount, TableError> {
-    let (mut unread, mut looked_at) = (0, 0);
+    let (mut unread, mut mentions, mut looked_at) = (0, 0, 0);
     for range in view.member.visible(read, view.head.seq) {
         let range = message::messages(view.id, range);
         rows::scan::<MessageKey>(view.tables, &range, Direction::Forward, |key, row| {
             let meta = message::meta_of(row)?;
-            let counts = meta.sender != *viewer && !meta.deleted && !meta.control;
-            unread += u32::from(counts && !view.visibility.hides(view.tables, &meta.sender, key.seq)?);
+            let counts = meta.sender != *viewer && !meta.deleted && !meta.control && meta.root().is_none();
+            if counts && !view.visibility.hides(view.tables, &meta.sender, key.seq)? {
+                unread += 1;
+                mentions += u32::from(meta.mentions(viewer));
+            }
             looked_at += 1;
             let on = unread < UNREAD_MAX && looked_at < UNREAD_SCAN;
             Ok(if on { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
@@ -233,5 +245,11 @@ pub(super) fn unread<T: Tables>(view: &View<'_, T>, viewer: &UserId, read: Seq) 
             break;
         }
     }
-    Ok(UnreadCount { unread, rows: looked_at })
+    let (in_replies, rows) = reply_threads::unread(view)?;
+    let attention = Attention { mentions: UNREAD_MAX.min(mentions + in_replies.mentions), ..in_replies };
+    Ok(UnreadCount {
+        unread,
+        attention: (attention != Attention::default()).then_some(attention),
+        rows: looked_at + rows,
+    })
 }

@@ -37,18 +37,23 @@ pub(crate) fn count(
     for thread in &query.threads {
         let Some(view) = View::find(tables, *thread, &query.viewer)? else { continue };
         let read = list::last_read(&view, &query.viewer)?.map_or(Seq(0), |read| read.seq);
-        let Some(last) = view.last_message()?.filter(|last| last.seq > read) else { continue };
+        let last = view.last_message()?;
+        let settings = view.member.settings.as_ref().map(|row| row.shown(last.as_ref())).unwrap_or_default();
+        if last.as_ref().is_none_or(|last| last.seq <= read) && !view.head.has_replies && !settings.marked_unread {
+            continue;
+        }
         if budget == 0 {
             return Ok(UnreadAnswer { threads, partial: true });
         }
         let counted = list::unread(&view, &query.viewer, read)?;
         budget = budget.saturating_sub(counted.rows);
-        if counted.unread > 0 {
-            let settings = view.member.settings.as_ref().map(|row| row.shown(Some(&last))).unwrap_or_default();
+        if counted.unread > 0 || counted.attention.is_some() || settings.marked_unread {
             threads.push(UnreadThread {
                 thread: *thread,
                 unread: counted.unread,
-                active_at: last.id.created_at(),
+                attention: counted.attention,
+                marked_unread: settings.marked_unread,
+                active_at: last.map_or(Millis(0), |last| last.id.created_at()),
                 muted: settings.muted_until.is_some_and(|until| until > now),
                 archived: settings.archived,
                 state: settings.state,

@@ -15,7 +15,9 @@ use messenger_proto::asset::AssetId;
 use messenger_proto::emoji::Emoji;
 use messenger_proto::envelope::{EnvelopeKind, Enveloped};
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, Millis, Rev, Seq, ThreadId, UserId};
+use messenger_proto::metadata::Metadata;
 use messenger_proto::model::{ContentType, Message, Reaction};
+use messenger_proto::replies::{Audience, MessageExtras, ReplySummary, SendExtras};
 use messenger_proto::wake::Notify;
 use messenger_proto::wire::Wire;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
@@ -72,6 +74,19 @@ messenger_proto::wire_struct! {
         /// The edit that wrote the current version, unless that was before version 8. Earlier versions are in
         /// [`super::message_version`].
         16 => last_edit: Option<EditRecord>,
+        /// Since version 8.
+        40 => extras: Option<Box<RowExtras>>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The parts of [`MessageExtras`] that are not in [`MessageMeta::audience`].
+    #[derive(Default)]
+    pub struct RowExtras {
+        1 => forwarded: bool,
+        2 => metadata: Option<Metadata>,
+        3 => reply_number: u64,
+        4 => replies: Option<ReplySummary>,
     }
 }
 
@@ -104,6 +119,22 @@ messenger_proto::wire_struct! {
         6 => control: bool,
         /// As its sender said; since version 7.
         7 => notify: Option<Notify>,
+        /// It outlives a deletion, so that the message's notifications can be withdrawn. Since version 8.
+        40 => audience: Option<Box<Audience>>,
+    }
+}
+
+impl MessageMeta {
+    /// The root, if the message is a reply.
+    #[must_use]
+    pub fn root(&self) -> Option<MessageId> {
+        self.audience.as_ref()?.root
+    }
+
+    /// Whether the message mentions a user.
+    #[must_use]
+    pub fn mentions(&self, user: &UserId) -> bool {
+        self.audience.as_ref().is_some_and(|audience| audience.includes(user))
     }
 }
 
@@ -172,11 +203,25 @@ impl MessageRow {
         (self.meta.control && self.enveloped && self.ciphertext.is_some()).then(EnvelopeKind::control)
     }
 
+    fn take_extras(&mut self) -> Option<Box<MessageExtras>> {
+        if self.extras.is_none() && self.meta.audience.is_none() {
+            return None;
+        }
+        let RowExtras { forwarded, metadata, reply_number, replies } = *self.extras.take().unwrap_or_default();
+        let audience = *self.meta.audience.take().unwrap_or_default();
+        let mut extras = MessageExtras { sent: SendExtras { audience, forwarded, metadata }, reply_number, replies };
+        if self.meta.deleted {
+            extras.erase_content();
+        }
+        Some(Box::new(extras))
+    }
+
     /// The message, without counts of receipts, and without what is in envelopes.
     #[must_use]
-    pub fn into_message(self, key: MessageKey) -> Message {
-        let kind = self.shared_kind();
+    pub fn into_message(mut self, key: MessageKey) -> Message {
+        let (kind, extras) = (self.shared_kind(), self.take_extras());
         Message {
+            extras,
             id: self.meta.id,
             thread: key.thread,
             seq: key.seq,
@@ -221,6 +266,7 @@ mod tests {
                     changed: Seq(changed),
                     control: !deleted,
                     notify: time.map(|_| Notify::Urgent),
+                    audience: None,
                 },
                 device,
                 client_seq: ClientSeq(client_seq),
@@ -245,6 +291,7 @@ mod tests {
                 assets: vec![AssetId(id)],
                 readable: false,
                 last_edit: None,
+                extras: None,
             })
     }
 

@@ -4,7 +4,7 @@
 //! schemas.
 //! Must not know: how they were read, or who may see them.
 
-use super::{Ciphertext, ContentView, KindView, Told};
+use super::{Ciphertext, ContentView, KindView, MetadataView, RepliesView, Told};
 use crate::api::schema::{always, described_as, or_null};
 use crate::api::time::Rfc3339;
 use messenger_proto::emoji::Emoji;
@@ -115,6 +115,30 @@ pub struct MessageView<'a> {
     content_type: ContentType,
     attachments: AttachmentsView<'a>,
     reply_to_msg_id: Option<MessageId>,
+    /// The root of the reply thread that the message belongs to. Absent unless the message is such a reply.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "MessageId")]
+    root_id: Option<MessageId>,
+    /// The reply's position under its root, from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u64")]
+    reply_number: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "RepliesView")]
+    replies: Option<RepliesView>,
+    /// The users that the message mentions. Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Vec<UserId>")]
+    mentions: Option<&'a [UserId]>,
+    /// Present and true if the message mentions all participants.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    mention_all: bool,
+    /// Present and true if the sender marked the message as forwarded.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    forwarded: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "MetadataView")]
+    metadata: Option<MetadataView<'a>>,
     created_at: Rfc3339,
     edited_at: Option<Rfc3339>,
     expires_at: Option<Rfc3339>,
@@ -149,6 +173,8 @@ impl<'a> MessageView<'a> {
     #[must_use]
     pub fn of(message: &'a Message) -> Self {
         let receipts = message.receipts.as_ref();
+        let extras = message.extras.as_deref();
+        let sent = extras.map(|extras| &extras.sent);
         let (ciphertext, content) = ContentView::split(message.ciphertext.as_deref(), message.readable);
         Self {
             id: message.id,
@@ -163,6 +189,13 @@ impl<'a> MessageView<'a> {
             content_type: message.content_type,
             attachments: AttachmentsView(&message.attachments),
             reply_to_msg_id: message.reply_to,
+            root_id: sent.and_then(|sent| sent.audience.root),
+            reply_number: extras.map(|extras| extras.reply_number).filter(|number| *number > 0),
+            replies: extras.and_then(|extras| extras.replies).map(RepliesView::of),
+            mentions: sent.map(|sent| sent.audience.mentions.as_slice()).filter(|users| !users.is_empty()),
+            mention_all: sent.is_some_and(|sent| sent.audience.everyone),
+            forwarded: sent.is_some_and(|sent| sent.forwarded),
+            metadata: MetadataView::of(sent.and_then(|sent| sent.metadata.as_ref())),
             created_at: Rfc3339(message.id.created_at()),
             edited_at: message.edited_at.map(Rfc3339),
             expires_at: message.expires_at.map(Rfc3339),
@@ -194,7 +227,8 @@ impl<'a> MessageView<'a> {
         let ciphertext = message.ciphertext.as_ref().map_or(0, |bytes| bytes.len().div_ceil(3) * 4);
         let attachments: usize = message.attachments.iter().map(|attachment| attachment.len() + 1).sum();
         let reactions: usize = message.reactions.iter().map(ReactionView::size_hint).sum();
-        640 + ciphertext + attachments + reactions
+        let extras = message.extras.as_ref().map_or(0, |extras| 192 + extras.sent.weight());
+        640 + ciphertext + attachments + reactions + extras
     }
 }
 

@@ -79,7 +79,7 @@ async fn list(
     if after.is_some_and(|id| id.slot() != Slot::of_thread(thread.id)) {
         return Err(ApiError::fields(vec![FieldError::new("after_id", super::OTHER_THREAD)]));
     }
-    let bounds = Bounds { start: after.map(Start::SinceMessage), until: None };
+    let bounds = Bounds { start: after.map(Start::SinceMessage), until: None, filter: None };
     let (messages, next_cursor) = read_page(&state, &viewer, thread.id, bounds, cursor, limit).await?;
     let size = 256 + messages.iter().map(MessageView::size_hint).sum::<usize>();
     let messages = messages.iter().map(MessageView::of).collect();

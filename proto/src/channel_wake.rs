@@ -1,0 +1,42 @@
+//! Push notifications in channels.
+//!
+//! Owns: the job and the query that page through the members whom a channel's messages concern.
+//! Must not know: how those members are found, or how they are notified.
+//! Invariants: both require version 8. One job handles one page, and enqueues the job for the next page.
+
+use crate::ids::{ThreadId, UserId};
+use crate::job::JobKind;
+use crate::wake::{Burst, ToWake, ToWithdraw};
+
+/// The kind of the job that notifies one page of a channel's members. Its subject is the thread, and its payload a [`WakePage`].
+pub const WAKE_CHANNEL: JobKind = JobKind::of("wake_channel");
+
+/// The maximum number of members in a page.
+pub const WAKE_PAGE_MAX: usize = 250;
+
+crate::wire_struct! {
+    /// A page of the members that a burst's messages mention or that follow their roots, in order of user id.
+    pub struct WakePage {
+        1 => burst: Burst,
+        /// The burst's message was deleted, and its notifications are to be withdrawn.
+        2 => withdraws: bool,
+        /// The last member of the previous page.
+        3 => after: Option<UserId>,
+    }
+}
+
+crate::wire_struct! {
+    /// Returns what to do for each member of a page.
+    pub struct WakePageQuery { 1 => thread: ThreadId, 2 => page: WakePage }
+}
+
+crate::wire_struct! {
+    /// See [`WakePageQuery`].
+    #[derive(Default)]
+    pub struct WakePageAnswer {
+        1 => wake: Vec<ToWake>,
+        2 => withdraw: Vec<ToWithdraw>,
+        /// [`WakePage::after`] of the next page, if there is one.
+        3 => next: Option<UserId>,
+    }
+}

@@ -1,0 +1,189 @@
+//! Mentions, reply threads and the other optional parts of a message.
+//!
+//! Owns: what a message carries besides its content, the requests about reply threads, and their limits.
+//! Must not know: the text of a message, or how replies and followers are indexed.
+//! Invariants: everything here requires version 8. A reply is an ordinary message of its thread that names a root, and a root is
+//! never a reply. Deleting a reply does not renumber the others.
+
+use crate::ids::{DeviceId, MessageId, ThreadId, UserId};
+use crate::metadata::{self, Metadata};
+use crate::model::Message;
+use crate::query::HistoryRange;
+use crate::weight::ITEM;
+
+/// The maximum number of users that one message mentions by id.
+pub const MENTIONS_MAX: usize = 50;
+/// How many of a user's reply threads in one thread are counted and listed, starting with the newest root.
+pub const FOLLOWED_ROOTS_MAX: usize = 200;
+
+crate::wire_struct! {
+    /// The users that a message is addressed to in particular.
+    #[derive(Default)]
+    pub struct Audience {
+        /// The message is a reply under this root, and so is addressed to the root's followers.
+        1 => root: Option<MessageId>,
+        /// Sorted, without duplicates. They need not be members.
+        2 => mentions: Vec<UserId>,
+        /// The message mentions all members.
+        3 => everyone: bool,
+    }
+}
+
+impl Audience {
+    /// Whether the message mentions a user, by id or as one of all members.
+    #[must_use]
+    pub fn includes(&self, user: &UserId) -> bool {
+        self.everyone || self.mentions.contains(user)
+    }
+}
+
+crate::wire_struct! {
+    /// The optional parts of a message that its sender sets.
+    #[derive(Default)]
+    pub struct SendExtras {
+        1 => audience: Audience,
+        /// Readable messages only.
+        2 => forwarded: bool,
+        /// Readable messages only.
+        3 => metadata: Option<Metadata>,
+    }
+}
+
+impl SendExtras {
+    /// `None` if nothing is set, so that an ordinary message is encoded as it was before version 8.
+    #[must_use]
+    pub fn if_any(self) -> Option<Box<Self>> {
+        (self != Self::default()).then(|| Box::new(self))
+    }
+
+    /// The approximate size in bytes.
+    #[must_use]
+    pub fn weight(&self) -> usize {
+        self.audience.mentions.len() * ITEM + metadata::size_of(self.metadata.as_ref())
+    }
+}
+
+crate::wire_struct! {
+    /// The replies under a root, including deleted ones.
+    #[derive(Copy)]
+    pub struct ReplySummary { 1 => count: u64, 2 => last: MessageId }
+}
+
+crate::wire_struct! {
+    /// The optional parts of a stored message.
+    #[derive(Default)]
+    pub struct MessageExtras {
+        1 => sent: SendExtras,
+        /// A reply's position under its root, from 1. Otherwise 0.
+        2 => reply_number: u64,
+        3 => replies: Option<ReplySummary>,
+    }
+}
+
+impl MessageExtras {
+    /// Removes everything except the message's place in a reply thread.
+    pub fn erase_content(&mut self) {
+        let audience = Audience { root: self.sent.audience.root, ..Audience::default() };
+        self.sent = SendExtras { audience, ..SendExtras::default() };
+    }
+}
+
+crate::wire_struct! {
+    /// The unread messages of a thread that concern a user in particular.
+    #[derive(Copy, Default)]
+    pub struct Attention {
+        /// Messages that mention the user, including replies in followed reply threads.
+        1 => mentions: u32,
+        /// Replies in followed reply threads.
+        2 => replies: u32,
+    }
+}
+
+crate::wire_struct! {
+    /// Selects some of a thread's messages. One field is set.
+    #[derive(Copy, Default)]
+    pub struct HistoryFilter {
+        /// The replies under this root.
+        1 => root: Option<MessageId>,
+        2 => without_replies: bool,
+        3 => with_attachments: bool,
+    }
+}
+
+crate::wire_struct! {
+    /// The same as [`crate::query::HistoryQuery`], for the messages that match a filter.
+    pub struct FilteredHistoryQuery {
+        1 => thread: ThreadId,
+        2 => viewer: UserId,
+        3 => device: DeviceId,
+        4 => range: HistoryRange,
+        5 => limit: u32,
+        6 => filter: HistoryFilter,
+    }
+}
+
+crate::wire_struct! {
+    /// A reply thread as one user sees it.
+    pub struct ReplyThread {
+        1 => thread: ThreadId,
+        2 => root: MessageId,
+        3 => replies: Option<ReplySummary>,
+        4 => following: bool,
+        5 => last_read: Option<MessageId>,
+        /// Zero unless the user follows it.
+        6 => unread: Attention,
+        /// The root message. Absent in events.
+        7 => message: Option<Box<Message>>,
+    }
+}
+
+crate::wire_struct! {
+    /// Follows or unfollows a reply thread, or marks its replies as read. A field that is `None` is unchanged.
+    pub struct UpdateReplyThread {
+        /// The root.
+        1 => id: MessageId,
+        2 => user: UserId,
+        3 => following: Option<bool>,
+        4 => read_up_to: Option<MessageId>,
+    }
+}
+
+crate::wire_struct! {
+    /// An event for one user's devices. It has no `rev`, so other members never process it, and it is not replayed.
+    pub struct ReplyThreadChanged { 1 => user: UserId, 2 => state: ReplyThread }
+}
+
+crate::wire_struct! {
+    /// Returns the reply thread under the root `id`.
+    pub struct ReplyThreadQuery { 1 => id: MessageId, 2 => viewer: UserId, 3 => device: DeviceId }
+}
+
+crate::wire_struct! {
+    /// Returns a page of a thread's reply threads, newest root first.
+    pub struct ReplyThreadsQuery {
+        1 => thread: ThreadId,
+        2 => viewer: UserId,
+        3 => device: DeviceId,
+        /// Only roots with a lower id.
+        4 => before: Option<MessageId>,
+        5 => limit: u32,
+    }
+}
+
+crate::wire_struct! {
+    /// To the shard of some threads: returns a page of the reply threads that `viewer` follows, latest reply first.
+    pub struct FollowedQuery {
+        1 => threads: Vec<ThreadId>,
+        2 => viewer: UserId,
+        3 => device: DeviceId,
+        /// Only reply threads whose last reply has a lower id.
+        4 => before: Option<MessageId>,
+        5 => limit: u32,
+    }
+}
+
+crate::wire_struct! {
+    /// A page of reply threads. It is never empty if there are more.
+    #[derive(Default)]
+    pub struct ReplyThreadsAnswer { 1 => threads: Vec<ReplyThread>, 2 => has_more: bool }
+}

@@ -1,0 +1,63 @@
+/**
+ * Owns: deleting messages for the user, and applying the deletions that the user's other devices made.
+ * Must not know: how a device's copy of a message is erased.
+ * Invariant: the stored count advances only after the messages that it covers are erased, so an interrupted sync is repeated.
+ */
+import type { Api } from "./api.js";
+import type { Contents } from "./contents.js";
+import { MessengerError } from "./errors.js";
+import type { Events } from "./events.js";
+import type { Storage } from "./storage/types.js";
+
+/** The storage prefix of the number of a thread's deletions that this device has applied. */
+const APPLIED = "deleted_for_me/";
+const BATCH_MAX = 100;
+const PATH = "/v1/threads/{thread_id}/deleted-for-me";
+
+export interface DeletionsParts {
+  readonly api: Api;
+  readonly contents: Contents;
+  readonly events: Events;
+  readonly storage: Storage;
+}
+
+export class Deletions {
+  readonly #parts: DeletionsParts;
+
+  constructor(parts: DeletionsParts) {
+    this.#parts = parts;
+  }
+
+  async delete(threadId: string, messageIds: readonly string[]): Promise<void> {
+    for (let at = 0; at < messageIds.length; at += BATCH_MAX) {
+      const batch = messageIds.slice(at, at + BATCH_MAX);
+      await this.#parts.api.post(PATH, { path: { thread_id: threadId }, body: { message_ids: batch } });
+      await this.#erase(threadId, batch);
+    }
+  }
+
+  /** Applies the deletions that this device lacks. `count` is the `deleted_for_me` of the thread's settings. */
+  async sync(threadId: string, count: number | undefined): Promise<void> {
+    if (count === undefined) return;
+    const { api, storage } = this.#parts;
+    const applied = Number((await storage.get(APPLIED + threadId)) ?? 0);
+    try {
+      // The server's count is lower than the device's after a restore from a backup.
+      for (let after = count < applied ? 0 : applied; after < count; ) {
+        const page = await api.get(PATH, { path: { thread_id: threadId }, query: { after } });
+        await this.#erase(threadId, page.message_ids);
+        await storage.set(APPLIED + threadId, String(page.count));
+        if (page.count <= after) return;
+        after = page.count;
+      }
+    } catch (error) {
+      // The user has left the thread since.
+      if (!(error instanceof MessengerError && [403, 404].includes(error.status))) throw error;
+    }
+  }
+
+  async #erase(threadId: string, messageIds: readonly string[]): Promise<void> {
+    await this.#parts.contents.erase(threadId, messageIds);
+    for (const id of messageIds) await this.#parts.events.emit("removed", { id });
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * Owns: the syntax of mentions, the marks at the start of an encrypted text, and the request fields that follow from both.
+ * Must not know: how messages are stored or encrypted.
+ * Invariants: the marks are invisible characters inside the encrypted text, so they are authenticated, backed up and resent with it, and
+ * a client that does not know them displays the message unchanged.
+ */
+import type { ClusterCall, MessageExtras, QueuedMessage, QueueOptions } from "./encryption/types.js";
+
+/** The message that the encrypted `replyTo` names is this message's root. */
+const REPLY = "\u2063";
+const FORWARDED = "\u2064";
+/** The text has the syntax of a mention, but mentions no user. */
+const LITERAL = "\u2062";
+const MARKS = /^[\u2062-\u2064]+/;
+const MENTIONS_MAX = 50;
+const CODE = /```[^]*?```|`[^`\n]*`/g;
+const EVERYONE = /(?<![\p{L}\p{N}_@/])@all(?![\p{L}\p{N}_@-]|\.\w)/u;
+
+/** Matches `@[Display name](user-id)`. The sender chooses the name, so display the name from the user's profile instead. */
+export const MENTION = /@\[([^[\]\n]{1,128})\]\(([\w.~-]{1,64})\)/g;
+
+/** Returns the text that mentions a user. */
+export function mention(userId: string, name = userId): string {
+  return `@[${Array.from(name.replace(/[[\]`\n]/g, "")).slice(0, 64).join("") || userId}](${userId})`;
+}
+
+/** Returns the first 50 users that a text mentions outside code, and whether it contains `@all`. */
+export function mentionsOf(text: string): Pick<MessageExtras, "mentions" | "mentionAll"> {
+  const prose = text.replace(CODE, " ");
+  const mentions = [...new Set(Array.from(prose.matchAll(MENTION), (match) => match[2] ?? ""))].filter((id) => !/^(me|\.\.?)$/.test(id));
+  return {
+    ...(mentions.length > 0 ? { mentions: mentions.slice(0, MENTIONS_MAX) } : {}),
+    ...(EVERYONE.test(prose.replace(MENTION, " ")) ? { mentionAll: true } : {}),
+  };
+}
+
+/** Returns the text and the options to pass to `Encryption.queue`. A reply under a root cannot also quote a message. */
+export function marked(text: string, { rootId, replyTo, forwarded, ignoresMentions, files }: QueueOptions & MessageExtras): { text: string; options: QueueOptions } {
+  const answered = rootId ?? replyTo;
+  return {
+    text: (rootId === undefined ? "" : REPLY) + (forwarded ? FORWARDED : "") + (ignoresMentions ? LITERAL : "") + text.replace(MARKS, ""),
+    options: { ...(answered === undefined ? {} : { replyTo: answered }), ...(files?.length ? { files } : {}) },
+  };
+}
+
+/** Converts a message from the encryption module: removes its marks, and sets the fields that they and its mentions stand for. */
+export function unmarked<M extends { readonly text: string; readonly replyTo?: string }>(message: M): M & MessageExtras {
+  const marks = MARKS.exec(message.text)?.[0] ?? "";
+  const text = message.text.slice(marks.length);
+  const { replyTo, ...rest } = message;
+  const placed = marks.includes(REPLY) && replyTo !== undefined ? { ...rest, rootId: replyTo } : message;
+  const mentions = marks.includes(LITERAL) ? { ignoresMentions: true } : mentionsOf(text);
+  return { ...placed, text, ...(marks.includes(FORWARDED) ? { forwarded: true } : mentions) } as M & MessageExtras;
+}
+
+/** Returns the request fields of a message. Of an encrypted one, the server receives only its root and whom to notify. */
+export function fieldsOf({ text, rootId, forwarded, ignoresMentions, metadata }: { readonly text: string } & MessageExtras, isReadable: boolean): object {
+  const { mentions, mentionAll } = forwarded || ignoresMentions ? {} : mentionsOf(text);
+  const fields = { root_id: rootId, mentions, mention_all: mentionAll, ...(isReadable ? { forwarded, metadata } : {}) };
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined && value !== false));
+}
+
+/** Adds {@link fieldsOf} to the requests of the encryption module. The fields follow from the queued text, so every attempt has the same. */
+export class SendFields {
+  readonly #fields = new Map<number, string>();
+
+  /** Runs `deliver` for a queued message that was passed through {@link unmarked}. */
+  async during<T>(message: QueuedMessage, deliver: () => Promise<T>): Promise<T> {
+    const fields = JSON.stringify(fieldsOf(message, false)).slice(1, -1);
+    if (fields !== "") this.#fields.set(message.clientSeq, fields);
+    try {
+      return await deliver();
+    } finally {
+      this.#fields.delete(message.clientSeq);
+    }
+  }
+
+  /** Returns the request to send in place of one that the encryption module made. */
+  call(call: ClusterCall): ClusterCall {
+    if (this.#fields.size === 0 || call.method !== "POST" || !/\/messages(\?|$)/.test(call.path) || call.body === undefined) return call;
+    const fields = this.#fields.get((JSON.parse(call.body) as { client_seq: number }).client_seq);
+    return fields === undefined ? call : { ...call, body: `{${fields},${call.body.slice(1)}` };
+  }
+}
