@@ -12,6 +12,7 @@ import { preference } from "./state/preferences";
 import { finish, takeReturn } from "./state/sign-in";
 import { account, call, signedOut } from "./state/store";
 import { App } from "./ui/app";
+import { listenForShortcuts } from "./ui/conversation/extras";
 import { closeDialogs } from "./ui/shared/dialog";
 
 effect(() => {
@@ -29,6 +30,7 @@ effect(() => {
 countInTitle();
 keepWoken();
 hearWorker();
+listenForShortcuts();
 
 const answer = takeReturn();
 // An address that belongs to no sign-in of this tab matters only where nobody is signed in.

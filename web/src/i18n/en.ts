@@ -6,11 +6,11 @@ import { brief, n } from "./brief.en";
 /** Refusals that only a mistake of this client brings about: what the server says of them is shown as it is. */
 type Mistake =
   | "invalid_request" | "invalid_cursor" | "method_not_allowed" | "not_a_group" | "not_a_pair" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required"
-  | "unsupported_media_type" | "upgrade_required" | "headers_too_large" | "key_conflict" | "stale_registration" | "too_many_prekeys" | "device_mismatch" | "presence_hidden" | "precondition_failed" | "not_searchable";
+  | "unsupported_media_type" | "upgrade_required" | "two_factor_required" | "headers_too_large" | "key_conflict" | "stale_registration" | "too_many_prekeys" | "device_mismatch" | "presence_hidden" | "precondition_failed" | "not_searchable";
 /** Those of files have theirs in `files.ts`. */
 export type FileError = "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "checksum_mismatch" | "forbidden_file" | "asset_processing" | "file_missing" | "metadata_not_removed";
 /** What the client adds to the codes of the API. */
-type Own = "offline" | "not_activated" | "signed_out" | "sign_in_cancelled" | "wrong_recovery_key" | "backup_exists" | "not_started" | "interrupted" | "too_long" | "store" | "nobody" | "changing" | "unexpected_recipient" | "kind_changed";
+type Own = "invalid_challenge" | "banned" | "last_admin" | "offline" | "not_activated" | "signed_out" | "sign_in_cancelled" | "wrong_recovery_key" | "backup_exists" | "not_started" | "interrupted" | "too_long" | "store" | "nobody" | "changing" | "unexpected_recipient" | "kind_changed";
 /** Whatever else people can meet has a sentence, which the compiler checks. */
 type Explained = Own | Exclude<ErrorCode, Mistake | FileError | "unavailable" | "outcome_unknown">;
 
@@ -38,6 +38,7 @@ export const en = {
 
   // List
   chats: "Chats", search: "Search", searchHint: "Search people and messages", newChat: "New chat",
+  channels: "Channels", browseChannels: "Browse channels", invitedToChat: "You’ve been invited to a chat. You need an account on this server to join it.",
   all: "All", unread: "Unread", favourites: "Favourites", archived: "Archived", requests: "Requests",
   requestsHint: (count: number) => n(count, "1 message request", "# message requests"),
   noChats: "No conversations yet", noChatsHint: "Search for someone by name to start a chat.",
@@ -67,6 +68,8 @@ export const en = {
     receivesNoMore: (who: string | null) => (who === null ? "You are no longer a member" : `${who} is no longer a member`),
     titled: (by: string | null, title: string) => `${by ?? "You"} named the group “${title}”`, untitled: (by: string | null) => `${by ?? "You"} removed the group name`,
     pictured: (by: string | null) => `${by ?? "You"} changed the group picture`, unpictured: (by: string | null) => `${by ?? "You"} removed the group picture`,
+    dismissed: (who: string | null) => (who === null ? "You are no longer an admin" : `${who} is no longer an admin`), rules: (by: string | null) => `${by ?? "You"} changed the permissions`,
+    channel: (by: string | null) => `${by ?? "You"} changed the channel details`,
     described: (by: string | null) => `${by ?? "You"} changed the group description`, admin: (who: string | null) => (who === null ? "You are now an admin" : `${who} is now an admin`),
   },
   noMessages: "No messages yet", deleted: "This message was deleted", expired: "This message has disappeared", absent: "Sent before you signed in on this device", unreadable: "This message can’t be decrypted",
@@ -89,6 +92,11 @@ export const en = {
     changing: "The recipients’ devices keep changing.", rate_limited: "You’ve reached the server’s rate limit.", overloaded: "The server is busy.", prekeys_exhausted: "A recipient’s encryption keys aren’t available right now.",
   } as Record<string, string>,
   joinedLate: "Messages from before you joined this group aren’t available to you.", unavailable: "This message isn’t available to you", failedWith: (code: string) => `Not sent (error: ${code}).`,
+  replyInThread: "Reply in thread", replies: (count: number) => n(count, "1 reply", "# replies"), unreadReplies: (count: number) => n(count, "1 unread reply", "# unread replies"), followedThreads: "Followed threads",
+  mentioned: "You were mentioned", adminsMentionAll: "Only admins can use @all in this chat.", adminsPost: "Only admins can send messages here.",
+  channelReadOnly: "This channel is archived. You can read it, but not write in it.", leftChannel: "You are no longer in this channel.", channelBeginning: "This is the beginning of the channel.",
+  forward: "Forward", forwarded: "Forwarded", select: "Select", selectMessages: "Select messages", selectLimit: (most: number) => `You can select up to ${most} messages.`, deleteForMe: "Delete for me",
+  markUnread: "Mark as unread", markRead: "Mark as read", media: "Media and files", shortcuts: "Keyboard shortcuts", chatActions: "Chat actions", customEmoji: "Custom", moreEmoji: "Other reaction",
   attach: "Attach", record: "Record voice message", dropHere: "Drop files to send them",
 
   // Requests
@@ -122,10 +130,11 @@ export const en = {
     offline: "Can’t connect to the server. Try again.", overloaded: "The server is busy. Try again in a moment.", internal: "Something went wrong. Try again.", rate_limited: "Too many attempts. Try again in a moment.",
     wrong_credentials: "Incorrect username or password.", username_taken: "This username is already taken.", email_taken: "This email address is already in use.", registration_closed: "Registration is closed. Ask your administrator for an account.",
     invalid_invitation: "This invitation is invalid or has already been used.", invalid_code: "This code is incorrect, has expired or has already been used.", suspended: "This account is suspended.", account_deleted: "This account was deleted.",
-    invalid_sign_in: "This sign-in attempt has expired or was already completed. Try again.", provider_unavailable: "This sign-in provider is unavailable. Try again later or use another sign-in method.", sign_in_cancelled: "Sign-in was cancelled. Try again or use another sign-in method.",
+    invalid_sign_in: "This sign-in attempt has expired or was already completed. Try again.", provider_unavailable: "This sign-in provider is unavailable. Try again later or use another sign-in method.", invalid_challenge: "This step has expired. Start again.", sign_in_cancelled: "Sign-in was cancelled. Try again or use another sign-in method.",
     identity_taken: "This account is already linked to another user.", last_sign_in: "This is your only sign-in method. Set a password first.", unauthenticated: "This token is invalid.", missing_scope: "This token doesn’t have the required permission.",
     token_expired: "Your session has ended.", invalid_refresh_token: "Your session has ended.", signed_out: "Your session has ended.", device_revoked: "This device was signed out.", too_many_devices: "You’ve reached the device limit. Sign out of another device first.",
     contact_refused: "This person isn’t accepting new conversations.", user_deleted: "This person has deleted their account.", thread_full: "This group has reached the limit of 250 members.", not_a_member: "You’re not a member of this conversation.", too_many_blocks: "You’ve reached the limit for blocked people.",
+    banned: "You’ve been banned from this chat.", last_admin: "The last admin can’t be dismissed. Make someone else an admin first.",
     change_window_closed: "Messages can only be edited or deleted within 15 minutes of sending.", too_many_pins: "You can pin up to 3 messages.", message_deleted: "This message was deleted.", ciphertext_too_large: "This message is too long. The limit is 64 KB after encryption.", body_too_large: "This content is too long. The limit is 1 MB.", too_many_reactions: "This message has too many reactions.",
     too_long: "This message is too long for this conversation. Send it in shorter parts. The limit is much lower if many of the recipients’ devices, or the server, need an update.",
     unexpected_recipient: "The server tried to add someone else to this private conversation, so nothing was sent. Contact your administrator.", changing: "The recipients’ devices keep changing. Try again in a moment.",

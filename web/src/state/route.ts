@@ -4,9 +4,10 @@
 
 import { batch, computed, effect, signal } from "@preact/signals";
 import type { VNode } from "preact";
-import { format, parse, type Route } from "./address";
+import { format, type Route } from "./address";
+import { currentRoute } from "./invite";
 
-export const route = signal<Route>(parse(location.hash));
+export const route = signal<Route>(currentRoute());
 /** Open dialogs, the uppermost last. */
 export const dialogs = signal<readonly VNode[]>([]);
 /** Closes the open menu or picker; null if there is none. */
@@ -55,7 +56,7 @@ addEventListener("popstate", () => {
     });
   }
   settle();
-  if (isBack && over() === 0) route.value = parse(location.hash);
+  if (isBack && over() === 0) route.value = currentRoute();
 });
 // After a reload none is open.
 effect(() => {
@@ -64,14 +65,16 @@ effect(() => {
 
 /** From one conversation to the next, "back" leads to the list. */
 export function go(to: Route): void {
-  const isStep = route.peek().page === "list" && to.page !== "list";
+  const opensReplies = "root" in to && !("root" in route.peek());
+  const isStep = opensReplies || (route.peek().page === "list" && to.page !== "list");
   changes.push(() => (isStep ? history.pushState({ stepped: true }, "", format(to)) : history.replaceState(history.state, "", format(to))));
   route.value = to;
   settle();
 }
 
 export function back(): void {
-  if (entry().stepped !== true) return go({ page: "list" });
+  const from = route.peek();
+  if (entry().stepped !== true) return go(from.page === "thread" && from.root !== undefined ? { page: "thread", thread: from.thread } : { page: "list" });
   changes.push(() => history.back());
   settle();
 }

@@ -1,10 +1,12 @@
 // Dialogs that nobody needs to read and write messages.
 
 import "../styles/pages.css";
+import "./team/team.css";
 
 export { ApproveDevice, RemoveDevice } from "./settings/device-trust";
 export { AskingBanner } from "./restore/asking-banner";
 export { BackupPage } from "./settings/backup";
+export { BrowseChannels } from "./team/channels";
 export { ChatSearch } from "./search/chat-search";
 export { Details } from "./details/details";
 export { DeviceWarning } from "./restore/device-warning";
@@ -13,6 +15,8 @@ export { EmailBanner } from "./settings/email-banner";
 export { Found } from "./search/found";
 export { GetMessages } from "./restore/get-messages";
 export { HandOver } from "./restore/hand-over";
+export { Invitation } from "./team/invitation";
+export { JoinRequestsBar } from "./team/manage";
 export { KeyWarning } from "./conversation/key-warning";
 export { MessageInfo } from "./conversation/message-info";
 export { NewChat } from "./chat-list/new-chat";

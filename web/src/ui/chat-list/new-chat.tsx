@@ -4,18 +4,23 @@ import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
+import { tt } from "../../i18n/team";
 import type { Kind } from "../../model";
 import { go } from "../../state/route";
 import { call, explain } from "../../state/store";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { Icon } from "../shared/icons";
 import { PeoplePicker } from "../shared/people-picker";
+import { NewChannel } from "../team/channels";
+import { useValue } from "../team/loading";
+import { channels } from "../team/requests";
 import { KindChoice, useKinds } from "./kind-choice";
 
 export function NewChat(): JSX.Element {
   const [wrong, setWrong] = useState("");
   const kinds = useKinds();
   const [kind, setKind] = useState<Kind>("e2e");
+  const hasChannels = useValue(() => channels.canCreate()).value;
   const open = async (user: string): Promise<void> => {
     try {
       const { thread } = await call("direct", { user, readable: kind === "server" });
@@ -33,6 +38,13 @@ export function NewChat(): JSX.Element {
         <span class="grow name">{t().newGroup}</span>
         <Icon name="forward" size={18} />
       </button>
+      {hasChannels && (
+        <button type="button" class="person" onClick={() => openDialog(<NewChannel />)}>
+          <span class="avatar m h0 channel"><Icon name="hash" /></span>
+          <span class="grow name">{tt().newChannel}</span>
+          <Icon name="forward" size={18} />
+        </button>
+      )}
       <KindChoice kinds={kinds} value={kind} onChange={setKind} />
       {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
       <PeoplePicker onPick={(person) => void open(person.id)} />

@@ -4,7 +4,7 @@ import { computed, signal } from "@preact/signals";
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { moment, t } from "../../i18n";
-import { isSaid, type Thread } from "../../model";
+import { isSaid, unreadReplies, type Thread } from "../../model";
 import { preview } from "../../state/preview";
 import { go, route } from "../../state/route";
 import { attempt, connection, isBlocked, isMuted, me, nameOf, ready, sorted, titleOf, typing } from "../../state/store";
@@ -22,25 +22,31 @@ import { KindMark } from "../shared/kind";
 import { useLoaded } from "../shared/loaded";
 import { MessageState } from "../shared/message-state";
 import { StartFailure } from "../shared/start-failure";
-import { muteItems } from "../shared/thread-actions";
+import { markItem, muteItems } from "../shared/thread-actions";
 
-type Filter = "all" | "unread" | "favourites" | "archived" | "requests";
+type Filter = "all" | "unread" | "channels" | "favourites" | "archived" | "requests";
 const filter = signal<Filter>("all");
 const query = signal("");
 
-const accepted = computed(() => sorted.value.filter((thread) => thread.state === "accepted"));
+/** A channel leaves the list with the user, because its history returns if they join again. */
+const accepted = computed(() => sorted.value.filter((thread) => thread.state === "accepted" && !(thread.channel && thread.left)));
 const requested = computed(() => sorted.value.filter((thread) => thread.state === "requested"));
+
+const isUnread = (thread: Thread): boolean => thread.unread > 0 || thread.markedUnread === true || thread.mentioned === true || unreadReplies(thread) > 0;
+const browse = (): void => openPage(({ BrowseChannels }) => <BrowseChannels />);
 
 const shown = computed<readonly Thread[]>(() => {
   const wanted = query.value.trim();
   if (wanted !== "") {
-    const hasMember = (thread: Thread): boolean => thread.group && thread.members.slice(0, 30).some((member) => fit(nameOf(member.id), wanted) === 2);
+    const hasMember = (thread: Thread): boolean => thread.group && !thread.channel && thread.members.slice(0, 30).some((member) => fit(nameOf(member.id), wanted) === 2);
     return accepted.value.filter((thread) => fit(titleOf(thread), wanted) > 0 || hasMember(thread));
   }
   const open = route.value.page === "thread" ? route.value.thread : "";
   switch (filter.value) {
     case "unread":
-      return accepted.value.filter((thread) => !thread.archived && (thread.unread > 0 || thread.id === open));
+      return accepted.value.filter((thread) => !thread.archived && (isUnread(thread) || thread.id === open));
+    case "channels":
+      return accepted.value.filter((thread) => thread.channel && !thread.archived);
     case "favourites":
       return accepted.value.filter((thread) => thread.favourite);
     case "archived":
@@ -81,7 +87,9 @@ function ThreadRow({ thread, chosen }: { thread: Thread; chosen: boolean }): JSX
   const title = titleOf(thread);
   const muted = isMuted(thread);
   const change = (settings: Parameters<typeof attempt<"settings">>[1]["change"]): void => void attempt("settings", { thread: thread.id, change: settings });
+  const unread = isUnread(thread);
   const items = (): (MenuItem | null)[] => [
+    ...(thread.left || thread.state !== "accepted" ? [] : [markItem(thread)]),
     { icon: "star", label: thread.favourite ? t().unfavourite : t().favourite, run: () => change({ favourite: !thread.favourite }) },
     { icon: "archive", label: thread.archived ? t().unarchive : t().archive, run: () => change({ archived: !thread.archived }) },
     null,
@@ -89,7 +97,7 @@ function ThreadRow({ thread, chosen }: { thread: Thread; chosen: boolean }): JSX
   ];
   return (
     <a
-      class={`thread ${chosen ? "chosen" : ""} ${thread.unread > 0 ? "unread" : ""}`}
+      class={`thread ${chosen ? "chosen" : ""} ${unread ? "unread" : ""}`}
       href={`#/t/${thread.id}`}
       aria-current={chosen ? "page" : undefined}
       onClick={(event) => {
@@ -111,6 +119,8 @@ function ThreadRow({ thread, chosen }: { thread: Thread; chosen: boolean }): JSX
         </span>
         <span class="line preview">
           <Preview thread={thread} />
+          {thread.mentioned && <span class="count at"><Icon name="at" size={14} label={t().mentioned} /></span>}
+          {unread && thread.unread === 0 && !thread.mentioned && <span class={`count dot ${muted ? "muted" : ""}`} role="img" aria-label={t().unread} />}
           {thread.unread > 0 && (
             <span class={`count ${muted ? "muted" : ""}`}>
               <span aria-hidden="true">{thread.unread > 99 ? "99+" : thread.unread}</span>
@@ -160,8 +170,8 @@ function Rows({ list, header }: { list: readonly Thread[]; header: ComponentChil
 }
 
 function Filters(): JSX.Element {
-  const names: [Filter, string][] = [["all", t().all], ["unread", t().unread], ["favourites", t().favourites], ["archived", t().archived]];
-  const used = names.filter(([name]) => name === "all" || name === "unread" || name === filter.value || accepted.value.some((thread) => (name === "favourites" ? thread.favourite : thread.archived)));
+  const names: [Filter, string][] = [["all", t().all], ["unread", t().unread], ["channels", t().channels], ["favourites", t().favourites], ["archived", t().archived]];
+  const used = names.filter(([name]) => name === "all" || name === "unread" || name === filter.value || accepted.value.some((thread) => (name === "channels" ? thread.channel : name === "favourites" ? thread.favourite : thread.archived)));
   return (
     <div class="filters" role="group" aria-label={t().chats}>
       {used.map(([name, label]) => (
@@ -226,6 +236,7 @@ export function ThreadList(): JSX.Element {
               {own !== null && <Avatar id={own.id} name={own.name} size="m" />}
             </button>
             <h1 class="grow">{t().chats}</h1>
+            <IconButton icon="hash" label={t().browseChannels} onClick={browse} />
             <IconButton icon="compose" label={t().newChat} class="strong" onClick={() => openPage(({ NewChat }) => <NewChat />)} />
           </>
         )}

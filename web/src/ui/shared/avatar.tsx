@@ -33,10 +33,11 @@ interface FaceProps {
   size?: Size;
   /** As a profile or group names it. */
   picture?: string | null | undefined;
+  isChannel?: boolean;
   children?: ComponentChildren;
 }
 
-export function Face({ id, letters, size = "", picture = null, children }: FaceProps): JSX.Element {
+export function Face({ id, letters, size = "", picture = null, isChannel = false, children }: FaceProps): JSX.Element {
   const place = useRef<HTMLSpanElement>(null);
   const asset = assetAt(picture, location.origin);
   const image = asset === null ? null : pictureOf(asset).value;
@@ -46,9 +47,9 @@ export function Face({ id, letters, size = "", picture = null, children }: FaceP
   const isHere = picture !== null && asset === null && (picture.startsWith(`${location.origin}/`) || picture.startsWith("data:image/"));
   const shown = isHere ? picture : image?.src;
   return (
-    <span ref={place} class={`avatar ${size} ${hueOf(id)}`} aria-hidden="true" data-initials={shown === undefined ? letters : ""}>
+    <span ref={place} class={`avatar ${size} ${hueOf(id)} ${isChannel ? "channel" : ""}`} aria-hidden="true" data-initials={shown === undefined ? letters : ""}>
       {shown !== undefined && <img src={shown} alt="" decoding="sync" />}
-      {shown === undefined && letters === "" && <Icon name="people" size={size === "l" ? 40 : 22} />}
+      {shown === undefined && letters === "" && <Icon name={isChannel ? "hash" : "people"} size={size === "l" ? 40 : 22} />}
       {children}
     </span>
   );
@@ -66,5 +67,5 @@ export function Avatar({ id, name, size = "", here = false }: { id: string; name
 export function ThreadAvatar({ thread, size = "" }: { thread: Thread; size?: Size }): JSX.Element {
   const other = partner(thread);
   if (other !== null) return <Avatar id={other} name={titleOf(thread)} size={size} here={size !== "l"} />;
-  return <Face id={thread.id} letters={thread.title === null ? "" : initials(thread.title)} size={size} picture={thread.picture} />;
+  return <Face id={thread.id} letters={thread.title === null || thread.channel ? "" : initials(thread.title)} size={size} picture={thread.picture} isChannel={thread.channel !== undefined} />;
 }

@@ -31,8 +31,12 @@ export function Dialog({ title, children, footer }: { title: string; children: C
   const [isNested] = useState(() => dialogs.peek().length > 1);
   useLayoutEffect(() => {
     const opener = document.activeElement;
-    element.current?.showModal();
-    return () => opener instanceof HTMLElement && opener.focus();
+    const dialog = element.current;
+    dialog?.showModal();
+    return () => {
+      if (menu.peek()?.dialog === dialog) closeMenu();
+      if (opener instanceof HTMLElement) opener.focus();
+    };
   }, []);
   return (
     <dialog
@@ -52,6 +56,7 @@ export function Dialog({ title, children, footer }: { title: string; children: C
       </header>
       <div class="body">{children}</div>
       {footer !== undefined && <footer>{footer}</footer>}
+      <Menu within={element} />
     </dialog>
   );
 }
@@ -95,6 +100,8 @@ interface OpenMenu {
   x: number;
   y: number;
   opener: Element | null;
+  /** The dialog that it was opened in. */
+  dialog: Element | null;
   top?: ComponentChildren;
   /** What a panel is called, which has no items but content of its own. */
   label?: string;
@@ -110,7 +117,7 @@ export function openMenu(event: MouseEvent | KeyboardEvent, items: (MenuItem | n
   const box = target.getBoundingClientRect();
   const isPointed = event instanceof MouseEvent && event.type === "contextmenu" && event.clientX > 0;
   const [x, y] = isPointed ? [event.clientX, event.clientY] : [box.left, Math.min(box.bottom + 4, innerHeight - 8)];
-  menu.value = { items, x, y, opener: document.activeElement, top };
+  menu.value = { items, x, y, opener: document.activeElement, dialog: target.closest("dialog"), top };
   closeOpenMenu.value = closeMenu;
 }
 
@@ -127,9 +134,11 @@ export function closeMenu(): void {
   if (opener instanceof HTMLElement && opener.isConnected) opener.focus({ preventScroll: true });
 }
 
-export function Menu(): JSX.Element | null {
+/** Everything outside a modal dialog is inert, so each dialog renders its own menus. */
+export function Menu({ within }: { within?: { current: Element | null } }): JSX.Element | null {
   const element = useRef<HTMLDivElement>(null);
-  const open = menu.value;
+  const isHere = menu.value?.dialog ? menu.value.dialog === within?.current : within === undefined;
+  const open = isHere ? menu.value : null;
   useLayoutEffect(() => {
     const box = element.current;
     if (open === null || box === null) return;

@@ -18,3 +18,12 @@ export function muteItems(thread: Thread): MenuItem[] {
   ];
   return choices.map(([label, until]) => ({ icon: "muted", label: `${t().mute}: ${label}`, run: () => mute(until()) }));
 }
+
+export function markItem({ id: thread, unread, newest, markedUnread }: Thread): MenuItem {
+  if (unread === 0 && !markedUnread) return { icon: "unread", label: t().markUnread, run: () => void attempt("markUnread", { thread, on: true }) };
+  const run = (): void => {
+    if (unread > 0) void attempt("read", { thread, upTo: newest });
+    if (markedUnread) void attempt("markUnread", { thread, on: false });
+  };
+  return { icon: "check", label: t().markRead, run };
+}

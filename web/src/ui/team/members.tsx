@@ -1,0 +1,145 @@
+// The members of a group or channel, and what admins can do with them.
+//
+// Owns: the member list, its menus, and adding people.
+// Must not know: how a thread's state is stored.
+// Invariant: a channel's members are requested a page at a time, because `thread.members` holds only a few of them.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { t } from "../../i18n";
+import { td } from "../../i18n/dialogs";
+import { tt } from "../../i18n/team";
+import { may, type Member, type Thread } from "../../model";
+import { call, me, nameOf, people } from "../../state/store";
+import { fit } from "../../text/search";
+import { writeTo } from "../chat-list/write-to";
+import { Verify } from "../details/verify";
+import { Avatar } from "../shared/avatar";
+import { ask, closeDialog, Dialog, openDialog, openMenu, type MenuItem } from "../shared/dialog";
+import { useForm, Wrong } from "../shared/form";
+import { Icon, IconButton } from "../shared/icons";
+import { PeoplePicker } from "../shared/people-picker";
+import { InviteLinks } from "./invite-links";
+import { ListEnd, perform, usePaged, useSettled, useThreadChanges } from "./loading";
+import { bans, members, type Page } from "./requests";
+
+/** A longer list has a search field. */
+const MANY = 15;
+const collator = new Intl.Collator();
+
+export function isAdminOf(thread: Thread): boolean {
+  return thread.group && !thread.left && thread.members.some(({ id, admin }) => admin && id === me.value?.id);
+}
+
+function menuOf(thread: Thread, { id: user, admin }: Member, onChange: () => void): (MenuItem | null)[] {
+  const name = nameOf(user);
+  const setAdmin = (isAdmin: boolean) => (): void => perform(members.setAdmin(thread.id, user, isAdmin), onChange);
+  if (user === me.value?.id) return [{ icon: "minus", label: tt().stepDown, run: () => ask(tt().stepDownAsk, tt().stepDownHint, tt().stepDown, setAdmin(false)) }];
+  const items: (MenuItem | null)[] = [{ icon: "compose", label: t().writeTo(name), run: () => void writeTo(user) }];
+  if (!thread.readable) items.push({ icon: "shield", label: td().verify, run: () => openDialog(<Verify user={user} />) });
+  if (!isAdminOf(thread)) return items;
+  const remove = (): void => perform(call("removeMember", { thread: thread.id, user }), onChange);
+  const question = thread.channel ? tt().removeAsk(name) : td().removeAsk(name);
+  return [
+    ...items,
+    { icon: admin ? "minus" : "star", label: admin ? tt().dismissAdmin : tt().makeAdmin, run: setAdmin(!admin) },
+    null,
+    { icon: "leave", label: t().remove, danger: true, run: () => ask(question, thread.channel?.public ? tt().removePublicHint : "", t().remove, remove) },
+    { icon: "block", label: tt().ban, danger: true, run: () => ask(tt().banAsk(name), tt().banHint, tt().ban, () => perform(bans.add(thread.id, user), onChange)) },
+  ];
+}
+
+function MemberRow({ thread, member, onChange }: { thread: Thread; member: Member; onChange(): void }): JSX.Element {
+  const isOwn = member.id === me.value?.id;
+  const name = nameOf(member.id);
+  const about = people.value.get(member.id)?.about;
+  return (
+    <li class="person">
+      <Avatar id={member.id} name={name} size="m" here={!isOwn && !thread.channel} />
+      <span class="lines">
+        <span class="clip"><bdi class="name">{name}</bdi>{isOwn && <span class="quiet"> · {t().you}</span>}</span>
+        {about != null && <bdi class="clip quiet small">{about}</bdi>}
+      </span>
+      {member.admin && <span class="badge">{td().admin}</span>}
+      {(!isOwn || isAdminOf(thread)) && <IconButton icon="more" label={`${t().more}: ${name}`} onClick={(event) => openMenu(event, menuOf(thread, member, onChange))} />}
+    </li>
+  );
+}
+
+function GroupMembers({ thread, query }: { thread: Thread; query: string }): JSX.Element {
+  const rank = ({ id, admin }: Member): number => (id === me.value?.id ? 2 : Number(admin));
+  const found = thread.members.map((member) => ({ member, name: nameOf(member.id), fit: fit(nameOf(member.id), query) })).filter(({ fit }) => fit > 0);
+  found.sort((a, b) => b.fit - a.fit || rank(b.member) - rank(a.member) || collator.compare(a.name, b.name));
+  return <ul class="people">{found.map(({ member }) => <MemberRow key={member.id} thread={thread} member={member} onChange={() => undefined} />)}</ul>;
+}
+
+/** The server cannot search a channel's members by name, so this searches all users and keeps the members among them. */
+async function findMembers(thread: string, query: string): Promise<Page<Member>> {
+  const found = (await call("findPeople", { query })).map(({ id }) => id);
+  const own = me.peek();
+  return members.list(thread, null, own !== null && fit(own.name, query) > 0 ? [own.id, ...found] : found);
+}
+
+function ChannelMembers({ thread, query }: { thread: Thread; query: string }): JSX.Element {
+  const text = useSettled(query.trim());
+  const list = usePaged((cursor) => (text === "" ? members.list(thread.id, cursor) : findMembers(thread.id, text)), text);
+  useThreadChanges(thread.id, list.reload);
+  // A member whose role changes between two pages is in both.
+  const unique = [...new Map(list.items.map((member) => [member.id, member])).values()];
+  return (
+    <>
+      <ul class="people">{unique.map((member) => <MemberRow key={member.id} thread={thread} member={member} onChange={list.reload} />)}</ul>
+      <ListEnd list={list} empty={t().nothingFound(text)} />
+    </>
+  );
+}
+
+function AddPeople({ thread }: { thread: Thread }): JSX.Element {
+  const [chosen, setChosen] = useState<readonly string[]>([]);
+  const form = useForm(() => Promise.resolve(), { ...tt().errors, banned: tt().cannotAddBanned });
+  const add = async (): Promise<void> => {
+    await call("addMembers", { thread: thread.id, users: [...chosen] });
+    closeDialog();
+  };
+  return (
+    <Dialog title={td().addPeople} footer={<button type="button" class="button main" disabled={form.busy || chosen.length === 0} onClick={() => form.run(add)}>{t().add}</button>}>
+      <div class="stack">
+        <Wrong form={form} />
+        <PeoplePicker chosen={chosen} without={thread.members.map(({ id }) => id)} onPick={({ id }) => setChosen(chosen.includes(id) ? chosen.filter((other) => other !== id) : [...chosen, id])} />
+      </div>
+    </Dialog>
+  );
+}
+
+export function Members({ thread }: { thread: Thread }): JSX.Element {
+  const [query, setQuery] = useState("");
+  const count = thread.channel?.count ?? thread.members.length;
+  return (
+    <section class="members">
+      <h3 class="part">{t().members(count)}</h3>
+      {(count > MANY || query !== "") && (
+        <label class="search">
+          <Icon name="search" size={18} />
+          <input type="search" placeholder={td().findMember} aria-label={td().findMember} value={query} onInput={(event) => setQuery(event.currentTarget.value)} />
+        </label>
+      )}
+      {!thread.left && may(thread, me.value?.id, "add_members") && query.trim() === "" && (
+        <ul class="people">
+          <li>
+            <button type="button" class="person" onClick={() => openDialog(<AddPeople thread={thread} />)}>
+              <span class="avatar m h0"><Icon name="plus" /></span>
+              <span class="grow name">{td().addPeople}</span>
+            </button>
+          </li>
+          <li>
+            <button type="button" class="person" onClick={() => openDialog(<InviteLinks thread={thread} />)}>
+              <span class="avatar m h0"><Icon name="link" /></span>
+              <span class="grow name">{tt().inviteLinks}</span>
+            </button>
+          </li>
+        </ul>
+      )}
+      {thread.channel ? <ChannelMembers thread={thread} query={query} /> : <GroupMembers thread={thread} query={query} />}
+    </section>
+  );
+}

@@ -1,0 +1,148 @@
+// The maximum age of a chat's messages, and for server admins the server's maximum age and legal holds.
+//
+// Owns: those pages, and the confirmation before anything is erased.
+// Must not know: how erasure works.
+// Invariant: a change that can erase existing messages is sent only after the user confirms it.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { duration, t } from "../../i18n";
+import { dateTime, tt } from "../../i18n/team";
+import type { Thread } from "../../model";
+import { nameOf, say } from "../../state/store";
+import { ask, Dialog, openDialog } from "../shared/dialog";
+import { Entry } from "../shared/entries";
+import { typed, useForm, Wrong } from "../shared/form";
+import { Icon } from "../shared/icons";
+import { ListEnd, perform, Progress, usePaged, useThreadChanges, useValue } from "./loading";
+import { isAdminOf } from "./members";
+import { holds, isServerAdmin, retention, type LegalHold } from "./requests";
+
+const DAY = 86_400;
+const YEAR = 365 * DAY;
+const AGES = [DAY, 7 * DAY, 30 * DAY, 90 * DAY, YEAR, 3 * YEAR, 7 * YEAR];
+/** The server allows 512 bytes, and a UTF-16 code unit takes up to three. */
+const REASON_MAX = 170;
+
+function ageOf(seconds: number | null): string {
+  if (seconds === null) return tt().noLimit;
+  return seconds % YEAR === 0 ? tt().years(seconds / YEAR) : duration(seconds);
+}
+
+export function AgeForm({ label, current, warning, save, onSaved }: { label: string; current: number | null; warning: string; save(seconds: number | null): Promise<unknown>; onSaved(): void }): JSX.Element {
+  const [chosen, setChosen] = useState(current);
+  const send = (): void => perform(save(chosen).then(() => say(tt().saved)), onSaved);
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    if (chosen !== null && chosen < (current ?? Infinity)) ask(tt().eraseAsk(ageOf(chosen)), warning, tt().erase, send);
+    else send();
+  };
+  const ages = [...new Set([...AGES, current ?? DAY])].sort((a, b) => a - b);
+  return (
+    <form class="beside" onSubmit={submit}>
+      <label class="field grow">
+        <span>{label}</span>
+        <select class="input" value={chosen ?? 0} onChange={(event) => setChosen(Number(event.currentTarget.value) || null)}>
+          {[0, ...ages].map((seconds) => <option key={seconds} value={seconds}>{ageOf(seconds || null)}</option>)}
+        </select>
+      </label>
+      <button class="button main" disabled={chosen === current}>{t().save}</button>
+    </form>
+  );
+}
+
+function release(hold: LegalHold, then: () => void): void {
+  ask(tt().releaseAsk, tt().releaseHint, tt().release, () => perform(holds.release(hold.thread_id), then));
+}
+
+const originOf = (hold: LegalHold): string => tt().holdBy(nameOf(hold.placed_by), dateTime(Date.parse(hold.created_at)));
+
+export function Hold({ id }: { id: string }): JSX.Element {
+  const hold = useValue(() => holds.of(id));
+  const form = useForm((data) => holds.place(id, typed(data, "reason").trim()).then(hold.reload));
+  const { value } = hold;
+  return (
+    <section class="stack">
+      <h3 class="part">{tt().legalHold}</h3>
+      <p class="quiet small">{tt().holdHint}</p>
+      <Progress of={hold} />
+      {value != null && (
+        <p class="offer inside">
+          <Icon name="shield" />
+          <span class="lines">
+            <strong>{tt().held}</strong>
+            {value.reason !== null && <bdi class="description">{value.reason}</bdi>}
+            <span class="small">{originOf(value)}</span>
+            <button type="button" class="link" onClick={() => release(value, hold.reload)}>{tt().release}</button>
+          </span>
+        </p>
+      )}
+      {value === null && (
+        <form class="beside" onSubmit={form.submit}>
+          <label class="field grow"><span>{tt().holdReason}</span><input class="input" name="reason" dir="auto" maxLength={REASON_MAX} autocomplete="off" {...form.mark("reason")} /></label>
+          <button class="button" disabled={form.busy}>{tt().placeHold}</button>
+        </form>
+      )}
+      <Wrong form={form} />
+    </section>
+  );
+}
+
+/** The server's maximum age and all legal holds. Only a server admin can load them. */
+export function ServerRetention(): JSX.Element {
+  const age = useValue(retention.ofServer);
+  const list = usePaged((cursor) => holds.list(cursor));
+  return (
+    <div class="stack">
+      <p class="quiet">{tt().serverAgeHint}</p>
+      <Progress of={age} />
+      {age.value !== undefined && <AgeForm key={age.value} label={tt().serverAge} current={age.value} warning={tt().eraseServerHint} save={retention.setForServer} onSaved={age.reload} />}
+      <section>
+        <h3 class="part">{tt().legalHolds}</h3>
+        <ul class="people">
+          {list.items.map((hold) => (
+            <li key={hold.thread_id} class="person">
+              <span class="lines">
+                <bdi class="clip name">{hold.title ?? hold.thread_id}</bdi>
+                {hold.reason !== null && <bdi class="description small">{hold.reason}</bdi>}
+                <span class="quiet small">{originOf(hold)}</span>
+              </span>
+              <button type="button" class="button" aria-label={`${tt().release}: ${hold.title ?? hold.thread_id}`} onClick={() => release(hold, list.reload)}>{tt().release}</button>
+            </li>
+          ))}
+        </ul>
+        <ListEnd list={list} empty={tt().noHolds} />
+      </section>
+    </div>
+  );
+}
+
+function RetentionPage({ thread, onChange }: { thread: Thread; onChange(): void }): JSX.Element {
+  const loaded = useValue(() => Promise.all([retention.get(thread.id), isServerAdmin()]));
+  useThreadChanges(thread.id, loaded.reload);
+  const [ages, isStaff = false] = loaded.value ?? [];
+  const isAdmin = isAdminOf(thread);
+  const saved = (): void => {
+    loaded.reload();
+    onChange();
+  };
+  return (
+    <Dialog title={tt().retention}>
+      <div class="stack">
+        <Progress of={loaded} />
+        {ages && <p>{ages.effective_max_age_seconds === null ? tt().keptForever : tt().keptFor(ageOf(ages.effective_max_age_seconds))}</p>}
+        {ages?.cluster_max_age_seconds != null && <p class="quiet small">{tt().serverLimit(ageOf(ages.cluster_max_age_seconds))}</p>}
+        {ages && (isAdmin || isStaff) && (
+          <AgeForm key={ages.max_age_seconds} label={tt().maxAge} current={ages.max_age_seconds} warning={tt().eraseHint} save={(seconds) => retention.set(thread.id, seconds, !isAdmin)} onSaved={saved} />
+        )}
+        {isStaff && <Hold id={thread.id} />}
+      </div>
+    </Dialog>
+  );
+}
+
+export function RetentionEntry({ thread }: { thread: Thread }): JSX.Element {
+  const { value, reload } = useValue(() => retention.get(thread.id));
+  useThreadChanges(thread.id, reload);
+  return <Entry icon="clock" label={tt().retention} value={value ? ageOf(value.effective_max_age_seconds) : ""} open={() => openDialog(<RetentionPage thread={thread} onChange={reload} />)} />;
+}
