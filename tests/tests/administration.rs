@@ -31,8 +31,7 @@ pub async fn with_role(cluster: &Cluster, role: &str) -> Device {
 }
 
 async fn join(cluster: &Cluster, name: &str, invite: &Value) -> Answer {
-    auth(cluster, 1, "register", &json!({"username": name, "password": PASSWORD, "invitation": invite["code"]}))
-        .await
+    auth(cluster, 1, "register", &json!({"username": name, "password": PASSWORD, "invitation": invite["code"]})).await
 }
 
 async fn set_role(admin: &Device, user: &str, role: &str) -> Answer {
@@ -162,8 +161,7 @@ async fn concurrent_registrations_do_not_exceed_the_use_limit() {
     let cluster = Cluster::start(SIZE);
     let invite = with_role(&cluster, "admin").await.post(INVITES, &[], &json!({})).await.expect(201);
     let [a, b, c] = ["a", "b", "c"].map(username);
-    let answers =
-        tokio::join!(join(&cluster, &a, &invite), join(&cluster, &b, &invite), join(&cluster, &c, &invite));
+    let answers = tokio::join!(join(&cluster, &a, &invite), join(&cluster, &b, &invite), join(&cluster, &c, &invite));
     let mut statuses = [answers.0, answers.1, answers.2].map(|answer| answer.status.as_u16());
     statuses.sort_unstable();
     assert_eq!(statuses, [201, 403, 403]);
@@ -172,8 +170,7 @@ async fn concurrent_registrations_do_not_exceed_the_use_limit() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn admins_cannot_remove_the_last_admin() {
     let cluster = Cluster::start(SIZE);
-    let (ann, ben) =
-        (with_role(&cluster, "admin").await, with_role(&cluster, "admin").await);
+    let (ann, ben) = (with_role(&cluster, "admin").await, with_role(&cluster, "admin").await);
     set_role(&ann, "me", "user").await.expect_problem(403, "forbidden");
     for user in [&ann.user, &ben.user] {
         ann.delete(&format!("/v1/admin/users/{user}")).await.expect_problem(403, "forbidden");

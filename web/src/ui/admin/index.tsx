@@ -6,7 +6,6 @@
 
 import type { AdminOverview } from "messenger-sdk/team";
 import type { JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
 import { failureOf } from "../../engine/failure";
 import { t } from "../../i18n";
 import { ta } from "../../i18n/admin";
@@ -41,8 +40,6 @@ function Sections({ overview, section }: { overview: AdminOverview; section: str
   const allowed = overview.role === "admin" ? (Object.keys(SECTIONS) as Section[]) : FOR_MODERATORS;
   const current = allowed.find((name) => name === section) ?? "users";
   const Content: (props: { overview: AdminOverview }) => JSX.Element = SECTIONS[current];
-  const tabs = useRef<HTMLElement>(null);
-  useEffect(() => void tabs.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" }), [current]);
   const open = (event: MouseEvent, name: Section): void => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
@@ -50,7 +47,7 @@ function Sections({ overview, section }: { overview: AdminOverview; section: str
   };
   return (
     <>
-      <nav ref={tabs} class="admin-tabs" aria-label={ta().title}>
+      <nav class="admin-tabs" aria-label={ta().title}>
         {allowed.map((name) => <a key={name} href={`#/admin/${name}`} aria-current={name === current ? "page" : undefined} onClick={(event) => open(event, name)}>{ta().sections[name]}</a>)}
       </nav>
       <div key={current} class="admin-body">
