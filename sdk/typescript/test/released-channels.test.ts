@@ -24,7 +24,9 @@ async function start(context: TestContext, userId: string, encryption: OpenEncry
   client.on("thread", ({ op }) => void seen.ops.push(op));
   client.on("read", ({ up_to }) => void seen.reads.push(up_to));
   client.on("error", (error) => void seen.errors.push(error));
-  client.on("caughtUp", () => void seen.replays++);
+  client.on("caughtUp", () => {
+    seen.replays += 1;
+  });
   client.connect();
   await until("the device is up to date", () => seen.replays > 0);
   await client.encryption?.publish();

@@ -17,10 +17,12 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Duration;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout};
 
 /// Handshakes in flight.
 const WIDTH: usize = 32;
+/// The pause before a handshake is repeated.
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// The pause between two checks for an event. It does not affect the recorded time.
 const POLL: Duration = Duration::from_millis(10);
 
@@ -45,7 +47,7 @@ impl Audience {
             let token = load.key.mint(&Grant::full(user.clone(), device(0)))?.into();
             let server = load.servers.at(number).clone();
             let config = SocketConfig { server, token, device: device(0), last_seen: None, limit: LIMIT };
-            let socket = timeout_at(Instant::now() + LIMIT, Counted::caught_up(&config)).await;
+            let socket = timeout(LIMIT, connect(&config)).await;
             Ok::<_, FleetError>(socket.map_err(|_| ClientError::TimedOut(LIMIT))??)
         });
         let mut connections = stream::iter(connections).buffer_unordered(WIDTH);
@@ -81,6 +83,16 @@ impl Audience {
     /// The number of receipt and presence frames that all devices have received.
     pub(super) fn unwanted_frames(&self) -> u64 {
         self.arrivals.borrow().unwanted_frames
+    }
+}
+
+/// Connects, and retries while the nodes are too busy with the other devices' replays.
+async fn connect(config: &SocketConfig) -> Result<Counted, ClientError> {
+    loop {
+        match Counted::caught_up(config).await {
+            Err(error) if error.retryable() => sleep(RETRY_PAUSE).await,
+            outcome => return outcome,
+        }
     }
 }
 
