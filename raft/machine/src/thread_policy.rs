@@ -5,20 +5,21 @@
 //! Invariants: a thread without a policy row behaves as in version 7, and a send in it reads no additional family. A rule never
 //! rejects a control message, because a member who cannot post still needs keys to read.
 
+use super::query::view::View;
 use super::rows::event::{EventKey, EventRow};
 use super::rows::head::{HeadKey, HeadRow};
 use super::rows::legal_hold::LegalHoldKey;
 use super::rows::member::{MemberKey, MemberRow};
-use super::rows::thread::ThreadKey;
-use super::rows::thread_policy::ThreadPolicyKey;
+use super::rows::thread::{SetBy, ThreadKey};
+use super::rows::thread_policy::{ThreadPolicyKey, ThreadPolicyRow};
 use super::rows::{self};
 use super::step::{Step, Stop, refuse, refuse_field};
 use super::tables::{TableError, Tables};
-use super::{envelopes, membership};
-use messenger_proto::command::EditMessage;
+use super::{blocks, envelopes, membership};
+use messenger_proto::command::{CreateThread, EditMessage};
 use messenger_proto::envelope::Envelopes;
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::event::ThreadEventBody;
+use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::metadata::{Metadata, ThreadFilter};
 use messenger_proto::model::{Role, ThreadKind};
@@ -43,7 +44,23 @@ pub(crate) fn require_version<T: Tables>(step: &Step<'_, T>) -> Result<(), Stop>
 
 /// A thread's policy, if it has ever differed from the defaults.
 pub(crate) fn of(tables: &impl Tables, thread: ThreadId, head: &HeadRow) -> Result<Option<ThreadPolicy>, TableError> {
-    if head.has_policy { rows::get(tables, &ThreadPolicyKey { thread }) } else { Ok(None) }
+    if head.has_policy { Ok(rows::get(tables, &ThreadPolicyKey { thread })?.and_then(|row| row.policy)) } else { Ok(None) }
+}
+
+/// [`of`] as a member sees it: a block hides metadata like a title.
+pub(crate) fn seen_by<T: Tables>(view: &View<'_, T>) -> Result<Option<ThreadPolicy>, TableError> {
+    if !view.head.has_policy {
+        return Ok(None);
+    }
+    let row = rows::expect(view.tables, &ThreadPolicyKey { thread: view.id })?;
+    let is_hidden = |written: Option<&SetBy>| {
+        written.map_or(Ok(false), |set| view.visibility.hides_details(view.tables, &set.by, set.at))
+    };
+    if !is_hidden(row.written.as_ref())? {
+        return Ok(row.policy);
+    }
+    let metadata = if is_hidden(row.earlier_written.as_ref())? { None } else { row.earlier };
+    Ok(row.policy.map(|policy| ThreadPolicy { metadata, ..policy }))
 }
 
 /// The rules that apply in a group or channel.
@@ -127,8 +144,9 @@ pub(crate) fn change<T: Tables>(
     by: &UserId,
     update: PolicyUpdate,
 ) -> Result<bool, Stop> {
-    let head = step.head(thread)?;
-    let before = of(&step.rows, thread, &head)?.unwrap_or_default();
+    let mut head = step.head(thread)?;
+    let mut row = step.get(&ThreadPolicyKey { thread })?.unwrap_or_default();
+    let before = row.policy.take().unwrap_or_default();
     let mut policy = before.clone();
     match &update {
         PolicyUpdate::Rules(rules) => policy.rules = Some(*rules),
@@ -136,13 +154,43 @@ pub(crate) fn change<T: Tables>(
         PolicyUpdate::Metadata(metadata) => policy.metadata = metadata.stored(),
         PolicyUpdate::Role(_) | PolicyUpdate::Ban(_) | PolicyUpdate::JoinRequest(_) => {}
     }
-    if policy == before {
+    let is_metadata = matches!(update, PolicyUpdate::Metadata(_));
+    // A user from whom the current metadata is hidden changes what they see even by writing the same value.
+    let reveals = is_metadata && row.was_blocked && row.written.as_ref().is_some_and(|set| set.by != *by);
+    if policy == before && !reveals {
         return Ok(false);
     }
-    step.put(&ThreadPolicyKey { thread }, &policy);
+    if is_metadata {
+        if reveals || !row.was_blocked {
+            (row.earlier, row.earlier_written) = (before.metadata, row.written.take());
+        }
+        let at = head.seq.next();
+        row.written = Some(SetBy { by: by.clone(), at });
+        row.was_blocked = !hidden_from(&step.rows, (thread, &head), by, &update)?.is_empty();
+        head.changes_hidden_from.get_or_insert(at);
+    }
+    step.put(&ThreadPolicyKey { thread }, &ThreadPolicyRow { policy: Some(policy), ..row });
     step.put(&HeadKey { thread }, &HeadRow { has_policy: true, ..head });
     announce(step, thread, by, update)?;
     Ok(true)
+}
+
+/// Whether a block hides an update. It hides content, and not a change of what members may do.
+pub(crate) fn is_hideable(update: Option<&PolicyUpdate>) -> bool {
+    matches!(update, None | Some(PolicyUpdate::Metadata(_)))
+}
+
+/// The members who do not receive an update.
+fn hidden_from(
+    tables: &impl Tables,
+    (thread, head): (ThreadId, &HeadRow),
+    by: &UserId,
+    update: &PolicyUpdate,
+) -> Result<Vec<UserId>, TableError> {
+    if head.channel || !is_hideable(Some(update)) {
+        return Ok(Vec::new());
+    }
+    blocks::keeping_away(tables, head, thread, by)
 }
 
 /// Stores and emits the event of a change.
@@ -158,11 +206,13 @@ pub(crate) fn announce<T: Tables>(
     let mut row = rows::expect(&step.rows, &ThreadKey { thread })?;
     row.updated_at = step.now;
     step.put(&ThreadKey { thread }, &row);
+    let hidden_from = hidden_from(&step.rows, (thread, &head), by, &update)?;
     let (by, policy) = (by.clone(), Some(update));
     let updated = Updated { by, title: None, description: None, picture: None, channel: None, policy };
     let body = ThreadEventBody::Updated(updated);
     step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
-    step.emit(thread, rev, Some(seq), step.now, body);
+    let event = ThreadEvent::new(thread, rev, Some(seq), step.now, body);
+    step.emit_event(Event::Thread(ThreadEvent { hidden_from, ..event }));
     Ok(())
 }
 
@@ -173,15 +223,12 @@ pub(crate) fn check_metadata<T: Tables>(step: &Step<'_, T>, metadata: &Metadata)
 }
 
 /// Stores the metadata of a thread that is being created. The caller stores `head`.
-pub(crate) fn created<T: Tables>(
-    step: &mut Step<'_, T>,
-    thread: ThreadId,
-    metadata: Option<&Metadata>,
-    head: &mut HeadRow,
-) -> Result<(), Stop> {
-    let Some(metadata) = metadata.and_then(Metadata::stored) else { return Ok(()) };
+pub(crate) fn created<T: Tables>(step: &mut Step<'_, T>, op: &CreateThread, head: &mut HeadRow) -> Result<(), Stop> {
+    let Some(metadata) = op.metadata.as_ref().and_then(Metadata::stored) else { return Ok(()) };
     check_metadata(step, &metadata)?;
-    step.put(&ThreadPolicyKey { thread }, &ThreadPolicy { metadata: Some(metadata), ..ThreadPolicy::default() });
+    let policy = Some(ThreadPolicy { metadata: Some(metadata), ..ThreadPolicy::default() });
+    let written = Some(SetBy { by: op.creator.clone(), at: head.seq });
+    step.put(&ThreadPolicyKey { thread: op.thread }, &ThreadPolicyRow { policy, written, ..ThreadPolicyRow::default() });
     head.has_policy = true;
     Ok(())
 }
@@ -202,18 +249,13 @@ pub(crate) fn update_metadata<T: Tables>(step: &mut Step<'_, T>, op: &UpdateThre
 }
 
 /// Whether a thread meets the conditions of a list's filter.
-pub(crate) fn matches(
-    tables: &impl Tables,
-    thread: ThreadId,
-    head: &HeadRow,
-    filter: Option<&ThreadFilter>,
-) -> Result<bool, TableError> {
+pub(crate) fn matches<T: Tables>(view: &View<'_, T>, filter: Option<&ThreadFilter>) -> Result<bool, TableError> {
     let Some(ThreadFilter { kind, any_of }) = filter else { return Ok(true) };
     if !any_of.is_empty() {
-        let metadata = of(tables, thread, head)?.and_then(|policy| policy.metadata).unwrap_or_default();
+        let metadata = seen_by(view)?.and_then(|policy| policy.metadata).unwrap_or_default();
         if !any_of.iter().any(|entry| metadata.entries.contains(entry)) {
             return Ok(false);
         }
     }
-    Ok(kind.is_none() || *kind == Some(rows::expect(tables, &ThreadKey { thread })?.kind))
+    Ok(kind.is_none() || *kind == Some(rows::expect(view.tables, &ThreadKey { thread: view.id })?.kind))
 }

@@ -179,6 +179,7 @@ async fn retention(scene: &Scene, ann: &Device, thread: &str, socket: &mut Socke
     }
     assert!(threads.is_empty());
     admin.get("/v1/admin/legal-holds?cursor=x").await.expect_problem(400, "invalid_cursor");
+    admin.get("/v1/admin/legal-holds?page_size=0").await.expect_problem(400, "invalid_request");
 
     let nowhere = scene.no_such_thread();
     let (any, hold) = (format!("/v1/admin/retention/threads/{nowhere}"), format!("/v1/admin/legal-holds/{nowhere}"));

@@ -6,7 +6,9 @@
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
 use super::key::{Key, KeyReader, KeyWriter};
+use super::thread::SetBy;
 use messenger_proto::ids::ThreadId;
+use messenger_proto::metadata::Metadata;
 use messenger_proto::thread_policy::ThreadPolicy;
 
 /// The key.
@@ -18,7 +20,7 @@ pub struct ThreadPolicyKey {
 
 impl Key for ThreadPolicyKey {
     const TAG: u8 = 0xd8;
-    type Row = ThreadPolicy;
+    type Row = ThreadPolicyRow;
 
     fn write(&self, key: &mut KeyWriter) {
         key.thread(self.thread);
@@ -26,6 +28,21 @@ impl Key for ThreadPolicyKey {
 
     fn read(key: &mut KeyReader<'_>) -> Option<Self> {
         Some(Self { thread: key.thread()? })
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The policy, and what a block needs to hide a change of the metadata.
+    #[derive(Default)]
+    pub struct ThreadPolicyRow {
+        1 => policy: Option<ThreadPolicy>,
+        /// Who wrote the current metadata.
+        2 => written: Option<SetBy>,
+        /// Whether a member blocked that user at the time.
+        3 => was_blocked: bool,
+        /// The metadata that such members see instead, and who wrote it.
+        4 => earlier: Option<Metadata>,
+        5 => earlier_written: Option<SetBy>,
     }
 }
 

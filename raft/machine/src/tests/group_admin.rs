@@ -196,3 +196,31 @@ fn metadata_follows_the_rules_and_selects_threads() {
     shard.run(set_metadata(PAIR, "bob", Metadata::default()).into()).unwrap();
     assert!(listed(&shard, None, metadata("order", "1")).is_empty());
 }
+
+#[test]
+fn a_blocker_keeps_the_earlier_metadata_and_the_blocked_user_does_not_notice() {
+    let mut shard = Shard::eighth();
+    shard.run(create(GROUP, ThreadKind::OneToOne, "ann", &["bob"])).unwrap();
+    shard.bring("ann", 0, &[]);
+    shard.bring("bob", 0, &[]);
+    let write = |shard: &mut Shard, name: &str, json: &str| {
+        shard.run(set_metadata(GROUP, name, metadata("k", json)).into()).unwrap();
+        shard.thread_events(GROUP).pop().unwrap().hidden_from
+    };
+    let seen = |shard: &Shard| {
+        ["ann", "bob"].map(|name| shard.thread(GROUP, name).unwrap().policy.unwrap().metadata.unwrap().entries.remove(0).json)
+    };
+    assert!(write(&mut shard, "bob", "1").is_empty());
+    shard.run(blocks::tell("ann", 1, &["bob"])).unwrap();
+    for json in ["2", "3"] {
+        assert_eq!(write(&mut shard, "bob", json), users(&["ann"]));
+        assert_eq!(seen(&shard), ["1", json]);
+    }
+    let replayed = shard.resume_one(GROUP, "ann", None, None).events;
+    assert_eq!(replayed.iter().filter(|event| matches!(event.body, ThreadEventBody::Updated(_))).count(), 1);
+    let filter = Some(ThreadFilter { kind: None, any_of: metadata("k", "3").entries });
+    let query = ActivityQuery { viewer: user("ann"), threads: vec![GROUP], as_of: Millis(shard.now), list: None, filter };
+    assert!(ask(&shard, query).unwrap().threads.is_empty());
+    assert!(write(&mut shard, "ann", "3").is_empty());
+    assert_eq!(seen(&shard), ["3", "3"]);
+}
