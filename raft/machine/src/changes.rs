@@ -61,6 +61,8 @@ fn edit<T: Tables>(step: &mut Step<'_, T>, op: &EditMessage) -> Result<Outcome, 
     let (key, mut row) = message::find(&step.rows, op.id, &op.actor)?;
     access::check(step, key.thread, &op.actor)?;
     check_sender(&row, &op.actor)?;
+    super::thread_policy::permits_edit(step, key.thread, op)?;
+    super::channels::check_open(&step.rows, key.thread, &step.head(key.thread)?)?;
     check_present(step, &row)?;
     let has_attachments = !row.attachments.is_empty();
     Form { is_text: op.readable, bytes: &op.ciphertext, envelopes: op.envelopes.as_ref(), has_attachments }
@@ -198,6 +200,9 @@ pub(crate) fn take_away<T: Tables>(
     named_assets::release(step, key.thread, row.meta.id, &assets)?;
     row.reactions = Vec::new();
     row.guarded = Vec::new();
+    if let Some(extras) = &mut row.extras {
+        (extras.forwarded, extras.metadata) = (false, None);
+    }
     row.meta.deleted = true;
     if reason == DeletionReason::Expired {
         resend::expired(step, key)?;
@@ -205,7 +210,7 @@ pub(crate) fn take_away<T: Tables>(
     pins::forget(step, key)?;
     disappear::unschedule(step, key, &row);
     change(step, key, &mut row, |of| ThreadEventBody::Deleted(Deleted { of, reason }))?;
-    withdrawal::message_deleted(step, key.thread, &row.meta)
+    withdrawal::message_deleted(step, key, &row.meta)
 }
 
 /// Takes away what a message says, in whichever form.
@@ -314,6 +319,10 @@ fn hidden_from<T: Tables>(
     let MessageKey { thread, seq } = key;
     // Beside those that a block says so of, those to whom it was not sent again.
     let mut failed = blocks::blocking_at(&step.rows, head, thread, sender, seq)?;
+    if head.channel {
+        // Every member sees the whole history, and no message is sent again.
+        return Ok(failed);
+    }
     if head.is_hidden && head.resent {
         failed.extend(resend::standings(&step.rows, thread, seq)?.into_keys());
     }

@@ -53,6 +53,8 @@ pub(crate) enum Change {
     Profile,
     /// Whether the user sends read receipts.
     ReadReceipts,
+    /// Whether the user has slash commands.
+    Commands,
 }
 
 /// Counts a change, and has the user's threads told; the answer waits for what is returned.
@@ -68,7 +70,7 @@ pub(crate) fn changed<T: Tables>(
     match change {
         Change::Devices => row.devices_version = version,
         Change::Profile => row.profile_version = version,
-        Change::Blocks | Change::Access | Change::Pushes | Change::ReadReceipts => {}
+        Change::Blocks | Change::Access | Change::Pushes | Change::ReadReceipts | Change::Commands => {}
     }
     step.put(&key, &row);
     if row.threads == 0 && !begun::any(&step.rows, user)? {
@@ -115,6 +117,7 @@ pub fn member_snapshot_of(tables: &impl Tables, user: &UserId) -> Result<MemberS
         profile: profiles::of(tables, user)?.map(Box::new),
         pushes: push::targets(tables, user)?.into_iter().map(|found| found.device).collect(),
         hides_reads: privacy::of(tables, user)?.hides_reads,
+        has_commands: rows::get(tables, &rows::bot_commands::BotCommandsKey { user: user.clone() })?.is_some(),
     })
 }
 
@@ -186,7 +189,7 @@ fn update<T: Tables>(step: &mut Step<'_, T>, op: &UpdateMemberSnapshot, command:
     access::learn(step, &op.user, &op.snapshot)?;
     for thread in &op.threads {
         let Some(former) = take(step, (*thread, &op.user), &op.snapshot, command)? else { continue };
-        if former.devices < op.snapshot.devices_version {
+        if former.devices < op.snapshot.devices_version && !step.head(*thread)?.channel {
             let (thread, user, version) = (*thread, op.user.clone(), op.snapshot.devices_version);
             step.emit_event(Event::MemberDevices(MemberDevices { thread, user, version }));
         }
@@ -233,6 +236,7 @@ pub(crate) fn leave<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, user: &
     let devices = MemberDevicesKey { thread, user: user.clone() };
     if step.get(&devices)?.is_some() {
         step.delete(&devices);
+        super::channels::bots::set(step, thread, user, false)?;
     }
     Ok(())
 }
@@ -262,6 +266,9 @@ fn take<T: Tables>(
     let can_be_woken = !pushes.is_empty();
     step.put(&key, &MemberDevicesRow { version, devices_version, devices, profile_version, pushes, hides_reads });
     let head = step.head(thread)?;
+    if head.channel {
+        super::channels::bots::set(step, thread, user, snapshot.has_commands)?;
+    }
     if can_be_woken && !head.pushes {
         step.put(&HeadKey { thread }, &HeadRow { pushes: true, ..head });
     }

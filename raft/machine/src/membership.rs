@@ -6,6 +6,7 @@
 //! row is never deleted, since visibility and recipients of old messages rest on it.
 
 use super::apply::Outcome;
+use super::channels::{self, roster};
 use super::outbox::Word;
 use super::query::view::View;
 use super::rows::dedupe::Reference;
@@ -19,6 +20,7 @@ use super::rule::{Replay, Rule, reused};
 use super::step::{Step, Stop, refuse};
 use super::tables::{Direction, TableError, Tables};
 use super::{access, blocks, inbox, member_snapshot, outbox, threads};
+use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, LISTED_ADMINS_MAX};
 use messenger_proto::command::{AddParticipants, Command, RemoveParticipant};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{ParticipantAdded, ParticipantRemoved, ThreadEventBody};
@@ -30,7 +32,7 @@ use std::collections::BTreeSet;
 /// Up to so many stays are looked up one by one: to scan all that the thread has in its outbox costs more than that.
 const LOOKED_UP: usize = 4;
 
-/// A thread's member rows, past members included, in order of name.
+/// A thread's member rows, past members included, in order of name. Must not be called for a channel; see [`roster`].
 pub(crate) fn members(tables: &impl Tables, thread: ThreadId) -> Result<Vec<(UserId, MemberRow)>, TableError> {
     let range = KeyWriter::of::<MemberKey>().thread(thread).range();
     let rows = rows::collect::<MemberKey>(tables, &range, Direction::Forward, usize::MAX)?;
@@ -51,8 +53,9 @@ pub(crate) fn present<T: Tables>(step: &Step<'_, T>, thread: ThreadId, user: &Us
 /// Whether the user's shard is yet to answer that the user joined the thread, in whichever of its stays.
 pub(crate) fn is_arriving(tables: &impl Tables, thread: ThreadId, user: &UserId) -> Result<bool, TableError> {
     let row = rows::get(tables, &MemberKey { thread, user: user.clone() })?;
+    let is_channel = row.as_ref().is_some_and(|row| row.sees_history);
     let stays = row.map_or_else(Vec::new, |row| row.spans);
-    if stays.len() > LOOKED_UP {
+    if stays.len() > LOOKED_UP && !is_channel {
         return Ok(outbox::arriving(tables, thread)?.contains(user));
     }
     for span in stays.iter().rev() {
@@ -63,7 +66,7 @@ pub(crate) fn is_arriving(tables: &impl Tables, thread: ThreadId, user: &UserId)
     Ok(false)
 }
 
-/// The counters of a group and its actor's row, or a refusal.
+/// The counters of a group or a channel and its actor's row, or a refusal.
 pub(crate) fn group<T: Tables>(
     step: &Step<'_, T>,
     thread: ThreadId,
@@ -71,7 +74,7 @@ pub(crate) fn group<T: Tables>(
 ) -> Result<(HeadRow, MemberRow), Stop> {
     let head = step.head(thread)?;
     let actor = present(step, thread, actor)?;
-    if rows::expect(&step.rows, &ThreadKey { thread })?.kind != ThreadKind::Group {
+    if rows::expect(&step.rows, &ThreadKey { thread })?.kind == ThreadKind::OneToOne {
         return refuse(ErrorCode::NotAGroup, "a 1_TO_1 thread cannot be changed");
     }
     Ok((head, actor))
@@ -93,24 +96,40 @@ impl Rule for AddParticipants {
 /// Adds members.
 fn add<T: Tables>(step: &mut Step<'_, T>, op: &AddParticipants) -> Result<Outcome, Stop> {
     let (_, actor) = group(step, op.thread, &op.actor)?;
-    if actor.role != Role::Admin {
-        return refuse(ErrorCode::Forbidden, "only group admins may add participants");
-    }
+    super::thread_policy::permits(step, op.thread, &actor, super::thread_policy::Action::AddMembers)?;
     blocks::hidden::show(step, op.thread, &op.actor, Some(&op.users))?;
-    let mut head = step.head(op.thread)?;
-    let mut new = Vec::new();
-    for user in op.users.iter().collect::<BTreeSet<&UserId>>() {
-        let row = step.get(&MemberKey { thread: op.thread, user: user.clone() })?;
-        if !row.as_ref().is_some_and(MemberRow::present) {
-            new.push((user, row.map_or_else(Vec::new, |row| row.spans)));
-        }
+    enroll(step, op, Role::Member)?;
+    let view = View::open(&step.rows, op.thread, &op.actor)?;
+    // Someone else may have added them a moment ago: their rows are waited for all the same.
+    Ok(threads::answer(view.thread()?, false, view.head.seq, &op.users))
+}
+
+/// Adds one member to a group or a channel within all limits, without checking the permissions of `by`.
+pub(crate) fn admit<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    by: &UserId,
+    user: &UserId,
+) -> Result<(), Stop> {
+    let op = AddParticipants { thread, actor: by.clone(), users: vec![user.clone()], requests: Vec::new() };
+    enroll(step, &op, Role::Member)
+}
+
+/// Rejects new members, each with its earlier stays, for whom the thread has no capacity.
+fn check_capacity(
+    tables: &impl Tables,
+    (thread, head): (ThreadId, &HeadRow),
+    new: &[(&UserId, Vec<Span>)],
+) -> Result<(), Stop> {
+    let count = usize::try_from(head.members).unwrap_or(usize::MAX).saturating_add(new.len());
+    if head.channel && count > CHANNEL_MEMBERS_MAX {
+        return refuse(ErrorCode::ThreadFull, "a channel can have at most 10,000 members");
     }
-    let members = usize::try_from(head.members).unwrap_or(usize::MAX).saturating_add(new.len());
-    if members > THREAD_MEMBERS_MAX {
+    if !head.channel && count > THREAD_MEMBERS_MAX {
         return refuse(ErrorCode::ThreadFull, "a thread can have at most 250 participants");
     }
     let strangers = new.iter().filter(|(_, spans)| spans.is_empty()).count();
-    if strangers > 0 && self::members(&step.rows, op.thread)?.len() + strangers > THREAD_NAMES_MAX {
+    if !head.channel && strangers > 0 && members(tables, thread)?.len() + strangers > THREAD_NAMES_MAX {
         let detail = "a thread can have at most 2,500 current and former participants; create a new thread";
         return refuse(ErrorCode::ThreadFull, detail);
     }
@@ -120,16 +139,35 @@ fn add<T: Tables>(step: &mut Step<'_, T>, op: &AddParticipants) -> Result<Outcom
             "a user can join the same thread at most 1,000 times; create a new thread",
         );
     }
-    head.members = u32::try_from(members).unwrap_or(u32::MAX);
+    Ok(())
+}
+
+/// Adds those of the users who are not members yet, without checking the actor's permissions.
+pub(crate) fn enroll<T: Tables>(step: &mut Step<'_, T>, op: &AddParticipants, role: Role) -> Result<(), Stop> {
+    let mut head = step.head(op.thread)?;
+    channels::check_open(&step.rows, op.thread, &head)?;
+    let mut new = Vec::new();
+    for user in op.users.iter().collect::<BTreeSet<&UserId>>() {
+        let row = step.get(&MemberKey { thread: op.thread, user: user.clone() })?;
+        if !row.as_ref().is_some_and(MemberRow::present) {
+            super::bans::check(step, op.thread, user)?;
+            new.push((user, row.map_or_else(Vec::new, |row| row.spans)));
+        }
+    }
+    check_capacity(&step.rows, (op.thread, &head), &new)?;
+    head.members = head.members.saturating_add(u32::try_from(new.len()).unwrap_or(u32::MAX));
     let (changed, mut joined) = (!new.is_empty(), Vec::new());
     for (user, mut spans) in new {
         let (seq, rev) = head.next_event()?;
         spans.push(Span { joined_seq: seq, joined_rev: rev, joined_at: step.now, end: None });
         let settings = inbox::of_newcomer(step, &op.requests, user);
         let requested = settings.is_some();
-        let row = MemberRow { role: Role::Member, spans, look_up_to: access::of_newcomer(step), settings };
+        let row =
+            MemberRow { role, spans, look_up_to: access::of_newcomer(step), settings, sees_history: head.channel };
         step.put(&MemberKey { thread: op.thread, user: user.clone() }, &row);
-        let participant = Participant { user: user.clone(), role: Role::Member, joined_at: step.now, requested };
+        roster::insert(step, op.thread, user, &row);
+        channels::reads::start(step, op.thread, &head, user);
+        let participant = Participant { user: user.clone(), role, joined_at: step.now, requested };
         let added = ParticipantAdded { by: op.actor.clone(), participant, thread: None };
         let body = ThreadEventBody::ParticipantAdded(added);
         record(step, op.thread, (seq, rev), user, Word::Joined { requested }, body);
@@ -139,9 +177,33 @@ fn add<T: Tables>(step: &mut Step<'_, T>, op: &AddParticipants) -> Result<Outcom
         blocks::thread::joined(step, op.thread, &mut head, &joined)?;
         save(step, op.thread, &head)?;
     }
-    let thread = View::open(&step.rows, op.thread, &op.actor)?.thread()?;
-    // Someone else may have added them a moment ago: their rows are waited for all the same.
-    Ok(threads::answer(thread, false, head.seq, &op.users))
+    Ok(())
+}
+
+/// Changes the role of a current member, without an event.
+pub(crate) fn set_role<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    user: &UserId,
+    role: Role,
+) -> Result<(), Stop> {
+    let key = MemberKey { thread, user: user.clone() };
+    let Some(mut row) = step.get(&key)?.filter(MemberRow::present) else {
+        return refuse(ErrorCode::NotFound, "the user is not a participant of the thread");
+    };
+    roster::remove(step, thread, user, &row);
+    row.role = role;
+    roster::insert(step, thread, user, &row);
+    step.put(&key, &row);
+    Ok(())
+}
+
+/// The number of admins. In a channel, counting stops after [`LISTED_ADMINS_MAX`] has been exceeded.
+pub(crate) fn admin_count(tables: &impl Tables, thread: ThreadId) -> Result<usize, TableError> {
+    if rows::expect(tables, &HeadKey { thread })?.channel {
+        return Ok(roster::places(tables, thread, Some(Role::Admin), None, LISTED_ADMINS_MAX + 1)?.len());
+    }
+    Ok(members(tables, thread)?.iter().filter(|(_, row)| row.present() && row.role == Role::Admin).count())
 }
 
 impl Rule for RemoveParticipant {
@@ -172,6 +234,7 @@ pub(crate) fn remove<T: Tables>(step: &mut Step<'_, T>, op: &RemoveParticipant) 
         return refuse(ErrorCode::NotFound, "the user is not a participant of the thread");
     };
     let (seq, rev) = head.next_event()?;
+    roster::remove(step, op.thread, &op.user, &row);
     if let Some(span) = row.spans.last_mut() {
         span.end = Some(SpanEnd { left_seq: seq.next(), rev });
     }
@@ -179,13 +242,14 @@ pub(crate) fn remove<T: Tables>(step: &mut Step<'_, T>, op: &RemoveParticipant) 
     step.put(&key, &row);
     member_snapshot::leave(step, op.thread, &op.user)?;
     super::incoming_webhooks::delete_of_sender(step, op.thread, &op.user)?;
+    super::invites::member_left(step, op.thread, &op.user)?;
     blocks::thread::left(step, op.thread, &mut head, &op.user, seq.next())?;
-    let promoted = promote(step, op.thread)?;
+    let promoted = if head.channel { promote_in_channel(step, op.thread)? } else { promote(step, op.thread)? };
     head.members = head.members.saturating_sub(1);
     let body = ParticipantRemoved { by: op.actor.clone(), user: op.user.clone(), promoted };
     record(step, op.thread, (seq, rev), &op.user, Word::Left, ThreadEventBody::ParticipantRemoved(body));
     save(step, op.thread, &head)?;
-    if head.members == 0 {
+    if head.members == 0 && !head.channel {
         threads::desert(step, op.thread)?;
     }
     done(seq)
@@ -206,6 +270,17 @@ fn promote<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId) -> Result<Option
     row.role = Role::Admin;
     step.put(&MemberKey { thread, user: user.clone() }, &row);
     Ok(Some(user))
+}
+
+/// [`promote`] for a channel. A default channel is left to the server admins, because its members did not choose each other.
+fn promote_in_channel<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId) -> Result<Option<UserId>, Stop> {
+    let first = roster::places(&step.rows, thread, None, None, 1)?.pop();
+    let Some(first) = first.filter(|place| place.role != Role::Admin) else { return Ok(None) };
+    if rows::expect(&step.rows, &ThreadKey { thread })?.channel.is_some_and(|channel| channel.is_default) {
+        return Ok(None);
+    }
+    set_role(step, thread, &first.user, Role::Admin)?;
+    Ok(Some(first.user))
 }
 
 fn record<T: Tables>(

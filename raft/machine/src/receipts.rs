@@ -9,10 +9,11 @@
 //! What a member takes and reads of a request moves no mark before it accepts the thread, and so nobody is told; see [`accepted`].
 //! Who left a thread still takes what it saw of it, up to its removal, which its devices may hear of later.
 //! A member who sends no read receipts moves a private mark instead of `read`. It leaves no history, and only the member's own
-//! devices receive its event.
+//! devices receive its event. A channel has no receipts; see [`super::channels::reads`].
 
 use super::apply::Outcome;
 use super::blocks::visibility::Visibility;
+use super::channels;
 use super::membership;
 use super::resend::{self, Taken};
 use super::rows;
@@ -82,6 +83,10 @@ fn mark_read<T: Tables>(step: &mut Step<'_, T>, op: &MarkRead) -> Result<Outcome
     if member.is_request() {
         let read = LastMessage { id: op.up_to, seq: place.seq };
         keep_to_itself(step, (op.thread, &op.user), &member, (place.seq, Some(read)));
+        return Ok(Outcome::done(None));
+    }
+    if head.channel {
+        channels::reads::advance(step, op, &head, place.seq)?;
         return Ok(Outcome::done(None));
     }
     let key = WatermarkKey { thread: op.thread, user: op.user.clone() };
@@ -220,6 +225,9 @@ fn deliver<T: Tables>(
     member: &MemberRow,
     senders: &mut Senders,
 ) -> Result<(), Stop> {
+    if head.channel {
+        return Ok(());
+    }
     let key = WatermarkKey { thread, user: user.clone() };
     let mut marks = step.get(&key)?.unwrap_or_default();
     let up_to = delivered.min(head.seq);

@@ -81,7 +81,13 @@ pub(crate) fn attempt<T: Tables>(
     let row = rows::expect(&step.rows, &key)?;
     // Or it stayed failed for somebody when it was sent again to others, and its time is a new one.
     let may_have_failed = head.is_hidden || head.resent || disappear::is_over(row.expires_at, step.now);
-    if command.retention != Retention::Keyed || !may_have_failed || was_deleted(step, key, &row)? {
+    // A channel does not track deliveries.
+    let may_have_failed = may_have_failed && !head.channel;
+    if command.retention != Retention::Keyed
+        || !may_have_failed
+        || was_deleted(step, key, &row)?
+        || super::retention::is_erased(&step.rows, key)?
+    {
         return Ok(false);
     }
     let failed = Standings::of(&step.rows, op.thread)?.failed(&step.rows, &row.clone().into_message(key), step.now)?;
@@ -89,6 +95,8 @@ pub(crate) fn attempt<T: Tables>(
     if !failed.iter().any(|failed| step.now.0 < failed.since.0.saturating_add(window)) {
         return Ok(false);
     }
+    let sender = rows::expect(&step.rows, &rows::member::MemberKey { thread: op.thread, user: op.sender.clone() })?;
+    super::thread_policy::permits_message(step, op.thread, &sender, op.envelopes.as_ref())?;
     let blockers = blocks::keeping_away(&step.rows, &head, op.thread, &op.sender)?;
     let (to, not): (Vec<_>, Vec<_>) =
         failed.into_iter().partition(|failed| failed.present && !blockers.contains(&failed.user));
@@ -125,6 +133,9 @@ fn send_again<T: Tables>(
     if row.meta.deleted {
         say_again(step, op, key, &mut row)?;
         row.attachments.clone_from(&op.attachments);
+        if let (Some(stored), Some(sent)) = (&mut row.extras, &op.extras) {
+            (stored.forwarded, stored.metadata) = (sent.forwarded, sent.metadata.clone());
+        }
         row.edited_at = None;
         row.meta.deleted = false;
     }

@@ -6,6 +6,7 @@
 //! creation. A change that changes nothing is no event.
 
 use super::apply::Outcome;
+use super::channels::{self, directory, roster};
 use super::outbox::Word;
 use super::query::view::View;
 use super::rows::dedupe::{Reference, ThreadRef};
@@ -19,6 +20,7 @@ use super::rule::{Replay, Rule, reused};
 use super::step::{Step, Stop, refuse, refuse_field};
 use super::tables::{Direction, Tables};
 use super::{access, blocks, inbox, membership, named_assets, outbox};
+use messenger_proto::channel::{ChannelSettings, UpdateChannel};
 use messenger_proto::command::{Command, CreateThread, Reply, ReplyBody, ThreadReply};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::event::{Created, Event, ThreadEvent, ThreadEventBody};
@@ -61,6 +63,7 @@ fn create<T: Tables>(step: &mut Step<'_, T>, op: &CreateThread) -> Result<Outcom
     let members = u32::try_from(others.len() + 1).unwrap_or(u32::MAX);
     let mut head =
         HeadRow { seq: Seq(step.shard.ahead), members, readable: op.encryption.is_readable(), ..HeadRow::default() };
+    head.channel = op.channel.is_some();
     let (seq, rev) = head.next_event()?;
     head.changes_hidden_from = step.hides_changes().then_some(seq);
     let set = |text: &Option<String>| set_by(step, text.is_some(), &op.creator, seq);
@@ -76,22 +79,38 @@ fn create<T: Tables>(step: &mut Step<'_, T>, op: &CreateThread) -> Result<Outcom
         described: set(&op.description),
         picture: None,
         pictured: None,
+        channel: op.channel,
     };
+    let mut participants = Vec::new();
     for user in others.into_iter().chain([&op.creator]) {
-        let role = if op.kind == ThreadKind::Group && *user == op.creator { Role::Admin } else { Role::Member };
+        let role = if op.kind != ThreadKind::OneToOne && *user == op.creator { Role::Admin } else { Role::Member };
         let span = Span { joined_seq: seq, joined_rev: rev, joined_at: step.now, end: None };
         let settings = inbox::of_newcomer(step, &op.requests, user);
         let word = Word::Joined { requested: settings.is_some() };
-        let row = MemberRow { role, spans: vec![span], look_up_to: access::of_newcomer(step), settings };
+        let row = MemberRow {
+            role,
+            spans: vec![span],
+            look_up_to: access::of_newcomer(step),
+            settings,
+            sees_history: head.channel,
+        };
         step.put(&MemberKey { thread: op.thread, user: user.clone() }, &row);
+        roster::insert(step, op.thread, user, &row);
+        participants.extend(roster::participant(user, &row).filter(|_| head.channel));
         outbox::post(step, op.thread, seq, user, word);
     }
     step.put(&ThreadKey { thread: op.thread }, &row);
+    super::thread_policy::created(step, op, &mut head)?;
     step.put(&HeadKey { thread: op.thread }, &head);
+    directory::insert(step, op.thread, &row);
     if head.readable {
         step.put(&rows::readable_thread::ReadableThreadKey { thread: op.thread }, &rows::Nothing {});
     }
-    let thread = View::open(&step.rows, op.thread, &op.creator)?.thread()?;
+    let mut thread = View::open(&step.rows, op.thread, &op.creator)?.thread()?;
+    if head.channel {
+        // All first members receive this one event, and each must be among its participants.
+        thread.participants = participants;
+    }
     let body = ThreadEventBody::Created(Created { thread: thread.clone() });
     step.put(&EventKey { thread: op.thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
     step.emit(op.thread, rev, Some(seq), step.now, body);
@@ -101,16 +120,16 @@ fn create<T: Tables>(step: &mut Step<'_, T>, op: &CreateThread) -> Result<Outcom
 /// A pair's thread is shared by both who make it. A group's id is that of one key, so this is a repeat of what made it, or a key
 /// that was used so long ago that nothing else remembers it.
 fn existing<T: Tables>(step: &mut Step<'_, T>, op: &CreateThread, row: &ThreadRow) -> Result<Outcome, Stop> {
-    if row.kind != op.kind || (op.kind == ThreadKind::Group && row.created_by != op.creator) {
+    if row.kind != op.kind || (op.kind != ThreadKind::OneToOne && row.created_by != op.creator) {
         return refuse(ErrorCode::Conflict, "the thread id is taken");
     }
-    if op.kind == ThreadKind::Group && !made(step, op)? {
+    if op.kind != ThreadKind::OneToOne && !made(step, op)? {
         return refuse(ErrorCode::IdempotencyKeyReused, "the idempotency key was used for a different group");
     }
     blocks::hidden::show(step, op.thread, &op.creator, Some(std::slice::from_ref(&op.creator)))?;
     inbox::turn_to(step, op.thread, &op.creator)?;
     let thread = View::open(&step.rows, op.thread, &op.creator)?.thread()?;
-    Ok(answer(thread, op.kind == ThreadKind::Group, created(step), &[]))
+    Ok(answer(thread, op.kind != ThreadKind::OneToOne, created(step), &[]))
 }
 
 /// Who set a text, if it was set, as far as that is noted.
@@ -128,7 +147,8 @@ fn made<T: Tables>(step: &Step<'_, T>, op: &CreateThread) -> Result<bool, Stop> 
     let members: BTreeSet<&UserId> = thread.participants.iter().map(|participant| &participant.user).collect();
     let asked: BTreeSet<&UserId> = op.others.iter().chain([&op.creator]).collect();
     let has_same_texts = thread.title == op.title && thread.description == op.description;
-    Ok(members == asked && has_same_texts && thread.encryption == op.encryption)
+    let has_same_settings = thread.channel.map(|channel| channel.settings) == op.channel;
+    Ok(members == asked && has_same_texts && has_same_settings && thread.encryption == op.encryption)
 }
 
 impl Rule for UpdateThread {
@@ -149,19 +169,43 @@ fn update<T: Tables>(step: &mut Step<'_, T>, op: &UpdateThread) -> Result<Outcom
     if op.picture.is_some() && step.shard.version < Version::SEVEN {
         return refuse(ErrorCode::Unavailable, "group pictures require version 7, which is not active yet");
     }
-    let (head, actor) = membership::group(step, op.thread, &op.actor)?;
-    if actor.role != Role::Admin {
-        return refuse(ErrorCode::Forbidden, "only group admins may change the group");
+    if super::thread_policy::update_metadata(step, op)? {
+        return super::group_admin::answer(step, op.thread, &op.actor);
     }
+    let (head, actor) = membership::group(step, op.thread, &op.actor)?;
+    super::thread_policy::permits(step, op.thread, &actor, super::thread_policy::Action::EditDetails)?;
+    channels::check_open(&step.rows, op.thread, &head)?;
     bounded(new_text(op.title.as_ref()), new_text(op.description.as_ref()))?;
     if new_text(op.picture.as_ref()).is_some_and(|url| url.len() > PICTURE_MAX) {
         return refuse_field("picture", "is too long");
     }
     let (title, description, picture) = (op.title.clone(), op.description.clone(), op.picture.clone());
-    change(step, op.thread, head, Updated { by: op.actor.clone(), title, description, picture })?;
+    change(
+        step,
+        op.thread,
+        head,
+        Updated { by: op.actor.clone(), title, description, picture, channel: None, policy: None },
+    )?;
     let thread = View::open(&step.rows, op.thread, &op.actor)?.thread()?;
     // No user's index changes, so there is nothing to wait for.
     Ok(answer(thread, false, Seq(0), &[]))
+}
+
+/// Changes a channel's settings, and its title and description if the command has them.
+pub(crate) fn change_channel<T: Tables>(
+    step: &mut Step<'_, T>,
+    op: &UpdateChannel,
+    settings: ChannelSettings,
+) -> Result<(), Stop> {
+    let (title, description) = (op.change.title.clone(), op.change.description.clone());
+    bounded(new_text(title.as_ref()), new_text(description.as_ref()))?;
+    let head = step.head(op.thread)?;
+    change(
+        step,
+        op.thread,
+        head,
+        Updated { by: op.actor.clone(), title, description, picture: None, channel: Some(settings), policy: None },
+    )
 }
 
 /// Changes what differs from what is there, and tells of that.
@@ -169,7 +213,7 @@ fn change<T: Tables>(
     step: &mut Step<'_, T>,
     thread: ThreadId,
     mut head: HeadRow,
-    Updated { by, title, description, picture }: Updated,
+    Updated { by, title, description, picture, channel, .. }: Updated,
 ) -> Result<(), Stop> {
     let key = ThreadKey { thread };
     let mut row = rows::expect(&step.rows, &key)?;
@@ -177,11 +221,16 @@ fn change<T: Tables>(
     let description = description.filter(|description| description.to != row.description);
     let picture = picture.filter(|picture| picture.to != row.picture);
     let is_renamed = title.is_some() || description.is_some();
-    if !is_renamed && picture.is_none() {
+    let channel = channel.filter(|channel| Some(*channel) != row.channel);
+    if head.channel && title.as_ref().is_some_and(|title| is_blank(title.to.as_deref())) {
+        return refuse_field("title", TITLE_REQUIRED);
+    }
+    if !is_renamed && channel.is_none() && picture.is_none() {
         return Ok(());
     }
+    directory::remove(step, thread, &row);
     let mut hidden_from = Vec::new();
-    if step.hides_changes() {
+    if step.hides_changes() && !head.channel {
         if is_renamed {
             blocks::titles::keep(step, &head, thread, &row, &by)?;
         }
@@ -198,12 +247,14 @@ fn change<T: Tables>(
         row.picture.clone_from(to);
     }
     row.updated_at = step.now;
+    row.channel = channel.or(row.channel);
+    directory::insert(step, thread, &row);
     if step.hides_changes() {
         head.changes_hidden_from.get_or_insert(seq);
     }
     step.put(&key, &row);
     step.put(&HeadKey { thread }, &head);
-    let body = ThreadEventBody::Updated(Updated { by, title, description, picture });
+    let body = ThreadEventBody::Updated(Updated { by, title, description, picture, channel, policy: None });
     step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
     let event = ThreadEvent::new(thread, rev, Some(seq), step.now, body);
     step.emit_event(Event::Thread(ThreadEvent { hidden_from, ..event }));
@@ -218,7 +269,12 @@ pub(crate) fn forget_picture<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId
     }
     let picture = Some(TextChange { to: None });
     let head = step.head(thread)?;
-    change(step, thread, head, Updated { by: by.clone(), title: None, description: None, picture })
+    change(
+        step,
+        thread,
+        head,
+        Updated { by: by.clone(), title: None, description: None, picture, channel: None, policy: None },
+    )
 }
 
 /// Lets the picture go of a group that nobody is in any more: nobody can join it, either.
@@ -244,7 +300,23 @@ fn bounded(title: Option<&str>, description: Option<&str>) -> Result<(), Stop> {
     Ok(())
 }
 
+const TITLE_REQUIRED: &str = "must not be empty for a channel";
+
+fn is_blank(title: Option<&str>) -> bool {
+    title.is_none_or(|title| title.trim_ascii().is_empty())
+}
+
 fn validate(op: &CreateThread, others: usize) -> Result<(), Stop> {
+    let is_channel = op.kind == ThreadKind::Channel;
+    if is_channel != op.channel.is_some() || (is_channel && !op.encryption.is_readable()) {
+        return refuse(
+            ErrorCode::InvalidRequest,
+            "a channel must be server-readable, and only a channel has a visibility",
+        );
+    }
+    if is_channel && is_blank(op.title.as_deref()) {
+        return refuse_field("title", TITLE_REQUIRED);
+    }
     if op.kind == ThreadKind::OneToOne && others != 1 {
         return refuse(ErrorCode::InvalidRequest, "a 1_TO_1 thread must have exactly two participants");
     }

@@ -5,11 +5,13 @@
 //! Invariants: a pair has one thread id, a retried creation the id of its first try; an Idempotency-Key is good for one
 //! body, whichever shard that body leads to.
 
+use super::channels::is_server_admin;
 use super::operation::{Key, OF_THREAD, Operation, READ, UNCHANGED, Verb, WRITE, body, located, success};
 use super::respond::{self, json_done, json_tagged, replayed};
 use crate::GatewayState;
 use crate::parse::extract::{Caller, ThreadPath, idempotency_key, json_body};
 use crate::parse::input::{Complaint, Object};
+use crate::parse::metadata::MetadataInput;
 use crate::parse::read::{Members, request};
 use crate::parse::values::{Bounded, Change, List, Picture};
 use axum::extract::{Request, State};
@@ -19,6 +21,7 @@ use axum::routing::on;
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::api::view::ThreadView;
 use messenger_base::auth::Identity;
+use messenger_proto::channel::{ChannelSettings, ChannelVisibility};
 use messenger_proto::command::ThreadReply;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::UserId;
@@ -32,6 +35,7 @@ use serde_json::json;
 
 /// Elements of a list of users at most: room for everyone, some twice.
 const USER_LIST_MAX: usize = 4 * THREAD_MEMBERS_MAX;
+const NO_OTHER_USER: &str = "must include a user other than the creator";
 
 pub(crate) const OPERATIONS: &[Operation] = &[
     Operation {
@@ -45,14 +49,15 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         about: "The creator is always a participant, whether listed or not. Two users have only one one-to-one \
             thread of each `encryption`: creating it again returns 200 with the existing thread. If message requests are enabled, the \
             thread is a request for each user who shares no thread with the creator. An `Idempotency-Key` that \
-            created a group never expires: reusing it with a different body returns 422 `idempotency_key_reused`.",
+            created a group never expires: reusing it with a different body returns 422 `idempotency_key_reused`. \
+            A `CHANNEL` is always server-readable, requires a title, and can start without other participants.",
         key: Key::Honoured,
         body: body::<NewThread>(|| json!({ "type": "GROUP", "participants": ["bob", "carol"], "title": "Lunch" })),
         successes: &[
             located::<ThreadView>(201, "The thread was created."),
             success::<ThreadView>(200, "The one-to-one thread already exists."),
         ],
-        errors: &[E::Forbidden, E::Conflict, E::ContactRefused, E::UserDeleted],
+        errors: &[E::Forbidden, E::Conflict, E::ContactRefused, E::UserDeleted, E::QuotaExceeded],
         ..WRITE
     },
     Operation {
@@ -72,7 +77,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "updateThread",
         tag: "threads",
         summary: "Update a group",
-        about: "Only group admins can change the title, description and picture. Omitted fields are unchanged, and \
+        about: "By default, only admins can change the title, description, picture and metadata; see the thread's \
+            `rules`. In a one-to-one thread, either participant can change the metadata and nothing else. Omitted fields are unchanged, and \
             null clears a field.",
         body: body::<ThreadChange>(|| json!({ "title": "Dinner", "description": null })),
         successes: &[success::<ThreadView>(200, "The updated thread.")],
@@ -89,14 +95,21 @@ request! {
     struct NewThread {
         r#type: ThreadKind,
         #[schemars(
-            description = format!("Up to {THREAD_MEMBERS_MAX}, including the creator. For a 1_TO_1, the other user.")
+            description = format!("Up to {THREAD_MEMBERS_MAX}, including the creator. For a 1_TO_1, the other user. Optional only for a CHANNEL.")
         )]
-        participants: Users,
+        participants: Option<List<UserId, 0, USER_LIST_MAX>>,
         title: Option<Bounded<TITLE_MAX>>,
         description: Option<Bounded<DESCRIPTION_MAX>>,
         /// `e2e`, the default: only the participants' devices can read the messages. `server`: the server can read and
         /// search them. It cannot be changed later.
         encryption: Option<Encryption>,
+        /// Only for a channel. `private`, the default: users must be added or invited. `public`: every user can find, read
+        /// and join it.
+        visibility: Option<ChannelVisibility>,
+        /// Only for a channel: whether new accounts join it. Requires a server admin.
+        default: Option<bool>,
+        /// Ignored if the one-to-one thread already exists.
+        metadata: Option<MetadataInput>,
     }
 }
 
@@ -109,6 +122,9 @@ request! {
         description: Change<Bounded<DESCRIPTION_MAX>>,
         #[schemars(with = "Option<Picture>")]
         picture: Change<Picture>,
+        /// Replaces the whole object.
+        #[schemars(with = "Option<MetadataInput>")]
+        metadata: Change<MetadataInput>,
     }
 }
 
@@ -141,6 +157,9 @@ pub(crate) async fn create_from(
     let key = object.beside(key).flatten();
     object.finish()?;
     let asked = asked.ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"))?;
+    if asked.channel.is_some_and(|channel| channel.is_default) && !is_server_admin(state, creator).await? {
+        return Err(ApiError::new(E::Forbidden, "Only a server admin can create a default channel."));
+    }
     let (asks, allowed) = (state.asks_consent(), state.allowed_threads());
     Ok(threads::create(state.actor(creator), &state.secret()?, asks, allowed, key.as_ref(), asked).await?)
 }
@@ -171,11 +190,12 @@ pub(crate) async fn update(
     object.finish()?;
     let asked =
         thread.zip(change).ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"));
-    let (thread, ThreadChange { title, description, picture }) = asked?;
+    let (thread, ThreadChange { title, description, picture, metadata }) = asked?;
     let change = threads::ThreadChange {
         title: title.text(|Bounded(text)| text),
         description: description.text(|Bounded(text)| text),
         picture: picture.text(|Picture(url)| url),
+        metadata: metadata.metadata(),
     };
     let thread = threads::update(state.actor(&actor), thread, change).await?;
     answer_done(&state, StatusCode::OK, &thread)
@@ -183,14 +203,60 @@ pub(crate) async fn update(
 
 /// Reads a thread to be made by this user.
 fn take_new(object: &mut Object<'_>, creator: &UserId) -> Option<threads::NewThread> {
-    let (kind, named, title, description, encryption) = NewThread::parts(object);
-    let (kind, List(named)) = (kind?, named?);
+    let (kind, named, title, description, encryption, visibility, default, metadata) = NewThread::parts(object);
+    let named = take_participants(object, kind, named?);
+    let (kind, named) = (kind?, named?);
     let others = without_repeats(&named, Some(creator));
     if let Err(complaint) = check_count(kind, others.len()) {
         object.complain("participants", complaint);
     }
     let (title, description) = (title?.map(|Bounded(text)| text), description?.map(|Bounded(text)| text));
-    Some(threads::NewThread { kind, named, others, title, description, encryption: encryption?.unwrap_or_default() })
+    let channel = take_channel(object, kind, visibility?, default?);
+    let encryption = encryption?.unwrap_or(if channel.is_some() { Encryption::Server } else { Encryption::default() });
+    if channel.is_some() && !encryption.is_readable() {
+        object.complain("encryption", "must be server for a CHANNEL");
+    }
+    if channel.is_some() && title.as_deref().is_none_or(|title| title.trim().is_empty()) {
+        object.complain("title", "must not be empty for a channel");
+    }
+    let metadata = metadata?.and_then(|MetadataInput(metadata)| metadata.stored());
+    Some(threads::NewThread { kind, named, others, title, description, encryption, metadata, channel })
+}
+
+/// Only a channel can be created without participants.
+fn take_participants(
+    object: &mut Object<'_>,
+    kind: Option<ThreadKind>,
+    given: Option<List<UserId, 0, USER_LIST_MAX>>,
+) -> Option<Vec<UserId>> {
+    let named = given.map(|List(named)| named);
+    if kind == Some(ThreadKind::Channel) || named.as_ref().is_some_and(|named| !named.is_empty()) {
+        return Some(named.unwrap_or_default());
+    }
+    object.complain(
+        "participants",
+        if named.is_some() { NO_OTHER_USER } else { "is required unless the type is CHANNEL" },
+    );
+    None
+}
+
+/// The settings of a new channel. Other kinds of thread must not have any.
+fn take_channel(
+    object: &mut Object<'_>,
+    kind: ThreadKind,
+    visibility: Option<ChannelVisibility>,
+    is_default: Option<bool>,
+) -> Option<ChannelSettings> {
+    if kind == ThreadKind::Channel {
+        let visibility = visibility.unwrap_or(ChannelVisibility::Private);
+        return Some(ChannelSettings { visibility, is_default: is_default.unwrap_or(false), archived: false });
+    }
+    for (name, is_given) in [("visibility", visibility.is_some()), ("default", is_default.is_some())] {
+        if is_given {
+            object.complain(name, "is accepted only for a CHANNEL");
+        }
+    }
+    None
 }
 
 /// The users in their order, each once, perhaps less one of them.
@@ -201,9 +267,9 @@ pub(crate) fn without_repeats(users: &[UserId], but: Option<&UserId>) -> Vec<Use
 
 fn check_count(kind: ThreadKind, others: usize) -> Result<(), Complaint> {
     match (kind, others) {
-        (_, 0) => Err("must include a user other than the creator".into()),
+        (ThreadKind::OneToOne | ThreadKind::Group, 0) => Err(NO_OTHER_USER.into()),
         (ThreadKind::OneToOne, 2..) => Err("must include exactly one other user for a 1_TO_1".into()),
-        (ThreadKind::Group, THREAD_MEMBERS_MAX..) => {
+        (ThreadKind::Group | ThreadKind::Channel, THREAD_MEMBERS_MAX..) => {
             Err(format!("must have at most {THREAD_MEMBERS_MAX} users, including the creator").into())
         }
         _ => Ok(()),

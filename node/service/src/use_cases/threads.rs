@@ -9,9 +9,10 @@ pub(super) use list::ask_shards;
 pub use list::{accepted_by, active, of_user, summaries};
 
 use super::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
-use super::{Actor, assets, contacts};
+use super::{Actor, assets, channels, contacts};
 use messenger_base::config::ThreadsConfig;
 use messenger_proto::asset::AssetId;
+use messenger_proto::channel::ChannelSettings;
 use messenger_proto::command::{
     AddParticipants, BeginThread, ClaimKey, CreateThread, RemoveParticipant, Retention, ThreadReply,
 };
@@ -34,7 +35,7 @@ pub struct AsksConsent(pub bool);
 /// A thread to be made.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewThread {
-    /// A pair or a group.
+    /// A pair, a group or a channel.
     pub kind: ThreadKind,
     /// As given, repeats and the creator included: what bodies are compared by.
     pub named: Vec<UserId>,
@@ -46,6 +47,10 @@ pub struct NewThread {
     pub description: Option<String>,
     /// Who can read its messages.
     pub encryption: Encryption,
+    /// Data that an application defines.
+    pub metadata: Option<messenger_proto::metadata::Metadata>,
+    /// Set exactly for a channel. The caller has checked that only a server admin creates a default channel.
+    pub channel: Option<ChannelSettings>,
 }
 
 impl NewThread {
@@ -56,8 +61,15 @@ impl NewThread {
         hash.optional(self.title.as_deref());
         hash.optional(self.description.as_deref());
         // The hash of a request for an encrypted thread is the same as in earlier releases.
+        if let Some(metadata) = &self.metadata {
+            hash.bytes(&messenger_proto::wire::Wire::to_wire(metadata));
+        }
         if self.encryption.is_readable() {
             hash.bytes(self.encryption.as_str().as_bytes());
+        }
+        if let Some(channel) = self.channel {
+            hash.bytes(channel.visibility.as_str().as_bytes());
+            hash.integer(channel.is_default.into());
         }
         hash.finish()
     }
@@ -121,12 +133,18 @@ pub async fn create(
 ) -> Result<Replied<ThreadReply>, Refusal> {
     let creator = &actor.identity.user;
     let (origin, body_hash) = (Origin::of(creator, PostPath::Threads, key), new.body_hash());
-    let NewThread { kind, named, others, title, description, encryption } = new;
+    let NewThread { kind, named, others, title, description, encryption, channel, metadata } = new;
+    if metadata.is_some() {
+        super::bot_commands::require_version(actor)?;
+    }
     let sent = (title.clone(), description.clone());
     let group = secret.group(creator, origin.id);
     let other = others.first().filter(|_| kind == ThreadKind::OneToOne);
     let thread = other.map_or(group, |other| secret.pair(creator, other, encryption));
     check_encryption(actor, allowed, encryption, other.map(|_| thread)).await?;
+    if channel.is_some_and(|channel| channel.is_default) {
+        channels::check_default_limit(actor, thread).await?;
+    }
     let everyone: Vec<UserId> = others.iter().chain([creator]).cloned().collect();
     let pair = other.is_some();
     // Before the key is claimed, which a refusal leaves free.
@@ -145,6 +163,8 @@ pub async fn create(
         access,
         requests,
         encryption,
+        channel,
+        metadata,
     };
     let Replied { replayed, body } = actor.run(origin, body_hash, op).await?;
     // A repeated request returns the thread in its current state.
@@ -154,13 +174,24 @@ pub async fn create(
 
 /// Has the creator's shard let the thread be made, and tell the thread's shard from now on of what changes of the creator's
 /// devices. Where shards don't check who writes, there is nothing to be said.
-async fn begin(actor: Actor<'_>, thread: ThreadId) -> Result<Option<KnownAccess>, Refusal> {
+pub(super) async fn begin(actor: Actor<'_>, thread: ThreadId) -> Result<Option<KnownAccess>, Refusal> {
     if actor.router.version() < Version::SEVEN {
         return Ok(None);
     }
     let origin = Origin::unremembered();
     let op = BeginThread { user: actor.identity.user.clone(), thread };
     Ok(Some(actor.run(origin, 0, op).await?.body))
+}
+
+/// Prepares the command by which the actor joins a thread without being added: checks the actor's limit of threads, and returns
+/// the devices that may not write, which the thread's shard does not know yet.
+///
+/// # Errors
+/// [`ErrorCode::Conflict`] if the actor is in too many threads; the shard's refusal.
+pub async fn prepare_join(actor: Actor<'_>, thread: ThreadId) -> Result<Option<KnownAccess>, Refusal> {
+    let query = ThreadCapacityQuery { users: vec![actor.identity.user.clone()], thread, creates: false, pair: false };
+    let (access, capacity) = tokio::join!(begin(actor, thread), check_thread_capacity(actor, query));
+    access.and_then(|access| capacity.map(|_| access))
 }
 
 /// Before a keyed creation of a pair's thread, whose shard depends on the pair: remembers the key where a group made
@@ -215,6 +246,8 @@ pub struct ThreadChange {
     pub description: Option<TextChange>,
     /// A URL.
     pub picture: Option<TextChange>,
+    /// Replaces the metadata.
+    pub metadata: Option<messenger_proto::metadata::Metadata>,
 }
 
 /// Changes what a group is called, and its picture.
@@ -222,7 +255,10 @@ pub struct ThreadChange {
 /// # Errors
 /// [`ErrorCode::InvalidRequest`] for a file that is no picture of the actor's; the shard's refusal.
 pub async fn update(actor: Actor<'_>, thread: ThreadId, change: ThreadChange) -> Result<Thread, Refusal> {
-    let ThreadChange { title, description, mut picture } = change;
+    let ThreadChange { title, description, mut picture, metadata } = change;
+    if metadata.is_some() {
+        super::bot_commands::require_version(actor)?;
+    }
     let sent = [title.is_some(), description.is_some(), picture.is_some()];
     if picture.is_some() && actor.router.version() < Version::SEVEN {
         return Err(Refusal::needs_version(Version::SEVEN));
@@ -237,7 +273,7 @@ pub async fn update(actor: Actor<'_>, thread: ThreadId, change: ThreadChange) ->
         }
         picture = None;
     }
-    let op = UpdateThread { thread, actor: actor.identity.user.clone(), title, description, picture };
+    let op = UpdateThread { thread, actor: actor.identity.user.clone(), title, description, picture, metadata };
     Ok(actor.redact_thread(actor.do_once(op).await?.thread, &[], sent))
 }
 

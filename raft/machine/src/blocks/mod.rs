@@ -6,7 +6,7 @@
 //! Must not know: who carries a list from shard to shard; sockets.
 //! Invariants: of every member in the thread whose member snapshot came, a stretch is open for each on its list who is or
 //! was a member, and for no other. A block that was there before the member joined counts from its join on, whenever the
-//! member snapshot comes. What fails for somebody is decided by where the message stands, so a message's row does not
+//! member snapshot comes; a channel has stretches for the whole list, which also cover the earlier history. What fails for somebody is decided by where the message stands, so a message's row does not
 //! name anybody, and a thread without blocks costs nothing.
 
 pub(crate) mod hidden;
@@ -20,6 +20,7 @@ use super::rows::block::{self, BlockKey, BlockRow};
 use super::rows::blocker::{BlockerKey, BlockerRow};
 use super::rows::head::HeadRow;
 use super::rows::key::KeyWriter;
+use super::rows::member::MemberKey;
 use super::rows::{self};
 use super::step::Step;
 use super::tables::{Direction, TableError, Tables};
@@ -132,7 +133,9 @@ fn end<T: Tables>(
     (since, to): (Seq, Seq),
 ) -> Result<(), TableError> {
     head.blocks = head.blocks.saturating_sub(1);
-    if since < to {
+    // A channel also has stretches for users who were never members. They hid nothing, and keeping them would be unbounded.
+    let is_void = head.channel && step.get(&MemberKey { thread: pair.thread, user: pair.blocked.clone() })?.is_none();
+    if since < to && !is_void {
         step.put(&stretch(pair, since), &BlockRow { to: Some(to) });
         step.put(pair, &BlockerRow { since: None });
         return Ok(());

@@ -44,9 +44,13 @@ pub(crate) fn told<T: Tables>(
             end(step, &mut new, &pair, (since, next))?;
         }
     }
-    for blocked in among_members(step, thread, &list)? {
+    let from = match joined {
+        Some(_) if head.channel => absent_since(step, thread, user)?,
+        joined => joined.unwrap_or(next),
+    };
+    for blocked in among_members(step, (thread, &head), &list)? {
         let pair = BlockerKey { thread, blocker: user.clone(), blocked };
-        begin(step, &mut new, &pair, joined.unwrap_or(next))?;
+        begin(step, &mut new, &pair, from)?;
     }
     if let Some(joined) = joined {
         hidden::judge(step, thread, &mut new, (user, joined))?;
@@ -65,7 +69,10 @@ pub(crate) fn passed<T: Tables>(
 ) -> Result<(), Stop> {
     let (thread, blocker) = (new.thread, &new.user);
     let mut head = step.head(thread)?;
-    for blocked in among_members(step, thread, &new.snapshot.blocks)? {
+    for blocked in among_members(step, (thread, &head), &new.snapshot.blocks)? {
+        if head.channel && step.get(&MemberKey { thread, user: blocked.clone() })?.is_none() {
+            continue;
+        }
         let pair = BlockerKey { thread, blocker: blocker.clone(), blocked };
         step.put(&stretch(&pair, joined), &BlockRow { to: Some(left) });
         if step.get(&pair)?.is_none() {
@@ -107,8 +114,21 @@ fn in_force_by<T: Tables>(
     Ok(pairs.into_iter().filter_map(|(pair, row)| row.since.map(|since| (pair, since))).collect())
 }
 
-/// Those on a list who are members or were.
-fn among_members<T: Tables>(step: &Step<'_, T>, thread: ThreadId, list: &[UserId]) -> Result<Vec<UserId>, TableError> {
+/// The first event of the history that a joining member of a channel has not seen. The member's blocks apply from there.
+fn absent_since<T: Tables>(step: &Step<'_, T>, thread: ThreadId, user: &UserId) -> Result<Seq, TableError> {
+    let member = rows::expect(&step.rows, &MemberKey { thread, user: user.clone() })?;
+    Ok(member.spans.iter().rev().find_map(|span| span.end.as_ref()).map_or(Seq(1), |end| end.left_seq))
+}
+
+/// Those on a list who are members or were. A channel takes the whole list, so that a join need not search the members' lists.
+fn among_members<T: Tables>(
+    step: &Step<'_, T>,
+    (thread, head): (ThreadId, &HeadRow),
+    list: &[UserId],
+) -> Result<Vec<UserId>, TableError> {
+    if head.channel {
+        return Ok(list.to_vec());
+    }
     if list.len() > LOOK_UPS {
         let known = members(&step.rows, thread)?.into_iter().map(|(user, _)| user);
         return Ok(known.filter(|user| list.binary_search(user).is_ok()).collect());
@@ -129,6 +149,9 @@ pub(crate) fn joined<T: Tables>(
     head: &mut HeadRow,
     new: &[(UserId, Seq)],
 ) -> Result<(), TableError> {
+    if head.channel {
+        return Ok(());
+    }
     for (blocker, row) in members(&step.rows, thread)? {
         if !row.present() || new.iter().any(|(user, _)| *user == blocker) {
             continue;

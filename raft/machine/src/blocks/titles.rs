@@ -47,7 +47,7 @@ pub(crate) fn picture_seen_by(
 }
 
 fn is_hidden(tables: &impl Tables, visibility: &Visibility, set: Option<&SetBy>) -> Result<bool, TableError> {
-    set.map_or(Ok(false), |set| visibility.hides_change(tables, &set.by, set.at))
+    set.map_or(Ok(false), |set| visibility.hides_details(tables, &set.by, set.at))
 }
 
 /// Keeps what a thread is called, which `by` is about to change, for those who block that one.

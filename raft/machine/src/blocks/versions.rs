@@ -20,7 +20,7 @@ use crate::rows::seen_version::{SeenVersionKey, SeenVersionRow};
 use crate::step::{Step, Stop};
 use crate::tables::{Direction, TableError, Tables};
 use messenger_proto::ids::{Seq, UserId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 /// Keeps what a message says, which is about to be edited, for those who block its sender; those who do not any more will see
@@ -28,7 +28,8 @@ use std::ops::ControlFlow;
 pub(crate) fn keep<T: Tables>(step: &mut Step<'_, T>, key: MessageKey, row: &mut MessageRow) -> Result<(), Stop> {
     let head = step.head(key.thread)?;
     let blockers = keeping_away(&step.rows, &head, key.thread, &row.meta.sender)?;
-    let arriving = outbox::awaited(&step.rows, key.thread)?;
+    // In a channel, a new member's blocks hide the whole message.
+    let arriving = if head.channel { BTreeSet::new() } else { outbox::awaited(&step.rows, key.thread)? };
     if blockers.is_empty() && arriving.is_empty() && !row.earlier_versions {
         return Ok(());
     }

@@ -10,6 +10,7 @@
 use super::{in_force, versions};
 use crate::envelopes;
 use crate::envelopes::Viewer;
+use crate::own_deletions;
 use crate::reactions;
 use crate::rows;
 use crate::rows::blocker::BlockerKey;
@@ -36,6 +37,9 @@ pub(crate) struct Visibility {
     resent: bool,
     /// From this event on it hides changes, too.
     changes_from: Option<Seq>,
+    /// Messages that the viewer deleted for themselves are hidden too, and there are some.
+    has_own_deletions: bool,
+    is_channel: bool,
 }
 
 impl Visibility {
@@ -53,7 +57,26 @@ impl Visibility {
             blocked.extend(pairs.into_iter().map(|(pair, _)| pair.blocked));
         }
         let (resent, changes_from) = (head.resent, head.changes_hidden_from);
-        Ok(Self { thread, viewer: viewer.clone(), blocked, resent, changes_from })
+        Ok(Self {
+            thread,
+            viewer: viewer.clone(),
+            blocked,
+            resent,
+            changes_from,
+            has_own_deletions: false,
+            is_channel: head.channel,
+        })
+    }
+
+    /// Also hides the messages that the viewer deleted for themselves. Receipts and replays do not, because the viewer's other
+    /// devices and the senders are unaffected by such a deletion.
+    pub(crate) fn with_own_deletions(self, tables: &impl Tables, head: &HeadRow) -> Result<Self, TableError> {
+        let has_own_deletions = head.has_own_deletions && own_deletions::count(tables, self.thread, &self.viewer)? > 0;
+        Ok(Self { has_own_deletions, ..self })
+    }
+
+    fn is_own_deletion(&self, tables: &impl Tables, seq: Seq) -> Result<bool, TableError> {
+        Ok(self.has_own_deletions && own_deletions::contains(tables, self.thread, &self.viewer, seq)?)
     }
 
     /// Whose it is.
@@ -61,13 +84,16 @@ impl Visibility {
         &self.viewer
     }
 
-    /// Whether nothing can be hidden.
+    /// Whether no block can hide anything.
     pub(crate) fn is_open(&self) -> bool {
         self.blocked.is_empty()
     }
 
     /// Whether a message is hidden from the viewer.
     pub(crate) fn hides(&self, tables: &impl Tables, sender: &UserId, seq: Seq) -> Result<bool, TableError> {
+        if self.is_own_deletion(tables, seq)? {
+            return Ok(true);
+        }
         if !self.blocked.contains(sender) {
             return Ok(false);
         }
@@ -83,7 +109,7 @@ impl Visibility {
     /// Likewise of one whose sender is yet to be looked up.
     pub(crate) fn hides_at(&self, tables: &impl Tables, seq: Seq) -> Result<bool, TableError> {
         if self.is_open() {
-            return Ok(false);
+            return self.is_own_deletion(tables, seq);
         }
         let MessageMeta { sender, .. } = rows::expect(tables, &MessageKey { thread: self.thread, seq })?.meta;
         self.hides(tables, &sender, seq)
@@ -95,11 +121,17 @@ impl Visibility {
         Ok(may_hide && in_force(tables, self.thread, by, &self.viewer, at)?)
     }
 
+    /// [`Self::hides_change`] for a title, a description or a picture. Those of a channel are the same for all members.
+    pub(crate) fn hides_details(&self, tables: &impl Tables, by: &UserId, at: Seq) -> Result<bool, TableError> {
+        Ok(!self.is_channel && self.hides_change(tables, by, at)?)
+    }
+
     /// Whether an event that was read from storage is hidden from the viewer.
     pub(crate) fn hides_event(&self, tables: &impl Tables, event: &ThreadEvent) -> Result<bool, TableError> {
         let (false, Some(at)) = (self.is_open(), event.seq) else { return Ok(false) };
         if let ThreadEventBody::Updated(updated) = &event.body {
-            return self.hides_change(tables, &updated.by, at);
+            let is_hideable = crate::thread_policy::is_hideable(updated.policy.as_ref());
+            return Ok(is_hideable && self.hides_details(tables, &updated.by, at)?);
         }
         let Some(of) = event.body.subject() else { return Ok(false) };
         let MessageMeta { sender, .. } = rows::expect(tables, &MessageKey { thread: self.thread, seq: of.seq })?.meta;

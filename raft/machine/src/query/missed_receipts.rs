@@ -41,6 +41,9 @@ pub(crate) fn collect<T: Tables>(missed: &Missed<'_, T>) -> Result<Vec<ThreadEve
     if let Some(settings) = missed.member.settings.as_ref().filter(|settings| is_missed(settings.rev, settings.at)) {
         events.extend(changed_settings(missed, settings)?);
     }
+    if missed.head.channel {
+        return Ok(events);
+    }
     let mut own = None;
     for (by, marks) in receipts::marks(missed.tables, missed.thread)? {
         let own_read = by == missed.query.user;

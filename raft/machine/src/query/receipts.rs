@@ -74,15 +74,19 @@ impl<T: Tables> Judge<'_, T> {
 }
 
 impl Standings {
-    /// The standings of a thread.
+    /// The standings of a thread. A channel has none.
     pub(crate) fn of(tables: &impl Tables, thread: ThreadId) -> Result<Self, TableError> {
+        let head = rows::expect(tables, &HeadKey { thread })?;
+        if head.channel {
+            return Ok(Self { head, members: Vec::new() });
+        }
         let mut marks: BTreeMap<UserId, WatermarkRow> = marks(tables, thread)?.into_iter().collect();
         let standing = |(user, member)| {
             let marks = marks.remove(&user).unwrap_or_default();
             (user, member, marks)
         };
         let members = members(tables, thread)?.into_iter().map(standing).collect();
-        Ok(Self { head: rows::expect(tables, &HeadKey { thread })?, members })
+        Ok(Self { head, members })
     }
 
     fn judge<'a, T: Tables>(&self, tables: &'a T, message: &'a Message) -> Result<Judge<'a, T>, TableError> {
@@ -117,6 +121,9 @@ impl Standings {
 
     /// Counts for one message.
     pub(crate) fn count(&self, tables: &impl Tables, message: &mut Message) -> Result<(), TableError> {
+        if self.head.channel {
+            return Ok(());
+        }
         let mut counts = ReceiptCounts { of: 0, delivered: 0, read: 0 };
         let judge = self.judge(tables, message)?;
         for (user, _, marks) in self.recipients(&message.sender, message.seq) {

@@ -80,7 +80,17 @@ pub(crate) fn resume(tables: &impl Tables, query: &ResumeQuery, now: Millis) -> 
 fn nothing(from: &ResumeFrom) -> ResumedThread {
     let position = from.position.unwrap_or_default();
     let (events, hidden, requested) = (Vec::new(), false, false);
-    ResumedThread { thread: from.thread, events, position, more: false, gap: None, left: true, hidden, requested }
+    ResumedThread {
+        thread: from.thread,
+        events,
+        position,
+        more: false,
+        gap: None,
+        left: true,
+        hidden,
+        requested,
+        channel: None,
+    }
 }
 
 /// The bytes an answer may still take; one event always fits, so that every answer gets further.
@@ -177,6 +187,7 @@ impl<'a, T: Tables> Missed<'a, T> {
             left,
             hidden: self.hidden,
             requested: self.member.is_request(),
+            channel: crate::channels::reads::resumed(self.tables, self.thread, &self.head, &self.query.user)?,
         };
         if self.start == self.end || self.hidden {
             return Ok(answer);
@@ -186,7 +197,7 @@ impl<'a, T: Tables> Missed<'a, T> {
             return Ok(answer);
         }
         answer.gap = self.gap(&mut answer.position)?;
-        let ranges = self.member.visible(answer.position.seq, self.end.seq);
+        let ranges = self.member.followed(answer.position.seq, self.end.seq);
         let (mut items, all) = missed_events::collect(&self, &ranges, budget)?;
         items.extend(missed_receipts::collect(&self)?.into_iter().map(|event| (event, EVENT_OVERHEAD)));
         items.sort_by_key(|(event, _)| event.rev);
@@ -253,7 +264,7 @@ impl<'a, T: Tables> Missed<'a, T> {
     fn gap(&self, position: &mut Position) -> Result<Option<Gap>, TableError> {
         let count = |range: &SeqRange| (range.last.0 - range.first.0).saturating_add(1);
         // Numbers that no event has are none that were missed.
-        let visible = self.member.visible(self.start.seq, self.end.seq);
+        let visible = self.member.followed(self.start.seq, self.end.seq);
         let without =
             |ranges: Vec<SeqRange>, hole: &Skipped| ranges.into_iter().flat_map(|range| hole.cut(range)).collect();
         let ranges = self.head.skipped.iter().fold(visible, without);
@@ -269,8 +280,8 @@ impl<'a, T: Tables> Missed<'a, T> {
                 break;
             }
         }
-        let after_id = self.last_message_of(&self.member.visible(Seq(0), self.start.seq))?;
-        let first = self.member.visible(Seq(tail.0.saturating_sub(1)), self.end.seq);
+        let after_id = self.last_message_of(&self.member.followed(Seq(0), self.start.seq))?;
+        let first = self.member.followed(Seq(tail.0.saturating_sub(1)), self.end.seq);
         let before_id = match self.first_message_of(&first)? {
             Some(id) => id,
             // No message follows, so whatever was left out is at most the last one.

@@ -15,8 +15,10 @@ use super::super::rows::thread::{ThreadKey, ThreadRow};
 use super::super::rows::{self};
 use super::super::step::{Stop, refuse};
 use super::super::tables::{Direction, TableError, Tables};
+use crate::channels::roster;
 use crate::membership::is_arriving;
 use crate::rule::Lookup;
+use messenger_proto::channel::ChannelInfo;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::inbox::ThreadList;
@@ -45,7 +47,7 @@ impl<'a, T: Tables> View<'a, T> {
         };
         match rows::get(tables, &MemberKey { thread, user: viewer.clone() })? {
             Some(member) if member.present() && !hidden::is_hidden(tables, &head, thread, viewer)? => {
-                let visibility = Visibility::of(tables, thread, &head, viewer)?;
+                let visibility = Visibility::of(tables, thread, &head, viewer)?.with_own_deletions(tables, &head)?;
                 Ok(Self { tables, id: thread, head, member, visibility })
             }
             _ => refuse(ErrorCode::NotAMember, "only participants can view the thread"),
@@ -134,12 +136,20 @@ impl<'a, T: Tables> View<'a, T> {
         let settings = self.member.settings.as_ref().map(|settings| settings.shown(last.as_ref()));
         let (title, description) = titles::seen_by(self.tables, &self.visibility, self.id, &row)?;
         let picture = titles::picture_seen_by(self.tables, &self.visibility, &row)?;
-        let thread = whole(self.tables, self.id, &self.head, row, last.as_ref())?;
+        let mut thread = whole(self.tables, self.id, &self.head, row, last.as_ref())?;
+        let viewer = self.visibility.viewer();
+        if self.head.channel && thread.participants.iter().all(|participant| participant.user != *viewer) {
+            thread.participants.extend(roster::participant(viewer, &self.member));
+        }
+        if !self.visibility.is_open() {
+            thread.policy = crate::thread_policy::seen_by(self)?;
+        }
         Ok(Thread { title, description, settings, picture, ..thread })
     }
 }
 
-/// A thread without any member's settings or blocks, whose newest visible message is `last`.
+/// A thread without any member's settings or blocks, whose newest visible message is `last`. Of a channel, only some admins
+/// are listed.
 pub(crate) fn whole(
     tables: &impl Tables,
     id: ThreadId,
@@ -148,7 +158,7 @@ pub(crate) fn whole(
     last: Option<&LastMessage>,
 ) -> Result<Thread, TableError> {
     let mut present = Vec::new();
-    for (user, member) in members(tables, id)? {
+    for (user, member) in if head.channel { roster::listed_admins(tables, id)? } else { members(tables, id)? } {
         if let Some(span) = member.current() {
             let (role, joined_at, requested) = (member.role, span.joined_at, member.is_request());
             let participant = Participant { user, role, joined_at, requested };
@@ -173,6 +183,8 @@ pub(crate) fn whole(
         settings: None,
         picture: row.picture,
         encryption: Encryption::of(head.readable),
+        channel: row.channel.map(|settings| ChannelInfo { settings, members: head.members }),
+        policy: crate::thread_policy::of(tables, id, head)?,
     })
 }
 

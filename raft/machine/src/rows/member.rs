@@ -46,6 +46,8 @@ messenger_proto::wire_struct! {
         3 => look_up_to: Millis,
         /// What it made of the thread for itself, if anything. Since version 7.
         4 => settings: Option<SettingsRow>,
+        /// The thread is a channel, so the member also sees what happened before and between the stays. Since version 8.
+        30 => sees_history: bool,
     }
 }
 
@@ -71,6 +73,10 @@ messenger_proto::wire_struct! {
         /// How far its devices have taken and read a request, which nobody is told before it is accepted.
         10 => delivered: Seq,
         11 => read: Option<LastMessage>,
+        /// Since version 8.
+        40 => marked_unread: bool,
+        /// The number of the member's last row in [`super::own_deletion_log`]. Since version 8.
+        41 => deleted_for_me: u64,
     }
 }
 
@@ -87,6 +93,8 @@ impl SettingsRow {
             archived: self.archived_at.is_some_and(|at| !brings_back(at)),
             favourite: self.favourite,
             hidden: self.hidden && last.is_none(),
+            marked_unread: self.marked_unread,
+            deleted_for_me: self.deleted_for_me,
             state: if self.requested { ThreadState::Requested } else { ThreadState::Accepted },
         }
     }
@@ -160,10 +168,10 @@ impl MemberRow {
         self.settings.as_ref().map_or_else(Position::default, |settings| settings.cleared)
     }
 
-    /// Whether the member was there when the event happened.
+    /// Whether the member was there when the event happened. In a channel, all events before the member left count.
     #[must_use]
     pub fn was_there(&self, seq: Seq) -> bool {
-        self.spans.iter().any(|span| span.joined_seq <= seq && seq <= span.last_seq())
+        self.spans.iter().any(|span| (self.sees_history || span.joined_seq <= seq) && seq <= span.last_seq())
     }
 
     /// Whether the event is in the member's sight: it was there, and has not cleared the thread since.
@@ -175,6 +183,14 @@ impl MemberRow {
     /// What the member sees of the events after `after` up to `up_to`, in order.
     #[must_use]
     pub fn visible(&self, after: Seq, up_to: Seq) -> Vec<SeqRange> {
+        let Some(span) = self.spans.last().filter(|_| self.sees_history) else { return self.followed(after, up_to) };
+        let (after, last) = (after.max(self.cleared().seq), span.last_seq().min(up_to));
+        if after < last { vec![SeqRange { first: after.next(), last }] } else { Vec::new() }
+    }
+
+    /// The part of [`Self::visible`] that the member's devices receive as events, which excludes a channel's earlier history.
+    #[must_use]
+    pub fn followed(&self, after: Seq, up_to: Seq) -> Vec<SeqRange> {
         self.attended(after.max(self.cleared().seq), up_to)
     }
 
@@ -237,7 +253,7 @@ mod tests {
             if let (true, Some(last)) = (open, spans.last_mut()) {
                 last.end = None;
             }
-            MemberRow { role: Role::Member, spans, look_up_to: Millis(at), settings: None }
+            MemberRow { role: Role::Member, spans, look_up_to: Millis(at), settings: None, sees_history: false }
         })
     }
 
@@ -256,6 +272,8 @@ mod tests {
                 requested: device,
                 delivered: Seq(at),
                 read: until.map(|id| LastMessage { id: MessageId(id.into()), seq: Seq(at) }),
+                marked_unread: false,
+                deleted_for_me: 0,
             },
         )
     }

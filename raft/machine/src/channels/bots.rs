@@ -1,0 +1,40 @@
+//! The members of a channel who have slash commands.
+//!
+//! Owns: the index that lets a command be resolved without querying every member's shard.
+//! Must not know: the commands, which are stored in their users' shards.
+//! Invariants: a row exists only for a current member whose latest member snapshot reports commands.
+
+use crate::query::view::View;
+use crate::rows;
+use crate::rows::channel_bot::ChannelBotKey;
+use crate::rows::key::KeyWriter;
+use crate::rule::Lookup;
+use crate::step::{Step, Stop};
+use crate::tables::{Direction, TableError, Tables};
+use messenger_proto::channel::{CHANNEL_BOTS_MAX, ChannelBots, ChannelBotsQuery};
+use messenger_proto::ids::{Millis, ThreadId, UserId};
+
+/// Records whether a member of a channel has commands.
+pub(crate) fn set<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    user: &UserId,
+    has_commands: bool,
+) -> Result<(), TableError> {
+    let key = ChannelBotKey { thread, user: user.clone() };
+    match (step.get(&key)?.is_some(), has_commands) {
+        (false, true) => step.put(&key, &rows::Nothing {}),
+        (true, false) => step.delete(&key),
+        _ => {}
+    }
+    Ok(())
+}
+
+impl Lookup for ChannelBotsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<ChannelBots, Stop> {
+        View::open(tables, self.thread, &self.viewer)?;
+        let range = KeyWriter::of::<ChannelBotKey>().thread(self.thread).range();
+        let found = rows::collect::<ChannelBotKey>(tables, &range, Direction::Forward, CHANNEL_BOTS_MAX)?;
+        Ok(ChannelBots { users: found.into_iter().map(|(key, _)| key.user).collect() })
+    }
+}

@@ -1,0 +1,131 @@
+//! The directory of a shard's channels.
+//!
+//! Owns: the index by title and the index of default channels, and the queries that read them.
+//! Must not know: how the pages of several shards are merged, or who may list private channels.
+//! Invariants: every channel has one row in the index by title. A page examines a bounded number of channels, all of the
+//! requested visibility, so its cursor reveals nothing about the others.
+
+use crate::blocks::hidden;
+use crate::rows;
+use crate::rows::channel_name::ChannelNameKey;
+use crate::rows::default_channel::DefaultChannelKey;
+use crate::rows::head::HeadKey;
+use crate::rows::key::KeyWriter;
+use crate::rows::member::MemberKey;
+use crate::rows::thread::{ThreadKey, ThreadRow};
+use crate::rule::Lookup;
+use crate::step::{Step, Stop, refuse};
+use crate::tables::{Direction, TableError, Tables};
+use messenger_proto::channel::{
+    ChannelEntry, ChannelsAnswer, ChannelsQuery, DEFAULT_CHANNELS_MAX, DefaultChannels, DefaultChannelsQuery,
+    PlacedChannel,
+};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{Millis, ThreadId, UserId};
+use messenger_proto::limits::PAGE_MAX;
+use std::ops::ControlFlow;
+
+/// The number of channels that one page examines in a shard.
+const EXAMINED_MAX: usize = 1_000;
+
+fn name_key(thread: ThreadId, row: &ThreadRow) -> Option<ChannelNameKey> {
+    row.channel.map(|channel| ChannelNameKey::new(channel.visibility, row.title.as_deref().unwrap_or_default(), thread))
+}
+
+fn is_default(row: &ThreadRow) -> bool {
+    row.channel.is_some_and(|channel| channel.is_default && !channel.archived)
+}
+
+/// Lists a channel. Has no effect for other threads.
+pub(crate) fn insert<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, row: &ThreadRow) {
+    if let Some(key) = name_key(thread, row) {
+        step.put(&key, &rows::Nothing {});
+    }
+    if is_default(row) {
+        step.put(&DefaultChannelKey { thread }, &rows::Nothing {});
+    }
+}
+
+/// Reverses [`insert`]. `row` is the row before the change.
+pub(crate) fn remove<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, row: &ThreadRow) {
+    if let Some(key) = name_key(thread, row) {
+        step.delete(&key);
+    }
+    if is_default(row) {
+        step.delete(&DefaultChannelKey { thread });
+    }
+}
+
+/// The entry of a channel that exists, without any check of the viewer's access.
+pub(super) fn entry(tables: &impl Tables, thread: ThreadId, viewer: &UserId) -> Result<ChannelEntry, TableError> {
+    describe(tables, thread, rows::expect(tables, &ThreadKey { thread })?, viewer)
+}
+
+fn describe(
+    tables: &impl Tables,
+    thread: ThreadId,
+    row: ThreadRow,
+    viewer: &UserId,
+) -> Result<ChannelEntry, TableError> {
+    let settings = row.channel.ok_or_else(|| TableError("a listed thread is not a channel".into()))?;
+    let head = rows::expect(tables, &HeadKey { thread })?;
+    let member = rows::get(tables, &MemberKey { thread, user: viewer.clone() })?;
+    Ok(ChannelEntry {
+        id: thread,
+        title: row.title,
+        description: row.description,
+        picture: row.picture,
+        settings,
+        members: head.members,
+        created_at: row.created_at,
+        created_by: row.created_by,
+        last_message_at: head.last.as_ref().map(|last| last.id.created_at()),
+        joined: member.is_some_and(|member| member.present()) && !hidden::is_hidden(tables, &head, thread, viewer)?,
+    })
+}
+
+fn is_match(query: &ChannelsQuery, row: &ThreadRow) -> bool {
+    if !query.archived_too && row.channel.is_some_and(|channel| channel.archived) {
+        return false;
+    }
+    let texts: Vec<String> = row.title.iter().chain(&row.description).map(|text| text.to_lowercase()).collect();
+    query.words.iter().all(|word| texts.iter().any(|text| text.contains(word.as_str())))
+}
+
+impl Lookup for ChannelsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<ChannelsAnswer, Stop> {
+        let mut range = KeyWriter::of::<ChannelNameKey>().byte(ChannelNameKey::section(self.visibility)).range();
+        if let Some(place) = &self.after {
+            let Some(after) = ChannelNameKey::at(self.visibility, place) else {
+                return refuse(ErrorCode::InvalidCursor, "the position in the directory is not valid");
+            };
+            range = range.after(&after);
+        }
+        let limit = self.limit.clamp(1, PAGE_MAX) as usize;
+        let mut answer = ChannelsAnswer { channels: Vec::new(), stopped_at: None };
+        let (mut examined, mut last) = (0, None);
+        rows::scan::<ChannelNameKey>(tables, &range, Direction::Forward, |key, _| {
+            if answer.channels.len() == limit || examined == EXAMINED_MAX {
+                answer.stopped_at = last.as_ref().map(ChannelNameKey::place);
+                return Ok(ControlFlow::Break(()));
+            }
+            let row = rows::expect(tables, &ThreadKey { thread: key.thread })?;
+            if is_match(self, &row) {
+                let entry = describe(tables, key.thread, row, &self.viewer)?;
+                answer.channels.push(PlacedChannel { place: key.place(), entry });
+            }
+            (examined, last) = (examined + 1, Some(key));
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(answer)
+    }
+}
+
+impl Lookup for DefaultChannelsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<DefaultChannels, Stop> {
+        let range = KeyWriter::of::<DefaultChannelKey>().range();
+        // Concurrent requests can exceed the limit, which is checked before a command is proposed.
+        let found = rows::collect::<DefaultChannelKey>(tables, &range, Direction::Forward, 2 * DEFAULT_CHANNELS_MAX)?;
+        Ok(DefaultChannels { threads: found.into_iter().map(|(key, _)| key.thread).collect() })
+    }
+}

@@ -1,0 +1,161 @@
+//! Channels: server-readable threads whose operations cost the same for any number of members.
+//!
+//! Owns: joining a channel without an invitation, changing its settings, and the read-only state of an archived channel.
+//! Must not know: who is a server admin. The command states it.
+//! Invariants: all of this requires version 8. Nothing scans a channel's member rows or watermarks; [`roster`] has the ordered
+//! index. To a user who is not a member, a private channel is indistinguishable from one that does not exist.
+
+pub(crate) mod bots;
+pub(crate) mod directory;
+mod preview;
+pub(crate) mod reads;
+pub(crate) mod roster;
+
+use crate::apply::Outcome;
+use crate::query::view::View;
+use crate::rows::dedupe::Reference;
+use crate::rows::head::HeadRow;
+use crate::rows::member::MemberKey;
+use crate::rows::thread::ThreadKey;
+use crate::rule::{Replay, Rule, reused};
+use crate::step::{Step, Stop, refuse};
+use crate::tables::Tables;
+use crate::{access, blocks, inbox, jobs, membership, rows, thread_policy, threads};
+use bytes::Bytes;
+use messenger_proto::accounts::Account;
+use messenger_proto::channel::{
+    ChannelSettings, ChannelVisibility, JOIN_DEFAULT_CHANNELS, JoinBasis, JoinChannel, UpdateChannel,
+};
+use messenger_proto::command::{AddParticipants, Command, Reply, ReplyBody};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{CommandId, ThreadId, UserId};
+use messenger_proto::job::NewJob;
+use messenger_proto::model::{Participant, Role};
+use messenger_proto::thread_policy::PolicyUpdate;
+use messenger_proto::version::Version;
+use std::slice;
+
+fn missing<R>() -> Result<R, Stop> {
+    refuse(ErrorCode::NotFound, "there is no such channel")
+}
+
+fn settings<T: Tables>(step: &Step<'_, T>, thread: ThreadId) -> Result<ChannelSettings, Stop> {
+    if step.shard.version < Version::EIGHT {
+        return Err(Refusal::needs_version(Version::EIGHT).into());
+    }
+    step.get(&ThreadKey { thread })?.and_then(|row| row.channel).map_or_else(missing, Ok)
+}
+
+/// Rejects a write to an archived channel.
+pub(crate) fn check_open(tables: &impl Tables, thread: ThreadId, head: &HeadRow) -> Result<(), Stop> {
+    if head.channel && rows::expect(tables, &ThreadKey { thread })?.channel.is_some_and(|channel| channel.archived) {
+        return refuse(ErrorCode::Forbidden, "the channel is archived");
+    }
+    Ok(())
+}
+
+/// Whether a person can sign in to an account, or obtain a password for it by mail. This excludes bots and imported former users.
+pub(crate) fn can_sign_in(account: &Account) -> bool {
+    account.password.is_some() || account.email.is_some() || !account.identities.is_empty()
+}
+
+/// Enqueues the job that adds an account to the default channels, in the write that first lets a person sign in to it.
+pub(crate) fn welcome<T: Tables>(
+    step: &mut Step<'_, T>,
+    user: &UserId,
+    account: &Account,
+    command: CommandId,
+) -> Result<(), Stop> {
+    if step.shard.version < Version::EIGHT || !can_sign_in(account) {
+        return Ok(());
+    }
+    let subject = user.clone().into();
+    jobs::add(step, NewJob { kind: JOIN_DEFAULT_CHANNELS, subject, due: step.now, payload: Bytes::new() }, command)
+}
+
+impl Rule for JoinChannel {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        let (thread, user) = (self.thread, &self.user);
+        let settings = settings(step, thread)?;
+        access::check_outsider(step, user, self.access.as_ref())?;
+        let member = step.get(&MemberKey { thread, user: user.clone() })?;
+        if member.as_ref().is_some_and(rows::member::MemberRow::present) {
+            if self.basis != JoinBasis::NewAccount {
+                blocks::hidden::show(step, thread, user, Some(slice::from_ref(user)))?;
+                inbox::turn_to(step, thread, user)?;
+            }
+            if self.basis == JoinBasis::ServerAdmin {
+                appoint(step, thread, user)?;
+            }
+        } else {
+            let role = match self.basis {
+                JoinBasis::ServerAdmin => {
+                    crate::bans::lift_own(step, thread, user)?;
+                    Role::Admin
+                }
+                // The job can run again after the user has left the channel.
+                JoinBasis::NewAccount if settings.is_default && member.is_none() => Role::Member,
+                JoinBasis::Public if settings.visibility == ChannelVisibility::Public => {
+                    let is_abandoned = step.head(thread)?.members == 0 && !settings.is_default;
+                    if is_abandoned { Role::Admin } else { Role::Member }
+                }
+                JoinBasis::NewAccount | JoinBasis::Public => return missing(),
+            };
+            let op = AddParticipants { thread, actor: user.clone(), users: vec![user.clone()], requests: Vec::new() };
+            membership::enroll(step, &op, role)?;
+        }
+        let view = View::open(&step.rows, thread, user)?;
+        Ok(threads::answer(view.thread()?, false, view.head.seq, slice::from_ref(user)))
+    }
+
+    fn replay<T: Tables>(&self, step: &Step<'_, T>, _: &Command, done: Reference) -> Result<Replay, Stop> {
+        match done {
+            Reference::Thread(thread) => threads::replay(step, &thread, &self.user, slice::from_ref(&self.user)),
+            _ => reused(),
+        }
+    }
+}
+
+/// Makes a server admin who is already a member an admin of the channel.
+fn appoint<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, user: &UserId) -> Result<(), Stop> {
+    let member = rows::expect(&step.rows, &MemberKey { thread, user: user.clone() })?;
+    if let Some(before) = roster::participant(user, &member).filter(|before| before.role != Role::Admin) {
+        membership::set_role(step, thread, user, Role::Admin)?;
+        thread_policy::announce(step, thread, user, PolicyUpdate::Role(Participant { role: Role::Admin, ..before }))?;
+    }
+    Ok(())
+}
+
+impl Rule for UpdateChannel {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        let (thread, change) = (self.thread, &self.change);
+        let before = settings(step, thread)?;
+        authorize(step, self, before)?;
+        let after = ChannelSettings {
+            visibility: change.visibility.unwrap_or(before.visibility),
+            is_default: change.is_default.unwrap_or(before.is_default),
+            archived: change.archived.unwrap_or(before.archived),
+        };
+        threads::change_channel(step, self, after)?;
+        let entry = directory::entry(&step.rows, thread, &self.actor)?;
+        // A repeat sets the same values, so the command is not remembered.
+        let reply = Reply { replayed: false, body: ReplyBody::Channel(entry), barrier: None };
+        Ok(Outcome { reply, reference: None })
+    }
+}
+
+fn authorize<T: Tables>(step: &Step<'_, T>, op: &UpdateChannel, settings: ChannelSettings) -> Result<(), Stop> {
+    if op.as_server_admin {
+        return access::check_outsider(step, &op.actor, op.access.as_ref());
+    }
+    if settings.visibility == ChannelVisibility::Private && View::find(&step.rows, op.thread, &op.actor)?.is_none() {
+        return missing();
+    }
+    if membership::present(step, op.thread, &op.actor)?.role != Role::Admin {
+        return refuse(ErrorCode::Forbidden, "only admins of the channel may change it");
+    }
+    if op.change.is_default.is_some_and(|is_default| is_default != settings.is_default) {
+        return refuse(ErrorCode::Forbidden, "only server admins may change the default channels");
+    }
+    Ok(())
+}

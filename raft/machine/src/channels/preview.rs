@@ -1,0 +1,65 @@
+//! The preview of a channel, which does not require membership.
+//!
+//! Owns: who may see a channel's details and newest messages.
+//! Must not know: where the viewer's block list comes from.
+//! Invariants: a user who is not a member sees only public channels, and none that has banned the user. No message or reaction of
+//! a user whom the viewer blocks is returned.
+
+use super::{directory, missing};
+use crate::rows::member::SeqRange;
+use crate::rows::message::{self, MessageKey};
+use crate::rows::thread::ThreadKey;
+use crate::rule::Lookup;
+use crate::step::Stop;
+use crate::tables::{TableError, Tables};
+use crate::{disappear, own_deletions, rows};
+use bytes::Bytes;
+use messenger_proto::channel::{ChannelPreview, ChannelPreviewQuery, ChannelVisibility};
+use messenger_proto::ids::{Millis, Seq, UserId};
+use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
+use messenger_proto::model::Message;
+use messenger_proto::weight;
+use std::ops::ControlFlow;
+
+/// The number of messages that a preview examines, including those that it omits.
+const EXAMINED_MAX: usize = 1_000;
+
+impl Lookup for ChannelPreviewQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<ChannelPreview, Stop> {
+        if rows::get(tables, &ThreadKey { thread: self.thread })?.is_none_or(|row| row.channel.is_none()) {
+            return missing();
+        }
+        let entry = directory::entry(tables, self.thread, &self.viewer)?;
+        if !entry.joined && entry.settings.visibility == ChannelVisibility::Private {
+            return missing();
+        }
+        crate::bans::check_in(tables, self.thread, &self.viewer)?;
+        Ok(ChannelPreview { entry, messages: newest(tables, self)? })
+    }
+
+    fn conceal(&self, preview: &mut ChannelPreview, now: Millis) {
+        preview.messages.iter_mut().for_each(|message| disappear::conceal(message, now));
+    }
+}
+
+fn newest(tables: &impl Tables, query: &ChannelPreviewQuery) -> Result<Vec<Message>, TableError> {
+    let limit = query.limit.min(PAGE_MAX) as usize;
+    let (mut messages, mut examined, mut bytes) = (Vec::new(), 0, 0);
+    if limit == 0 {
+        return Ok(messages);
+    }
+    let is_shown = |user: &UserId| query.blocked.binary_search(user).is_err();
+    message::newest_first(tables, query.thread, SeqRange { first: Seq(1), last: Seq(u64::MAX) }, |key, row| {
+        let mut message = rows::decode::<MessageKey>(Bytes::copy_from_slice(row))?.into_message(key);
+        if is_shown(&message.sender) && !own_deletions::contains(tables, query.thread, &query.viewer, key.seq)? {
+            message.reactions.iter_mut().for_each(|reaction| reaction.retain(is_shown));
+            message.reactions.retain(|reaction| !reaction.by.is_empty());
+            bytes += weight::BASE + weight::of_message(&message);
+            messages.push(message);
+        }
+        examined += 1;
+        let is_full = messages.len() == limit || bytes >= PAGE_BYTES_MAX || examined == EXAMINED_MAX;
+        Ok(if is_full { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+    })?;
+    Ok(messages)
+}
