@@ -10,7 +10,7 @@ import { forwardedFile } from "./files/forward.js";
 import type { Thread } from "./generated/schema.js";
 import { rangeOf, reactionsOf, versionsOf, type HistoryRange, type MessageVersion, type TimedReaction } from "./history.js";
 import { throwIfAborted, type Kinds } from "./kinds.js";
-import { mentionsOf } from "./marks.js";
+import { hasMentions } from "./marks.js";
 import type { Members } from "./members.js";
 import type { Outbox } from "./outbox.js";
 import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions, type ReplyThreadState } from "./replies.js";
@@ -128,7 +128,7 @@ export class Conversation {
       ...(rootId === undefined ? {} : { rootId }),
       ...(metadata === undefined ? {} : { metadata }),
       ...(files.length === 0 ? {} : { files }),
-      ...(parseMentions || Object.keys(mentionsOf(text)).length === 0 ? {} : { ignoresMentions: true }),
+      ...(parseMentions || !hasMentions(text) ? {} : { ignoresMentions: true }),
       ...extras,
     };
     const clientSeq = await (encryption ?? contents.plain).queue(this.id, text, options);
@@ -261,7 +261,7 @@ export class Conversation {
     return this.#parts.read(this.id, messageId);
   }
 
-  /** Marks the thread as unread on all of the user's devices. Reading does not clear the mark: pass `false` when the thread is opened. */
+  /** Marks the thread as unread on all of the user's devices. Reading does not clear the marker: pass `false` when the thread is opened. */
   async markUnread(isMarked = true): Promise<void> {
     await this.#parts.api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: this.id }, body: { marked_unread: isMarked } });
   }

@@ -49,12 +49,15 @@ export class MarkedContent implements Content {
   async displayed(messages: readonly KeptMessage[]): Promise<KeptMessage[]> {
     const shown: KeptMessage[] = [];
     for (const message of messages) {
-      if (message.kind === "encrypted") {
-        shown.push(unmarked(message));
-        continue;
-      }
       const note = await this.#storage.get(NOTE + message.id);
-      if (note !== HIDDEN) shown.push(note === undefined ? message : { ...withoutQuote(message), rootId: note });
+      if (message.kind !== "encrypted") {
+        if (note !== HIDDEN) shown.push(note === undefined ? message : { ...withoutQuote(message), rootId: note });
+      } else if (note === HIDDEN) {
+        // A backup or a linked device has restored the text.
+        await this.erase(message.threadId, [message.id]);
+      } else {
+        shown.push(unmarked(message));
+      }
     }
     return shown;
   }
@@ -89,7 +92,8 @@ export class MarkedContent implements Content {
 
   async edit(threadId: string, messageId: string, text: string, memberIds: readonly string[], reason?: string): Promise<KeptMessage | null> {
     const original = await this.stored(threadId, messageId);
-    const edited = await this.#encryption.edit(threadId, messageId, marked(text, original ?? {}).text, memberIds, reason);
+    const ignoresMentions = original?.mentions === undefined && original?.mentionAll === undefined;
+    const edited = await this.#encryption.edit(threadId, messageId, marked(text, { ...original, ignoresMentions }).text, memberIds, reason);
     return edited && unmarked(edited);
   }
 

@@ -25,13 +25,13 @@ void test("mentions are found outside code, addresses and names", () => {
 
 void test("marks survive any text, and a text cannot forge them", () => {
   const random = randomOf(1);
-  const pieces = ["\u2062", "\u2063", "\u2064", "a", " ", "@all", "`", "\n", "@[B](b)", "😀"];
+  const pieces = ["\u2062", "\u2063", "\u2064", "a", "/", " ", "@all", "`", "\n", "@[B](b)", "😀"];
   for (let round = 0; round < 2_000; round++) {
     const text = Array.from({ length: Math.floor(random() * 6) }, () => pieces[Math.floor(random() * pieces.length)]).join("");
     const extras = { ...(random() < 0.5 ? { rootId: "ROOT" } : { replyTo: "QUOTED" }), forwarded: random() < 0.5, ignoresMentions: random() < 0.5 };
     const queued = marked(text, extras);
     const read: Pick<KeptMessage, "text" | "replyTo" | "rootId"> = unmarked({ text: queued.text, ...queued.options });
-    const clean = text.replace(/^[\u2062-\u2064]+/, "");
+    const clean = text.replace(/^[\u2062-\u2064]+/, "").replace(/^(\/[^]*?)\u2062+$/, "$1");
     assert.deepEqual([read.text, read.rootId ?? read.replyTo], [clean, "rootId" in extras ? "ROOT" : "QUOTED"]);
     assert.deepEqual(fieldsOf(read, true), fieldsOf({ text: clean, ...extras }, true));
   }
@@ -145,6 +145,42 @@ void test("a released client decrypts replies and forwarded messages", async (co
   const visible = (await old.sync(thread.id)).map((text) => text.replace(/\p{Default_Ignorable_Code_Point}/gu, ""));
   assert.deepEqual(visible, ["root", "reply", "root"]);
   assert.equal((await old.encryption.history(thread.id, 9))[1]?.replyTo, root.id);
+});
+
+void test("a released client receives a text unchanged, and a command with mentions still starts with its slash", async (context) => {
+  const [ann, old] = [await TestDevice.user(context, "ann"), await TestDevice.user(context, "old", "released")];
+  const thread = await ann.messenger.open(old.userId);
+  const plain = ["/notify @all", `${mention(old.userId)} hello`];
+  for (const text of plain) await thread.send(text);
+  const command = await thread.send("/notify @all", { parseMentions: true });
+  assert.deepEqual(await old.sync(thread.id), [...plain, "/notify @all\u2062"]);
+  assert.deepEqual([command.text, command.mentionAll], ["/notify @all", true]);
+});
+
+void test("an edit has mentions only if the encrypted message had them", async (context) => {
+  const [ann, ben] = await users(context, "ann", "ben");
+  await ben.connect();
+  const thread = await ann.messenger.open(ben.userId);
+  for (const [sent, mentionAll] of [[await thread.send("hi"), undefined], [await thread.send("@all hi", { parseMentions: true }), true]] as const) {
+    await received(ben, sent);
+    await thread.edit(sent.id, "@all");
+    await until("the edit arrives", async () => (await received(ben, sent)).text === "@all");
+    assert.equal((await received(ben, sent)).mentionAll, mentionAll);
+  }
+});
+
+void test("a message that was deleted for oneself does not return from a backup", async (context) => {
+  const [ann, ben] = await users(context, "ann", "ben");
+  await ben.connect();
+  const hers = await ann.messenger.open(ben.userId);
+  const [, unwanted] = [await hers.send("kept"), await hers.send("unwanted")];
+  await received(ben, unwanted);
+  const recoveryKey = await ben.encryption.beginBackup();
+  const laptop = await ben.another();
+  await laptop.messenger.thread(hers.id).deleteForMe(unwanted.id);
+  await laptop.encryption.restoreBackup(recoveryKey);
+  assert.deepEqual(texts(await laptop.messenger.thread(hers.id).history(9)), ["kept"]);
+  assert.deepEqual(await laptop.encryption.search("unwanted", 9), []);
 });
 
 void test("a channel is used like any readable thread, with metadata", async (context) => {
