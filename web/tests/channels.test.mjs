@@ -30,7 +30,7 @@ test("a public channel is created, found, previewed, joined and left", async () 
   await look(ann.page, "new-channel");
   await button(ann.page, "Create channel").click();
   await post(ann.page, `The **new logo** is ready ${HOSTILE}`);
-  await message(ann.page, "new logo").getByRole("img", { name: "Sent" }).waitFor();
+  await message(ann.page, "new logo").getByRole("img", { name: "Sent", exact: true }).waitFor();
   await (await programOf(all, ann))("POST", "/v1/threads", { type: "CHANNEL", title: "lunch", visibility: "public" });
 
   const directory = await browse(ben.page);
@@ -63,7 +63,7 @@ test("a public channel is created, found, previewed, joined and left", async () 
   await row(ben.page, title).waitFor({ state: "detached" });
   await openChat(ann.page, title);
   await post(ann.page, "Posted while you were away");
-  await message(ann.page, "were away").getByRole("img", { name: "Sent" }).waitFor();
+  await message(ann.page, "were away").getByRole("img", { name: "Sent", exact: true }).waitFor();
 
   await ben.page.getByRole("searchbox", { name: "Search people and messages" }).fill("design");
   await ben.page.locator(".found").getByRole("button", { name: title }).click();

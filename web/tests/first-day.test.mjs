@@ -46,7 +46,7 @@ test("a team's first day", async (day) => {
     await ann.goto(`${site}#/`);
     await openChat(ann, "general");
     await send(ann, "Welcome! The **kickoff** is at ten.");
-    await message(ann, "kickoff").getByRole("img", { name: "Sent" }).waitFor();
+    await message(ann, "kickoff").getByRole("img", { name: "Sent", exact: true }).waitFor();
   });
 
   await day.test("three people follow the link, land in the channel and read its history", async () => {

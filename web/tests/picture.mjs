@@ -49,13 +49,13 @@ test("the picture", async () => {
   await grace.post(launch, `${mention[0]} could you review the guide? https://docs.example/migrate`, mention[1]);
   await message(page, "review the guide").waitFor();
   await send(page, "Sure, you’ll have my comments by three");
-  await message(page, "by three").getByRole("img", { name: "Sent" }).waitFor();
+  await message(page, "by three").getByRole("img", { name: "Sent", exact: true }).waitFor();
   await react([ben, grace], await carla.post(launch, "The first beta users say it feels _twice as fast_"), "🎉");
   await message(page, "Version 2.0").getByRole("button", { name: "2 replies" }).click();
   const panel = page.getByRole("complementary", { name: "Thread" });
   await panel.getByRole("textbox").fill("Great, then only the guide is left");
   await panel.getByRole("textbox").press("Enter");
-  await message(page, "only the guide").getByRole("img", { name: "Sent" }).waitFor();
+  await message(page, "only the guide").getByRole("img", { name: "Sent", exact: true }).waitFor();
 
   for (const banner of await page.locator(".side .offer").all()) await banner.locator(".icon-button").click();
   await button(page, "All").hover();

@@ -62,7 +62,7 @@ function PreviewedMessage({ message }: { message: Message }): JSX.Element {
       <Avatar id={message.sender_id} name={name} size="s" />
       <div class="lines">
         <span class="row"><bdi class="clip name small">{name}</bdi><time class="quiet small">{moment(Date.parse(message.created_at))}</time></span>
-        <div class="content" dir="auto"><RichText text={message.content ?? ""} /></div>
+        <div class="content" dir="auto"><RichText text={message.content ?? ""} isReadable /></div>
         {files > 0 && <span class="seal small"><Icon name="clip" size={15} />{tt().filesAfterJoining(files)}</span>}
       </div>
     </li>
