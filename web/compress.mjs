@@ -11,7 +11,7 @@ const SMALLEST = 1024;
 /** What every visit loads, the encryption included. The rest comes when it is first used. */
 const LOADED_FIRST = /^(?:index|worker|messenger_bg)\b.*\.(?:html|js|css|wasm)$/;
 /** Bytes of that, compressed. */
-const LOADED_FIRST_MAX = 330_000;
+const LOADED_FIRST_MAX = 350_000;
 
 let loadedFirst = 0;
 

@@ -43,6 +43,7 @@ function emoji(): Plugin {
 /** From their source, so that nothing has to be built first. */
 const alias = {
   "messenger-sdk/encryption": path("../sdk/typescript/src/encryption/browser.ts"),
+  "messenger-sdk/team": path("../sdk/typescript/src/team/index.ts"),
   "messenger-sdk": path("../sdk/typescript/src/index.ts"),
   "#websocket": path("../sdk/typescript/src/websocket.ts"),
 };

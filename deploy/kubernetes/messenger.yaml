@@ -39,6 +39,11 @@ data:
     [accounts]
     registration = "invitation"   # or "open", or "closed"
 
+    # Passkeys need the domain at which users open the client. If it changes, all passkeys stop working.
+    # [accounts.two_factor]
+    # rp_id = "chat.example"
+    # required = "admins"         # who must use a second factor: "none", "admins" or "everyone"
+
     # Photos and files. Set your bucket; its credentials are in the messenger-store Secret.
     [media]
     place = "s3://BUCKET/files"

@@ -30,11 +30,32 @@ BEYOND_SCHEMAS = {
     "is accepted only if async is true",
     "is used by an earlier command",
     "is required unless blocks or attachments contain text",
+    # Which proof of identity an account needs.
+    "exactly one of code and passkey must be given",
+    "is required because the account has a password",
     # Which kind of thread it is.
+    "is accepted only for a CHANNEL",
+    "must be server for a CHANNEL",
+    "must be 1 to 100 user ids, separated by commas",
+    "must not be empty for a channel",
+    "is required unless the type is CHANNEL",
+    "must include a user other than the creator",
     "is not accepted in a server-readable thread; send the text as content",
     "is not accepted in an end-to-end encrypted thread; send ciphertext or envelopes",
     "must not be empty unless the message has attachments",
+    "must be omitted in an encrypted thread",
+    # The filters of a thread's history exclude each other.
+    "must not be given together with root_id",
+    "must not be given together with root_id or replies",
+    "must not be given together with root_id, replies or media",
+    # The keys and the filter of metadata.
+    "must have keys of 1-64 characters from A-Z a-z 0-9 _ . -",
+    "must be an object with valid strings and finite numbers",
+    "must be given if and only if metadata_key is given",
     # Which messages there are.
+    "must be omitted in a control message",
+    "must not be a reply or a control message",
+    "must be a reply under this root",
     "must be the id of a message in this thread",
     "must be a message in the thread that is visible to the sender",
     # Which texts are email addresses, and which days there are.

@@ -1,6 +1,6 @@
-//! Commands of a shard's log, the batches they are replicated in, and their replies.
+//! Commands of a shard's log, and the batches in which they are replicated.
 //!
-//! Owns: commands, the batch they travel in, and the replies applying them gives.
+//! Owns: commands and their batches.
 //! Must not know: how a command is carried out.
 //! Invariants: a command carries everything that applying it needs (time comes with the batch, entropy with the id), so
 //! every replica computes the same rows; a batch's replies stand in the order of its commands.
@@ -17,7 +17,6 @@ use crate::asset::{
 };
 use crate::emoji::Emoji;
 use crate::envelope::Envelopes;
-use crate::error::Refusal;
 use crate::expiry::ExpireMessages;
 use crate::export::{BeginExport, CountExport, Export};
 use crate::ids::{ClientSeq, CommandId, DeviceId, MessageId, Millis, Position, Seq, ThreadId, UserId};
@@ -29,7 +28,7 @@ use crate::member_snapshot::{
     KnownAccess, MemberSnapshot, MemberSnapshotDelivered, NewMember, TellAccess, UpdateMemberSnapshot,
 };
 use crate::meta::MetaCommand;
-use crate::model::{ContentType, Encryption, Message, PresenceAudience, SearchAudience, Thread, ThreadKind};
+use crate::model::{ContentType, Encryption, PresenceAudience, SearchAudience, ThreadKind};
 use crate::moderation::{FileReport, ReportReply, Suspend};
 use crate::name_upgrade::UpgradeNames;
 use crate::pins::{PinMessage, PinsReply};
@@ -37,7 +36,7 @@ use crate::privacy::UpdatePrivacy;
 use crate::private_data::ChangeData;
 use crate::profile::{BeginProfile, ProfileReply, UpdateProfile};
 use crate::push::{DropPushTarget, SetPushPreferences, SetPushTarget};
-use crate::request::{Operation, ReplyType};
+use crate::request::Operation;
 use crate::restore::{LoadRows, Loaded};
 use crate::thread_update::UpdateThread;
 use crate::trace::SpanName;
@@ -51,6 +50,7 @@ use crate::wire::{Field, read_key, skip};
 use bytes::Bytes;
 
 pub use crate::barrier::{AllBarrier, MemberSnapshotBarrier, OutboxBarrier, ThreadBarrier};
+pub use crate::command_result::{CommandResult, Done, MessageReply, Reply, ReplyBody, ThreadReply};
 
 crate::wire_struct! {
     /// One log entry: the commands that waited together at a shard's leader.
@@ -167,18 +167,42 @@ impl Op {
     #[must_use]
     pub fn in_force(&self) -> Version {
         match self {
+            Self::CreateThread(op) if op.metadata.is_some() => Version::EIGHT,
+            Self::UpdateThread(op) if op.metadata.is_some() => Version::EIGHT,
+            Self::UpdateProfile(op) if op.metadata.is_some() => Version::EIGHT,
             Self::UpdateMemberSnapshot(op) => op.snapshot.in_force,
             Self::OutboxDelivered(op) => op.members.iter().map(|new| new.snapshot.in_force).max().unwrap_or_default(),
             Self::UpdatePrivacy(_)
+            | Self::SetRole(_)
+            | Self::SetRules(_)
+            | Self::SetBan(_)
+            | Self::CreateThreadInvite(_)
+            | Self::RevokeThreadInvite(_)
+            | Self::AcceptThreadInvite(_)
+            | Self::DecideJoinRequest(_)
+            | Self::SetThreadMaxAge(_)
+            | Self::SetClusterMaxAge(_)
+            | Self::EraseOldMessages(_)
+            | Self::SetLegalHold(_)
+            | Self::CreateAccountInvite(_)
+            | Self::RevokeAccountInvite(_)
+            | Self::RedeemAccountInvite(_)
+            | Self::ResolveReport(_)
+            | Self::SetCustomEmoji(_)
             | Self::BeginTask(_)
             | Self::CancelTask(_)
             | Self::SendMessages(_)
+            | Self::UpdateReplyThread(_)
+            | Self::DeleteForUser(_)
+            | Self::JoinChannel(_)
+            | Self::UpdateChannel(_)
             | Self::PrepareSplit(_)
             | Self::CommitSplit(_)
             | Self::AbortSplit(_) => Version::EIGHT,
             Self::IndexMembership(op) if op.readable => Version::EIGHT,
             Self::CreateThread(op) if op.encryption.is_readable() => Version::EIGHT,
-            Self::SendMessage(op) if op.readable => Version::EIGHT,
+            Self::SetThreadSettings(op) if op.marked_unread.is_some() => Version::EIGHT,
+            Self::SendMessage(op) if op.readable || op.extras.is_some() => Version::EIGHT,
             Self::EditMessage(op) if op.readable || op.reason.is_some() => Version::EIGHT,
             _ => Version::FIRST,
         }
@@ -212,6 +236,10 @@ crate::wire_struct! {
         /// Those of the others for whom it is a request: the creator is a stranger to them. Since version 7.
         8 => requests: Vec<UserId>,
         9 => encryption: Encryption,
+        /// Ignored if the thread exists. Since version 8.
+        35 => metadata: Option<crate::metadata::Metadata>,
+        /// Set exactly if the kind is a channel. Since version 8.
+        30 => channel: Option<crate::channel::ChannelSettings>,
     }
 }
 
@@ -257,6 +285,8 @@ crate::wire_struct! {
         14 => readable: bool,
         /// The bot whose slash command the text starts with. Since version 8.
         15 => invokes: Option<UserId>,
+        /// Since version 8.
+        40 => extras: Option<Box<crate::replies::SendExtras>>,
     }
 }
 
@@ -350,6 +380,8 @@ crate::wire_struct! {
         5 => requested: bool,
         /// The server can read the thread. Since version 8.
         6 => readable: bool,
+        /// The thread is a channel. Since version 8.
+        30 => channel: bool,
     }
 }
 
@@ -366,85 +398,6 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// To a user's shard: the user keeps another one away, or does so no longer.
     pub struct SetBlock { 1 => user: UserId, 2 => other: UserId, 3 => present: bool }
-}
-
-/// The outcome of one command.
-pub type CommandResult = Result<Reply, Refusal>;
-
-crate::wire_struct! {
-    /// What a command did.
-    pub struct Reply {
-        /// True when the command's id was seen before: nothing was done, and `body` is the first answer again.
-        1 => replayed: bool,
-        2 => body: ReplyBody,
-        /// The answer may be given once other shards were told what follows from the command.
-        3 => barrier: Option<OutboxBarrier>,
-    }
-}
-
-macro_rules! define_replies {
-    ($($tag:literal => $variant:ident($reply:ty),)*) => {
-        crate::wire_enum! {
-            /// What there is to say of it.
-            pub enum ReplyBody { $($tag => $variant($reply)),* }
-        }
-
-        $(impl ReplyType for $reply {
-            fn reply_in(body: ReplyBody) -> Option<Self> {
-                match body {
-                    ReplyBody::$variant(reply) => Some(reply),
-                    _ => None,
-                }
-            }
-        })*
-    };
-}
-define_replies! {
-    1 => Thread(ThreadReply),
-    2 => Message(MessageReply),
-    3 => Done(Done),
-    4 => Pins(PinsReply),
-    5 => MemberSnapshot(MemberSnapshot),
-    6 => Access(KnownAccess),
-    20 => KeyCounts(KeyCounts),
-    21 => Bundles(Bundles),
-    70 => Report(ReportReply),
-    95 => Loaded(Loaded),
-    110 => Profile(ProfileReply),
-    100 => NameHolder(NameHolder),
-    102 => NameSettled(NameSettled),
-    106 => SignedIn(SignedIn),
-    120 => ThreadSettings(ThreadSettingsReply),
-    141 => LeftToErase(LeftToErase),
-    142 => MemberErased(MemberErased),
-    143 => Export(Export),
-    160 => Asset(KeptAsset),
-    280 => Task(crate::task::TaskReply),
-    285 => SentMessages(crate::message_batch::SentMessages),
-    257 => Queued(crate::delivery::Queued),
-}
-
-crate::wire_struct! {
-    /// A thread, after the command.
-    pub struct ThreadReply {
-        1 => thread: Thread,
-        /// Whether the command (or the one it repeats) made it.
-        2 => created: bool,
-    }
-}
-
-crate::wire_struct! {
-    /// A message, after the command.
-    pub struct MessageReply {
-        1 => message: Message,
-        /// The `client_seq` was seen before with the same body, under another command id.
-        2 => duplicate: bool,
-    }
-}
-
-crate::wire_struct! {
-    /// Nothing to say but that it is done.
-    pub struct Done {}
 }
 
 #[cfg(test)]

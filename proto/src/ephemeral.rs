@@ -32,6 +32,8 @@ crate::wire_struct! {
         4 => away: Vec<UserId>,
         /// The version of that list: word of a newer one counts more.
         5 => version: u64,
+        /// The thread is a channel, where only a few members are shown typing at a time. Since version 8.
+        34 => channel: bool,
     }
 }
 
@@ -165,6 +167,7 @@ mod tests {
             stop: true,
             away: vec![],
             version: 0,
+            channel: false,
         });
         let bytes: [&[u8]; 4] = [&[0x0a, 0x18, 0x0a, 0x10], &[7; 16], &[0x12, 2, b'a', b'l'], &[0x18, 1]];
         assert_eq!(typing.to_wire(), bytes.concat());
@@ -190,8 +193,14 @@ mod tests {
         assert_eq!(privacy.to_wire(), [0x1a, 4, 0x0a, 2, b'a', b'l']);
         let block = Ephemeral::Block(BlockChange { user: user("al"), other: user("b"), now_blocked: true, version: 6 });
         assert_eq!(block.to_wire(), [0x22, 11, 0x0a, 2, b'a', b'l', 0x12, 1, b'b', 0x18, 1, 0x20, 6]);
-        let typing =
-            Typing { thread: ThreadId([7; 16]), user: user("al"), stop: true, away: vec![user("b")], version: 6 };
+        let typing = Typing {
+            thread: ThreadId([7; 16]),
+            user: user("al"),
+            stop: true,
+            away: vec![user("b")],
+            version: 6,
+            channel: false,
+        };
         let end = [0x22, 3, 0x0a, 1, b'b', 0x28, 6];
         let bytes: [&[u8]; 4] = [&[0x0a, 0x10], &[7; 16], &[0x12, 2, b'a', b'l', 0x18, 1], &end];
         assert_eq!(typing.to_wire(), bytes.concat());
@@ -206,7 +215,14 @@ mod tests {
         let version = any::<u64>();
         let typing = (user, thread.clone(), any::<bool>(), away.clone(), version).prop_map(
             |(user, thread, stop, away, version)| {
-                Ephemeral::Typing(Typing { thread, user: UserId::new(&user).unwrap(), stop, away, version })
+                Ephemeral::Typing(Typing {
+                    thread,
+                    user: UserId::new(&user).unwrap(),
+                    stop,
+                    away,
+                    version,
+                    channel: false,
+                })
             },
         );
         let status = prop::sample::select(PresenceStatus::ALL);

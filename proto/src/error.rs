@@ -75,12 +75,17 @@ crate::wire_code! {
         220 => FileMissing = "file_missing",
         221 => MetadataNotRemoved = "metadata_not_removed",
         230 => NotSearchable = "not_searchable",
+        340 => Banned = "banned",
+        341 => LastAdmin = "last_admin",
+        430 => TwoFactorRequired = "two_factor_required",
+        431 => InvalidChallenge = "invalid_challenge",
     }
 }
 
 impl ErrorCode {
     /// The HTTP status.
     #[must_use]
+    #[allow(clippy::too_many_lines, reason = "one line per error code")]
     pub fn status(self) -> u16 {
         match self {
             Self::InvalidRequest | Self::InvalidCursor | Self::IdempotencyKeyRequired => 400,
@@ -99,7 +104,10 @@ impl ErrorCode {
             | Self::RegistrationClosed
             | Self::InvalidInvitation
             | Self::InvalidCode
+            | Self::Banned
             | Self::InvalidSignIn
+            | Self::TwoFactorRequired
+            | Self::InvalidChallenge
             | Self::ContactRefused => 403,
             Self::NotFound => 404,
             Self::MethodNotAllowed => 405,
@@ -122,6 +130,7 @@ impl ErrorCode {
             | Self::EmailTaken
             | Self::IdentityTaken
             | Self::LastSignIn
+            | Self::LastAdmin
             | Self::MetadataNotRemoved
             | Self::NotSearchable
             | Self::QuotaExceeded => 409,
@@ -150,6 +159,7 @@ impl ErrorCode {
 
     /// Whether the same request may succeed when it is sent again.
     #[must_use]
+    #[allow(clippy::too_many_lines, reason = "one line per error code")]
     pub fn retryable(self) -> bool {
         match self {
             Self::RateLimited
@@ -204,9 +214,13 @@ impl ErrorCode {
             | Self::InvalidInvitation
             | Self::InvalidRefreshToken
             | Self::InvalidCode
+            | Self::Banned
             | Self::InvalidSignIn
+            | Self::TwoFactorRequired
+            | Self::InvalidChallenge
             | Self::IdentityTaken
             | Self::LastSignIn
+            | Self::LastAdmin
             | Self::QuotaExceeded
             | Self::RangeNotSatisfiable
             | Self::ForbiddenFile
@@ -270,10 +284,14 @@ impl ErrorCode {
             | Self::InvalidInvitation
             | Self::InvalidRefreshToken
             | Self::InvalidCode
+            | Self::Banned
             | Self::InvalidSignIn
+            | Self::TwoFactorRequired
+            | Self::InvalidChallenge
             | Self::ProviderUnavailable
             | Self::IdentityTaken
             | Self::LastSignIn
+            | Self::LastAdmin
             | Self::QuotaExceeded
             | Self::RangeNotSatisfiable
             | Self::ForbiddenFile
@@ -293,6 +311,7 @@ impl ErrorCode {
 
     /// A short title, the same for every occurrence.
     #[must_use]
+    #[allow(clippy::too_many_lines, reason = "one line per error code")]
     pub fn title(self) -> &'static str {
         match self {
             Self::InvalidRequest => "The request is not valid",
@@ -305,6 +324,8 @@ impl ErrorCode {
             Self::NotAMember => "Not a participant of the thread",
             Self::NotFound => "Not found",
             Self::MethodNotAllowed => "The method is not allowed here",
+            Self::Banned => "The user is banned from the thread",
+            Self::LastAdmin => "The last admin cannot be dismissed",
             Self::NotAGroup => "The thread is not a group",
             Self::NotAPair => "The thread is not a 1:1",
             Self::ContactRefused => "The user does not accept new threads from you",
@@ -334,6 +355,8 @@ impl ErrorCode {
             Self::InvalidInvitation => "The invitation is not valid",
             Self::InvalidRefreshToken => "The refresh token is not valid",
             Self::InvalidCode => "The code is not valid",
+            Self::TwoFactorRequired => "A second factor is required",
+            Self::InvalidChallenge => "The challenge or confirmation is not valid",
             Self::InvalidSignIn => "The sign-in with the provider is not valid",
             Self::ProviderUnavailable => "The provider is unavailable",
             Self::IdentityTaken => "Another account has this identity",

@@ -32,6 +32,8 @@ crate::wire_enum! {
         110 => Profile(ProfileEvent),
         /// The cluster looked into an asset. It says neither where its bytes are nor what is in them.
         168 => Asset(KeptAsset),
+        370 => ReplyThread(crate::replies::ReplyThreadChanged),
+        330 => ChannelRead(crate::channel_reads::ChannelRead),
     }
 }
 

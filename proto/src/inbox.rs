@@ -48,6 +48,10 @@ crate::wire_struct! {
         /// Not listed until there is a new message.
         4 => hidden: bool,
         5 => state: ThreadState,
+        /// The member marked the thread as unread. Since version 8.
+        40 => marked_unread: bool,
+        /// The number of messages that the member deleted for themselves. Since version 8.
+        41 => deleted_for_me: u64,
     }
 }
 
@@ -68,6 +72,8 @@ crate::wire_struct! {
         6 => hidden: Option<bool>,
         /// Answers a request: that it is accepted or declined. Whoever declines a group leaves it.
         7 => state: Option<ThreadState>,
+        /// Since version 8.
+        40 => marked_unread: Option<bool>,
     }
 }
 
@@ -121,7 +127,15 @@ mod tests {
     fn settings() -> impl Strategy<Value = ThreadSettings> {
         let state = prop::sample::select(ThreadState::ALL);
         (any::<Option<u64>>(), any::<[bool; 3]>(), state).prop_map(|(until, [archived, favourite, hidden], state)| {
-            ThreadSettings { muted_until: until.map(Millis), archived, favourite, hidden, state }
+            ThreadSettings {
+                muted_until: until.map(Millis),
+                archived,
+                favourite,
+                hidden,
+                state,
+                marked_unread: false,
+                deleted_for_me: 0,
+            }
         })
     }
 
@@ -137,7 +151,7 @@ mod tests {
             let thread = ThreadId([7; 16]);
             let user_too = user.clone();
             let change =
-                SetThreadSettings { thread, user: user_too, muted_until, archived, favourite, hidden, state };
+                SetThreadSettings { thread, user: user_too, muted_until, archived, favourite, hidden, state, marked_unread: None };
             prop_assert_eq!(SetThreadSettings::from_wire(&change.to_wire()).unwrap(), change);
             let device = device.then(|| DeviceId::new("phone").unwrap());
             let changed = SettingsChanged { user, device, settings };
@@ -158,6 +172,8 @@ mod tests {
             favourite: true,
             hidden: true,
             state: ThreadState::Requested,
+            marked_unread: false,
+            deleted_for_me: 0,
         };
         assert_eq!(settings.to_wire(), [0x0a, 2, 0x08, 5, 0x10, 1, 0x18, 1, 0x20, 1, 0x28, 2]);
     }

@@ -17,6 +17,7 @@ use crate::limits::EMOJI_MAX;
 use crate::model::{ContentType, DeletionReason, DeliveryState, PresenceAudience, Role, SearchAudience, ThreadKind};
 use crate::moderation::ReportReason;
 use crate::push::PushPlatform;
+use crate::thread_invite::ThreadInviteId;
 use crate::wake::Notify;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Serialize, Serializer};
@@ -150,6 +151,13 @@ shown_text!(
     })
 );
 
+shown_text!(
+    ThreadInviteId,
+    json_schema!({
+        "type": "string", "pattern": "^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$", "description": "An invite id (a ULID).",
+    })
+);
+
 number!(KeyId, inline: false, exact());
 number!(RegistrationId, inline: false, exact());
 number!(Seq, inline: true, json_schema!({
@@ -175,8 +183,12 @@ word!(SearchAudience, inline: true);
 word!(PresenceStatus, inline: true);
 word!(ReportReason, inline: true);
 word!(Role, inline: true);
+word!(crate::thread_policy::Audience, inline: true);
+word!(crate::thread_policy::JoinRequestState, inline: true);
+word!(crate::thread_invite::JoinStatus, inline: true);
 word!(ServerRole, inline: true);
 word!(ThreadKind, inline: true);
+word!(crate::channel::ChannelVisibility, inline: true);
 word!(crate::model::Encryption, inline: true);
 word!(ThreadList, inline: true);
 word!(ThreadState, inline: true);

@@ -36,6 +36,8 @@ crate::wire_struct! {
         9 => pushes: Vec<DeviceId>,
         /// Whether the user sends no read receipts. Since version 8.
         10 => hides_reads: bool,
+        /// Whether the user has registered slash commands. Since version 8.
+        30 => has_commands: bool,
     }
 }
 

@@ -13,7 +13,7 @@ pub use crate::encryption::Encryption;
 
 crate::wire_code! {
     /// A thread's kind.
-    pub enum ThreadKind { 1 => OneToOne = "1_TO_1", 2 => Group = "GROUP" }
+    pub enum ThreadKind { 1 => OneToOne = "1_TO_1", 2 => Group = "GROUP", 3 => Channel = "CHANNEL" }
 }
 
 crate::wire_code! {
@@ -83,6 +83,10 @@ crate::wire_struct! {
         /// A URL, perhaps that of an asset.
         13 => picture: Option<String>,
         14 => encryption: Encryption,
+        /// `None` for the defaults. Since version 8.
+        35 => policy: Option<crate::thread_policy::ThreadPolicy>,
+        /// Set for a channel, whose `participants` are only the viewer and some admins. Since version 8.
+        30 => channel: Option<crate::channel::ChannelInfo>,
     }
 }
 
@@ -147,6 +151,8 @@ crate::wire_struct! {
         16 => enveloped: Option<Enveloped>,
         /// The thread is readable by the server, and `ciphertext` holds UTF-8 text. Since version 8.
         17 => readable: bool,
+        /// Since version 8.
+        40 => extras: Option<Box<crate::replies::MessageExtras>>,
     }
 }
 
@@ -175,6 +181,8 @@ crate::wire_struct! {
         2 => last_message: Option<Message>,
         3 => last_read: Option<MessageId>,
         4 => unread: u32,
+        /// Since version 8.
+        40 => attention: Option<crate::replies::Attention>,
     }
 }
 

@@ -105,6 +105,8 @@ crate::wire_struct! {
         /// In the reporter's words; at most [`crate::limits::REPORT_NOTE_MAX`] bytes.
         4 => note: Option<String>,
         5 => subject: ReportSubject,
+        /// Absent in the command, and in a stored report until a moderator resolves it. Since version 8.
+        45 => resolution: Option<crate::administration::ReportResolution>,
     }
 }
 
@@ -163,6 +165,7 @@ mod tests {
             reason: ReportReason::Illegal,
             note: None,
             subject: ReportSubject::User(ReportedUser { user: user("bo") }),
+            resolution: None,
         };
         let bytes: [&[u8]; 3] =
             [&[0x0a, 2, b'a', b'l', 0x12, 1, b'd'], &[0x18, 3], &[0x2a, 6, 0x1a, 4, 0x0a, 2, b'b', b'o']];
@@ -209,7 +212,7 @@ mod tests {
             note in prop::option::of(".{0,20}"),
             subject in subject(),
         ) {
-            let report = FileReport { reporter: user("al"), device: device("d"), reason, note, subject };
+            let report = FileReport { reporter: user("al"), device: device("d"), reason, note, subject, resolution: None };
             let answer = ReportsAnswer { reports: vec![KeptReport { id: ReportId(id), report }] };
             prop_assert_eq!(ReportsAnswer::from_wire(&answer.to_wire()).unwrap(), answer);
         }

@@ -73,6 +73,8 @@ crate::wire_struct! {
         6 => status_message: Option<String>,
         /// When any of it changed last; the shard sets it.
         7 => updated_at: Millis,
+        /// Never empty. Since version 8.
+        35 => metadata: Option<crate::metadata::Metadata>,
         /// The user was deleted, and says nothing any more.
         140 => deleted: bool,
     }
@@ -111,6 +113,8 @@ crate::wire_struct! {
         4 => last_name: Option<NameChange>,
         5 => picture: Option<TextChange>,
         6 => status_message: Option<TextChange>,
+        /// Replaces the metadata. Since version 8.
+        35 => metadata: Option<crate::metadata::Metadata>,
     }
 }
 

@@ -152,7 +152,7 @@ crate::wire_struct! {
         1 => user: UserId,
         /// Asks for threads that the user left at this time or later, too.
         2 => left_since: Option<Millis>,
-        /// Leaves out requests that the user has not accepted.
+        /// Leaves out requests that the user has not accepted, and channels. Presence is shared in neither.
         3 => accepted: bool,
     }
 }
@@ -172,6 +172,8 @@ crate::wire_struct! {
         3 => as_of: Millis,
         /// Only those that are on one of the viewer's lists.
         4 => list: Option<ThreadList>,
+        /// Only those that match. Since version 8.
+        35 => filter: Option<crate::metadata::ThreadFilter>,
     }
 }
 
@@ -323,6 +325,8 @@ crate::wire_struct! {
         7 => hidden: bool,
         /// The thread is a request that the user has not accepted.
         8 => requested: bool,
+        /// Present in every response about a channel. Since version 8.
+        34 => channel: Option<crate::channel_reads::ResumedChannel>,
     }
 }
 

@@ -50,6 +50,7 @@ names_slots! {
     SummariesQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     ResumeQuery => |query| query.threads.iter().map(|from| Slot::of_thread(from.thread));
     message_search::SearchMessages => |query| query.threads.iter().copied().map(Slot::of_thread);
+    crate::replies::FollowedQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     unread::UnreadQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     mutual_contacts::PartnersQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     ThreadCapacityQuery => |query| query.users.iter().map(Slot::of_user);
@@ -94,11 +95,18 @@ macro_rules! shard_wide {
 }
 
 shard_wide! {
+    crate::channel::ChannelsQuery,
+    crate::channel::DefaultChannelsQuery,
     moderation::ReportsQuery,
+    crate::retention::OverdueThreadsQuery,
+    crate::retention::LegalHoldsQuery,
     job::JobCountsQuery,
     job::DeadJobsQuery,
     profile::SearchUsers,
     accounts::AccountsQuery,
+    crate::administration::AccountInvitesQuery,
+    crate::administration::FindAccounts,
+    crate::administration::StorageQuery,
     name_upgrade::NamesToUpgradeQuery,
     app::AppDevicesQuery,
     app::AppsQuery,

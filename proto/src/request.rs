@@ -64,6 +64,12 @@ macro_rules! query_table {
             271 => FindIncomingWebhook($crate::incoming_webhook::FindIncomingWebhook) -> FoundIncomingWebhook($crate::incoming_webhook::IncomingWebhooks), thread;
             272 => BotCommands($crate::bot_commands::BotCommandsQuery) -> BotCommands($crate::bot_commands::BotCommandsAnswer), for_shard, |query| query.users.len() * ITEM;
             273 => SendCheck($crate::send_check::SendCheckQuery) -> SendCheck($crate::send_check::SendCheck), thread, |query| query.sends.len() * ITEM;
+            400 => AccountInvite($crate::administration::AccountInviteQuery) -> AccountInvite($crate::administration::AccountInviteAnswer), user;
+            401 => AccountInvites($crate::administration::AccountInvitesQuery) -> AccountInvites($crate::administration::AccountInvitesAnswer), for_shard;
+            402 => FindAccounts($crate::administration::FindAccounts) -> FoundAccounts($crate::administration::FoundAccounts), for_shard, |_| BASE;
+            403 => Storage($crate::administration::StorageQuery) -> Storage($crate::administration::StorageUse), for_shard;
+            404 => CustomEmoji($crate::custom_emoji::CustomEmojiQuery) -> CustomEmoji($crate::custom_emoji::CustomEmojiList), for_shard;
+            405 => EmojiImage($crate::custom_emoji::EmojiImageQuery) -> EmojiImage($crate::custom_emoji::EmojiImage), for_shard;
             150 => Data(DataQuery) -> Data(DataAnswer), user;
             170 => Push(PushQuery) -> Push(PushAnswer), user;
             171 => ToWake(ToWakeQuery) -> ToWake(ToWakeAnswer), thread;
@@ -85,7 +91,25 @@ macro_rules! query_table {
             253 => DueParcels($crate::delivery::DueParcelsQuery) -> DueParcels($crate::delivery::Parcels), for_shard;
             254 => Queues($crate::delivery::QueuesQuery) -> Queues($crate::delivery::Queues), for_shard;
             290 => ImportStatus($crate::import::ImportStatusQuery) -> ImportStatus($crate::import::ImportStatus), thread, |query| query.ids.len() * ITEM;
+            340 => Bans($crate::thread_policy::BansQuery) -> Bans($crate::thread_policy::BansAnswer), thread;
+            341 => ThreadInvites($crate::thread_invite::ThreadInvitesQuery) -> ThreadInvites($crate::thread_invite::ThreadInvites), thread;
+            342 => JoinRequests($crate::thread_invite::JoinRequestsQuery) -> JoinRequests($crate::thread_invite::JoinRequests), thread;
+            343 => InvitePreview($crate::thread_invite::InvitePreviewQuery) -> InvitePreview($crate::thread_invite::InvitePreview), thread;
+            344 => ClusterMaxAge($crate::retention::ClusterMaxAgeQuery) -> ClusterMaxAge($crate::thread_policy::MaxAge), webhooks;
+            345 => OverdueThreads($crate::retention::OverdueThreadsQuery) -> OverdueThreads($crate::retention::OverdueThreads), for_shard;
+            346 => LegalHolds($crate::retention::LegalHoldsQuery) -> LegalHolds($crate::retention::LegalHolds), for_shard;
             300 => Extent($crate::split::ExtentQuery) -> Extent($crate::split::ExtentAnswer), for_shard;
+            310 => Channels($crate::channel::ChannelsQuery) -> Channels($crate::channel::ChannelsAnswer), for_shard, |query| query.words.len() * ITEM;
+            311 => DefaultChannels($crate::channel::DefaultChannelsQuery) -> DefaultChannels($crate::channel::DefaultChannels), for_shard;
+            312 => ChannelPreview($crate::channel::ChannelPreviewQuery) -> ChannelPreview($crate::channel::ChannelPreview), thread, |query| query.blocked.len() * ITEM;
+            313 => Members($crate::channel::MembersQuery) -> Members($crate::channel::MembersAnswer), thread, |query| query.users.len() * ITEM;
+            314 => ChannelBots($crate::channel::ChannelBotsQuery) -> ChannelBots($crate::channel::ChannelBots), thread;
+            370 => FilteredHistory($crate::replies::FilteredHistoryQuery) -> FilteredMessages(MessagesAnswer), thread;
+            371 => ReplyThread($crate::replies::ReplyThreadQuery) -> ReplyThread($crate::replies::ReplyThread), message;
+            372 => ReplyThreads($crate::replies::ReplyThreadsQuery) -> ReplyThreads($crate::replies::ReplyThreadsAnswer), thread;
+            373 => Followed($crate::replies::FollowedQuery) -> Followed($crate::replies::ReplyThreadsAnswer), for_shard, |query| query.threads.len() * ITEM;
+            374 => OwnDeletions($crate::own_deletions::OwnDeletionsQuery) -> OwnDeletions($crate::own_deletions::OwnDeletionsAnswer), thread;
+            375 => WakePage($crate::channel_wake::WakePageQuery) -> WakePage($crate::channel_wake::WakePageAnswer), thread;
             120 => Contacts(ContactsQuery) -> Contacts(ContactsAnswer), user;
             121 => Strangers(StrangersQuery) -> Strangers(StrangersAnswer), for_shard, |query| {
                 (query.users.len() + query.threads.len()) * ITEM
@@ -111,6 +135,7 @@ macro_rules! command_table {
             10 => ClaimKey(ClaimKey) -> Done, for_shard;
             11 => UpdateThread(UpdateThread) -> ThreadReply, thread, |op| {
                 of_change(op.title.as_ref()) + of_change(op.description.as_ref()) + of_change(op.picture.as_ref())
+                    + $crate::metadata::size_of(op.metadata.as_ref())
             };
             12 => EditMessage(EditMessage) -> MessageReply, message, |op| {
                 op.ciphertext.len() + of_sealed(op.envelopes.as_ref()) + of_text(op.reason.as_ref())
@@ -141,6 +166,8 @@ macro_rules! command_table {
             110 => UpdateProfile(UpdateProfile) -> ProfileReply, user, of_profile_change;
             111 => BeginProfile(BeginProfile) -> Done, user, |op| of_profile(&op.profile);
             120 => SetThreadSettings(SetThreadSettings) -> Option<ThreadSettingsReply>, thread;
+            370 => UpdateReplyThread($crate::replies::UpdateReplyThread) -> Done, message;
+            371 => DeleteForUser($crate::own_deletions::DeleteForUser) -> Done, thread, |op| op.messages.len() * ITEM;
             121 => SetContacts(SetContacts) -> Done, user;
             95 => LoadRows(LoadRows) -> Loaded, for_shard, |op| op.rows.len();
             100 => ClaimName(ClaimName) -> NameHolder, name;
@@ -151,6 +178,8 @@ macro_rules! command_table {
             105 => SignIn(SignIn) -> SignedIn, user, |op| of_text(op.device_type.as_ref()) + of_text(op.platform.as_ref());
             106 => RefreshSignIn(RefreshSignIn) -> SignedIn, user;
             107 => EndSignIns(EndSignIns) -> Done, user;
+            430 => UseFactor($crate::two_factor::UseFactor) -> Option<$crate::two_factor::FactorRejected>, user;
+            431 => ChangeFactors($crate::two_factor::ChangeFactors) -> Done, user, |_| BASE + 2_048;
             200 => UpgradeNames(UpgradeNames) -> Done, for_shard, of_upgraded_names;
             130 => CreateApiKey(CreateApiKey) -> Done, user, |op| {
                 of_text(op.key.name.as_ref()) + of_texts(&op.key.networks)
@@ -173,6 +202,11 @@ macro_rules! command_table {
             270 => CreateIncomingWebhook($crate::incoming_webhook::CreateIncomingWebhook) -> Done, thread, |_| BASE;
             271 => RevokeIncomingWebhook($crate::incoming_webhook::RevokeIncomingWebhook) -> Done, thread;
             272 => SetBotCommands($crate::bot_commands::SetBotCommands) -> Done, user, |op| op.commands.len() * (BASE + ITEM);
+            400 => CreateAccountInvite($crate::administration::CreateAccountInvite) -> Done, user, |_| BASE;
+            401 => RevokeAccountInvite($crate::administration::RevokeAccountInvite) -> Done, user;
+            402 => RedeemAccountInvite($crate::administration::RedeemAccountInvite) -> Done, user;
+            403 => ResolveReport($crate::administration::ResolveReport) -> Done, reporter;
+            404 => SetCustomEmoji($crate::custom_emoji::SetCustomEmoji) -> Done, for_shard, |op| op.image.as_ref().map_or(0, |image| image.bytes.len());
             150 => ChangeData(ChangeData) -> Done, user, ChangeData::size;
             170 => SetPushTarget(SetPushTarget) -> Done, user, |op| BASE + op.target.address.len();
             171 => DropPushTarget(DropPushTarget) -> Done, user;
@@ -212,9 +246,25 @@ macro_rules! command_table {
             };
             256 => SweepDeliveries($crate::delivery::SweepDeliveries) -> Done, for_shard;
             257 => Redeliver($crate::delivery::Redeliver) -> Option<$crate::delivery::Queued>, job;
+            340 => SetRole($crate::thread_policy::SetRole) -> ThreadReply, thread;
+            341 => SetRules($crate::thread_policy::SetRules) -> ThreadReply, thread;
+            342 => SetBan($crate::thread_policy::SetBan) -> Done, thread;
+            343 => CreateThreadInvite($crate::thread_invite::CreateThreadInvite) -> Done, thread, |_| BASE;
+            344 => RevokeThreadInvite($crate::thread_invite::RevokeThreadInvite) -> Done, thread;
+            345 => AcceptThreadInvite($crate::thread_invite::AcceptThreadInvite) -> Option<ThreadReply>, thread, |_| BASE;
+            346 => DecideJoinRequest($crate::thread_invite::DecideJoinRequest) -> Done, thread;
+            347 => SetThreadMaxAge($crate::retention::SetThreadMaxAge) -> Done, thread;
+            348 => SetClusterMaxAge($crate::retention::SetClusterMaxAge) -> Done, webhooks;
+            349 => EraseOldMessages($crate::retention::EraseOldMessages) -> $crate::retention::RetentionProgress, thread;
+            350 => ContinueRetention($crate::retention::ContinueRetention) -> Done, webhooks;
+            351 => SetLegalHold($crate::retention::SetLegalHold) -> Done, thread, |op| of_text(op.reason.as_ref());
             300 => PrepareSplit($crate::split::PrepareSplit) -> Done, for_shard;
             301 => CommitSplit($crate::split::CommitSplit) -> Done, for_shard;
             302 => AbortSplit($crate::split::AbortSplit) -> Done, for_shard;
+            310 => JoinChannel($crate::channel::JoinChannel) -> ThreadReply, thread;
+            311 => UpdateChannel($crate::channel::UpdateChannel) -> $crate::channel::ChannelEntry, thread, |op| {
+                of_change(op.change.title.as_ref()) + of_change(op.change.description.as_ref())
+            };
             258 => QueueTestEvent($crate::delivery::QueueTestEvent) -> Option<$crate::delivery::Queued>, webhooks;
         }
     };

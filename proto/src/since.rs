@@ -15,13 +15,17 @@ macro_rules! define_since {
             #[must_use]
             pub fn since(&self) -> Version {
                 let needs_eighth = match self {
+                    Self::CreateThread(op) if op.metadata.is_some() => true,
+                    Self::UpdateThread(op) if op.metadata.is_some() => true,
+                    Self::UpdateProfile(op) if op.metadata.is_some() => true,
                     Self::ChangeAccount(op) => op.names.is_some(),
                     Self::CreateApiKey(op) => op.key.scopes.contains(&crate::api_key::KeyScope::Webhooks),
                     Self::ProcessedAsset(op) => op.is_withheld,
                     Self::PublishKeys(op) => op.keys.attestation.is_some(),
                     Self::CreateThread(op) => op.encryption.is_readable(),
                     Self::IndexMembership(op) => op.readable,
-                    Self::SendMessage(op) if op.readable => true,
+                    Self::SetThreadSettings(op) => op.marked_unread.is_some(),
+                    Self::SendMessage(op) if op.readable || op.extras.is_some() => true,
                     Self::EditMessage(op) if op.readable || op.reason.is_some() => true,
                     Self::SendMessage(op) => op.envelopes.as_ref().is_some_and(|sent| sent.device_list.is_some()),
                     Self::EditMessage(op) => op.envelopes.as_ref().is_some_and(|sent| sent.device_list.is_some()),
@@ -65,7 +69,8 @@ mod tests {
         assert_eq!(Op::EndAsset(EndAsset { asset: AssetId(1) }).since(), Version::SEVEN);
         let (thread, actor) = (ThreadId([1; 16]), UserId::new("ann").unwrap());
         let change = Some(TextChange { to: None });
-        let title = UpdateThread { thread, actor, title: change.clone(), description: None, picture: None };
+        let title =
+            UpdateThread { thread, actor, title: change.clone(), description: None, picture: None, metadata: None };
         assert_eq!(Op::UpdateThread(title.clone()).since(), Version::FIRST);
         assert_eq!(Op::UpdateThread(UpdateThread { picture: change, ..title }).since(), Version::SEVEN);
     }

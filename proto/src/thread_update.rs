@@ -15,6 +15,8 @@ crate::wire_struct! {
         4 => description: Option<TextChange>,
         /// A URL. That of an asset was told of it by [`crate::asset::AttachAsset`]. Since version 7.
         5 => picture: Option<TextChange>,
+        /// Replaces the metadata. Since version 8.
+        35 => metadata: Option<crate::metadata::Metadata>,
     }
 }
 
@@ -26,5 +28,9 @@ crate::wire_struct! {
         3 => description: Option<TextChange>,
         /// Since version 7.
         4 => picture: Option<TextChange>,
+        /// An event with this field changes nothing else. Since version 8.
+        35 => policy: Option<crate::thread_policy::PolicyUpdate>,
+        /// A channel's new settings. Since version 8.
+        30 => channel: Option<crate::channel::ChannelSettings>,
     }
 }

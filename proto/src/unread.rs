@@ -30,12 +30,14 @@ crate::wire_struct! {
     /// A thread that has unread messages.
     pub struct UnreadThread {
         1 => thread: ThreadId,
-        /// `1..=`[`crate::limits::UNREAD_MAX`], as in the thread list.
+        /// Up to [`crate::limits::UNREAD_MAX`], as in the thread list.
         2 => unread: u32,
         /// When its last visible message was sent.
         3 => active_at: Millis,
         4 => muted: bool,
         5 => archived: bool,
         6 => state: ThreadState,
+        40 => attention: Option<crate::replies::Attention>,
+        41 => marked_unread: bool,
     }
 }

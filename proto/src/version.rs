@@ -55,6 +55,12 @@ pub const VERSIONS: [(Version, &str); 3] = [
   - webhooks, incoming webhooks and slash commands
   - atomic batches, background tasks, and imports from Slack and Mattermost
   - shard splits
+  - two-factor sign-in and passkeys
+  - admin roles, rules, invite links and bans in groups
+  - channels, mentions, reply threads, mark as unread, and delete for me
+  - administration in the web client, account invites, and custom emoji
+  - metadata on threads, messages and profiles
+  - a maximum age of messages, and legal holds
   - edit history, and the time of each reaction
   - separate privacy settings for last seen, online status and read receipts",
     ),

@@ -72,6 +72,12 @@ crate::wire_code! {
         20 => ReportCreated = "report.created",
         /// Sent on request, whatever the webhook subscribes to.
         21 => Test = "webhook.test",
+        /// A member's role changed.
+        35 => MemberUpdated = "member.updated",
+        36 => MemberBanned = "member.banned",
+        37 => MemberUnbanned = "member.unbanned",
+        /// A user requested to join with an invite link.
+        38 => MemberRequested = "member.requested",
     }
 }
 

@@ -30,7 +30,11 @@ pub fn of_event(event: &Event) -> usize {
                     ThreadEventBody::Created(created) => of_thread(&created.thread),
                     ThreadEventBody::Updated(updated) => {
                         let changes = [&updated.title, &updated.description, &updated.picture];
-                        changes.into_iter().map(|change| of_change(change.as_ref())).sum()
+                        let metadata = match &updated.policy {
+                            Some(crate::thread_policy::PolicyUpdate::Metadata(metadata)) => metadata.size(),
+                            _ => 0,
+                        };
+                        metadata + changes.into_iter().map(|change| of_change(change.as_ref())).sum::<usize>()
                     }
                     ThreadEventBody::Receipt(receipt) => {
                         receipt.senders.as_ref().map_or(0, |senders| senders.len() * ITEM)
@@ -48,7 +52,13 @@ pub fn of_event(event: &Event) -> usize {
         }
         Event::Profile(event) => of_profile(&event.profile) + (event.away.len() + event.hidden_from.len()) * ITEM,
         Event::Asset(kept) => of_text(kept.asset.about.name.as_ref()),
-        Event::User(_) | Event::Device(_) | Event::PrekeysLow(_) | Event::MemberDevices(_) | Event::Suspension(_) => 0,
+        Event::ChannelRead(_)
+        | Event::ReplyThread(_)
+        | Event::User(_)
+        | Event::Device(_)
+        | Event::PrekeysLow(_)
+        | Event::MemberDevices(_)
+        | Event::Suspension(_) => 0,
     }
 }
 
@@ -56,14 +66,16 @@ pub fn of_event(event: &Event) -> usize {
 #[must_use]
 pub fn of_message(message: &Message) -> usize {
     let reactions: usize = message.reactions.iter().map(|reaction| (1 + reaction.by.len()) * ITEM).sum();
-    message.ciphertext.as_ref().map_or(0, Bytes::len) + of_texts(&message.attachments) + reactions
+    let extras = message.extras.as_ref().map_or(0, |extras| extras.sent.weight());
+    message.ciphertext.as_ref().map_or(0, Bytes::len) + of_texts(&message.attachments) + reactions + extras
 }
 
 /// Bytes of a thread beyond [`BASE`].
 #[must_use]
 pub fn of_thread(thread: &Thread) -> usize {
     let texts = [&thread.title, &thread.description, &thread.picture];
-    thread.participants.len() * ITEM + texts.into_iter().map(|text| of_text(text.as_ref())).sum::<usize>()
+    let metadata = crate::metadata::size_of(thread.policy.as_ref().and_then(|policy| policy.metadata.as_ref()));
+    metadata + thread.participants.len() * ITEM + texts.into_iter().map(|text| of_text(text.as_ref())).sum::<usize>()
 }
 
 /// Bytes of envelopes.
@@ -92,7 +104,8 @@ pub fn of_texts(texts: &[String]) -> usize {
 
 /// Bytes of a message to be stored.
 pub(crate) fn of_sent(op: &SendMessage) -> usize {
-    op.ciphertext.len() + of_texts(&op.attachments) + of_sealed(op.envelopes.as_ref())
+    let extras = op.extras.as_ref().map_or(0, |extras| extras.weight());
+    op.ciphertext.len() + of_texts(&op.attachments) + of_sealed(op.envelopes.as_ref()) + extras
 }
 
 /// Bytes of a thread to be made.
@@ -100,6 +113,7 @@ pub(crate) fn of_new_thread(op: &CreateThread) -> usize {
     (op.others.len() + op.requests.len()) * ITEM
         + of_text(op.title.as_ref())
         + of_text(op.description.as_ref())
+        + crate::metadata::size_of(op.metadata.as_ref())
         + op.access.as_ref().map_or(0, |known| of_access(&known.access))
 }
 
@@ -130,6 +144,7 @@ pub(crate) fn of_profile(profile: &Profile) -> usize {
     profile.names().map(of_name).sum::<usize>()
         + of_text(profile.picture.as_ref())
         + of_text(profile.status_message.as_ref())
+        + crate::metadata::size_of(profile.metadata.as_ref())
 }
 
 /// Bytes of what changes of one.
@@ -141,6 +156,7 @@ pub(crate) fn of_profile_change(op: &UpdateProfile) -> usize {
         + named(&op.last_name)
         + of_change(op.picture.as_ref())
         + of_change(op.status_message.as_ref())
+        + crate::metadata::size_of(op.metadata.as_ref())
 }
 
 /// The size in bytes of upgraded names.

@@ -229,6 +229,7 @@ mod tests {
                 present: true,
                 requested: false,
                 readable: false,
+                channel: false,
             }),
         })
     }

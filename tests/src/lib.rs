@@ -28,6 +28,7 @@ pub mod standalone;
 pub mod steady;
 pub mod talker;
 pub mod token;
+pub mod two_factor;
 pub mod wait;
 pub mod workspace;
 pub mod yaml;

@@ -194,3 +194,38 @@ async fn a_throttled_push_is_retried_and_fits_firefox_on_android() {
     let accepted = service.wait_said("the retry", |line| Some(line.clone()).filter(|line| line["status"] == 201));
     assert_eq!((&rejected["status"], &accepted["said"]["message_id"]), (&json!(406), &json!(message)));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_muted_channel_notifies_of_mentions_beyond_its_first_page_of_members() {
+    let cluster = Cluster::start(Size { nodes: 1, shards: 2 });
+    let Some(service) = service(&cluster) else { return };
+    let [hers, phone] = ["ann", "zoe"].map(|name| cluster.device(1, &unique(name), "phone"));
+    register(&phone, &service, "/d/phone").await;
+    // These members fill the first page, because their ids sort before zoe's.
+    let mut members: Vec<String> =
+        (0..messenger_proto::channel_wake::WAKE_PAGE_MAX).map(|_| unique("member")).collect();
+    for group in members.chunks(25) {
+        let register = async |user: &String| {
+            let target = json!({"platform": "android", "device_token": user});
+            cluster.device(1, user, "phone").post("/v1/notifications/devices", &[], &target).await.expect(200)
+        };
+        futures_util::future::join_all(group.iter().map(register)).await;
+    }
+    members.push(phone.user.clone());
+    let channel =
+        text(&hers.post("/v1/threads", &[], &json!({"type": "CHANNEL", "title": "All"})).await.expect(201), "id");
+    let path = |rest: &str| format!("/v1/threads/{channel}/{rest}");
+    let _added = hers.post(&path("participants"), &[], &json!({"user_ids": members})).await.expect(200);
+    let _muted = phone.patch(&path("me"), &json!({"muted_until": "9999-01-01T00:00:00Z"})).await.expect(200);
+    let send = async |body: Value| {
+        text(&hers.post(&path("messages"), &[("idempotency-key", &unique("key"))], &body).await.expect(202), "id")
+    };
+
+    let everyone = send(json!({"client_seq": 1, "content": "@all", "mention_all": true})).await;
+    send(json!({"client_seq": 2, "content": "for no one in particular"})).await;
+    assert_eq!(push_of(&service, "/d/phone", &everyone)["said"]["urgent"], true);
+    let _deleted = hers.delete(&format!("/v1/messages/{everyone}")).await.expect(204);
+    service.wait_said("the withdrawal", |line| (line["said"]["type"] == "withdrawn").then_some(()));
+    let named = send(json!({"client_seq": 3, "content": "@zoe", "mentions": [phone.user]})).await;
+    push_of(&service, "/d/phone", &named);
+}

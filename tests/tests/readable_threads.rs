@@ -112,7 +112,10 @@ async fn both_kinds_of_thread_keep_an_edit_history_until_the_message_is_deleted(
 async fn an_operator_can_forbid_either_kind_without_closing_existing_threads() {
     let cluster = Cluster::start(Size { nodes: 1, shards: 1 });
     let alice = cluster.device(1, "alice", "phone");
-    assert_eq!(alice.get("/v1/capabilities").await.expect(200), json!({ "encryption": ["e2e", "server"] }));
+    assert_eq!(
+        alice.get("/v1/capabilities").await.expect(200),
+        json!({ "encryption": ["e2e", "server"], "thread_types": ["1_TO_1", "GROUP", "CHANNEL"] })
+    );
     for encryption in ["e2e", "server"] {
         let _ = create(&alice, "1_TO_1", "bob", encryption).await.expect(201);
     }
@@ -123,7 +126,11 @@ async fn an_operator_can_forbid_either_kind_without_closing_existing_threads() {
         cluster.start_node(1);
         cluster.wait_ready();
         let alice = cluster.device(1, "alice", allowed);
-        assert_eq!(alice.get("/v1/capabilities").await.expect(200), json!({ "encryption": [allowed] }));
+        let types = &["1_TO_1", "GROUP", "CHANNEL"][..if allowed == "server" { 3 } else { 2 }];
+        assert_eq!(
+            alice.get("/v1/capabilities").await.expect(200),
+            json!({ "encryption": [allowed], "thread_types": types })
+        );
         for kind in ["GROUP", "1_TO_1"] {
             let other = unique("carol");
             create(&alice, kind, &other, forbidden).await.expect_problem(403, "forbidden");

@@ -481,3 +481,42 @@ async fn who_has_no_password_lets_an_app_in_by_the_provider() {
     let app = Device::new(world.cluster.client_addr(2), "", "app", text(&tokens, "access_token"));
     assert_eq!(app.get("/v1/users/me").await.expect(200)["user_id"], user);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_provider_does_not_replace_the_second_factor() {
+    use messenger_tests::two_factor::{SETTINGS, add_totp, challenge_in, recovery_codes, with_code};
+    let Some(world) = World::shared() else { return };
+    let ann = name("ann");
+    world.google.know(&json!({ "sub": ann, "preferred_username": ann })).await;
+    let device = world.device(&world.enter("google", &ann).await);
+    // Without a password, the recent sign-in is the proof.
+    let confirmed = device.post(&format!("{SETTINGS}/confirm"), &[], &json!({})).await.expect(200);
+    let codes = recovery_codes(&add_totp(&device, &confirmed).await.1);
+    let proof = world.go(1, "google", &ann).await;
+    let challenge = challenge_in(&world.post(2, "/v1/auth/oauth/google", &proof).await);
+    let signed_in = world.post(3, "/v1/auth/two-factor", &with_code(&challenge, &codes[0])).await.expect(200);
+
+    // The consent page also asks for it.
+    let (addr, back) = (world.cluster.client_addr(1), "http://127.0.0.1/back");
+    let admin = format!("http://{}", world.cluster.admin_addr(1));
+    let options = ["--scopes", "chat.read", "--public", "--redirect-uri", back, "--admin", &admin];
+    let app = world.cluster.messenger(&[&["app", "create", "Cal"], &options[..]].concat());
+    let query = format!(
+        "response_type=code&client_id={}&redirect_uri={back}&code_challenge={}&code_challenge_method=S256",
+        String::from_utf8_lossy(&app.stdout).trim(),
+        "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM",
+    );
+    let http = Http::new(addr);
+    let away = http.request(Method::GET, &format!("/oauth/sign-in?with=google&{query}"), &[], "").await.unwrap();
+    let cookie = away.header("set-cookie").and_then(|cookie| cookie.split(';').next()).expect("a cookie");
+    let Returned { uri, .. } = world.google.sign_in(away.header("location").expect("a location"), &ann).await;
+    let path = uri.strip_prefix(&format!("http://{addr}")).expect("it returns to the node");
+    let page = http.request(Method::GET, path, &[("cookie", cookie)], "").await.unwrap();
+    let page = String::from_utf8_lossy(&page.body);
+    let recognised = page.split('"').find(|part| part.starts_with("mre_")).expect("the user is recognised");
+    let own = [("content-type", "application/x-www-form-urlencoded"), ("sec-fetch-site", "same-origin")];
+    let form = format!("decision=allow&recognised={recognised}");
+    let asked = http.request(Method::POST, &format!("/oauth/authorize?{query}"), &own, form).await.unwrap();
+    assert!(asked.status == 403 && String::from_utf8_lossy(&asked.body).contains("mtf_"));
+    assert_eq!(signed_in["user"]["user_id"], device.user);
+}

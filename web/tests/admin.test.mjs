@@ -170,7 +170,7 @@ test("administration", async (steps) => {
   await steps.test("storage use names the largest user", async () => {
     await asMallory("POST", "/v1/assets", Buffer.alloc(300_000, 1));
     await open(root, "Storage");
-    await item(root, "Largest users", "Mallory").waitFor();
+    await item(root, "Highest storage use", "Mallory").waitFor();
     await button(root, "Release hold: general").waitFor();
     await lookAtBothSizes(root, "storage");
   });

@@ -55,7 +55,7 @@ test("two people sign up, find each other and chat", async () => {
 
   await message(ann.page, "Hello Benjamin").hover();
   await message(ann.page, "Hello Benjamin").getByRole("button", { name: "Message actions" }).click();
-  await ann.page.getByRole("menuitem", { name: "Delete" }).click();
+  await ann.page.getByRole("menuitem", { name: "Delete", exact: true }).click();
   await ann.page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
   await message(ben.page, "This message was deleted").waitFor();
 

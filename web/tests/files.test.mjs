@@ -83,7 +83,7 @@ test("photos come by picker, paste and drop, and are seen without where they wer
   const own = ann.locator(".message", { has: ann.getByRole("button", { name: "Open photo 2 of 2" }) });
   await own.hover({ position: { x: 2, y: 2 } });
   await own.getByRole("button", { name: "Message actions" }).click();
-  await ann.getByRole("menuitem", { name: "Delete" }).click();
+  await ann.getByRole("menuitem", { name: "Delete", exact: true }).click();
   await ann.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
   await viewer.waitFor({ state: "detached" });
   assert.equal(await ben.getByRole("button", { name: /^Open photo/ }).count(), 1);

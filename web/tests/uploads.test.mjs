@@ -68,7 +68,7 @@ test("a large file comes through a reload and the end of a node, holds up no tex
   const own = message(ann.page, "the film");
   await own.hover({ position: { x: 2, y: 2 } });
   await own.getByRole("button", { name: "Message actions" }).click();
-  await ann.page.getByRole("menuitem", { name: "Delete" }).click();
+  await ann.page.getByRole("menuitem", { name: "Delete", exact: true }).click();
   await ann.page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
   await message(ben.page, "the film").waitFor({ state: "detached" });
   for (const [page, left] of [[ann.page, "0,1,1"], [ben.page, "0,0,0"]]) {

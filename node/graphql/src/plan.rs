@@ -224,7 +224,8 @@ impl Node {
         let is_list = self.ty.as_ref().is_some_and(|ty| matches!(ty.base, BaseType::List(_)));
         let (own, items) = match self.name.as_str() {
             "edges" | "nodes" => (1, page),
-            "messages" | "replyTo" => (QUERY_COST, 1),
+            "messages" | "members" | "replyTo" => (QUERY_COST, 1),
+            "recentMessages" => (QUERY_COST, self.first),
             "edits" => (QUERY_COST, LIST_LENGTH),
             _ => (1, if is_list { LIST_LENGTH } else { 1 }),
         };

@@ -5,10 +5,12 @@
 //! Invariants: a name that was released keeps its meaning, and so does what its payloads say: rows and backups hold them.
 
 mod assets;
+mod channels;
 mod deletions;
 mod exports;
 mod grants;
 mod imports;
+mod retention;
 mod tasks;
 
 use messenger_admin::jobs::{CHECK, check};
@@ -45,11 +47,16 @@ pub(crate) fn kinds(
         let pushes = pushes.clone();
         kinds.with(push_kind(*platform), wake::PUSH_POLICY, move |task| pushes.clone().push(task))
     });
+    let kinds = retention::register(kinds, &cross);
     let kinds = imports::register(kinds, mails.clone(), webhooks.sender().clone(), media.clone(), scratch);
     tasks::register(kinds, &mails, webhooks.sender().clone())
         .with(WAKE, wake::WAKE_POLICY, {
             let pushes = pushes.clone();
             move |task| pushes.clone().wake(task)
+        })
+        .with(messenger_proto::channel_wake::WAKE_CHANNEL, wake::WAKE_POLICY, {
+            let pushes = pushes.clone();
+            move |task| pushes.clone().wake_channel(task)
         })
         .with(WAKE_MEMBER, wake::WAKE_POLICY, {
             let pushes = pushes.clone();
@@ -61,6 +68,10 @@ pub(crate) fn kinds(
         })
         .with(READ_ELSEWHERE, wake::WAKE_POLICY, move |task| pushes.clone().read_elsewhere(task))
         .with(CHECK, Policy { attempts: 2, ..Policy::default() }, |task| async move { check(&task) })
+        .with(messenger_proto::administration::INVITE_MAIL, mail::POLICY, {
+            let mails = mails.clone();
+            move |task| messenger_service::notify::invite_mail::send(mails.clone(), task)
+        })
         .with(MAIL, mail::POLICY, move |task| mails.clone().send(task))
         .with(EXPORT, exports::POLICY, {
             let cross = Arc::clone(&cross);
@@ -85,6 +96,10 @@ pub(crate) fn kinds(
         .with(END_API_KEY, grants::POLICY, {
             let cross = Arc::clone(&cross);
             move |task| grants::end_api_key(Arc::clone(&cross), task)
+        })
+        .with(messenger_proto::channel::JOIN_DEFAULT_CHANNELS, channels::POLICY, {
+            let cross = Arc::clone(&cross);
+            move |task| channels::run(Arc::clone(&cross), task)
         })
         .with(ERASE_USER, deletions::POLICY, move |task| deletions::run(Arc::clone(&cross), task))
 }

@@ -129,6 +129,7 @@ fn a_send() -> Vec<u8> {
         notify: None,
         readable: false,
         invokes: None,
+        extras: None,
     });
     let command = Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 1, bearer: None, op };
     let batch = CommandBatch {

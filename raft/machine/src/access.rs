@@ -74,8 +74,17 @@ pub(crate) fn check_member<T: Tables>(
 /// Refuses to have a thread made for a device of its creator's that may not write, by what its shard said before or told this
 /// one since.
 pub(crate) fn check_creator<T: Tables>(step: &Step<'_, T>, op: &CreateThread) -> Result<(), Stop> {
-    let Some((bearer, known)) = bearer(step).zip(op.access.as_ref()) else { return Ok(()) };
-    let told = step.get(&MemberAccessKey { user: op.creator.clone() })?;
+    check_outsider(step, &op.creator, op.access.as_ref())
+}
+
+/// [`check_creator`] for any command to a thread from a user who need not be a member.
+pub(crate) fn check_outsider<T: Tables>(
+    step: &Step<'_, T>,
+    user: &UserId,
+    known: Option<&KnownAccess>,
+) -> Result<(), Stop> {
+    let Some((bearer, known)) = bearer(step).zip(known) else { return Ok(()) };
+    let told = step.get(&MemberAccessKey { user: user.clone() })?;
     let newest = told.as_ref().filter(|told| told.version > known.version).unwrap_or(known);
     newest.access.refuses(bearer).map_or(Ok(()), refused)
 }

@@ -38,6 +38,18 @@ pub(crate) fn check<T: Tables>(step: &Step<'_, T>, thread: ThreadId, user: &User
     check_in(&step.rows, thread, user)
 }
 
+/// Lifts the ban of a server admin who joins a channel, if there is one.
+pub(crate) fn lift_own<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, user: &UserId) -> Result<(), Stop> {
+    if !is_banned(&step.rows, thread, user)? {
+        return Ok(());
+    }
+    let mut count = step.get(&BanCountKey { thread })?.unwrap_or_default();
+    count.bans = count.bans.saturating_sub(1);
+    step.put(&BanCountKey { thread }, &count);
+    step.delete(&BanKey { thread, user: user.clone() });
+    thread_policy::announce(step, thread, user, PolicyUpdate::Ban(BanChanged { user: user.clone(), banned: false }))
+}
+
 impl Rule for SetBan {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
         let Self { thread, ref actor, ref user, banned } = *self;

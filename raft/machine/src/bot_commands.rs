@@ -9,7 +9,7 @@ use super::rows::{self};
 use super::rule::{Lookup, Rule};
 use super::step::{Step, Stop, refuse_field};
 use super::tables::Tables;
-use super::{profiles, suspension};
+use super::{member_snapshot, profiles, suspension};
 use messenger_proto::api_key::{API_KEYS_PAGE_MAX, ApiKeysQuery};
 use messenger_proto::bot_commands::{
     BotCommandsAnswer, BotCommandsQuery, COMMANDS_LISTED_MAX, COMMANDS_MAX, OfferedCommand, SetBotCommands,
@@ -37,12 +37,18 @@ impl Rule for SetBotCommands {
             return refuse_field(&format!("commands[{index}].name"), "is used by an earlier command");
         }
         let key = BotCommandsKey { user: self.user.clone() };
+        let had_none = step.get(&key)?.is_none();
         if self.commands.is_empty() {
             step.delete(&key);
         } else {
             step.put(&key, &BotCommandsRow { commands: self.commands.clone() });
         }
-        Ok(Outcome::done(None))
+        // Channels keep an index of their members who have commands.
+        Ok(Outcome::done(if had_none == self.commands.is_empty() {
+            member_snapshot::outstanding(step, &self.user)?
+        } else {
+            member_snapshot::changed(step, &self.user, member_snapshot::Change::Commands)?
+        }))
     }
 }
 

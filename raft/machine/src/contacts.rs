@@ -9,7 +9,7 @@ use super::apply::Outcome;
 use super::query::list;
 use super::rows::contacts::{ContactsKey, ContactsRow};
 use super::rows::user::UserKey;
-use super::rows::user_thread::UserThreadKey;
+use super::rows::user_thread::{UserThreadKey, UserThreadRow};
 use super::rows::{self};
 use super::rule::{Lookup, Rule};
 use super::step::{Step, Stop, refuse};
@@ -66,14 +66,17 @@ impl Lookup for StrangersQuery {
 
 /// Whether a user is in one of some threads, and accepted it. The shorter of the two lists is gone through.
 fn knows(tables: &impl Tables, user: &UserId, threads: &BTreeSet<ThreadId>) -> Result<bool, TableError> {
+    // Anyone can join a public channel, which must not circumvent the user's setting.
+    let is_open = of(tables, user)? == Contacts::Everyone;
+    let counts = |row: &UserThreadRow| !row.requested && (is_open || !row.channel);
     let count = rows::get(tables, &UserKey { user: user.clone() })?.map_or(0, |row| row.threads as usize);
     if count < threads.len() {
         let index = list::index(tables, user)?;
-        return Ok(index.iter().any(|(key, row)| !row.requested && threads.contains(&key.thread)));
+        return Ok(index.iter().any(|(key, row)| counts(row) && threads.contains(&key.thread)));
     }
     for thread in threads {
         let row = rows::get(tables, &UserThreadKey { user: user.clone(), thread: *thread })?;
-        if row.is_some_and(|row| !row.requested) {
+        if row.as_ref().is_some_and(counts) {
             return Ok(true);
         }
     }

@@ -177,7 +177,10 @@ pub(crate) fn index_membership<T: Tables>(
     if !op.present || step.get(&key)?.is_some() {
         return Ok(());
     }
-    step.put(&key, &UserThreadRow { source_seq: op.source_seq, requested: false, readable: op.readable });
+    step.put(
+        &key,
+        &UserThreadRow { source_seq: op.source_seq, requested: false, readable: op.readable, channel: op.channel },
+    );
     count(step, &op.user, |threads| threads.saturating_add(1))?;
     match leave_work(step, &op.user, command) {
         // So many jobs wait that one of them comes across the thread.
@@ -203,6 +206,8 @@ impl Rule for EraseMember {
         super::incoming_webhooks::delete_of_sender(step, thread, &self.user)?;
         let positions = KeyWriter::of::<PositionKey>().thread(thread).user(&self.user).range();
         let mut more = erase(step, vec![positions], ROWS_MAX)?;
+        more |= super::replies::erase_member(step, thread, &self.user)?;
+        more |= super::own_deletions::erase_member(step, thread, &self.user)?;
         if self.messages == LeftMessages::Erase {
             forget_picture(step, thread, &self.user)?;
             more |= erase_messages(step, &key)?;
@@ -214,7 +219,7 @@ impl Rule for EraseMember {
 
 /// Takes a member out of a group. A 1:1 keeps its two, and ends.
 fn leave<T: Tables>(step: &mut Step<'_, T>, MemberKey { thread, user }: &MemberKey) -> Result<(), Stop> {
-    if rows::expect(&step.rows, &ThreadKey { thread: *thread })?.kind == ThreadKind::Group {
+    if rows::expect(&step.rows, &ThreadKey { thread: *thread })?.kind != ThreadKind::OneToOne {
         let leave = RemoveParticipant { thread: *thread, actor: user.clone(), user: user.clone() };
         return membership::remove(step, &leave).map(drop);
     }

@@ -26,6 +26,13 @@ use xxhash_rust::xxh3::xxh3_64;
 impl Lookup for DeviceListQuery {
     fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<DeviceList, Stop> {
         let view = View::open(tables, self.thread, &self.viewer)?;
+        if view.head.channel {
+            return Ok(DeviceList {
+                kind: messenger_proto::model::ThreadKind::Channel,
+                version: version(&[]),
+                members: Vec::new(),
+            });
+        }
         require_complete(tables, self.thread)?;
         let members = listed(tables, (self.thread, &view.head), &self.viewer)?;
         let kind = rows::expect(tables, &ThreadKey { thread: self.thread })?.kind;

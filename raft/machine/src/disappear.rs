@@ -79,6 +79,9 @@ pub(crate) fn conceal(message: &mut Message, now: Millis) {
         message.enveloped = None;
         message.attachments = Vec::new();
         message.reactions = Vec::new();
+        if let Some(extras) = &mut message.extras {
+            extras.erase_content();
+        }
         message.deleted = true;
     }
 }

@@ -30,7 +30,7 @@ fn of(tables: &impl Tables, thread: ThreadId) -> Result<Vec<IncomingWebhook>, Ta
 }
 
 fn is_group_admin(tables: &impl Tables, thread: ThreadId, member: &MemberRow) -> Result<bool, TableError> {
-    Ok(member.role == Role::Admin && rows::expect(tables, &ThreadKey { thread })?.kind == ThreadKind::Group)
+    Ok(member.role == Role::Admin && rows::expect(tables, &ThreadKey { thread })?.kind != ThreadKind::OneToOne)
 }
 
 fn delete_where<T: Tables>(

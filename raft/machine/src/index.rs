@@ -88,7 +88,10 @@ fn index_membership<T: Tables>(
         _ => {}
     }
     if op.present {
-        step.put(&there, &UserThreadRow { source_seq, requested: op.requested, readable: op.readable });
+        step.put(
+            &there,
+            &UserThreadRow { source_seq, requested: op.requested, readable: op.readable, channel: op.channel },
+        );
     } else {
         step.put(&former, &FormerThreadRow { source_seq, left_at: step.now });
         withdrawal::member_left(step, &op.user, op.thread, command)?;

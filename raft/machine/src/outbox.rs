@@ -133,8 +133,10 @@ pub fn outbox_scan(
     let rows = rows::collect::<OutboxRowKey>(tables, &range, Direction::Forward, limit)?;
     let message = |(OutboxRowKey { thread, seq, user }, row): (OutboxRowKey, OutboxRow)| {
         let OutboxRow { present, requested, .. } = row;
-        let readable = rows::get(tables, &rows::head::HeadKey { thread })?.is_some_and(|head| head.readable);
-        let change = IndexMembership { user: user.clone(), thread, source_seq: seq, present, requested, readable };
+        let head = rows::get(tables, &rows::head::HeadKey { thread })?;
+        let (readable, channel) = head.map_or((false, false), |head| (head.readable, head.channel));
+        let change =
+            IndexMembership { user: user.clone(), thread, source_seq: seq, present, requested, readable, channel };
         Ok((OutboxKey { thread, seq, user }, change))
     };
     rows.into_iter().map(message).collect()

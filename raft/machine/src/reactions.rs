@@ -46,6 +46,7 @@ impl Rule for React {
 fn react<T: Tables>(step: &mut Step<'_, T>, op: &React) -> Result<Outcome, Stop> {
     let (key, mut row) = message::find(&step.rows, op.id, &op.actor)?;
     access::check(step, key.thread, &op.actor)?;
+    super::channels::check_open(&step.rows, key.thread, &step.head(key.thread)?)?;
     let changed = if op.present {
         changes::check_present(step, &row)?;
         let at = (step.shard.version >= Version::EIGHT).then_some(step.now);
@@ -100,7 +101,8 @@ fn guard<T: Tables>(
     }
     let head = step.head(key.thread)?;
     let at = head.seq.next();
-    let is_blocked = !blocks::keeping_away(&step.rows, &head, key.thread, actor)?.is_empty();
+    // In a channel, the blocks of users who join later apply as well.
+    let is_blocked = head.channel || !blocks::keeping_away(&step.rows, &head, key.thread, actor)?.is_empty();
     if is_blocked || !outbox::awaited(&step.rows, key.thread)?.is_empty() {
         row.guarded.push(GuardedReaction { emoji: emoji.clone(), by: actor.clone(), at });
     }

@@ -52,9 +52,10 @@ fn accepts_text(tables: &impl Tables, query: &SendCheckQuery) -> Result<(), Stop
         return refuse(ErrorCode::NotFound, "there is no such thread");
     };
     let member = rows::get(tables, &MemberKey { thread: query.thread, user: query.sender.clone() })?;
-    if !member.is_some_and(|member| member.present()) {
+    let Some(member) = member.filter(super::rows::member::MemberRow::present) else {
         return refuse(ErrorCode::NotAMember, "only participants of the thread may do this");
-    }
+    };
+    super::thread_policy::check(tables, query.thread, &member, super::thread_policy::Action::Post)?;
     // Only the kind of the content is known here. The send itself rejects an empty message.
     Form { is_text: true, bytes: &[], envelopes: None, has_attachments: true }.check(head.readable)
 }

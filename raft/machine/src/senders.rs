@@ -136,6 +136,7 @@ mod tests {
             changed: Seq(0),
             control: false,
             notify: None,
+            audience: None,
         };
         MessageRow {
             meta,
@@ -154,6 +155,7 @@ mod tests {
             assets: vec![],
             readable: false,
             last_edit: None,
+            extras: None,
         }
         .to_wire()
         .into()

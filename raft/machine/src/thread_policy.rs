@@ -44,7 +44,11 @@ pub(crate) fn require_version<T: Tables>(step: &Step<'_, T>) -> Result<(), Stop>
 
 /// A thread's policy, if it has ever differed from the defaults.
 pub(crate) fn of(tables: &impl Tables, thread: ThreadId, head: &HeadRow) -> Result<Option<ThreadPolicy>, TableError> {
-    if head.has_policy { Ok(rows::get(tables, &ThreadPolicyKey { thread })?.and_then(|row| row.policy)) } else { Ok(None) }
+    if head.has_policy {
+        Ok(rows::get(tables, &ThreadPolicyKey { thread })?.and_then(|row| row.policy))
+    } else {
+        Ok(None)
+    }
 }
 
 /// [`of`] as a member sees it: a block hides metadata like a title.
@@ -228,7 +232,10 @@ pub(crate) fn created<T: Tables>(step: &mut Step<'_, T>, op: &CreateThread, head
     check_metadata(step, &metadata)?;
     let policy = Some(ThreadPolicy { metadata: Some(metadata), ..ThreadPolicy::default() });
     let written = Some(SetBy { by: op.creator.clone(), at: head.seq });
-    step.put(&ThreadPolicyKey { thread: op.thread }, &ThreadPolicyRow { policy, written, ..ThreadPolicyRow::default() });
+    step.put(
+        &ThreadPolicyKey { thread: op.thread },
+        &ThreadPolicyRow { policy, written, ..ThreadPolicyRow::default() },
+    );
     head.has_policy = true;
     Ok(())
 }

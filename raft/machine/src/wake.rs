@@ -38,8 +38,11 @@ use messenger_proto::wake::{
 use messenger_proto::wire::Wire;
 use std::ops::ControlFlow;
 
-/// Messages of a burst that are looked at; those beyond it come with the first ones.
+/// The messages of a burst that are considered. Later ones are covered by the notification of an earlier one, unless they mention a
+/// user.
 const BURST_MAX: usize = 256;
+/// The same limit, including those later mentions.
+const BURST_WITH_MENTIONS_MAX: usize = 4_096;
 /// The maximum number of messages that are read to find those.
 const BURST_SCANNED: usize = 20_000;
 
@@ -180,10 +183,11 @@ pub(crate) fn messages_of(
     rows::scan::<MessageKey>(tables, &message::messages(thread, range), Direction::Forward, |key, row| {
         let meta = message::meta_of(row)?;
         scanned += 1;
-        if meta.id.created_at() >= burst.until || said.len() >= BURST_MAX || scanned > BURST_SCANNED {
+        if meta.id.created_at() >= burst.until || said.len() >= BURST_WITH_MENTIONS_MAX || scanned > BURST_SCANNED {
             return Ok(ControlFlow::Break(()));
         }
-        if wanted(&meta) && !meta.control {
+        let has_mentions = meta.audience.as_ref().is_some_and(|to| to.everyone || !to.mentions.is_empty());
+        if wanted(&meta) && !meta.control && (said.len() < BURST_MAX || has_mentions) {
             said.push((key.seq, meta));
         }
         Ok(ControlFlow::Continue(()))

@@ -125,6 +125,8 @@ impl Erasures {
                 | Event::Device(_)
                 | Event::PrekeysLow(_)
                 | Event::MemberDevices(_)
+                | Event::ReplyThread(_)
+                | Event::ChannelRead(_)
                 | Event::Profile(_)
                 | Event::Asset(_)
                 | Event::Suspension(_) => {}

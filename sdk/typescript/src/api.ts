@@ -65,6 +65,8 @@ export interface Call {
   readonly isFile?: boolean | undefined;
   /** Like `isFile`, but returns the body as a stream. The caller must handle errors that interrupt the stream. */
   readonly isStream?: boolean | undefined;
+  /** Selects retryable errors that are returned at once instead. */
+  readonly isFinal?: ((error: MessengerError) => boolean) | undefined;
 }
 
 /** A raw HTTP response, with any status. */
@@ -191,7 +193,7 @@ export class Api {
         if (outcome instanceof MessengerError) throw outcome;
         return outcome;
       };
-      if (!error.retryable) return result();
+      if (!error.retryable || call.isFinal?.(error)) return result();
       this.servers.moveOn(at);
       // Another server can be asked sooner than this one would like, but for a limit, which is the user's.
       const isAsked = this.servers.count === 1 || error.status === 429;

@@ -29,6 +29,10 @@ export type ClientErrorCode =
   | "encryption_mismatch"
   /** A client with encryption tried to use a server-readable thread without the `allowReadable` option. */
   | "readable_not_allowed"
+  /** The user cancelled the browser's passkey prompt, or has no matching passkey. */
+  | "passkey_not_used"
+  /** The authenticator already has a passkey for this account. */
+  | "passkey_exists"
   /** File encryption is unavailable because the page was loaded over plain HTTP from another host. */
   | "insecure";
 
@@ -52,6 +56,8 @@ export interface ErrorDetails {
   existing?: Message | undefined;
   /** With `device_mismatch`: the devices whose envelopes are missing, extra or stale. */
   mismatch?: DeviceMismatch | undefined;
+  /** With `two_factor_required`: the challenge. Read it with `challengeOf` from `messenger-sdk/team`. */
+  twoFactor?: unknown;
   cause?: unknown;
 }
 
@@ -74,6 +80,8 @@ export class MessengerError extends Error {
   readonly traceId: string | undefined;
   readonly existing: Message | undefined;
   readonly mismatch: DeviceMismatch | undefined;
+  /** Not enumerable, so that a logged error does not reveal the challenge. */
+  declare readonly twoFactor: unknown;
 
   constructor(title: string, details: ErrorDetails) {
     const { code, status = 0, retryable = false, detail = "", fields = [] } = details;
@@ -88,5 +96,6 @@ export class MessengerError extends Error {
     this.traceId = details.traceId;
     this.existing = details.existing;
     this.mismatch = details.mismatch;
+    Object.defineProperty(this, "twoFactor", { value: details.twoFactor });
   }
 }

@@ -46,6 +46,7 @@ export function problemFrom(document: Members, more: Partial<ErrorDetails> = {})
     traceId: text("trace_id"),
     existing: code === "duplicate_client_seq" ? (document as unknown as Message) : undefined,
     mismatch: code === "device_mismatch" ? mismatchOf(document) : undefined,
+    twoFactor: document["two_factor"],
     ...more,
   });
 }

@@ -190,6 +190,6 @@ void test("a sign-in with a provider starts a session, and an older node offers 
   const signedIn = { user: { user_id: "ann", username: "ann" }, device_id: "pc", access_token: token("first"), refresh_token: "r", expires_in: 900 };
   fake.answer = (_, { pathname }) => (pathname === "/v1/auth/oauth/github" ? { status: 200, body: signedIn } : problem(404, "not_found") as { status: number; body: object });
   const ann = await Messenger.signInWith({ servers: fake.url }, "github", { access_token: "issued-by-github" });
-  assert.deepEqual(await ann.capabilities(), { encryption: ["e2e"] });
+  assert.deepEqual(await ann.capabilities(), { encryption: ["e2e"], thread_types: ["1_TO_1", "GROUP"] });
   assert.deepEqual([ann.userId, fake.requests.at(-1)?.token], ["ann", signedIn.access_token]);
 });

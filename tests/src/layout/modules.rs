@@ -44,6 +44,7 @@ const SERVICE: Layers = &[
     ("access", &[]),
     ("accounts", &["notify::mail"]),
     ("notify::account_mail", &["notify::mail", "accounts"]),
+    ("notify::invite_mail", &["notify::mail", "notify::account_mail", "accounts"]),
     ("notify::wake", &["notify::push", "notify::account_mail"]),
     ("notify::webhooks", &["notify::outbound", "notify::mail", "notify::account_mail"]),
     ("notify", &[]),

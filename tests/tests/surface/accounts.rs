@@ -18,7 +18,7 @@ async fn post(by: &Device, path: &str, body: &Value) -> Answer {
 }
 
 /// Somebody new, led by the one node that clients don't talk to.
-async fn newcomer(scene: &Scene, stranger: &Device, more: &Value) -> (String, Value) {
+pub async fn newcomer(scene: &Scene, stranger: &Device, more: &Value) -> (String, Value) {
     loop {
         let username = unique("n")[..14].to_owned();
         let mut body = json!({ "username": username, "password": PASSWORD });
@@ -71,7 +71,7 @@ pub async fn all(scene: &Scene) {
 async fn providers(scene: &Scene, stranger: &Device, hers: &Device) {
     assert_eq!(
         stranger.get("/v1/auth/providers").await.expect(200),
-        json!({ "registration": "open", "providers": [] })
+        json!({ "registration": "open", "providers": [], "passkey_rp_id": "localhost" })
     );
     stranger.get("/v1/auth/providers?redirect_uri=a&redirect_uri=b").await.expect_problem(400, "invalid_request");
     let proof = json!({ "code": "c", "state": "s", "session": "mso_x" });
@@ -245,7 +245,7 @@ async fn leaving(scene: &Scene, stranger: &Device) {
 }
 
 /// What whoever has no token may get wrong everywhere.
-async fn refused(stranger: &Device, path: &str) {
+pub async fn refused(stranger: &Device, path: &str) {
     let large = vec![b' '; 1024 * 1024 + 1];
     let json = [("content-type", "application/json")];
     let ask = async |headers: &[(&str, &str)], body: Vec<u8>| {

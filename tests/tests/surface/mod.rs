@@ -5,23 +5,28 @@
 //! the documents that the nodes serve, and at the end all that these name has been seen.
 
 mod accounts;
+mod admin;
 mod apps;
 mod assets;
 mod bots;
+mod channels;
 mod ends;
 mod events;
 mod frames;
 mod graphql;
+mod groups;
 mod imports;
 mod notifications;
 mod profiles;
 mod readable;
 mod refusals;
+mod replies;
 mod rows;
 mod scene;
 mod sweep;
 mod tasks;
 mod twice;
+mod two_factor;
 mod webhooks;
 
 use messenger_tests::ledger::{Elsewhere, Item};
@@ -37,7 +42,35 @@ const fn by_a_provider(item: fn() -> Item, test: &'static str) -> Elsewhere {
 }
 
 /// What takes longer than a test may, or cannot be brought about from outside.
-const ELSEWHERE: [Elsewhere; 28] = [
+const ELSEWHERE: [Elsewhere; 33] = [
+    Elsewhere {
+        item: || Item::Problem("POST /v1/channels/{thread_id}/join".to_owned(), "thread_full".to_owned()),
+        why: "it takes ten thousand members",
+        file: "raft/machine/src/tests/channels.rs",
+        test: "a_channel_has_up_to_10000_members_and_lists_only_the_viewer_and_some_admins",
+    },
+    Elsewhere {
+        item: || Item::Problem("POST /v1/admin/channels/{thread_id}/join".to_owned(), "thread_full".to_owned()),
+        why: "it takes ten thousand members",
+        file: "raft/machine/src/tests/channels.rs",
+        test: "a_channel_has_up_to_10000_members_and_lists_only_the_viewer_and_some_admins",
+    },
+    Elsewhere {
+        item: || Item::Problem("POST /v1/auth/register".to_owned(), "two_factor_required".to_owned()),
+        why: "it takes a cluster that requires a second factor",
+        file: "tests/tests/two_factor.rs",
+        test: "a_required_second_factor_is_set_up_at_sign_in",
+    },
+    Elsewhere {
+        item: || Item::Problem("POST /v1/auth/passkey/start".to_owned(), "not_found".to_owned()),
+        why: "it takes a cluster without passkeys",
+        file: "tests/tests/two_factor.rs",
+        test: "a_required_second_factor_is_set_up_at_sign_in",
+    },
+    by_a_provider(
+        || Item::Problem("POST /v1/auth/oauth/{provider}".to_owned(), "two_factor_required".to_owned()),
+        "a_provider_does_not_replace_the_second_factor",
+    ),
     Elsewhere {
         item: || Item::Problem("POST /v1/threads".to_owned(), "forbidden".to_owned()),
         why: "it takes a cluster that forbids one kind of thread",
@@ -187,15 +220,20 @@ async fn every_row_frame_and_code_is_seen_through_a_node_that_leads_nothing_of_i
     rows::people(&scene).await;
     rows::open(&scene).await;
     accounts::all(&scene).await;
+    two_factor::all(&scene).await;
     notifications::all(&scene).await;
     profiles::all(&scene).await;
     readable::all(&scene).await;
+    replies::all(&scene).await;
     bots::all(&scene).await;
+    channels::all(&scene).await;
+    groups::all(&scene).await;
     graphql::all(&scene).await;
     events::all(&scene).await;
     webhooks::all(&scene).await;
     tasks::all(&scene).await;
     imports::all(&scene).await;
+    admin::all(&scene).await;
     twice::sending(&scene).await;
     twice::every_post(&scene).await;
     frames::of_sends(&scene).await;

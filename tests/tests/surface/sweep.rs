@@ -35,8 +35,13 @@ impl Named {
             "{emoji}" => EMOJI.1.to_owned(),
             "{task_id}" => "01KT0ABCDEFGHJKMNPQRSTVWXY".to_owned(),
             "{asset_id}" => "asset-01KT0ABCDEFGHJKMNPQRSTVWXY".to_owned(),
-            "{webhook_id}" | "{delivery_id}" => "01KT0ABCDEFGHJKMNPQRSTVWXZ".to_owned(),
+            "{thread_invite_id}" | "{webhook_id}" | "{delivery_id}" | "{report_id}" => {
+                "01KT0ABCDEFGHJKMNPQRSTVWXZ".to_owned()
+            }
             "{provider}" => "google".to_owned(),
+            "{factor_id}" => "0".repeat(32),
+            "{account_invite_id}" => format!("{:032x}", 1),
+            "{emoji_name}" => "unknown".to_owned(),
             "{incoming_webhook_id}" => "hook-0000000000000001".to_owned(),
             "{secret}" => "mh_unknown".to_owned(),
             "{client_id}" => format!("app-{:032x}", 1),
@@ -95,6 +100,7 @@ pub async fn every_route(scene: &Scene) {
     let (hers, his, thread) = scene.pair().await;
     let message = text(&hers.send(&thread, "x").await, "id");
     let named = Named { thread, message, user: his.user.clone() };
+    let admin = super::admin::admin(scene).await;
     let mut by_path: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
     for operation in scene.ledger.described().operations() {
         by_path.entry(&operation.path).or_default().push(operation);
@@ -105,7 +111,14 @@ pub async fn every_route(scene: &Scene) {
         heads_are_bounded_and_traces_followed(&hers, &path).await;
         for operation in operations.iter().filter(|operation| operation.scope.is_some()) {
             tokens(scene, &hers.user, operation, &path).await;
-            ids(scene, &hers, &named, operation).await;
+            // The administration routes check the role before the input.
+            let caller = if template.starts_with("/v1/admin") {
+                ask_for(&hers, operation, &path, named.body(operation)).await.expect_problem(403, "forbidden");
+                &admin
+            } else {
+                &hers
+            };
+            ids(scene, caller, &named, operation).await;
             // A file may be larger.
             let takes_files =
                 *template == "/v1/assets" || (template.starts_with("/v1/media") && operation.method != Method::DELETE);
@@ -114,7 +127,7 @@ pub async fn every_route(scene: &Scene) {
                 ask(&hers, &operation.method, &path, &[], too_large).await.expect_problem(413, "body_too_large");
             }
             if operation.example.is_some() {
-                bodies(&hers, operation, &path).await;
+                bodies(caller, operation, &path).await;
             }
         }
     }
@@ -199,9 +212,12 @@ async fn ids(scene: &Scene, device: &Device, named: &Named, operation: &Operatio
             "{emoji}" => &["%00", &long],
             "{task_id}" => &["not-a-ulid", "81ARZ3NDEKTSV4RRFFQ69G5FAV"],
             "{asset_id}" => &["01KT0ABCDEFGHJKMNPQRSTVWXY", "asset-1", "%00"],
-            "{webhook_id}" | "{delivery_id}" => &["not-a-ulid", "81ARZ3NDEKTSV4RRFFQ69G5FAV", "%00"],
-            "{provider}" => &["A%20b", "%00", &long],
+            "{thread_invite_id}" | "{webhook_id}" | "{delivery_id}" => {
+                &["not-a-ulid", "81ARZ3NDEKTSV4RRFFQ69G5FAV", "%00"]
+            }
+            "{factor_id}" => &["totp", "%00", &long],
             "{client_id}" => &["app-1", "%00", &long],
+            "{provider}" | "{report_id}" | "{account_invite_id}" | "{emoji_name}" => &["A%20b", "%00", &long],
             other => panic!("no wrong value is known of {other}"),
         };
         for value in wrong {
@@ -213,13 +229,15 @@ async fn ids(scene: &Scene, device: &Device, named: &Named, operation: &Operatio
     }
     let is_about = |name: &str| operation.path.contains(name);
     // Who moderates is in no thread of those; see `accounts.rs`.
-    if !is_about("/moderation/") && (is_about("{thread_id}") || is_about("{message_id}")) {
+    if !is_about("/moderation/") && !is_about("/v1/admin/") && (is_about("{thread_id}") || is_about("{message_id}")) {
         let nowhere = if is_about("{thread_id}") { named.no_such_thread(scene) } else { named.no_such_message() };
         let path = nowhere.path(&operation.path, ("", ""));
         ask_for(device, operation, &path, nowhere.body(operation)).await.expect_problem(404, "not_found");
         let outsider = scene.phone(2, "eve");
         let path = named.path(&operation.path, ("", ""));
-        ask_for(&outsider, operation, &path, named.body(operation)).await.expect_problem(403, "not_a_member");
+        // The thread is no channel.
+        let (status, code) = if is_about("/v1/channels/") { (404, "not_found") } else { (403, "not_a_member") };
+        ask_for(&outsider, operation, &path, named.body(operation)).await.expect_problem(status, code);
     }
 }
 

@@ -541,7 +541,7 @@ export class Engine {
     if (partner !== undefined) void this.people.look(partner.id);
     await this.save();
     // The stream of a channel starts at the join. If this request fails, the preview appears when the channel is opened.
-    if (thread.channel === undefined || thread.last !== null || wire.last_msg_id === null) return;
+    if (thread.channel === undefined || (thread.last !== null && !before?.left) || wire.last_msg_id === null) return;
     const last = await this.api.get("/v1/messages/{message_id}", { path: { message_id: wire.last_msg_id } }).catch(() => null);
     await this.previews({ threads: [{ id, last_message: last }] });
   }

@@ -45,7 +45,7 @@ const en = {
   addEmoji: "Add emoji", customEmoji: "Custom emoji", noEmoji: "There are no custom emoji.", delete: "Delete", deleteEmojiAsk: (name: string) => `Delete ${name}?`, deleteEmojiHint: "Messages and reactions that use it will show its name instead.",
   replace: "Replace", replaceAsk: (name: string) => `Replace ${name}?`, replaceHint: "The new picture also appears in existing messages and reactions.",
 
-  total: "Files in total", withFiles: "People with files", quota: "Limit per person", noStorage: "This server isn’t configured to store files.", partial: "The server is too large to count every account.", topUsers: "Largest users", noFiles: "No files are stored.",
+  total: "Files in total", withFiles: "People with files", quota: "Limit per person", noStorage: "This server isn’t configured to store files.", partial: "The server is too large to count every account.", topUsers: "Highest storage use", noFiles: "No files are stored.",
 
   errors: {
     forbidden: "You don’t have permission to do this.", not_found: "This no longer exists.", quota_exceeded: "The limit has been reached. Remove an entry first.",

@@ -2,20 +2,25 @@
 
 export type Route =
   | { page: "list" }
-  | { page: "thread"; thread: string; message?: string }
+  | { page: "thread"; thread: string; message?: string; /** The root of the open reply thread. */ root?: string }
   | { page: "invite"; code: string }
+  | { page: "admin"; section: string }
   /** Choosing a password by a code, as a link in a mail has it. */
   | { page: "code"; code: string; login: string };
 
 export function parse(hash: string): Route {
   const [path = "", message] = hash.replace(/^#\/?/, "").split("@", 2);
   if (path.startsWith("invite=")) return { page: "invite", code: decode(path.slice(7)) };
+  if (path.startsWith("join=")) return { page: "invite", code: decode(path.slice(5)) };
+  if (/^admin(\/\w*)?$/.test(path)) return { page: "admin", section: path.slice(6) };
   if (hash.startsWith("#code=")) {
     const members = new URLSearchParams(hash.slice(1));
     return { page: "code", code: members.get("code") ?? "", login: members.get("for") ?? "" };
   }
   if (path.startsWith("t/") && path.length > 2) {
-    const thread = decode(path.slice(2));
+    const [id = "", root] = path.slice(2).split("/r/", 2);
+    const thread = decode(id);
+    if (root !== undefined && /^\w+$/.test(root)) return { page: "thread", thread, root };
     return message === undefined ? { page: "thread", thread } : { page: "thread", thread, message };
   }
   return { page: "list" };
@@ -30,6 +35,6 @@ function decode(text: string): string {
 }
 
 export function format(route: Route): string {
-  if (route.page === "thread") return `#/t/${encodeURIComponent(route.thread)}${route.message === undefined ? "" : `@${route.message}`}`;
-  return "#/";
+  if (route.page === "thread") return `#/t/${encodeURIComponent(route.thread)}${route.root === undefined ? "" : `/r/${route.root}`}${route.message === undefined ? "" : `@${route.message}`}`;
+  return route.page === "admin" ? `#/admin/${route.section}` : "#/";
 }

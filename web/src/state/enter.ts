@@ -2,6 +2,7 @@
 
 import type { Session, SessionOptions } from "messenger-sdk";
 import { adoptToken, SERVERS } from "../engine";
+import { failureOf } from "../engine/failure";
 import { storageOf } from "../engine/identity";
 import { Database } from "../engine/database";
 import { hasIndexedDb, isInMemory, keepInMemory } from "../engine/in-memory";
@@ -25,10 +26,19 @@ async function show(id: string, name: string): Promise<void> {
   await openAccount({ id, name, isInMemory: isInMemory() });
 }
 
+/** Asks for a second factor if the sign-in needs one. That step chooses the device id itself. */
+function complete(session: Promise<Session>, options: SessionOptions): Promise<Session> {
+  return session.catch(async (error: unknown) => {
+    if (failureOf(error).code !== "two_factor_required") throw error;
+    return (await import("../ui/two-factor/sign-in")).secondStep(error, options);
+  });
+}
+
 /** Signs in with a new device, or with the one that `begin` chooses. */
 export async function enter(begin: (options: SessionOptions) => Promise<Session>, name = ""): Promise<void> {
   const id = await newAccount();
-  const session = await begin({ servers: SERVERS, storage: storageOf(id) });
+  const options = { servers: SERVERS, storage: storageOf(id) };
+  const session = await complete(begin(options), options);
   await show(id, name || (session.username ?? session.userId));
 }
 
@@ -43,12 +53,12 @@ export async function reenter(begin: Begin, again: Begin = begin): Promise<void>
   const options = { servers: SERVERS, storage: storageOf(id) };
   const retained = await retainedDevices();
   const guess = retained[0]?.device ?? null;
-  let session = await begin(options, guess);
+  let session = await complete(begin(options, guess), options);
   const own = retained.find(({ user }) => user === session.userId)?.device ?? null;
-  if (own !== guess) {
+  if (own === null ? session.deviceId === guess : session.deviceId !== own) {
     await session.signOut();
     await Database.delete(`messenger.${id}.session`);
-    session = await again(options, own);
+    session = await complete(again(options, own), options);
   }
   await show(id, session.username ?? session.userId);
 }

@@ -3,7 +3,7 @@
 // Owns: the notifications that the page shows without the service worker.
 // Must not know: push subscriptions.
 
-import { isSaid, type Change, type Message, type Thread } from "../model";
+import { isMentioned, isSaid, type Change, type Message, type Thread } from "../model";
 import { closeThose, tell, type About, type Told } from "../push/notification";
 import { isQuiet } from "../push/quiet";
 import { open, told, wanted, worker } from "./notifications";
@@ -18,9 +18,15 @@ const IMPORTED = "~import.";
 /** Those that the page shows by itself, by thread, with their messages. */
 const shown = new Map<string, { notification: Notification; message: string }>();
 
-function isWanted(thread: Thread): boolean {
+/** A mention notifies even in a muted chat. Otherwise a reply notifies only its followers, and a channel's message does not notify. */
+function isNotable(thread: Thread, message: Message): boolean {
+  if (isMentioned(message, me.peek()?.id)) return true;
+  return !isMuted(thread) && (message.rootId === undefined ? thread.channel === undefined : thread.followed?.[message.rootId] !== undefined);
+}
+
+function isWanted(thread: Thread, message: Message): boolean {
   const { all, direct, groups } = wanted.peek();
-  return all && (thread.group ? groups : direct) && !isMuted(thread) && thread.state === "accepted";
+  return all && (thread.group ? groups : direct) && isNotable(thread, message) && thread.state === "accepted";
 }
 
 export function notifyOf(messages: readonly Message[]): void {
@@ -28,7 +34,7 @@ export function notifyOf(messages: readonly Message[]): void {
   for (const message of messages) {
     const thread = threads.peek().get(message.thread);
     const isNews = message.at > Date.now() - NEWS_MS && !message.key.startsWith(IMPORTED) && message.sender !== me.peek()?.id && !told.has(message.id);
-    if (thread === undefined || !isNews || !isWanted(thread) || !isSaid(message)) continue;
+    if (thread === undefined || !isNews || !isWanted(thread, message) || !isSaid(message)) continue;
     told.add(message.id);
     const from = nameOf(message.sender);
     const title = thread.group ? `${from} · ${titleOf(thread)}` : from;
@@ -84,7 +90,10 @@ function closeOutdated(isOutdated: (thread: string, message: string) => boolean)
 
 /** Closes the notifications of messages that the user has read, here or elsewhere. */
 export function closeRead(): void {
-  closeOutdated((thread, message) => (threads.peek().get(thread)?.read ?? "") >= message);
+  closeOutdated((id, message) => {
+    const { read = "", followed = {} } = threads.peek().get(id) ?? {};
+    return read >= message || Object.values(followed).some((state) => state.read === message);
+  });
 }
 
 /** Closes the notifications of messages that were deleted or have expired, and of threads that the user hid, declined or left. */

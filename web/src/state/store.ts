@@ -231,6 +231,9 @@ function take(changes: Change[]): void {
           if (item.t === "thread") {
             const before = map.get(item.thread.id);
             isRead ||= item.thread.read !== before?.read || unreadReplies(item.thread) < unreadReplies(before);
+            // What was posted in a channel during the user's absence is not streamed.
+            const isBack = item.thread.channel !== undefined && !item.thread.left && map.get(item.thread.id)?.left === true;
+            if (isBack && timelines.get(item.thread.id)?.peek().ready) void loadNewest(item.thread.id);
             map.set(item.thread.id, item.thread);
           } else map.delete(item.id);
         }

@@ -9,6 +9,7 @@
 use super::schema::always;
 use super::time::Rfc3339;
 use super::trace::TraceId;
+use super::two_factor::TwoFactorChallenge;
 use super::view::{MessageView, MismatchView, Text};
 use crate::auth::{AuthError, BadClaims};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -56,6 +57,7 @@ pub struct ApiError {
     fields: Vec<FieldError>,
     existing: Option<Box<Message>>,
     mismatch: Option<Box<DeviceMismatch>>,
+    two_factor: Option<Box<TwoFactorChallenge>>,
     challenge: Option<Cow<'static, str>>,
     allow: Option<Box<HeaderValue>>,
     close: bool,
@@ -73,6 +75,7 @@ impl ApiError {
             fields,
             existing: None,
             mismatch: None,
+            two_factor: None,
             challenge: None,
             allow: None,
             close: false,
@@ -132,6 +135,17 @@ impl ApiError {
         Self { retry_after_s, ..Self::new(ErrorCode::RateLimited, detail) }
     }
 
+    /// The request needs the answer to this challenge.
+    #[must_use]
+    pub fn two_factor_required(challenge: TwoFactorChallenge) -> Self {
+        let detail = if challenge.enroll {
+            "This account must set up two-factor sign-in. Use a client that supports it."
+        } else {
+            "This account uses two-factor sign-in. Use a client that supports it."
+        };
+        Self { two_factor: Some(Box::new(challenge)), ..Self::new(ErrorCode::TwoFactorRequired, detail) }
+    }
+
     /// The token does not let its bearer do this.
     #[must_use]
     pub fn missing_scope(name: &str) -> Self {
@@ -186,6 +200,7 @@ impl ApiError {
             trace_id: Text(trace),
             timestamp: Rfc3339(at),
             errors: &self.fields,
+            two_factor: self.two_factor.as_deref(),
         };
         let mismatch = self.mismatch.as_deref().map(MismatchView::of);
         match (self.existing.as_deref().map(MessageView::of), mismatch) {
@@ -345,6 +360,10 @@ pub struct Problem<'a> {
     trace_id: Text<TraceId>,
     timestamp: Rfc3339,
     errors: &'a [FieldError],
+    /// With the code `two_factor_required`, the challenge to answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "TwoFactorChallenge")]
+    two_factor: Option<&'a TwoFactorChallenge>,
 }
 
 /// A conflict error. With the code `device_mismatch`, it lists how the envelopes differ from the participants' current

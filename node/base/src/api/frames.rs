@@ -235,7 +235,9 @@ frame! {
     /// A thread changed. The other fields depend on `op`. `created` has `thread`. `participant_added` has
     /// `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id`
     /// and `promoted` (the user who became admin as a result, or null). `updated` has whichever of `title`,
-    /// `description` and `picture` changed. `pinned` and `unpinned` have `message_id`.
+    /// `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. An `updated`
+    /// frame may instead have one of `rules`, `max_age_seconds`, `metadata`, `ban`, `join_request` and `participant` (a
+    /// new role).
     "thread" => ThreadFrame<'a> {
         op: ThreadOp,
         #[serde(flatten)]
@@ -265,6 +267,12 @@ frame! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "MessageId")]
         message_id: Option<MessageId>,
+        /// A channel's new settings, in an `updated` frame.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "super::view::ChannelSettingsView")]
+        channel: Option<super::view::ChannelSettingsView>,
+        #[serde(flatten)]
+        policy: super::view::PolicyUpdateView<'a>,
     }
 }
 
@@ -274,7 +282,21 @@ impl<'a> ThreadFrame<'a> {
     pub fn new(op: ThreadOp, head: Head, by: &'a UserId) -> Self {
         let (thread, participant, user_id, promoted) = (None, None, None, None);
         let (title, description, picture, message_id) = (None, None, None, None);
-        Self { op, head, by, thread, participant, user_id, promoted, title, description, picture, message_id }
+        Self {
+            channel: None,
+            policy: super::view::PolicyUpdateView::default(),
+            op,
+            head,
+            by,
+            thread,
+            participant,
+            user_id,
+            promoted,
+            title,
+            description,
+            picture,
+            message_id,
+        }
     }
 }
 
@@ -346,5 +368,14 @@ frame! {
     "subscribed" => SubscribedFrame<'a> {
         request_id: Option<RequestId<'a>>,
         thread_ids: Vec<ThreadId>,
+    }
+}
+
+frame! {
+    /// You followed or unfollowed a reply thread, or marked its replies as read. It is sent to all your connected devices,
+    /// without `root`, and is not replayed.
+    "reply_thread" => ReplyThreadFrame<'a> {
+        #[serde(flatten)]
+        state: super::view::ReplyThreadView<'a>,
     }
 }

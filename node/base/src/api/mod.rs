@@ -10,4 +10,5 @@ pub mod peer;
 pub mod schema;
 pub mod time;
 pub mod trace;
+pub mod two_factor;
 pub mod view;

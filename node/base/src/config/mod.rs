@@ -29,6 +29,7 @@ mod shape;
 mod shown;
 mod threads;
 mod tls;
+mod two_factor;
 mod web;
 mod webhooks;
 
@@ -59,6 +60,7 @@ pub use search::SearchConfig;
 pub use send_hook::{HookFailure, SendHookConfig};
 pub use threads::ThreadsConfig;
 pub use tls::{CertifiedFiles, ClientTls, PeerTlsFiles, TlsConfig};
+pub use two_factor::{TwoFactorConfig, TwoFactorPolicy, is_rp_id};
 pub use web::WebConfig;
 pub use webhooks::WebhooksConfig;
 

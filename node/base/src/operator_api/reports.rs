@@ -59,6 +59,12 @@ pub struct ReportRow {
     /// The reported user.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user_id: Option<String>,
+    /// The moderator who marked the report as resolved.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resolved_by: Option<String>,
+    /// When the report was marked as resolved.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resolved_at: Option<Rfc3339>,
 }
 
 impl ReportRow {
@@ -73,6 +79,8 @@ impl ReportRow {
             reporter_device: report.device.to_string(),
             reason: report.reason.as_str().to_owned(),
             note: report.note,
+            resolved_by: report.resolution.as_ref().map(|resolution| resolution.by.to_string()),
+            resolved_at: report.resolution.map(|resolution| Rfc3339(resolution.at)),
             ..ReportRow::default()
         };
         match report.subject {

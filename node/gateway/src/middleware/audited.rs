@@ -3,7 +3,7 @@
 //! Owns: which requests are recorded, and what is gathered of one on its way through.
 //! Must not know: how a record is kept; what a request says beyond a hash of its bytes and the ids in its path.
 //! Invariants: every request that may change something is recorded once, whether it is carried out, refused anywhere on the
-//! way, or abandoned by its client; one that only asks is not. Of a path only its ids are kept: an emoji is what someone
+//! way, or abandoned by its client; one that only reads is not, except under `/v1/admin/`. Of a path only its ids are kept: an emoji is what someone
 //! says. Nothing here waits.
 
 use crate::GatewayState;
@@ -34,6 +34,8 @@ struct Parts {
     route: OnceLock<(&'static str, Target)>,
     /// The thread, if the credential names it instead of the path.
     thread: OnceLock<ThreadId>,
+    /// What the handler adds to the ids in the path.
+    described: OnceLock<Target>,
     payload: OnceLock<Payload>,
     concealed: AtomicBool,
     discarded: AtomicBool,
@@ -70,6 +72,11 @@ impl Gathered {
     /// It found its route; `path` is what it asked for.
     pub(crate) fn routed(&self, route: &'static str, path: &str) {
         let _ = self.0.route.set((route, target_of(route, path)));
+    }
+
+    /// Adds the user, device, report and detail of `target` to the record.
+    pub(crate) fn describe(&self, target: Target) {
+        let _ = self.0.described.set(target);
     }
 
     /// Its body was read.
@@ -157,6 +164,7 @@ impl Audited {
         let webhook = target_of("/v1/webhooks/{webhook_id}", made).webhook.filter(|_| route == "/v1/webhooks");
         let made = target_of("/v1/threads/{thread_id}", made);
         let thread = target.thread.or(self.parts.thread.get().copied());
+        let described = self.parts.described.get().cloned().unwrap_or_default();
         self.state.audit().note(Record {
             at: self.state.now(),
             kind: Kind::Request,
@@ -170,7 +178,10 @@ impl Audited {
             target: Target {
                 thread: thread.or(if route == "/v1/threads" { made.thread } else { None }),
                 message: target.message.or(told.message),
-                report: told.report,
+                user: target.user.or(described.user),
+                device: target.device.or(described.device),
+                detail: described.detail,
+                report: told.report.or(described.report),
                 webhook: target.webhook.or(webhook),
                 ..target
             },
@@ -193,6 +204,7 @@ impl Drop for Audited {
 fn recorded(request: &Request) -> Option<&'static str> {
     Some(match *request.method() {
         Method::HEAD | Method::OPTIONS => return None,
+        Method::GET if request.uri().path().starts_with("/v1/admin/") => "GET",
         Method::GET => return fits(TAKEN_AT, request.uri().path()).then_some("GET"),
         Method::POST => "POST",
         Method::PUT => "PUT",

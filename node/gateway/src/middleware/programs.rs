@@ -33,7 +33,7 @@ const OF_ONESELF: &[(Verb, &str)] = &[
 /// Whether a program may do this, as far as its scopes go.
 fn is_for_programs(operation: &Operation) -> bool {
     match operation.tag {
-        "threads" | "messages" | "realtime" | "assets" => true,
+        "threads" | "channels" | "messages" | "realtime" | "assets" => true,
         // Their handlers admit a program only to its thread exports.
         "accounts" if operation.path.contains("{task_id}") => true,
         "users" if operation.verb == Verb::Get => operation.path.starts_with("/v1/users"),

@@ -14,7 +14,7 @@ use crate::routes::operation::Shape;
 use messenger_base::api::frames::{
     AssetFrame, AuthenticatedFrame, CaughtUpFrame, DelFrame, DeliveredFrame, DeviceFrame, EditFrame, ErrorFrame,
     GapFrame, HelloFrame, Kind, MeFrame, MsgFrame, PingFrame, PrekeysLowFrame, PresenceFrame, ReactionFrame, ReadFrame,
-    RequestId, SentFrame, SubscribedFrame, ThreadFrame, TypingFrame, UserFrame,
+    ReplyThreadFrame, RequestId, SentFrame, SubscribedFrame, ThreadFrame, TypingFrame, UserFrame,
 };
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
@@ -57,6 +57,7 @@ pub(super) const FROM_NODE: &[Frame] = &[
     frame::<DeliveredFrame>(),
     frame::<ReadFrame>(),
     frame::<MeFrame>(),
+    frame::<ReplyThreadFrame>(),
     frame::<SentFrame>(),
     frame::<ErrorFrame>(),
     frame::<AuthenticatedFrame>(),

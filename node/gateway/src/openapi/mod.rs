@@ -58,14 +58,20 @@ pub(super) const OPERATIONS: &[Operation] = &[
 ];
 
 /// Groups of operations.
-const TAGS: [(&str, &str); 10] = [
+const TAGS: [(&str, &str); 12] = [
     ("accounts", "Registration, sign-in and sign-out, on clusters with built-in accounts."),
-    ("threads", "One-to-one and group threads, and their participants."),
+    ("threads", "One-to-one threads, groups and channels, and their participants."),
+    ("channels", "The directory of channels, previews, joining and archiving."),
     ("messages", "Sending, listing, editing, deleting, pinning and reacting to messages."),
     ("users", "Profiles, presence, privacy settings, devices and prekeys."),
     ("assets", "Photos, voice messages, videos and other files."),
     ("notifications", "Push notifications for devices that are not connected."),
     ("moderation", "Operations for moderators. Assign the role with `messenger user role`."),
+    (
+        "admin",
+        "Operations for the cluster's admins, and where stated for moderators. They require a person's token with both \
+         scopes.",
+    ),
     ("webhooks", "Events sent to your HTTP endpoints. For admins, and for API keys with the `webhooks` scope."),
     ("realtime", "Live events over a WebSocket, as server-sent events or by long polling."),
     ("node", "Health checks and API documents."),

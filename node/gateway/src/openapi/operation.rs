@@ -185,6 +185,9 @@ impl Operation {
 
     fn path_parameter(&self, name: &str) -> Value {
         let (about, shape) = match name {
+            "user_id" if self.path.contains("/bans/") || self.path.contains("/join-requests/") => {
+                ("The user id. `me` is not accepted.", Shape::of::<UserId>())
+            }
             "user_id" if self.tag == "threads" => (
                 "The user id of the participant. To leave, use your own user id; `me` is not accepted.",
                 Shape::of::<UserId>(),
@@ -194,8 +197,22 @@ impl Operation {
             "message_id" => ("The message id.", Shape::of::<MessageId>()),
             "user_id" => ("The user id, or `me` for the authenticated user.", Shape::of::<UserRef>()),
             "device_id" => ("The device id.", Shape::of::<DeviceId>()),
+            "factor_id" => (
+                "The id of the second factor.",
+                Shape::inline(|_| json_schema!({ "type": "string", "pattern": "^[0-9a-f]{32}$" })),
+            ),
             "task_id" => ("The task id.", Shape::of::<TaskId>()),
+            "thread_invite_id" => ("The invite id.", Shape::inline(ulid)),
             "webhook_id" => ("The webhook id.", Shape::inline(ulid)),
+            "report_id" => ("The report id.", Shape::inline(ulid)),
+            "account_invite_id" => (
+                "The id of the invite.",
+                Shape::inline(|_| json_schema!({ "type": "string", "pattern": "^[0-9a-f]{32}$" })),
+            ),
+            "emoji_name" => (
+                "The name of the custom emoji, without colons.",
+                Shape::inline(|_| json_schema!({ "type": "string", "pattern": "^[a-z0-9_-]{2,32}$" })),
+            ),
             "delivery_id" => ("The delivery id.", Shape::inline(ulid)),
             "client_id" => (
                 "The client id of the app.",

@@ -43,8 +43,20 @@ pub(crate) enum List {
     Threads(ThreadList),
     /// A thread's messages.
     Messages(ThreadId),
+    /// The directory of channels, identified by the hash of its filters.
+    Channels(u64),
+    /// A thread's participants, optionally of one role.
+    Members(ThreadId, Option<messenger_proto::model::Role>),
     /// What moderators are shown.
     Reports,
+    /// The users who are banned from a thread.
+    Bans(ThreadId),
+    /// The threads under a legal hold.
+    LegalHolds,
+    /// One of the viewer's lists of threads with a filter, identified by the hash of both.
+    FilteredThreads(u64),
+    /// A list for admins, identified by the hash of its name and filters.
+    Admin(u64),
     /// People found by something; by its hash.
     People(u64),
     /// What a user's devices keep, whose names begin so; by the hash of that.
@@ -73,9 +85,25 @@ impl CursorSeal {
             List::Threads(ThreadList::Accepted) => mac.update(b"threads"),
             List::Threads(ThreadList::Requested) => mac.update(b"requests"),
             List::Reports => mac.update(b"reports"),
+            List::LegalHolds => mac.update(b"holds"),
+            List::Bans(thread) => mac.update(&[&b"bans"[..], &thread.0[..]].concat()),
+            List::FilteredThreads(filter) => mac.update(&[&b"filtered"[..], &filter.to_be_bytes()[..]].concat()),
+            List::Channels(filter) => {
+                mac.update(b"channels");
+                mac.update(&filter.to_be_bytes());
+            }
+            List::Members(thread, role) => {
+                mac.update(b"members");
+                mac.update(&thread.0);
+                mac.update(role.map_or("any", |role| role.as_str()).as_bytes());
+            }
             List::Messages(thread) => {
                 mac.update(b"messages");
                 mac.update(&thread.0);
+            }
+            List::Admin(list) => {
+                mac.update(b"admin");
+                mac.update(&list.to_be_bytes());
             }
             List::People(search) => {
                 mac.update(b"people");

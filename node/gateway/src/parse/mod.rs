@@ -3,10 +3,12 @@
 //! Owns: validation of each value, and the schema that describes it.
 //! Must not know: what a request does once it is parsed.
 
+pub(crate) mod count;
 pub(crate) mod cursor;
 pub mod envelopes;
 pub(crate) mod extract;
 pub mod input;
+pub mod metadata;
 pub mod read;
 pub mod said;
 pub mod send;

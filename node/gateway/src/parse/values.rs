@@ -12,13 +12,15 @@ use messenger_base::api::schema;
 use messenger_base::api::schema::inline_schema;
 use messenger_base::api::time;
 use messenger_proto::asset::AssetId;
+use messenger_proto::channel::ChannelVisibility;
 use messenger_proto::ids::{ClientSeq, DeviceId, KeyId, MessageId, Millis, RegistrationId, ThreadId, UserId};
 use messenger_proto::inbox::{Contacts, ThreadState};
 use messenger_proto::leaving::LeftMessages;
 use messenger_proto::limits::PICTURE_MAX;
-use messenger_proto::model::{ContentType, Encryption, PresenceAudience, SearchAudience, TextChange, ThreadKind};
+use messenger_proto::model::{ContentType, Encryption, PresenceAudience, Role, SearchAudience, TextChange, ThreadKind};
 use messenger_proto::moderation::ReportReason;
 use messenger_proto::push::PushPlatform;
+use messenger_proto::thread_policy::Audience;
 use messenger_proto::wake::Notify;
 use messenger_service::use_cases::profiles;
 use schemars::{JsonSchema, json_schema};
@@ -71,6 +73,9 @@ macro_rules! of_word {
 }
 
 of_word!(
+    Audience,
+    Role,
+    ChannelVisibility,
     Contacts,
     ContentType,
     Encryption,

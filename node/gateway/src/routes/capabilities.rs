@@ -11,7 +11,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::on;
 use messenger_base::api::error::ApiError;
-use messenger_proto::model::Encryption;
+use messenger_proto::model::{Encryption, ThreadKind};
 use messenger_service::use_cases::threads;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -32,10 +32,14 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
 struct CapabilitiesView {
     /// The values of `encryption` that are accepted for a new thread.
     encryption: Vec<Encryption>,
+    /// The values of `type` that are accepted for a new thread. Channels require `server` encryption.
+    thread_types: Vec<ThreadKind>,
 }
 
 /// `GET /v1/capabilities`
 async fn capabilities(State(state): State<GatewayState>) -> Result<Response, ApiError> {
     let encryption = threads::creatable(state.allowed_threads(), state.router().version());
-    json(&state, StatusCode::OK, &CapabilitiesView { encryption }, 64)
+    let is_offered = |kind: &ThreadKind| *kind != ThreadKind::Channel || encryption.contains(&Encryption::Server);
+    let thread_types = ThreadKind::ALL.iter().copied().filter(is_offered).collect();
+    json(&state, StatusCode::OK, &CapabilitiesView { encryption, thread_types }, 64)
 }

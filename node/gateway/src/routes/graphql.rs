@@ -7,7 +7,10 @@
 
 mod shared;
 
-pub use shared::{MessageFilter, Page, create_thread, edit_message, list_threads, search_messages, search_users};
+pub use shared::{
+    MessageFilter, Page, create_thread, edit_message, list_channels, list_participants, list_threads, search_messages,
+    search_users,
+};
 
 use super::operation::{Access, Operation, READ, Verb, bare, body, parameter, success};
 use super::{closed, respond};

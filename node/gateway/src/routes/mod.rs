@@ -6,6 +6,7 @@
 //! [`crate::middleware::limited`], unless its operation is open.
 
 pub(crate) mod accounts;
+pub(crate) mod admin;
 pub(crate) mod api_keys;
 pub(crate) mod assets;
 pub(crate) mod batch;
@@ -13,8 +14,10 @@ pub(crate) mod blocks;
 pub(crate) mod bot_commands;
 pub(crate) mod capabilities;
 pub(crate) mod changes;
+pub(crate) mod channels;
 pub mod connect;
 pub(crate) mod contacts;
+pub(crate) mod custom_emoji;
 pub(crate) mod device_list;
 pub(crate) mod devices;
 pub(crate) mod edit_history;
@@ -23,11 +26,13 @@ pub mod events;
 pub(crate) mod exports;
 pub(crate) mod fallback;
 pub mod graphql;
+pub(crate) mod group_admin;
 pub(crate) mod health;
 pub(crate) mod history;
 mod imports;
 pub(crate) mod inbox;
 pub(crate) mod incoming_webhooks;
+pub(crate) mod member_list;
 pub(crate) mod message_batch;
 pub(crate) mod message_search;
 pub(crate) mod messages;
@@ -35,6 +40,7 @@ pub(crate) mod moderation;
 pub(crate) mod notifications;
 pub(crate) mod oauth;
 pub(crate) mod operation;
+pub(crate) mod own_deletions;
 pub(crate) mod pages;
 pub(crate) mod participants;
 pub(crate) mod people;
@@ -45,9 +51,12 @@ pub(crate) mod presence;
 pub(crate) mod privacy;
 pub(crate) mod private_data;
 pub(crate) mod profiles;
+pub(crate) mod reply_threads;
 pub(crate) mod reports;
 pub(crate) mod respond;
+pub(crate) mod retention;
 pub(crate) mod tasks;
+pub(crate) mod thread_invites;
 pub(crate) mod thread_list;
 pub(crate) mod threads;
 pub(crate) mod unread;
@@ -69,6 +78,8 @@ use std::sync::LazyLock;
 /// Every feature's operations, in the order in which a reader meets them.
 const FEATURES: &[&[Operation]] = &[
     accounts::OPERATIONS,
+    accounts::second_step::OPERATIONS,
+    accounts::factors::OPERATIONS,
     accounts::credentials::OPERATIONS,
     accounts::sessions::OPERATIONS,
     accounts::providers::OPERATIONS,
@@ -83,8 +94,12 @@ const FEATURES: &[&[Operation]] = &[
     threads::OPERATIONS,
     thread_list::OPERATIONS,
     inbox::OPERATIONS,
+    member_list::OPERATIONS,
     participants::OPERATIONS,
+    group_admin::OPERATIONS,
+    thread_invites::OPERATIONS,
     device_list::OPERATIONS,
+    channels::OPERATIONS,
     messages::OPERATIONS,
     message_batch::OPERATIONS,
     history::OPERATIONS,
@@ -95,6 +110,8 @@ const FEATURES: &[&[Operation]] = &[
     assets::OPERATIONS,
     assets::resumable::OPERATIONS,
     pins::OPERATIONS,
+    reply_threads::OPERATIONS,
+    own_deletions::OPERATIONS,
     incoming_webhooks::OPERATIONS,
     bot_commands::OPERATIONS,
     // Before the user whose id would be `search`.
@@ -113,6 +130,15 @@ const FEATURES: &[&[Operation]] = &[
     contacts::OPERATIONS,
     reports::OPERATIONS,
     moderation::OPERATIONS,
+    retention::OPERATIONS,
+    admin::OPERATIONS,
+    admin::users::OPERATIONS,
+    admin::invites::OPERATIONS,
+    admin::reports::OPERATIONS,
+    admin::channels::OPERATIONS,
+    admin::keys::OPERATIONS,
+    admin::storage::OPERATIONS,
+    custom_emoji::OPERATIONS,
     webhooks::OPERATIONS,
     webhooks::deliveries::OPERATIONS,
     connect::OPERATIONS,

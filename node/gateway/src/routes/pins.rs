@@ -44,7 +44,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "addPin",
         tag: "messages",
         summary: "Pin a message",
-        about: "Any participant can pin a message. A thread can have up to three pinned messages.",
+        about: "Any participant can pin a message, unless the thread's `rules` reserve that for admins. A thread can have up to three pinned messages.",
         key: Key::Honoured,
         body: body::<NewPin>(|| json!({ "message_id": A_MESSAGE })),
         successes: &[success::<Pins>(200, "All pins that are visible to you, including the new one.")],

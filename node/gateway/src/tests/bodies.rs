@@ -180,7 +180,8 @@ async fn is_read(client: &Client<'_>, method: &str, path: &str, key: &str, body:
 }
 
 /// Whether a body may be refused for what no schema says: which texts are a time zone, that no two keys or users
-/// have one id, what a provider's word has to come with, and that a webhook needs a URL unless it is a listener.
+/// have one id, what a provider's word has to come with, that a webhook needs a URL unless it is a listener, that only a channel
+/// can start without participants, the size of a passkey's response, and which bytes are an image.
 fn is_beyond_schemas(path: &str, body: &Value) -> bool {
     let (keys, lacks) = (&body["one_time_prekeys"], |name: &str| body[name].is_null());
     let is_by_provider = path.contains("/oauth/") || path.contains("/identities");
@@ -190,6 +191,9 @@ fn is_beyond_schemas(path: &str, body: &Value) -> bool {
         || (!body["users"][1].is_null() && body["users"][0]["user_id"] == body["users"][1]["user_id"])
         || (is_by_provider && is_half)
         || (path == "/v1/webhooks" && lacks("url") && lacks("listener"))
+        || (path == "/v1/threads" && body["participants"][0].is_null())
+        || body["passkey"].to_string().len() > 16_384
+        || path.starts_with("/v1/admin/emoji/")
 }
 
 #[tokio::test]
@@ -209,13 +213,16 @@ async fn a_body_is_read_if_its_schema_allows_it_and_only_then() {
         let validator = openapi::validator(&schema);
         let at = path.replace("{thread_id}", THREAD).replace("{message_id}", MESSAGE).replace("{device_id}", "phone");
         let at = at.replace("{provider}", "google").replace("{webhook_id}", MESSAGE);
+        let at = at.replace("{factor_id}", &"0".repeat(32)).replace("{emoji_name}", "party");
+        let at = at.replace("{user_id}", "bob");
+        let is_for_admins = at == "/v1/users/batch" || at.starts_with("/v1/admin/");
         let bodies = whole_bodies(schema["$ref"].as_str().unwrap());
         for body in bodies.iter().chain([&example]).flat_map(variants) {
             tried += 1;
             let allowed = validator.is_valid(&body);
             // Who was deleted is told nothing of a body.
             let leaver = (at == "/v1/users/me" && method == "DELETE").then(|| world.client(&format!("u{tried}")));
-            let client = leaver.as_ref().unwrap_or(if at == "/v1/users/batch" { &admin } else { &alice });
+            let client = leaver.as_ref().unwrap_or(if is_for_admins { &admin } else { &alice });
             let read = is_read(client, method, &at, &format!("k{tried}"), &body).await;
             if allowed != read && !(allowed && is_beyond_schemas(&at, &body)) {
                 let said = if allowed { "allowed and refused" } else { "forbidden and read" };

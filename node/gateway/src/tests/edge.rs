@@ -119,8 +119,8 @@ async fn what_is_not_there_is_404_and_what_is_not_done_405() {
     let rows = [
         ("/v1/threads", "GET, HEAD, POST, OPTIONS"),
         (UNKNOWN, "GET, HEAD, PATCH, OPTIONS"),
-        (&format!("{UNKNOWN}/participants"), "POST, OPTIONS"),
-        (&format!("{UNKNOWN}/participants/bob"), "DELETE, OPTIONS"),
+        (&format!("{UNKNOWN}/participants"), "GET, HEAD, POST, OPTIONS"),
+        (&format!("{UNKNOWN}/participants/bob"), "PATCH, DELETE, OPTIONS"),
         (&format!("{UNKNOWN}/messages"), "GET, HEAD, POST, OPTIONS"),
         (&format!("{UNKNOWN}/pins"), "GET, HEAD, POST, OPTIONS"),
         (&format!("{UNKNOWN}/pins/01ARZ3NDEKTSV4RRFFQ69G5FAV"), "DELETE, OPTIONS"),

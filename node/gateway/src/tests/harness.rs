@@ -99,6 +99,7 @@ impl Memory {
                 present: true,
                 requested: false,
                 readable: false,
+                channel: false,
             });
             self.apply(shard, plain(op)).unwrap();
         }

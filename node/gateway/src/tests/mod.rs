@@ -28,6 +28,7 @@ mod pins;
 mod prekeys;
 mod presence;
 mod profiles;
+mod replies;
 mod reports;
 mod route_table;
 mod tasks;

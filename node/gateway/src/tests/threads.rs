@@ -55,7 +55,7 @@ async fn every_bad_field_of_a_creation_is_named() {
     let world = world();
     let alice = world.client("alice");
     let bad = json!({
-        "type": "CHANNEL", "participants": ["bob", "me", 7, ""], "title": "t".repeat(257), "description": 1, "x": 1,
+        "type": "FORUM", "participants": ["bob", "me", 7, ""], "title": "t".repeat(257), "description": 1, "x": 1,
     });
     let expected = ["description", "participants[1]", "participants[2]", "participants[3]", "title", "type", "x"];
     assert_eq!(refused(&alice, bad).await, expected);

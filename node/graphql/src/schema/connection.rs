@@ -4,6 +4,7 @@
 //! Must not know: what a REST cursor contains.
 //! Invariants: `endCursor` continues exactly where REST's `next_cursor` would.
 
+use super::channel::Channel;
 use super::conversation::Conversation;
 use super::message::Message;
 use super::user::User;
@@ -109,6 +110,11 @@ macro_rules! connection {
 connection! {
     /// A page of conversations.
     ConversationConnection, ConversationEdge, Conversation
+}
+
+connection! {
+    /// A page of channels.
+    ChannelConnection, ChannelEdge, Channel
 }
 
 connection! {

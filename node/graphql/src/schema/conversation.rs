@@ -4,9 +4,10 @@
 //! Must not know: who may see a thread or its messages.
 //! Invariants: a message cursor is only a position, so a forged one shows nothing that the shard would not show anyway.
 
-use super::connection::{MessageConnection, MessageEdge, PageInfo, invalid_cursor, page_size};
+use super::channel::ChannelSettings;
+use super::connection::{MessageConnection, MessageEdge, PageInfo, UserConnection, Window, invalid_cursor, page_size};
 use super::message::Message;
-use super::scalars::{ConversationType, DateTime, Encryption};
+use super::scalars::{ConversationType, DateTime, Encryption, parse_id};
 use super::user::User;
 use crate::failure::Failure;
 use crate::loaders::Loaders;
@@ -14,10 +15,12 @@ use crate::run::Run;
 use async_graphql::{Context, ID, Object};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::MessageView;
+use messenger_gateway::routes::graphql as rest;
 use messenger_proto::ids::Seq;
 use messenger_proto::model::{Thread, ThreadSummary};
 use messenger_proto::query::{HistoryRange, SeqBound};
-use messenger_service::use_cases::messages;
+use messenger_proto::replies::HistoryFilter;
+use messenger_service::use_cases::history;
 use std::sync::Arc;
 
 #[derive(Debug, Clone)]
@@ -72,24 +75,59 @@ impl Conversation {
         self.thread().picture.as_deref()
     }
 
-    /// Including you, in the order in which they joined.
+    /// Including you, in the order in which they joined. For a channel, only you and up to 20 admins; see `members`.
     async fn participants(&self) -> Vec<User> {
         self.thread().participants.iter().map(|participant| User::of(&participant.user)).collect()
     }
 
-    /// The messages since you joined, newest first.
+    /// All participants, admins first.
+    async fn members(
+        &self,
+        ctx: &Context<'_>,
+        first: Option<i32>,
+        after: Option<String>,
+    ) -> Result<UserConnection, Failure> {
+        let (run, window) = (Run::of(ctx), Window::new(first, after.as_deref())?);
+        let _turn = run.begin_read("listParticipants").await?;
+        let (gateway, viewer) = (&run.api.gateway, &run.client.identity);
+        let page =
+            rest::list_participants(gateway, viewer, self.thread().id, window.cursor.clone(), window.limit).await?;
+        Ok(UserConnection::new(&window, page, |participant| User::of(&participant.user)))
+    }
+
+    async fn member_count(&self) -> i32 {
+        let thread = self.thread();
+        let count = thread.channel.map_or(thread.participants.len(), |channel| channel.members as usize);
+        count.try_into().unwrap_or(i32::MAX)
+    }
+
+    /// Null unless the conversation is a channel.
+    async fn channel(&self) -> Option<ChannelSettings> {
+        self.thread().channel.map(|channel| channel.settings.into())
+    }
+
+    /// The messages since you joined, or all messages of a channel, newest first.
     async fn messages(
         &self,
         ctx: &Context<'_>,
         first: Option<i32>,
         after: Option<String>,
+        #[graphql(desc = "Returns only the replies under this message.")] root_id: Option<ID>,
+        #[graphql(desc = "Leaves out replies, unless `rootId` is set.")] exclude_replies: Option<bool>,
     ) -> Result<MessageConnection, Failure> {
+        let root = root_id.as_ref().map(|id| parse_id("rootId", id)).transpose()?;
+        let without_replies = root.is_none() && exclude_replies == Some(true);
+        let filter = (root.is_some() || without_replies).then_some(HistoryFilter {
+            root,
+            without_replies,
+            with_attachments: false,
+        });
         let (run, limit) = (Run::of(ctx), page_size(first)?);
         let position = |cursor: &String| cursor.strip_prefix('m')?.parse().ok().filter(|seq| *seq > 0);
         let before = after.as_ref().map(|cursor| position(cursor).ok_or_else(invalid_cursor)).transpose()?;
         let range = HistoryRange::NewestBefore(SeqBound { seq: Seq(before.unwrap_or(0)) });
         let _turn = run.begin_read("listMessages").await?;
-        let page = messages::history(run.actor(), self.thread().id, range, limit).await?;
+        let page = history::page(run.actor(), self.thread().id, (range, filter), limit).await?;
         run.add_loaded(page.messages.iter().map(MessageView::size_hint).sum());
 
         let cursor = |seq: Seq| format!("m{}", seq.0);
@@ -116,6 +154,22 @@ impl Conversation {
     /// Up to 999.
     async fn unread_count(&self, ctx: &Context<'_>) -> Result<i32, Failure> {
         Ok(self.summary(ctx).await?.map_or(0, |summary| summary.unread.try_into().unwrap_or(i32::MAX)))
+    }
+
+    /// The number of unread messages that mention you, including replies in reply threads that you follow.
+    async fn unread_mention_count(&self, ctx: &Context<'_>) -> Result<i32, Failure> {
+        let unread = self.summary(ctx).await?.and_then(|summary| summary.attention).unwrap_or_default();
+        Ok(unread.mentions.try_into().unwrap_or(i32::MAX))
+    }
+
+    /// The number of unread replies in reply threads that you follow.
+    async fn unread_reply_count(&self, ctx: &Context<'_>) -> Result<i32, Failure> {
+        let unread = self.summary(ctx).await?.and_then(|summary| summary.attention).unwrap_or_default();
+        Ok(unread.replies.try_into().unwrap_or(i32::MAX))
+    }
+
+    async fn marked_unread(&self) -> bool {
+        self.thread().settings.as_ref().is_some_and(|settings| settings.marked_unread)
     }
 
     async fn created_at(&self) -> DateTime {

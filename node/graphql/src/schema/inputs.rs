@@ -4,7 +4,7 @@
 //! Must not know: the bounds of their fields.
 //! Invariants: the REST parsers validate and hash those bodies, so an idempotency key means the same in both APIs.
 
-use super::scalars::{BigInt, ConversationType, Encryption, MessageType};
+use super::scalars::{BigInt, ChannelVisibility, ConversationType, Encryption, MessageType};
 use async_graphql::{ID, InputObject};
 use messenger_proto::model::{self, ContentType, ThreadKind};
 use serde_json::{Value, json};
@@ -26,6 +26,16 @@ pub(crate) struct SendMessageInput {
     /// Objects with an `id`, in the form that REST accepts.
     media_attachments: Option<Vec<Value>>,
     reply_to_id: Option<ID>,
+    /// Makes the message a reply in the reply thread under this message.
+    root_id: Option<ID>,
+    /// Up to 50 users to notify even if they have muted the conversation.
+    mention_ids: Option<Vec<ID>>,
+    /// Mentions all participants, if the conversation's rules allow it.
+    mention_all: Option<bool>,
+    /// Server-readable conversations only.
+    forwarded: Option<bool>,
+    /// An object with your application's own data. Server-readable conversations only.
+    metadata: Option<Value>,
     /// The message disappears after this many seconds.
     ttl_seconds: Option<i32>,
     /// Your device's own number for the message in this conversation. If omitted, the server picks one from 2^52 upward.
@@ -46,6 +56,11 @@ impl SendMessageInput {
             "attachments": self.media_attachments,
             "reply_to_msg_id": self.reply_to_id.as_ref().map(|id| id.as_str()),
             "ttl_seconds": self.ttl_seconds,
+            "root_id": self.root_id.as_ref().map(|id| id.as_str()),
+            "mentions": self.mention_ids.as_ref().map(|ids| ids.iter().map(|id| id.as_str()).collect::<Vec<_>>()),
+            "mention_all": self.mention_all,
+            "forwarded": self.forwarded,
+            "metadata": self.metadata,
         });
         body.to_string()
     }
@@ -82,8 +97,10 @@ pub(crate) struct CreateConversationInput {
     participant_ids: Vec<ID>,
     title: Option<String>,
     description: Option<String>,
-    /// `E2E` if omitted.
+    /// `E2E` if omitted, except for a channel, which is always `SERVER`.
     encryption: Option<Encryption>,
+    /// Only for a channel. `PRIVATE` if omitted.
+    visibility: Option<ChannelVisibility>,
     /// Makes a retry safe: a repeated key returns the first conversation.
     pub(super) idempotency_key: Option<String>,
 }
@@ -94,6 +111,7 @@ impl CreateConversationInput {
         let body = json!({
             "type": ThreadKind::from(self.kind).as_str(),
             "participants": participants,
+            "visibility": self.visibility.map(|it| messenger_proto::channel::ChannelVisibility::from(it).as_str()),
             "title": self.title,
             "description": self.description,
             "encryption": self.encryption.map(|encryption| model::Encryption::from(encryption).as_str()),

@@ -38,12 +38,27 @@ struct Fields {
     content_type: String,
     attachments: Vec<MediaAttachment>,
     reply_to_msg_id: Option<Parsed<MessageId>>,
+    root_id: Option<String>,
+    replies: Option<Replies>,
+    #[serde(default)]
+    mentions: Vec<Parsed<UserId>>,
+    #[serde(default)]
+    mention_all: bool,
+    #[serde(default)]
+    forwarded: bool,
+    metadata: Option<Value>,
     created_at: Rfc3339,
     edited_at: Option<Rfc3339>,
     expires_at: Option<Rfc3339>,
     deleted: bool,
     reactions: Vec<Reaction>,
     receipts: Option<Receipts>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Replies {
+    count: u64,
+    last_reply_at: Rfc3339,
 }
 
 #[derive(Debug, Deserialize)]
@@ -137,6 +152,39 @@ impl Message {
             Run::of(ctx).add_to_result(0)
         });
         Ok(quoted.map(|quoted| Message::of(&quoted)).transpose()?)
+    }
+
+    /// The root of the reply thread that the message belongs to.
+    async fn root_id(&self) -> Option<ID> {
+        self.0.root_id.clone().map(ID)
+    }
+
+    /// The number of replies under the message, including deleted ones.
+    async fn reply_count(&self) -> i32 {
+        self.0.replies.as_ref().map_or(0, |replies| replies.count.try_into().unwrap_or(i32::MAX))
+    }
+
+    async fn last_reply_at(&self) -> Option<DateTime> {
+        self.0.replies.as_ref().map(|replies| DateTime(replies.last_reply_at.0))
+    }
+
+    async fn mention_ids(&self) -> Vec<ID> {
+        self.0.mentions.iter().map(|user| ID(user.0.to_string())).collect()
+    }
+
+    /// Whether the message mentions all participants.
+    async fn mention_all(&self) -> bool {
+        self.0.mention_all
+    }
+
+    /// Always false in an encrypted conversation, where the mark is part of the ciphertext.
+    async fn forwarded(&self) -> bool {
+        self.0.forwarded
+    }
+
+    /// The object that the sender attached. Null after deletion.
+    async fn metadata(&self) -> Option<Value> {
+        self.0.metadata.clone()
     }
 
     async fn created_at(&self) -> DateTime {

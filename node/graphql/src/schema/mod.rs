@@ -7,6 +7,7 @@
 #![allow(clippy::unused_async, reason = "the executor requires every resolver to be async")]
 #![allow(clippy::too_many_arguments, reason = "a resolver takes one parameter for each argument of its field")]
 
+mod channel;
 mod connection;
 mod conversation;
 mod inputs;

@@ -7,8 +7,9 @@ use super::conversation::Conversation;
 use super::inputs::{CreateConversationInput, EncryptedContentInput, SendMessageInput};
 use super::message::Message;
 use super::payloads::{
-    AddReactionPayload, Applied, CreateConversationPayload, DeleteMessagePayload, EditMessagePayload, MarkReadPayload,
-    RemoveReactionPayload, SendMessagePayload, SetTypingPayload, UpdatePresencePayload, mutate,
+    AddReactionPayload, Applied, CreateConversationPayload, DeleteMessagePayload, EditMessagePayload,
+    JoinChannelPayload, LeaveConversationPayload, MarkReadPayload, RemoveReactionPayload, SendMessagePayload,
+    SetTypingPayload, UpdatePresencePayload, mutate,
 };
 use super::scalars::{DateTime, PresenceStatus, parse_id};
 use crate::failure::Failure;
@@ -24,7 +25,7 @@ use messenger_proto::request::Replied;
 use messenger_realtime::PRESENCE_LEASE;
 use messenger_service::audit::Target;
 use messenger_service::use_cases::idempotency::{IdempotencyKey, Origin, PostPath};
-use messenger_service::use_cases::messages;
+use messenger_service::use_cases::{channels, messages, threads};
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
@@ -135,6 +136,25 @@ impl Mutation {
             Ok(Applied { created, ..Applied::new(Conversation::Plain(Arc::new(reply.thread)), status, replayed) })
         };
         Ok(mutate(ctx, Target::default(), work).await?.into())
+    }
+
+    /// Joins a public channel. Joining again has no effect.
+    async fn join_channel(&self, ctx: &Context<'_>, id: ID) -> Result<JoinChannelPayload, Failure> {
+        let work = async {
+            let thread = channels::join(Run::of(ctx).actor(), parse_id("id", &id)?, false).await?;
+            Ok(Applied::new(Conversation::Plain(Arc::new(thread)), 200, false))
+        };
+        Ok(mutate(ctx, in_thread(&id), work).await?.into())
+    }
+
+    /// Leaves a group or a channel.
+    async fn leave_conversation(&self, ctx: &Context<'_>, id: ID) -> Result<LeaveConversationPayload, Failure> {
+        let run = Run::of(ctx);
+        let work = async {
+            threads::remove_participant(run.actor(), parse_id("id", &id)?, run.client.identity.user.clone()).await?;
+            Ok(Applied::new(id.clone(), 204, false))
+        };
+        Ok(mutate(ctx, in_thread(&id), work).await?.into())
     }
 
     /// Sets this device's status for 60 seconds. A user is online while any of their devices is.

@@ -78,6 +78,8 @@ const FIELDS: &[MutationField] = fields! {
     "removeReaction" => "removeReaction",
     "markRead" => "markRead",
     "createConversation" => "createThread",
+    "joinChannel" => "joinChannel",
+    "leaveConversation" => "removeParticipant",
     "updatePresence" => "markRead",
     "setTyping" => "markRead",
 };
@@ -200,6 +202,8 @@ payload!(DeleteMessagePayload { message_id: ID });
 payload!(AddReactionPayload { message: Message, replayed });
 payload!(RemoveReactionPayload { message_id: ID });
 payload!(MarkReadPayload { conversation_id: ID });
+payload!(JoinChannelPayload { conversation: Conversation });
+payload!(LeaveConversationPayload { conversation_id: ID });
 payload!(SetTypingPayload { conversation_id: ID });
 payload!(CreateConversationPayload { conversation: Conversation, replayed });
 

@@ -3,7 +3,10 @@
 //! Owns: their arguments, and the REST operation that each counts as.
 //! Must not know: how lists are ordered or how searches match.
 
-use super::connection::{ConversationConnection, Highlight, MessageConnection, MessageEdge, UserConnection, Window};
+use super::channel::Channel;
+use super::connection::{
+    ChannelConnection, ConversationConnection, Highlight, MessageConnection, MessageEdge, UserConnection, Window,
+};
 use super::conversation::Conversation;
 use super::message::Message;
 use super::scalars::{DateTime, parse_id};
@@ -14,10 +17,10 @@ use crate::run::Run;
 use async_graphql::{Context, Enum, ID, Object};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::time::Rfc3339;
-use messenger_base::api::view::MessageView;
+use messenger_base::api::view::{ChannelView, MessageView};
 use messenger_gateway::routes::graphql as rest;
 use messenger_proto::inbox::ThreadList;
-use messenger_service::use_cases::{messages, profiles, threads};
+use messenger_service::use_cases::{channels, messages, profiles, threads};
 use std::sync::Arc;
 
 /// Something that a message contains.
@@ -67,6 +70,31 @@ impl Query {
         let (run, id) = (Run::of(ctx), parse_id("id", &id)?);
         let _turn = run.begin_read("getThread").await?;
         Ok(Some(Conversation::Plain(Arc::new(threads::one(run.actor(), id).await?))))
+    }
+
+    /// The public channels, sorted by title.
+    async fn channels(
+        &self,
+        ctx: &Context<'_>,
+        #[graphql(desc = "Words that must each occur in the title or the description.")] query: Option<String>,
+        #[graphql(desc = "Include archived channels.")] archived: Option<bool>,
+        first: Option<i32>,
+        after: Option<String>,
+    ) -> Result<ChannelConnection, Failure> {
+        let (run, window) = (Run::of(ctx), Window::new(first, after.as_deref())?);
+        let _turn = run.begin_read("listChannels").await?;
+        let (gateway, viewer) = (&run.api.gateway, &run.client.identity);
+        let filter = (query.as_deref().unwrap_or_default(), archived == Some(true));
+        let page = rest::list_channels(gateway, viewer, filter, window.cursor.clone(), window.limit).await?;
+        run.add_loaded(page.items.iter().map(ChannelView::size_hint).sum());
+        Ok(ChannelConnection::new(&window, page, |entry| Channel(Arc::new(entry))))
+    }
+
+    /// Null, with an error, if the channel does not exist, or is private and you are not a member.
+    async fn channel(&self, ctx: &Context<'_>, id: ID) -> Result<Option<Channel>, Failure> {
+        let (run, id) = (Run::of(ctx), parse_id("id", &id)?);
+        let _turn = run.begin_read("getChannel").await?;
+        Ok(Some(Channel(Arc::new(channels::preview(run.actor(), id, 0).await?.entry))))
     }
 
     /// Null, with an error, if the message does not exist or you cannot see it.

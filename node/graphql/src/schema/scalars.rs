@@ -82,8 +82,13 @@ macro_rules! mirror {
 }
 
 mirror! {
-    /// Whether a conversation is between two users or is a group.
-    ConversationType = ThreadKind { Direct = OneToOne, Group = Group, }
+    /// Whether a conversation is between two users, is a group, or is a channel.
+    ConversationType = ThreadKind { Direct = OneToOne, Group = Group, Channel = Channel, }
+}
+
+mirror! {
+    /// Whether every user can find and join a channel.
+    ChannelVisibility = messenger_proto::channel::ChannelVisibility { Public = Public, Private = Private, }
 }
 
 mirror! {

@@ -11,6 +11,7 @@ use futures_util::future::try_join_all;
 use messenger_proto::bot_commands::{
     BotCommand, BotCommandsQuery, COMMANDS_LISTED_MAX, Invocation, OfferedCommand, SetBotCommands,
 };
+use messenger_proto::channel::ChannelBotsQuery;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::query::ThreadQuery;
@@ -57,7 +58,12 @@ pub async fn offered(actor: Actor<'_>, thread: ThreadId, name: Option<String>) -
     if !thread.encryption.is_readable() {
         return Ok(Vec::new());
     }
-    let members = thread.participants.into_iter().map(|member| member.user).filter(|user| user != viewer).collect();
+    let mut members = if thread.channel.is_some() {
+        actor.ask(ChannelBotsQuery { thread: thread.id, viewer: viewer.clone() }).await?.users
+    } else {
+        thread.participants.into_iter().map(|member| member.user).collect()
+    };
+    members.retain(|user| user != viewer);
     let query = |users| BotCommandsQuery { users, name: name.clone() };
     let mut commands = Vec::new();
     for answer in actor.router.ask_grouped(members, Slot::of_user, query, actor.deadline).await {

@@ -202,6 +202,7 @@ pub async fn post(
         ttl_s: None,
         notify: None,
         body_hash: hash.finish(),
+        extras: None,
     };
     let screening = (hook, Source::IncomingWebhook);
     messages::send_from(actor, (rates, Duration::ZERO), screening, key.as_ref(), thread, draft).await

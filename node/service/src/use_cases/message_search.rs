@@ -196,6 +196,7 @@ mod tests {
             reactions: Vec::new(),
             enveloped: None,
             readable: true,
+            extras: None,
         };
         Hit { message, score: rank.score, highlights: Vec::new() }
     }

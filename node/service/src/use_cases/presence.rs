@@ -72,8 +72,13 @@ pub async fn activity(
     threads: BTreeMap<ShardId, Vec<ThreadId>>,
     deadline: Instant,
 ) -> Responses<ActivityQuery> {
-    let query =
-        |threads| ActivityQuery { viewer: viewer.clone(), threads, as_of: Millis(MessageId::MS_MAX), list: None };
+    let query = |threads| ActivityQuery {
+        viewer: viewer.clone(),
+        threads,
+        as_of: Millis(MessageId::MS_MAX),
+        list: None,
+        filter: None,
+    };
     router.ask_each(threads.into_iter().map(|(shard, threads)| (shard, query(threads))).collect(), deadline).await
 }
 

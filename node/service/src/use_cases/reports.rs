@@ -66,7 +66,7 @@ pub async fn file(
     let (reporter, device) = (actor.identity.user.clone(), actor.identity.device.clone());
     let origin = Origin::of(&reporter, PostPath::Reports, key);
     let Replied { replayed, body } =
-        actor.run(origin, body_hash, FileReport { reporter, device, reason, note, subject }).await?;
+        actor.run(origin, body_hash, FileReport { reporter, device, reason, note, subject, resolution: None }).await?;
     Ok(Replied { replayed, body: body.id })
 }
 

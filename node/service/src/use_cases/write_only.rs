@@ -6,6 +6,7 @@
 
 use super::Actor;
 use messenger_base::auth::Scope;
+use messenger_proto::channel::ChannelEntry;
 use messenger_proto::emoji::Emoji;
 use messenger_proto::ids::{MessageId, UserId};
 use messenger_proto::model::{Message, Reaction, Thread};
@@ -41,7 +42,14 @@ impl Actor<'_> {
         if self.reads() {
             return message;
         }
-        Message { attachments: Vec::new(), reply_to: None, reactions: Vec::new(), receipts: None, ..message }
+        Message {
+            attachments: Vec::new(),
+            reply_to: None,
+            reactions: Vec::new(),
+            receipts: None,
+            extras: None,
+            ..message
+        }
     }
 
     /// Redacts the message that a repeated send returns, which may have been edited or reacted to since.
@@ -50,6 +58,9 @@ impl Actor<'_> {
             return;
         }
         (message.reactions, message.receipts) = (Vec::new(), None);
+        if let Some(extras) = &mut message.extras {
+            extras.replies = None;
+        }
         if message.edited_at.is_some() {
             (message.ciphertext, message.enveloped) = (None, None);
         }
@@ -64,8 +75,19 @@ impl Actor<'_> {
         for (text, is_sent) in [&mut thread.title, &mut thread.description, &mut thread.picture].into_iter().zip(sent) {
             text.take_if(|_| !is_sent);
         }
+        if let Some(policy) = &mut thread.policy {
+            policy.metadata = None;
+        }
         thread.participants.retain(|member| member.user == self.identity.user || named.contains(&member.user));
         Thread { last_message: None, settings: None, ..thread }
+    }
+
+    /// Redacts a channel after a change of its settings.
+    pub(super) fn redact_channel(&self, entry: ChannelEntry) -> ChannelEntry {
+        if self.reads() {
+            return entry;
+        }
+        ChannelEntry { title: None, description: None, picture: None, last_message_at: None, ..entry }
     }
 
     /// Redacts a thread's pins, so that only the pin of this message remains.

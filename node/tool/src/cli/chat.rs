@@ -19,6 +19,7 @@ const EXAMPLES: &str = "Examples:
   messenger chat --as bob --with alice --server http://127.0.0.1:7402,http://127.0.0.1:7403
   messenger chat --as alice --group Friends --with bob,carol
   messenger chat --as alice --group Support --with bob,carol --readable
+  messenger chat --as alice --channel general
   messenger chat --with bob --token \"$TOKEN\" --server http://chat.example:7401
 
 Messages are end-to-end encrypted: only the participants' devices can read them. The cluster
@@ -48,11 +49,14 @@ pub struct ChatArgs {
     user: Option<String>,
     /// Username or user id to chat with; with --group, the members to invite to a new group (repeatable or
     /// comma-separated)
-    #[arg(long, value_name = "USER", value_delimiter = ',', required_unless_present_any = ["group", "thread"])]
+    #[arg(long, value_name = "USER", value_delimiter = ',', required_unless_present_any = ["group", "channel", "thread"])]
     with: Vec<String>,
     /// Group title
     #[arg(long, value_name = "TITLE", conflicts_with = "thread")]
     group: Option<String>,
+    /// Channel name or id; joins a public channel if you are not a member. Channels are not encrypted, so this implies --readable
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["with", "group", "thread"])]
+    channel: Option<String>,
     /// Thread id
     #[arg(long, value_name = "ID", conflicts_with = "with")]
     thread: Option<ThreadId>,
@@ -94,6 +98,9 @@ async fn somebody(rest: &Rest, name: &str, has_account: bool) -> Result<UserId, 
 
 impl ChatArgs {
     async fn target(&self, rest: &Rest, has_account: bool) -> Result<Target, CliError> {
+        if let Some(name) = &self.channel {
+            return Ok(Target::Channel(name.clone()));
+        }
         let mut with = Vec::new();
         for name in &self.with {
             with.push(somebody(rest, name, has_account).await?);
@@ -111,7 +118,11 @@ impl From<ChatError> for CliError {
     fn from(error: ChatError) -> Self {
         match error {
             ChatError::Client(error) => error.into(),
-            ChatError::NoGroup(_) | ChatError::IsReadable | ChatError::IsEncrypted => Self::Usage(error.to_string()),
+            ChatError::NoGroup(_)
+            | ChatError::NoChannel(_)
+            | ChatError::AmbiguousChannel(_)
+            | ChatError::IsReadable
+            | ChatError::IsEncrypted => Self::Usage(error.to_string()),
             ChatError::Store(StoreError::InUse(_)) => Self::WrongData(error.to_string()),
             ChatError::Store(StoreError::Key(_) | StoreError::Damaged(_)) => Self::CorruptData(error.to_string()),
             ChatError::Store(StoreError::Io { .. } | StoreError::Database(_)) => Self::Storage(error.to_string()),
@@ -140,7 +151,7 @@ pub async fn run(args: ChatArgs) -> Result<(), CliError> {
         user,
         device,
         target,
-        encryption: if args.readable { Encryption::Server } else { Encryption::E2e },
+        encryption: if args.readable || args.channel.is_some() { Encryption::Server } else { Encryption::E2e },
         store: args.data.data.join("chat"),
         history: usize::from(args.history),
         colours: terminal::colours(),

@@ -100,7 +100,16 @@ fn append<T: Tables>(
     let (key, number) = (MessageKey { thread, seq }, number(thread, sender, seq));
     let sender = sender.clone();
     let row = MessageRow {
-        meta: MessageMeta { id, rev, sender, deleted: false, changed: Seq(0), control: false, notify: None },
+        meta: MessageMeta {
+            id,
+            rev,
+            sender,
+            deleted: false,
+            changed: Seq(0),
+            control: false,
+            notify: None,
+            audience: None,
+        },
         device: number.device.clone(),
         client_seq: number.client_seq,
         content_type: message.content_type,
@@ -116,6 +125,7 @@ fn append<T: Tables>(
         assets: message.assets.clone(),
         readable: true,
         last_edit: None,
+        extras: None,
     };
     head.last = Some(LastMessage { id, seq });
     step.put(&key, &row);

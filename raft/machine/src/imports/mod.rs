@@ -82,6 +82,7 @@ impl Rule for CreateImportedThread {
             described: None,
             picture: None,
             pictured: None,
+            channel: None,
         };
         let mut created = Thread {
             id: thread,
@@ -98,6 +99,8 @@ impl Rule for CreateImportedThread {
             settings: None,
             picture: None,
             encryption: Encryption::Server,
+            channel: None,
+            policy: None,
         };
         if let Some(partner) = partner {
             join(step, &mut head, &mut created, &BTreeSet::from([&self.creator, partner]), &[]);
@@ -124,7 +127,13 @@ fn join<T: Tables>(
     for user in users.iter().copied() {
         let role = if admins.contains(&user) { Role::Admin } else { Role::Member };
         let span = Span { joined_seq: created.last_seq, joined_rev: created.rev, joined_at, end: None };
-        let row = MemberRow { role, spans: vec![span], look_up_to: access::of_newcomer(step), settings: None };
+        let row = MemberRow {
+            role,
+            spans: vec![span],
+            look_up_to: access::of_newcomer(step),
+            settings: None,
+            sees_history: false,
+        };
         step.put(&MemberKey { thread, user: user.clone() }, &row);
         outbox::post(step, thread, created.last_seq, user, Word::Joined { requested: false });
         created.participants.push(Participant { user: user.clone(), role, joined_at, requested: false });

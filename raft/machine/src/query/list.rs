@@ -8,7 +8,7 @@ use super::super::rows::departure::DepartureKey;
 use super::super::rows::former_thread::FormerThreadKey;
 use super::super::rows::head::LastMessage;
 use super::super::rows::key::KeyWriter;
-use super::super::rows::message::{self, MessageKey};
+use super::super::rows::message::{self, MessageKey, MessageMeta};
 use super::super::rows::user::UserKey;
 use super::super::rows::user_thread::{UserThreadKey, UserThreadRow};
 use super::super::rows::watermark::WatermarkKey;
@@ -36,6 +36,8 @@ use std::ops::ControlFlow;
 /// Messages that counting the unread looks at: those of the viewer itself don't count, so this is more than
 /// [`UNREAD_MAX`]; a viewer that wrote thousands without reading gets what was found by then.
 const UNREAD_SCAN: u32 = 10_000;
+/// The newest messages that are searched for mentions once counting has stopped at its limit.
+const MENTION_SCAN: u32 = 1_000;
 
 /// Threads that a user's list shows: more than the bound by as much as invitations at the same time might go over it.
 const LIST_MAX: usize = 2 * USER_THREADS_MAX;
@@ -138,7 +140,7 @@ pub(crate) fn activity(tables: &impl Tables, query: &ActivityQuery) -> Result<Ac
         if query.list.is_some() && query.list != view.list()? {
             continue;
         }
-        if !crate::thread_policy::matches(tables, *thread, &view.head, query.filter.as_ref())? {
+        if !crate::thread_policy::matches(&view, query.filter.as_ref())? {
             continue;
         }
         let last = last_as_of(&view, query.as_of)?;
@@ -224,24 +226,43 @@ pub(super) struct UnreadCount {
     pub(super) rows: u32,
 }
 
+fn counts<T: Tables>(view: &View<'_, T>, viewer: &UserId, seq: Seq, meta: &MessageMeta) -> Result<bool, TableError> {
+    let is_news = meta.sender != *viewer && !meta.deleted && !meta.control && meta.root().is_none();
+    Ok(is_news && !view.visibility.hides(view.tables, &meta.sender, seq)?)
+}
+
+/// The viewer's mentions among the newest messages after `after`, and the number of rows that were read.
+fn newest_mentions<T: Tables>(view: &View<'_, T>, viewer: &UserId, after: Seq) -> Result<(u32, u32), TableError> {
+    let (mut mentions, mut rows) = (0, 0);
+    let Some(range) = view.member.visible(after, view.head.seq).pop() else { return Ok((0, 0)) };
+    message::newest_first(view.tables, view.id, range, |key, row| {
+        let meta = message::meta_of(row)?;
+        mentions += u32::from(meta.mentions(viewer) && counts(view, viewer, key.seq, &meta)?);
+        rows += 1;
+        Ok(if rows < MENTION_SCAN { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+    })?;
+    Ok((mentions, rows))
+}
+
 /// Others' visible, undeleted messages after the read mark, but for those that only devices read. Replies are counted
 /// separately, against the read marks of their roots.
 pub(super) fn unread<T: Tables>(view: &View<'_, T>, viewer: &UserId, read: Seq) -> Result<UnreadCount, TableError> {
-    let (mut unread, mut mentions, mut looked_at) = (0, 0, 0);
+    let (mut unread, mut mentions, mut looked_at, mut counted_to) = (0, 0, 0, read);
     for range in view.member.visible(read, view.head.seq) {
         let range = message::messages(view.id, range);
         rows::scan::<MessageKey>(view.tables, &range, Direction::Forward, |key, row| {
             let meta = message::meta_of(row)?;
-            let counts = meta.sender != *viewer && !meta.deleted && !meta.control && meta.root().is_none();
-            if counts && !view.visibility.hides(view.tables, &meta.sender, key.seq)? {
+            if counts(view, viewer, key.seq, &meta)? {
                 unread += 1;
                 mentions += u32::from(meta.mentions(viewer));
             }
-            looked_at += 1;
+            (looked_at, counted_to) = (looked_at + 1, key.seq);
             let on = unread < UNREAD_MAX && looked_at < UNREAD_SCAN;
             Ok(if on { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
         })?;
         if unread >= UNREAD_MAX || looked_at >= UNREAD_SCAN {
+            let (newest, rows) = newest_mentions(view, viewer, counted_to)?;
+            (mentions, looked_at) = (mentions + newest, looked_at + rows);
             break;
         }
     }

@@ -80,6 +80,9 @@ impl<T: Tables> Missed<'_, T> {
         if self.left_at.is_some() && row.meta.changed > self.end.seq {
             row.reactions.clear();
         }
+        if let Some(extras) = row.extras.as_mut().filter(|_| self.left_at.is_some()) {
+            extras.replies = None;
+        }
         if self.was_edited_later(&row) {
             (row.ciphertext, row.enveloped, row.edited_at) = (None, false, None);
         }

@@ -15,6 +15,7 @@ pub(super) mod missed_events;
 pub(super) mod missed_receipts;
 mod mutual_contacts;
 pub(super) mod receipts;
+pub(super) mod reply_threads;
 pub(super) mod resume;
 pub(super) mod unread;
 pub(super) mod view;

@@ -58,6 +58,10 @@ pub(super) fn named_user(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(Slot::of_user(&NameWordKey::decode(key)?.user))
 }
 
+pub(super) fn named_channel(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
+    Ok(Slot::of_thread(super::channel_name::ChannelNameKey::decode(key)?.thread))
+}
+
 pub(super) fn delivery_id(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(DeliveryKey::decode(key)?.id.slot())
 }

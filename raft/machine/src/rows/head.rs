@@ -59,6 +59,14 @@ messenger_proto::wire_struct! {
         236 => withdrawal_due: Option<Millis>,
         /// The server can read the thread's messages. Never changes. Since version 8.
         17 => readable: bool,
+        /// Some message has replies. Since version 8.
+        40 => has_replies: bool,
+        /// Some member has deleted a message for themselves. Since version 8.
+        41 => has_own_deletions: bool,
+        /// The thread has a row in [`super::thread_policy`]. Since version 8.
+        35 => has_policy: bool,
+        /// The thread is a channel. Never changes. Since version 8.
+        30 => channel: bool,
         /// Of a 1:1: one of the two was deleted, and nobody writes there any more.
         140 => deserted: bool,
         /// Numbers that no event has, in order: one for each time the thread was restored.
@@ -152,7 +160,7 @@ mod tests {
                 burst_until: Some(Millis(seq)).filter(|_| resent),
                 withdrawal_due: resent.then_some(Millis(seq)),
                 deserted: resent,
-                skipped,
+                skipped, channel: false, has_policy: false, has_replies: false, has_own_deletions: false
             });
         }
     }

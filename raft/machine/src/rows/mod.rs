@@ -97,29 +97,58 @@
 //! | c8 | [`task`] | user, task | prefix | one per background task, 500 of a user at most |
 //! | c9 | [`task_part`] | user, task, input or output, index | prefix | one per part of a task's input or output |
 //! | ca | [`user_tasks`] | user | prefix | one per user with tasks |
+//! | d0 | [`channel_member`] | thread, role, seq, user | prefix | one per current member of a channel |
+//! | d1 | [`channel_name`] | visibility, title, thread | by thread | one per channel |
+//! | d2 | [`default_channel`] | thread | prefix | one per default channel that is not archived |
+//! | d3 | [`channel_bot`] | thread, user | prefix | one per member of a channel who has slash commands |
+//! | d8 | [`thread_policy`] | thread | prefix | one per thread whose rules, maximum age or metadata were set |
+//! | d9 | [`thread_invites`] | thread | prefix | one per thread with invite links |
+//! | da | [`ban`] | thread, user | prefix | one per user who is banned from a thread, up to 10,000 per thread |
+//! | db | [`ban_count`] | thread | prefix | one per thread that has had a ban |
+//! | dc | [`thread_retention`] | thread | prefix | one per thread to which a maximum age has applied |
+//! | dd | [`legal_hold`] | thread | prefix | one per thread under a legal hold |
+//! | de | [`cluster_retention`] | slot | prefix | one in the cluster, if its maximum age was set |
+//! | e0 | [`reply_thread`] | thread, seq | prefix | one per message that has replies |
+//! | e1 | [`reply`] | thread, root, seq | prefix | one per reply |
+//! | e2 | [`followed_root`] | thread, user, root | prefix | one per root that a member follows or has unfollowed |
+//! | e3 | [`root_follower`] | thread, root, user | prefix | one per root and follower |
+//! | e4 | [`own_deletion`] | thread, user, seq | prefix | one per message that a member deleted for themselves |
+//! | e5 | [`own_deletion_log`] | thread, user, number | prefix | the same, in order of deletion |
+//! | e8 | [`account_invite`] | user, invite | prefix | one per account invite, up to 500 per admin |
+//! | e9 | [`custom_emoji`] | slot, name | prefix | one per custom emoji, up to 500, all in one slot |
+//! | ea | [`emoji_image`] | slot, name | prefix | one per custom emoji |
 //!
 //! One message under an Idempotency-Key writes seven rows: message, message id, client seq, dedupe and expiry are new,
 //! head and shard are rewritten (once per batch). One receipt writes watermark, history (two when a read also delivers)
 //! and head; a device's position is one row more.
 
 pub mod account;
+pub mod account_invite;
 pub mod api_key;
 pub mod app;
 pub mod asset;
 pub mod asset_room;
 pub mod asset_thread;
+pub mod ban;
+pub mod ban_count;
 pub mod begun_thread;
 pub mod block;
 pub mod blocker;
 pub mod blocks;
 pub mod bot_commands;
 pub mod bundles;
+pub mod channel_bot;
+pub mod channel_member;
+pub mod channel_name;
 pub mod client_seq;
 pub mod cluster;
+pub mod cluster_retention;
 pub mod connected_device;
 pub mod contacts;
+pub mod custom_emoji;
 pub mod dead_jobs;
 pub mod dedupe;
+pub mod default_channel;
 pub mod deleted_user;
 pub mod delivery;
 pub mod delivery_due;
@@ -132,18 +161,21 @@ pub mod devices;
 pub(crate) mod division;
 pub mod due;
 pub mod earlier_text;
+pub mod emoji_image;
 pub mod envelopes;
 pub mod event;
 pub mod event_sequence;
 pub mod expiry;
 pub mod export;
 pub(crate) mod families;
+pub mod followed_root;
 pub mod former_thread;
 pub mod head;
 pub mod history;
 pub mod incoming_webhooks;
 pub mod job;
 pub mod key;
+pub mod legal_hold;
 pub mod login_name;
 pub mod member;
 pub mod member_access;
@@ -157,6 +189,8 @@ pub mod name_word;
 pub(crate) mod of_message;
 pub(crate) mod of_user;
 pub mod outbox;
+pub mod own_deletion;
+pub mod own_deletion_log;
 pub mod position;
 pub mod prekey;
 pub mod privacy;
@@ -167,8 +201,11 @@ pub mod push_preferences;
 pub mod push_target;
 pub mod readable_thread;
 pub mod released_asset;
+pub mod reply;
+pub mod reply_thread;
 pub mod report;
 pub mod resent;
+pub mod root_follower;
 pub mod seen_version;
 pub mod shard;
 pub mod sign_in;
@@ -179,6 +216,9 @@ pub mod task;
 pub mod task_part;
 pub mod thread;
 pub mod thread_asset;
+pub mod thread_invites;
+pub mod thread_policy;
+pub mod thread_retention;
 pub mod thread_view;
 pub mod unread_resent;
 pub mod user;

@@ -36,6 +36,7 @@ families! {
     push_target: PushTargetKey,
     push_preferences: PushPreferencesKey,
     bot_commands: BotCommandsKey,
+    account_invite: AccountInviteKey,
 }
 
 families! {

@@ -64,7 +64,7 @@ mod tests {
         fn rows_round_trip(note in prop::option::of(".{0,20}"), reason in prop::sample::select(ReportReason::ALL)) {
             let user = UserId::new("alice").unwrap();
             let subject = ReportSubject::User(ReportedUser { user: user.clone() });
-            row_round_trips(&FileReport { reporter: user, device: DeviceId::new("d").unwrap(), reason, note, subject });
+            row_round_trips(&FileReport { reporter: user, device: DeviceId::new("d").unwrap(), reason, note, subject, resolution: None });
         }
 
         #[test]

@@ -49,6 +49,8 @@ messenger_proto::wire_struct! {
         10 => picture: Option<String>,
         /// Who set that.
         11 => pictured: Option<SetBy>,
+        /// Set for a channel. Since version 8.
+        30 => channel: Option<messenger_proto::channel::ChannelSettings>,
     }
 }
 
@@ -100,7 +102,7 @@ mod tests {
                 titled,
                 described,
                 picture,
-                pictured,
+                pictured, channel: None
             });
         }
     }

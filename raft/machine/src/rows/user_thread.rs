@@ -39,6 +39,8 @@ messenger_proto::wire_struct! {
         2 => requested: bool,
         /// The server can read the thread. Since version 8.
         3 => readable: bool,
+        /// The thread is a channel. Since version 8.
+        30 => channel: bool,
     }
 }
 
@@ -61,7 +63,7 @@ mod tests {
 
         #[test]
         fn rows_round_trip(seq: u64, requested: bool) {
-            row_round_trips(&UserThreadRow { source_seq: Seq(seq), requested, readable: !requested });
+            row_round_trips(&UserThreadRow { source_seq: Seq(seq), requested, readable: !requested, channel: false });
         }
     }
 

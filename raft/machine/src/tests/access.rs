@@ -166,6 +166,7 @@ fn a_users_own_shard_takes_nothing_of_a_deleted_device_either() {
         reason: ReportReason::Spam,
         note: None,
         subject: ReportSubject::User(ReportedUser { user: user("bob") }),
+        resolution: None,
     };
     let own_keys = TakePrekeys { user: user("ann"), device: None, taker: user("ann"), taker_device: device("phone") };
     let writes = [

@@ -58,6 +58,7 @@ fn a_large_shard_has_them_told_in_pieces_and_each_once() {
             present: true,
             requested: false,
             readable: false,
+            channel: false,
         };
         shard.run(Op::IndexMembership(member)).unwrap();
         shard.run(if name.ends_with('7') { suspend(name, None, true) } else { forget(name, "phone") }).unwrap();
@@ -114,6 +115,7 @@ fn what_a_user_s_shard_says_names_the_version_it_goes_by() {
             present: true,
             requested: false,
             readable: false,
+            channel: false,
         };
         let ReplyBody::MemberSnapshot(snapshot) = shard.run(Op::IndexMembership(member)).unwrap().body else {
             panic!("a new member's shard says what is to be known");

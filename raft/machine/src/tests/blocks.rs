@@ -123,6 +123,7 @@ fn the_answer_waits_until_threads_were_told_and_so_does_a_repeat() {
         present: true,
         requested: false,
         readable: false,
+        channel: false,
     };
     shard.run(Op::IndexMembership(op)).unwrap();
     let expected = Some(OutboxBarrier::MemberSnapshot(MemberSnapshotBarrier { user: user("bob"), version: 1 }));
@@ -188,7 +189,7 @@ fn what_fails_for_a_member_is_never_shown_to_it() {
     let summary = &answer.summaries[0];
     assert_eq!((summary.last_message.as_ref().unwrap().id, summary.unread), (his.id, 1));
     assert_eq!(summary.thread.last_message, Some(his.id));
-    let query = ActivityQuery { viewer, threads: vec![GROUP], as_of: Millis(u64::MAX), list: None };
+    let query = ActivityQuery { viewer, threads: vec![GROUP], as_of: Millis(u64::MAX), list: None, filter: None };
     let Answer::Activity(answer) = shard.ask(&Query::Activity(query)).unwrap() else { panic!() };
     assert_eq!(answer.threads[0].at, his.id.created_at());
     let after = HistoryRange::OldestAfterMessage(IdBound { id: first.id });
@@ -386,7 +387,7 @@ fn nothing_is_answered_to_a_member_before_its_list_came() {
     let (viewer, threads) = (user("bob"), vec![GROUP, PAIR]);
     let summaries = SummariesQuery { viewer: viewer.clone(), device: device("phone"), threads: threads.clone() };
     let Some(Query::Summaries(query)) = some(Query::Summaries(summaries)) else { panic!("it is to be answered") };
-    let activity = ActivityQuery { viewer, threads, as_of: Millis(0), list: None };
+    let activity = ActivityQuery { viewer, threads, as_of: Millis(0), list: None, filter: None };
     let Some(Query::Activity(activity)) = some(Query::Activity(activity)) else { panic!("it is to be answered") };
     assert_eq!((&query.threads[..], &activity.threads[..]), ([PAIR].as_slice(), [PAIR].as_slice()));
     // He goes and comes again, and it is the same until both are heard of.

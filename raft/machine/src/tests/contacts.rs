@@ -19,6 +19,7 @@ fn index(name: &str, thread: u8, source_seq: u64, requested: bool) -> Op {
         present: true,
         requested,
         readable: false,
+        channel: false,
     })
 }
 

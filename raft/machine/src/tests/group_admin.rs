@@ -208,7 +208,8 @@ fn a_blocker_keeps_the_earlier_metadata_and_the_blocked_user_does_not_notice() {
         shard.thread_events(GROUP).pop().unwrap().hidden_from
     };
     let seen = |shard: &Shard| {
-        ["ann", "bob"].map(|name| shard.thread(GROUP, name).unwrap().policy.unwrap().metadata.unwrap().entries.remove(0).json)
+        ["ann", "bob"]
+            .map(|name| shard.thread(GROUP, name).unwrap().policy.unwrap().metadata.unwrap().entries.remove(0).json)
     };
     assert!(write(&mut shard, "bob", "1").is_empty());
     shard.run(blocks::tell("ann", 1, &["bob"])).unwrap();
@@ -219,7 +220,8 @@ fn a_blocker_keeps_the_earlier_metadata_and_the_blocked_user_does_not_notice() {
     let replayed = shard.resume_one(GROUP, "ann", None, None).events;
     assert_eq!(replayed.iter().filter(|event| matches!(event.body, ThreadEventBody::Updated(_))).count(), 1);
     let filter = Some(ThreadFilter { kind: None, any_of: metadata("k", "3").entries });
-    let query = ActivityQuery { viewer: user("ann"), threads: vec![GROUP], as_of: Millis(shard.now), list: None, filter };
+    let query =
+        ActivityQuery { viewer: user("ann"), threads: vec![GROUP], as_of: Millis(shard.now), list: None, filter };
     assert!(ask(&shard, query).unwrap().threads.is_empty());
     assert!(write(&mut shard, "ann", "3").is_empty());
     assert_eq!(seen(&shard), ["3", "3"]);

@@ -26,7 +26,7 @@ pub(super) fn seventh(names: &[&str]) -> Shard {
     shard
 }
 
-fn summary(shard: &Shard, name: &str) -> Option<ThreadSummary> {
+pub(super) fn summary(shard: &Shard, name: &str) -> Option<ThreadSummary> {
     let query = SummariesQuery { viewer: user(name), device: device("phone"), threads: vec![GROUP] };
     match shard.ask(&Query::Summaries(query)).unwrap() {
         Answer::Summaries(mut answer) => answer.summaries.pop(),
@@ -234,7 +234,8 @@ fn a_group_keeps_its_title_for_who_blocks_the_one_that_renames_it() {
 /// What a user finds of the group: nothing, or its title and its messages.
 fn found(shard: &Shard, name: &str) -> Option<(Option<String>, usize)> {
     let thread = shard.thread(GROUP, name);
-    let activity = ActivityQuery { viewer: user(name), threads: vec![GROUP], as_of: Millis(shard.now), list: None };
+    let activity =
+        ActivityQuery { viewer: user(name), threads: vec![GROUP], as_of: Millis(shard.now), list: None, filter: None };
     let Answer::Activity(listed) = shard.ask(&Query::Activity(activity)).unwrap() else { panic!() };
     let resumed = shard.resume_one(GROUP, name, None, None);
     assert_eq!(listed.threads.len(), usize::from(thread.is_ok()));

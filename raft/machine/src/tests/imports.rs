@@ -202,8 +202,15 @@ fn a_recorded_author_can_still_join() {
     let record = || RecordImportedAuthors { thread: GROUP, users: users(&["ann"]) }.into();
     shard.run(record()).unwrap();
     let (thread, source_seq) = (GROUP, Seq(1));
-    let join =
-        IndexMembership { user: user("ann"), thread, source_seq, present: true, requested: false, readable: true };
+    let join = IndexMembership {
+        user: user("ann"),
+        thread,
+        source_seq,
+        present: true,
+        requested: false,
+        readable: true,
+        channel: false,
+    };
     shard.run(join.into()).unwrap();
     shard.run(record()).unwrap();
     assert_eq!(crate::query::list::index(&shard.tables, &user("ann")).unwrap().len(), 1);

@@ -17,6 +17,7 @@ fn keep(name: &str) -> SetThreadSettings {
         favourite: None,
         hidden: None,
         state: None,
+        marked_unread: None,
     }
 }
 
@@ -63,7 +64,7 @@ impl Shard {
     fn lists(&self, name: &str) -> [bool; 2] {
         [ThreadList::Accepted, ThreadList::Requested].map(|list| {
             let (threads, as_of) = (vec![PAIR], Millis(u64::MAX));
-            let query = ActivityQuery { viewer: user(name), threads, as_of, list: Some(list) };
+            let query = ActivityQuery { viewer: user(name), threads, as_of, list: Some(list), filter: None };
             match self.ask(&Query::Activity(query)).unwrap() {
                 Answer::Activity(answer) => !answer.threads.is_empty(),
                 other => panic!("{other:?}"),

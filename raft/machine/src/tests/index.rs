@@ -20,6 +20,7 @@ fn change(thread: u8, source_seq: u64, present: bool) -> Op {
         present,
         requested: false,
         readable: false,
+        channel: false,
     })
 }
 
@@ -87,6 +88,7 @@ fn a_full_index_says_so_and_takes_what_comes_all_the_same() {
             present,
             requested: false,
             readable: false,
+            channel: false,
         })
     };
     let room = |shard: &Shard, number, creates, pair| {
@@ -140,6 +142,7 @@ fn departures_are_told_of_for_a_while_and_the_newest_only() {
             present: false,
             requested: false,
             readable: false,
+            channel: false,
         }),
     };
     shard.batch((0..5).map(leave).collect());

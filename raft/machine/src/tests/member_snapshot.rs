@@ -41,6 +41,7 @@ fn member_of(thread: ThreadId, source_seq: u64, present: bool) -> Op {
         present,
         requested: false,
         readable: false,
+        channel: false,
     })
 }
 

@@ -263,7 +263,13 @@ fn a_thread_does_not_take_in_names_without_end() {
         let key = MemberKey { thread: GROUP, user: user(&format!("former-{number}")) };
         let end = Some(SpanEnd { left_seq: Seq(2), rev: Rev(2) });
         let stay = Span { joined_seq: Seq(1), joined_rev: Rev(1), joined_at: Millis(1), end };
-        let row = MemberRow { role: Role::Member, spans: vec![stay], look_up_to: Millis(0), settings: None };
+        let row = MemberRow {
+            role: Role::Member,
+            spans: vec![stay],
+            look_up_to: Millis(0),
+            settings: None,
+            sees_history: false,
+        };
         shard.tables.0.insert(key.encode(), row.to_wire().into());
     }
     // With Ann, there is room for 99 more.
@@ -282,7 +288,7 @@ fn a_user_does_not_come_and_go_without_end() {
     let stay = Span { joined_seq: Seq(1), joined_rev: Rev(1), joined_at: Millis(1), end };
     let key = MemberKey { thread: GROUP, user: user("bob") };
     let spans = vec![stay; THREAD_STAYS_MAX - 1];
-    let mut row = MemberRow { role: Role::Member, spans, look_up_to: Millis(0), settings: None };
+    let mut row = MemberRow { role: Role::Member, spans, look_up_to: Millis(0), settings: None, sees_history: false };
     shard.tables.0.insert(key.encode(), row.to_wire().into());
     shard.run(add("ann", &["bob"])).unwrap();
     let arriving = |shard: &Shard| crate::membership::is_arriving(&shard.tables, GROUP, &user("bob")).unwrap();

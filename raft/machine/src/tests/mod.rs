@@ -2,6 +2,7 @@
 
 mod access;
 mod accounts;
+mod administration;
 mod api_keys;
 mod apps;
 mod assets;
@@ -10,6 +11,8 @@ mod blocks;
 mod blocks_model;
 mod bots;
 mod changes;
+mod channel_costs;
+mod channels;
 mod contacts;
 mod deletion;
 mod deliveries;
@@ -18,11 +21,13 @@ mod disappear;
 mod edit_history;
 mod envelopes;
 mod exports;
+mod group_admin;
 mod hidden;
 mod hidden_model;
 mod imports;
 mod inbox;
 mod index;
+mod invites;
 mod jobs;
 mod keys;
 mod member_snapshot;
@@ -43,10 +48,12 @@ mod reach;
 mod reactions;
 mod readable;
 mod receipts;
+mod replies;
 mod reports;
 mod resend;
 mod restore;
 mod resume;
+mod retention;
 mod search;
 mod sending;
 mod split;
@@ -55,6 +62,7 @@ mod suspension;
 mod tasks;
 mod thread_pictures;
 mod toy;
+mod two_factor;
 mod unread;
 mod updating;
 mod wake;
@@ -289,6 +297,8 @@ pub(super) fn create(thread: ThreadId, kind: ThreadKind, creator: &str, others: 
         access: None,
         requests: Vec::new(),
         encryption: messenger_proto::model::Encryption::E2e,
+        channel: None,
+        metadata: None,
     })
 }
 
@@ -304,7 +314,14 @@ pub(super) fn read_in(thread: ThreadId, name: &str, up_to: MessageId) -> Op {
 /// Takes the title to a text, or away.
 pub(super) fn title(actor: &str, to: Option<&str>) -> Op {
     let title = Some(TextChange { to: to.map(str::to_owned) });
-    Op::UpdateThread(UpdateThread { thread: GROUP, actor: user(actor), title, description: None, picture: None })
+    Op::UpdateThread(UpdateThread {
+        thread: GROUP,
+        actor: user(actor),
+        title,
+        description: None,
+        picture: None,
+        metadata: None,
+    })
 }
 
 pub(super) fn add(actor: &str, names: &[&str]) -> Op {
@@ -337,6 +354,7 @@ pub(super) fn send(thread: ThreadId, sender: &str, client_seq: u64) -> Op {
         notify: None,
         readable: false,
         invokes: None,
+        extras: None,
     })
 }
 

@@ -165,7 +165,13 @@ fn unread_counts_no_further_than_999() {
 fn activity_is_as_of_an_instant() {
     let mut shard = Shard::with_group(&["ann", "bob"]);
     let activity = |shard: &Shard, name: &str, as_of| {
-        let query = ActivityQuery { viewer: user(name), threads: vec![GROUP, PAIR], as_of: Millis(as_of), list: None };
+        let query = ActivityQuery {
+            viewer: user(name),
+            threads: vec![GROUP, PAIR],
+            as_of: Millis(as_of),
+            list: None,
+            filter: None,
+        };
         match shard.ask(&Query::Activity(query)).unwrap() {
             Answer::Activity(answer) => answer.threads.into_iter().map(|one| one.at.0).collect::<Vec<_>>(),
             other => panic!("{other:?}"),

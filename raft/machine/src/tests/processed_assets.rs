@@ -116,7 +116,15 @@ fn the_hash_of_the_upload_is_recorded_from_version_8() {
 fn show(picture: Option<String>) -> Op {
     let (display_name, first_name, last_name, status_message) = (None, None, None, None);
     let picture = Some(TextChange { to: picture });
-    Op::UpdateProfile(UpdateProfile { user: user("ann"), display_name, first_name, last_name, picture, status_message })
+    Op::UpdateProfile(UpdateProfile {
+        user: user("ann"),
+        display_name,
+        first_name,
+        last_name,
+        picture,
+        status_message,
+        metadata: None,
+    })
 }
 
 #[test]

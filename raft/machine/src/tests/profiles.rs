@@ -19,7 +19,7 @@ fn name(text: &str) -> Name {
 
 fn update(who: &str) -> UpdateProfile {
     let (display_name, first_name, last_name, picture, status_message) = (None, None, None, None, None);
-    UpdateProfile { user: user(who), display_name, first_name, last_name, picture, status_message }
+    UpdateProfile { user: user(who), display_name, first_name, last_name, picture, status_message, metadata: None }
 }
 
 fn called(who: &str, text: &str) -> Op {
@@ -126,6 +126,7 @@ fn whom_a_user_blocks_sees_no_status_and_no_presence() {
             source_seq,
             present: true,
             requested: false,
+            channel: false,
         };
         shard.run(Op::IndexMembership(joined)).unwrap();
         shard.run(says(name, "here")).unwrap();

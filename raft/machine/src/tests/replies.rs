@@ -110,6 +110,20 @@ fn a_mention_notifies_in_a_muted_group() {
 }
 
 #[test]
+fn a_mention_after_many_messages_is_counted_and_notifies() {
+    let mut shard = world_in(Shard::eighth());
+    let muted_until = Some(TimeChange { to: Some(Millis(u64::MAX)) });
+    shard.run(SetThreadSettings { muted_until, ..settings("bob") }.into()).unwrap();
+    for audience in std::iter::repeat_n(Audience::default(), 1_100).chain([mentioning(&["bob"])]) {
+        let op = sending(&shard, "ann", SendExtras { audience, ..SendExtras::default() });
+        shard.run(op).unwrap();
+    }
+    assert_eq!((bursts(&shard).len(), notifies_bob(&shard)), (1, Some(Notify::Urgent)));
+    let summary = super::hidden::summary(&shard, "bob").unwrap();
+    assert_eq!((summary.unread, summary.attention.unwrap().mentions), (999, 1));
+}
+
+#[test]
 fn a_reply_notifies_a_follower_until_it_is_read() {
     let mut shard = world_in(Shard::eighth());
     let root = say(&mut shard, "ann", Audience::default());

@@ -16,6 +16,7 @@ pub(super) fn report(by: &str, note: &str) -> Op {
         reason: ReportReason::Spam,
         note: Some(note.into()),
         subject: ReportSubject::User(ReportedUser { user: user("eve") }),
+        resolution: None,
     })
 }
 

@@ -93,6 +93,17 @@ fn those_who_block_no_longer_have_it_as_if_it_were_new() {
 }
 
 #[test]
+fn a_member_who_may_no_longer_post_cannot_resend() {
+    let mut shard = super::group_admin::group();
+    super::deletion::settle_outbox(&mut shard);
+    shard.run(tell("ann", 9, &["bob"])).unwrap();
+    keyed(&mut shard, 1, send(GROUP, "bob", 1)).unwrap();
+    shard.run(tell("ann", 10, &[])).unwrap();
+    shard.run(super::group_admin::all_rules("ann", messenger_proto::thread_policy::Audience::Admins)).unwrap();
+    assert_eq!(keyed(&mut shard, 2, send(GROUP, "bob", 1)).unwrap_err().code, ErrorCode::Forbidden);
+}
+
+#[test]
 fn those_who_still_block_stay_as_they_are_and_so_does_everything() {
     let (mut shard, sent) = failed();
     let events = shard.events.len();

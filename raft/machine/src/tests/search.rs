@@ -17,6 +17,7 @@ pub(super) fn called(who: &str, words: &[&str]) -> Op {
         last_name: None,
         picture: None,
         status_message: None,
+        metadata: None,
     })
 }
 

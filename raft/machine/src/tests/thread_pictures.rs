@@ -14,7 +14,7 @@ use messenger_proto::thread_update::Updated;
 /// Has the group show what is at a URL, or nothing.
 fn picture(actor: &str, to: Option<String>) -> Op {
     let (actor, picture) = (user(actor), Some(TextChange { to }));
-    Op::UpdateThread(UpdateThread { thread: GROUP, actor, title: None, description: None, picture })
+    Op::UpdateThread(UpdateThread { thread: GROUP, actor, title: None, description: None, picture, metadata: None })
 }
 
 /// Has it show an asset of ann's, as the service does.
@@ -42,7 +42,8 @@ fn an_uploaded_picture_is_for_those_who_are_in_the_group() {
     assert!(!is_named(&shard, asset, Some("ben")), "who left has it no more");
     let told: Vec<_> = shard.thread_events(GROUP).into_iter().map(|event| event.body).collect();
     let change = Some(TextChange { to: Some(asset.url()) });
-    let expected = Updated { by: user("ann"), title: None, description: None, picture: change };
+    let expected =
+        Updated { by: user("ann"), title: None, description: None, picture: change, channel: None, policy: None };
     assert!(told.contains(&ThreadEventBody::Updated(expected)), "{told:?}");
     shard.run(picture("ann", Some(asset.url()))).unwrap();
     assert_eq!(shard.thread_events(GROUP).len(), told.len(), "what is there already is no event");

@@ -10,7 +10,14 @@ fn to(text: &str) -> TextChange {
 }
 
 fn update(title: Option<TextChange>, description: Option<TextChange>) -> Op {
-    Op::UpdateThread(UpdateThread { thread: GROUP, actor: user("ann"), title, description, picture: None })
+    Op::UpdateThread(UpdateThread {
+        thread: GROUP,
+        actor: user("ann"),
+        title,
+        description,
+        picture: None,
+        metadata: None,
+    })
 }
 
 #[test]
@@ -27,8 +34,15 @@ fn what_changed_is_stored_told_and_answered() {
     let told: Vec<_> = shard.thread_events(GROUP).into_iter().skip(1).map(|event| event.body).collect();
     let by = || user("ann");
     let expected = [
-        Updated { by: by(), title: None, description: Some(to("about")), picture: None },
-        Updated { by: by(), title: Some(TextChange { to: None }), description: None, picture: None },
+        Updated { by: by(), title: None, description: Some(to("about")), picture: None, channel: None, policy: None },
+        Updated {
+            by: by(),
+            title: Some(TextChange { to: None }),
+            description: None,
+            picture: None,
+            channel: None,
+            policy: None,
+        },
     ];
     assert_eq!(told, expected.map(ThreadEventBody::Updated));
     let missed: Vec<_> = shard.resume_one(GROUP, "bob", None, None).events.into_iter().skip(1).collect();
@@ -57,7 +71,14 @@ fn a_group_is_changed_by_its_admins_within_bounds() {
     assert_eq!(shard.refused(title("eve", None)), ErrorCode::NotAMember);
     let of = |thread| {
         let title = Some(to("U"));
-        Op::UpdateThread(UpdateThread { thread, actor: user("ann"), title, description: None, picture: None })
+        Op::UpdateThread(UpdateThread {
+            thread,
+            actor: user("ann"),
+            title,
+            description: None,
+            picture: None,
+            metadata: None,
+        })
     };
     assert_eq!(shard.refused(of(PAIR)), ErrorCode::NotAGroup);
     assert_eq!(shard.refused(of(ThreadId([1; 16]))), ErrorCode::NotFound);

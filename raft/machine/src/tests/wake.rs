@@ -133,8 +133,16 @@ fn who_read_or_muted_it_is_not_woken_and_devices_that_have_it_are_named() {
     let mute = |to: Option<u64>| {
         let muted_until = Some(TimeChange { to: to.map(Millis) });
         let (thread, user) = (GROUP, user("bob"));
-        let settings =
-            SetThreadSettings { thread, user, muted_until, archived: None, favourite: None, hidden: None, state: None };
+        let settings = SetThreadSettings {
+            thread,
+            user,
+            muted_until,
+            archived: None,
+            favourite: None,
+            hidden: None,
+            state: None,
+            marked_unread: None,
+        };
         Op::SetThreadSettings(settings)
     };
     shard.run(mute(Some(shard.now + 10))).unwrap();

@@ -203,10 +203,18 @@ fn a_user_s_events_are_numbered() {
             last_name: None,
             picture: None,
             status_message,
+            metadata: None,
         }
         .into(),
-        FileReport { reporter: cy.clone(), device: device("phone"), reason: ReportReason::Spam, note: None, subject }
-            .into(),
+        FileReport {
+            reporter: cy.clone(),
+            device: device("phone"),
+            reason: ReportReason::Spam,
+            note: None,
+            subject,
+            resolution: None,
+        }
+        .into(),
         suspend(true),
         suspend(true),
         suspend(false),

@@ -57,7 +57,16 @@ fn kinds(pushes: &[Push]) -> Vec<(bool, bool)> {
 
 fn settings(thread: ThreadId) -> SetThreadSettings {
     let user = user("bob");
-    SetThreadSettings { thread, user, muted_until: None, archived: None, favourite: None, hidden: None, state: None }
+    SetThreadSettings {
+        thread,
+        user,
+        muted_until: None,
+        archived: None,
+        favourite: None,
+        hidden: None,
+        state: None,
+        marked_unread: None,
+    }
 }
 
 #[test]

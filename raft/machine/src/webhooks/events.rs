@@ -19,6 +19,7 @@ use messenger_proto::event::{Event, Subject, ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{CommandId, Millis, ReportId, ThreadId, UserId};
 use messenger_proto::model::ReceiptKind;
 use messenger_proto::slot::Slot;
+use messenger_proto::thread_policy::{JoinRequestState, PolicyUpdate};
 use messenger_proto::webhook::EventType;
 
 /// An event without its id and subject.
@@ -171,6 +172,18 @@ fn queue<T: Tables>(
     Ok(())
 }
 
+/// The event type and the user of a thread's update, if webhooks receive it.
+fn of_update(update: Option<&PolicyUpdate>) -> Option<(EventType, Option<&UserId>)> {
+    Some(match update {
+        Some(PolicyUpdate::Role(member)) => (EventType::MemberUpdated, Some(&member.user)),
+        Some(PolicyUpdate::Ban(ban)) if ban.banned => (EventType::MemberBanned, Some(&ban.user)),
+        Some(PolicyUpdate::Ban(ban)) => (EventType::MemberUnbanned, Some(&ban.user)),
+        Some(PolicyUpdate::JoinRequest(request)) if request.state != JoinRequestState::Pending => return None,
+        Some(PolicyUpdate::JoinRequest(request)) => (EventType::MemberRequested, Some(&request.user)),
+        _ => (EventType::ThreadUpdated, None),
+    })
+}
+
 /// The webhook event for an event of a thread, if there is one.
 fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
     use ThreadEventBody as Body;
@@ -204,7 +217,10 @@ fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
             ..about(either(reacted.present, EventType::ReactionAdded, EventType::ReactionRemoved), Some(&reacted.by))
         },
         Body::Created(created) => about(EventType::ThreadCreated, Some(&created.thread.created_by)),
-        Body::Updated(updated) => about(EventType::ThreadUpdated, Some(&updated.by)),
+        Body::Updated(updated) => {
+            let (kind, user) = of_update(updated.policy.as_ref())?;
+            WebhookEvent { user: user.cloned(), ..about(kind, Some(&updated.by)) }
+        }
         Body::ParticipantAdded(added) => WebhookEvent {
             user: Some(added.participant.user.clone()),
             ..about(EventType::MemberAdded, Some(&added.by))

@@ -196,6 +196,8 @@ pub fn create() -> Command {
         access: None,
         requests: Vec::new(),
         encryption: messenger_proto::model::Encryption::E2e,
+        channel: None,
+        metadata: None,
     });
     Command { id: CommandId([1; 16]), retention: Retention::Minted, body_hash: 1, bearer: None, op }
 }
@@ -217,6 +219,7 @@ pub fn send(number: u64) -> Command {
         notify: None,
         readable: false,
         invokes: None,
+        extras: None,
     });
     let mut id = [2; 16];
     id[..8].copy_from_slice(&number.to_be_bytes());

@@ -114,6 +114,8 @@ async fn create(node: &Node, number: u16, others: Vec<UserId>) -> ShardOutcome {
         access: None,
         requests: Vec::new(),
         encryption: messenger_proto::model::Encryption::E2e,
+        channel: None,
+        metadata: None,
     });
     let command = Command { id: CommandId(thread), retention: Retention::Minted, body_hash: 1, bearer: None, op };
     let request =
@@ -235,6 +237,7 @@ async fn threads_are_told_of_a_users_devices_before_the_answer_and_as_often_as_i
         present: true,
         requested: false,
         readable: false,
+        channel: false,
     };
     run(node, 1, Op::IndexMembership(member)).await;
     for (version, name) in [(1, "phone"), (2, "tablet")] {
@@ -263,6 +266,7 @@ async fn threads_that_do_not_answer_keep_only_those_waiting_who_are_in_them() {
             present: true,
             requested: false,
             readable: false,
+            channel: false,
         })
     };
     let stuck: Vec<UserId> = (0..40).map(|number| user(&format!("u{number}"))).collect();
@@ -301,6 +305,7 @@ async fn threads_are_told_of_a_device_that_was_deleted_before_version_7_once_tha
         present: true,
         requested: false,
         readable: false,
+        channel: false,
     };
     run(node, 1, Op::IndexMembership(member)).await;
     let device = DeviceId::new("phone").unwrap();
@@ -480,7 +485,15 @@ async fn every_thread_is_told_whenever_the_slot_table_changes() {
     let (node, threads) = (leader(&nodes).await, BTreeSet::from([ThreadId([7; 16]), MOVED[0], MOVED[1]]));
     for (id, &thread) in (0..).zip(&threads) {
         let (user, source_seq) = (user("bob"), Seq(1));
-        let member = IndexMembership { user, thread, source_seq, present: true, requested: false, readable: false };
+        let member = IndexMembership {
+            user,
+            thread,
+            source_seq,
+            present: true,
+            requested: false,
+            readable: false,
+            channel: false,
+        };
         run(node, id, Op::IndexMembership(member)).await;
     }
     for old_lookups in 0..10_u8 {

@@ -302,6 +302,7 @@ pub fn command(id: u8) -> Command {
             present: true,
             requested: false,
             readable: false,
+            channel: false,
         }),
     }
 }

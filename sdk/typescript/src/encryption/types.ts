@@ -70,8 +70,28 @@ export interface MessageFile {
   readonly thumbnail?: Pick<MessageFile, "id" | "key" | "size" | "type">;
 }
 
+/** A message's reply thread, mentions and origin. In messages that come directly from an {@link Encryption}, `unmarked` sets them. */
+export interface MessageExtras {
+  /** The id of the root message, if this is a reply in its thread. */
+  readonly rootId?: string;
+  /** The ids of the mentioned users. */
+  readonly mentions?: readonly string[];
+  /** Whether the message mentions everyone. */
+  readonly mentionAll?: boolean;
+  /** Whether the text has the syntax of a mention that is not meant as one. */
+  readonly ignoresMentions?: boolean;
+  /** Whether the sender forwarded the message from another thread. */
+  readonly forwarded?: boolean;
+  /** The application's own data. Readable threads only. */
+  readonly metadata?: Readonly<Record<string, unknown>>;
+}
+
 /** A message as stored on this device. */
-export interface KeptMessage {
+export interface KeptMessage extends MessageExtras {
+  /** A reply's position under its root, from 1. Readable threads only. */
+  readonly replyNumber?: number;
+  /** The replies under this message, including deleted ones. Readable threads only; in encrypted ones, call `replyThreads`. */
+  readonly replies?: { readonly count: number; readonly lastReplyId: string; readonly lastReplyAt: string };
   readonly id: string;
   readonly threadId: string;
   /** The message's sequence number among the thread's events. */
@@ -130,7 +150,7 @@ export type DeviceNews =
   | { readonly type: "resend_held"; readonly userId: string; readonly deviceId: string; readonly count: number };
 
 /** A message in the send queue. */
-export interface QueuedMessage {
+export interface QueuedMessage extends MessageExtras {
   readonly clientSeq: number;
   readonly threadId: string;
   readonly text: string;

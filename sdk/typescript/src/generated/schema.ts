@@ -173,6 +173,422 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/admin": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Retrieve your role and the cluster's features
+         * @description For admins and moderators.
+         */
+        get: operations["getAdministration"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/bots": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Create a bot account
+         * @description A bot has no password, and authenticates with an API key.
+         */
+        post: operations["createBot"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/channels": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List all channels
+         * @description Includes private channels. Change one with `PATCH /v1/channels/{thread_id}`.
+         */
+        get: operations["listAllChannels"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/channels/{thread_id}/join": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Join any channel as one of its admins
+         * @description The channel can be private. Its members see that you joined.
+         */
+        post: operations["takeOverChannel"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/emoji/{emoji_name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Add or replace a custom emoji */
+        put: operations["putCustomEmoji"];
+        post?: never;
+        /**
+         * Delete a custom emoji
+         * @description Messages and reactions that use it then show its name.
+         */
+        delete: operations["deleteCustomEmoji"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/invites": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List account invites
+         * @description Returns the invites of all admins, except expired and revoked ones.
+         */
+        get: operations["listAccountInvites"];
+        put?: never;
+        /**
+         * Invite people to register
+         * @description Send the `code` as `invitation` when registering, or open `/#join=CODE` in the web client. An invite works even if registration is closed, and only while its creator is an admin.
+         */
+        post: operations["createAccountInvite"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/invites/{user_id}/{account_invite_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Revoke an account invite
+         * @description `user_id` is the invite's `created_by`. Accounts that it has created are not affected.
+         */
+        delete: operations["revokeAccountInvite"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/keys": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the API keys of all users */
+        get: operations["listAllApiKeys"];
+        put?: never;
+        /**
+         * Create an API key
+         * @description The owner is you or a bot, which is an account without a password, provider or email address.
+         */
+        post: operations["createApiKey"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/keys/{user_id}/{device_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Revoke the API key of any user
+         * @description Also closes the connections that use the key.
+         */
+        delete: operations["revokeAnyApiKey"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/legal-holds": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List legal holds */
+        get: operations["listLegalHolds"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/legal-holds/{thread_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Place a legal hold
+         * @description Exempts the thread from every maximum age until the hold is released. Participants are not notified. Placing the hold again replaces its reason.
+         */
+        put: operations["placeLegalHold"];
+        post?: never;
+        /**
+         * Release a legal hold
+         * @description Messages that exceeded a maximum age during the hold are then erased.
+         */
+        delete: operations["releaseLegalHold"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/reports/{user_id}/{report_id}/resolution": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Mark a report as resolved
+         * @description For admins and moderators. `user_id` is the reporter.
+         */
+        put: operations["resolveReport"];
+        post?: never;
+        /**
+         * Reopen a report
+         * @description For admins and moderators. `user_id` is the reporter.
+         */
+        delete: operations["reopenReport"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/retention": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Retrieve the cluster's retention */
+        get: operations["getClusterRetention"];
+        /**
+         * Set the cluster's retention
+         * @description Older messages, including existing ones, are erased permanently with their files in every thread that is not under a legal hold.
+         */
+        put: operations["setClusterRetention"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/retention/threads/{thread_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Set the retention of any thread
+         * @description Sets the same value as `setThreadRetention`, also for a one-to-one thread and without being a participant.
+         */
+        put: operations["setAnyThreadRetention"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/storage": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Retrieve the use of file storage
+         * @description Sizes are those that count toward users' quotas, including unfinished uploads.
+         */
+        get: operations["getStorageUse"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/users": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Search accounts
+         * @description For admins and moderators. Privacy settings and blocks do not apply. The order is unspecified.
+         */
+        get: operations["listAccounts"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/users/{user_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Retrieve an account
+         * @description For admins and moderators.
+         */
+        get: operations["getAccount"];
+        put?: never;
+        post?: never;
+        /**
+         * Delete an account
+         * @description Deletion is permanent. An admin must be demoted first.
+         */
+        delete: operations["deleteAccount"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/users/{user_id}/password-reset": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Create a password reset code for an account
+         * @description The user sets a new password with `POST /v1/auth/password/reset`. Until then, the current password and sessions stay valid. Second factors are not changed.
+         */
+        post: operations["createPasswordReset"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/users/{user_id}/role": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Set the role of an account
+         * @description Takes effect immediately. You cannot change your own role.
+         */
+        put: operations["setAccountRole"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/users/{user_id}/two-factor": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Remove the second factors of an account
+         * @description For a user who has lost them. Also deletes the recovery codes, and signs the user out on all devices.
+         */
+        delete: operations["resetTwoFactor"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/assets": {
         parameters: {
             query?: never;
@@ -280,7 +696,7 @@ export interface paths {
         put?: never;
         /**
          * Sign in with a password
-         * @description Replaces any earlier session on the same device: its tokens are revoked and its connections are closed. The device keeps its encryption keys.
+         * @description Replaces any earlier session on the same device: its tokens are revoked and its connections are closed. The device keeps its encryption keys. After `two_factor_required`, continue with `POST /v1/auth/two-factor`.
          */
         post: operations["login"];
         delete?: never;
@@ -343,6 +759,46 @@ export interface paths {
          * @description Open `authorization_url` in a browser and store `session`. The provider redirects the browser to the redirect URI with `code` and `state`.
          */
         post: operations["startProviderSignIn"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/auth/passkey": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Sign in with a passkey
+         * @description No password or second factor is needed, but the authenticator must verify the user.
+         */
+        post: operations["signInWithPasskey"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/auth/passkey/start": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Start a sign-in with a passkey
+         * @description Pass `passkey_options` to `navigator.credentials.get`.
+         */
+        post: operations["startPasskeySignIn"];
         delete?: never;
         options?: never;
         head?: never;
@@ -466,6 +922,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/auth/two-factor": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Complete a sign-in with a second factor
+         * @description Answers the challenge of a `two_factor_required` error. If the challenge has `enroll`, the answer sets up the account's first factor. After five incorrect codes in a row, codes are rejected with 429 for an increasing time.
+         */
+        post: operations["completeSignIn"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/capabilities": {
         parameters: {
             query?: never;
@@ -475,6 +951,127 @@ export interface paths {
         };
         /** List the kinds of thread that can be created */
         get: operations["getCapabilities"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/channels": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List and search public channels
+         * @description Channels are sorted by title. To create one, use `POST /v1/threads` with the type `CHANNEL`.
+         */
+        get: operations["listChannels"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/channels/{thread_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Retrieve a channel
+         * @description A public channel does not require membership. A private channel returns 404 unless you are a member.
+         */
+        get: operations["getChannel"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        /**
+         * Change or archive a channel
+         * @description Requires an admin of the channel or a server admin. Only a server admin can change `default`. Omitted fields are unchanged.
+         */
+        patch: operations["updateChannel"];
+        trace?: never;
+    };
+    "/v1/channels/{thread_id}/join": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Join a public channel
+         * @description Joining again has no effect. You can read the earlier history, and it does not count as unread. To leave, remove yourself from the participants.
+         */
+        post: operations["joinChannel"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/channels/{thread_id}/messages": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Preview a channel's newest messages
+         * @description A public channel does not require membership. Join the channel to read older messages and to download its files.
+         */
+        get: operations["previewChannel"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/emoji": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List custom emoji
+         * @description Write `:name:` in a message or as a reaction to use one. Clients show an unknown name as text.
+         */
+        get: operations["listCustomEmoji"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/emoji/{emoji_name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Download the image of a custom emoji */
+        get: operations["downloadCustomEmoji"];
         put?: never;
         post?: never;
         delete?: never;
@@ -647,6 +1244,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/invites/accept": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Accept an invite
+         * @description Joins the thread, or requests to join it if the invite requires approval. A participant who accepts an invite does not consume a use.
+         */
+        post: operations["acceptThreadInvite"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/invites/preview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Preview an invite
+         * @description Describes the thread without joining it. This is a POST so that the code stays out of URLs.
+         */
+        post: operations["previewThreadInvite"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/media": {
         parameters: {
             query?: never;
@@ -789,6 +1426,30 @@ export interface paths {
         options?: never;
         head?: never;
         patch?: never;
+        trace?: never;
+    };
+    "/v1/messages/{message_id}/reply-thread": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Retrieve a reply thread
+         * @description Returns the root message, the number of replies under it, and your own state. To get the replies, list the thread's messages with `root_id`.
+         */
+        get: operations["getReplyThread"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        /**
+         * Follow a reply thread or mark it as read
+         * @description Followers are notified of new replies, and have an unread count for them. You follow a reply thread automatically if you wrote its root, reply in it, are mentioned in a reply, or if it is in a one-to-one thread. The read position never moves backward, and other users cannot see it.
+         */
+        patch: operations["updateReplyThread"];
         trace?: never;
     };
     "/v1/moderation/messages/{message_id}": {
@@ -987,6 +1648,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/reply-threads": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the reply threads that you follow
+         * @description Returns reply threads from all your threads, latest reply first. In each thread, only the 200 newest roots that you have followed are considered.
+         */
+        get: operations["listFollowedReplyThreads"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/reports": {
         parameters: {
             query?: never;
@@ -1083,7 +1764,7 @@ export interface paths {
         put?: never;
         /**
          * Create a thread
-         * @description The creator is always a participant, whether listed or not. Two users have only one one-to-one thread of each `encryption`: creating it again returns 200 with the existing thread. If message requests are enabled, the thread is a request for each user who shares no thread with the creator. An `Idempotency-Key` that created a group never expires: reusing it with a different body returns 422 `idempotency_key_reused`.
+         * @description The creator is always a participant, whether listed or not. Two users have only one one-to-one thread of each `encryption`: creating it again returns 200 with the existing thread. If message requests are enabled, the thread is a request for each user who shares no thread with the creator. An `Idempotency-Key` that created a group never expires: reusing it with a different body returns 422 `idempotency_key_reused`. A `CHANNEL` is always server-readable, requires a title, and can start without other participants.
          */
         post: operations["createThread"];
         delete?: never;
@@ -1108,9 +1789,53 @@ export interface paths {
         head?: never;
         /**
          * Update a group
-         * @description Only group admins can change the title, description and picture. Omitted fields are unchanged, and null clears a field.
+         * @description By default, only admins can change the title, description, picture and metadata; see the thread's `rules`. In a one-to-one thread, either participant can change the metadata and nothing else. Omitted fields are unchanged, and null clears a field.
          */
         patch: operations["updateThread"];
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/bans": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List banned users
+         * @description Only admins can list the bans of a group or channel.
+         */
+        get: operations["listBans"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/bans/{user_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Ban a user
+         * @description Removes the user if they are a participant, and prevents them from joining or being added until an admin lifts the ban.
+         */
+        put: operations["banUser"];
+        post?: never;
+        /**
+         * Lift a ban
+         * @description The user is not added again. Lifting a ban that does not exist also returns 204.
+         */
+        delete: operations["unbanUser"];
+        options?: never;
+        head?: never;
+        patch?: never;
         trace?: never;
     };
     "/v1/threads/{thread_id}/commands": {
@@ -1127,6 +1852,30 @@ export interface paths {
         get: operations["listThreadCommands"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/deleted-for-me": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the messages that you deleted for yourself
+         * @description Returns up to 100 ids in the order of deletion, so that a device can erase its own copies.
+         */
+        get: operations["listMessagesDeletedForMe"];
+        put?: never;
+        /**
+         * Delete messages for yourself
+         * @description Permanently removes messages from your history, search results and unread counts. Other participants still see them. Your other devices receive a `me` frame with a higher `deleted_for_me`. Repeating the request has no effect.
+         */
+        post: operations["deleteMessagesForMe"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1217,6 +1966,110 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/threads/{thread_id}/invites": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List invite links
+         * @description Returns your invites for the thread. An admin gets those of all participants.
+         */
+        get: operations["listThreadInvites"];
+        put?: never;
+        /**
+         * Create an invite link
+         * @description Requires the right to add participants, and the link stops working when you lose that right. A link that an API key creates also ends with that key. Apps cannot create links. The web client opens `/#invite=CODE`.
+         */
+        post: operations["createThreadInvite"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/invites/{thread_invite_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Revoke an invite link
+         * @description Its creator and admins can revoke an invite, which also deletes its pending requests. Revoking it again returns 204.
+         */
+        delete: operations["revokeThreadInvite"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/join-requests": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List requests to join
+         * @description Only admins can list the requests. A request expires after 30 days.
+         */
+        get: operations["listJoinRequests"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/join-requests/{user_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Decline or withdraw a request to join
+         * @description Admins can decline any request, and a user can withdraw their own. Deleting a request that does not exist also returns 204.
+         */
+        delete: operations["deleteJoinRequest"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/join-requests/{user_id}/approve": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Approve a request to join
+         * @description Only admins can approve a request. Approving a user who is already a participant also returns 204.
+         */
+        post: operations["approveJoinRequest"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/threads/{thread_id}/me": {
         parameters: {
             query?: never;
@@ -1246,7 +2099,7 @@ export interface paths {
         };
         /**
          * List messages
-         * @description Returns a thread's messages, newest first. With `since`, they are returned oldest first; with `changed_since`, in order of their latest change. Specify at most one of `before`, `since` and `changed_since`. `until` can be used alone or with `since`.
+         * @description Returns a thread's messages, newest first. With `since`, they are returned oldest first; with `changed_since`, in order of their latest change. Specify at most one of `before`, `since` and `changed_since`. `until` can be used alone or with `since`. Specify at most one of the filters `root_id`, `replies` and `media`, and none with `changed_since`.
          */
         get: operations["listMessages"];
         put?: never;
@@ -1288,11 +2141,15 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        get?: never;
+        /**
+         * List a thread's participants
+         * @description Admins come first, and then the other participants, each in the order in which they joined. This is the only complete list of a channel's members.
+         */
+        get: operations["listParticipants"];
         put?: never;
         /**
          * Add participants to a group
-         * @description Only group admins can add participants. Users who are already participants are unchanged.
+         * @description By default, only admins can add participants; see the thread's `rules`. Users who are already participants are unchanged.
          */
         post: operations["addParticipants"];
         delete?: never;
@@ -1318,7 +2175,11 @@ export interface paths {
         delete: operations["removeParticipant"];
         options?: never;
         head?: never;
-        patch?: never;
+        /**
+         * Appoint or dismiss an admin
+         * @description Admins can change the role of any participant, including their own. The last admin cannot be dismissed.
+         */
+        patch: operations["updateParticipant"];
         trace?: never;
     };
     "/v1/threads/{thread_id}/pins": {
@@ -1333,7 +2194,7 @@ export interface paths {
         put?: never;
         /**
          * Pin a message
-         * @description Any participant can pin a message. A thread can have up to three pinned messages.
+         * @description Any participant can pin a message, unless the thread's `rules` reserve that for admins. A thread can have up to three pinned messages.
          */
         post: operations["addPin"];
         delete?: never;
@@ -1377,6 +2238,67 @@ export interface paths {
         options?: never;
         head?: never;
         patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/reply-threads": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List a thread's reply threads
+         * @description Returns the messages that have replies, newest root first.
+         */
+        get: operations["listReplyThreads"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/retention": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Retrieve a thread's retention */
+        get: operations["getThreadRetention"];
+        /**
+         * Set a thread's retention
+         * @description Only admins of a group or channel can set its maximum age. Older messages, including existing ones, are erased permanently with their files. A lower maximum age of the cluster takes precedence.
+         */
+        put: operations["setThreadRetention"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/rules": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        /**
+         * Change who may do what
+         * @description Only admins can change the rules of a group or channel. Reserving `add_members` for admins revokes the invite links of other participants.
+         */
+        patch: operations["updateThreadRules"];
         trace?: never;
     };
     "/v1/unread": {
@@ -1889,6 +2811,120 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/users/me/two-factor": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List your second factors */
+        get: operations["getTwoFactor"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/users/me/two-factor/confirm": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Confirm your identity
+         * @description Returns the confirmation that changes to your second factors need. If you have no second factor, send your `password`; without a password, you must have signed in within the last ten minutes. If you have one, the request fails with `two_factor_required`: repeat it with that `challenge` and a `code` or a `passkey`.
+         */
+        post: operations["confirmIdentity"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/users/me/two-factor/factors": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Add a second factor
+         * @description An account can have one authenticator app, which a new one replaces, and up to ten passkeys. The first factor turns two-factor sign-in on, and your other devices must sign in again.
+         */
+        post: operations["addFactor"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/users/me/two-factor/factors/{factor_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Remove a second factor
+         * @description Removing the last factor turns two-factor sign-in off and deletes the recovery codes. That is rejected if the cluster requires two-factor sign-in for your account.
+         */
+        delete: operations["removeFactor"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/users/me/two-factor/recovery-codes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Replace your recovery codes */
+        post: operations["replaceRecoveryCodes"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/users/me/two-factor/setup": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Start adding a second factor
+         * @description Returns the secret for an authenticator app and the options for a passkey. Nothing changes until you answer the challenge.
+         */
+        post: operations["startFactorSetup"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/users/search": {
         parameters: {
             query?: never;
@@ -2133,6 +3169,54 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
+        /** @description The result of accepting an invite. */
+        AcceptedThreadInvite: {
+            /**
+             * @description `joined` or `pending`.
+             * @enum {string}
+             */
+            status: "none" | "pending" | "joined";
+            /** @description Null while you are waiting for approval. */
+            thread: components["schemas"]["Thread"] | null;
+            thread_id: components["schemas"]["ThreadId"];
+        };
+        /** @description An invitation to register. */
+        AccountInvite: {
+            /** @description False if no uses are left, or if the creator is suspended or is no longer an admin. */
+            active: boolean;
+            /** @description Present only when the invite is created. */
+            code?: string;
+            created_at: components["schemas"]["Time"];
+            created_by: components["schemas"]["UserId"];
+            email: string | null;
+            expires_at: components["schemas"]["Time"];
+            id: string;
+            /** Format: int32 */
+            max_uses: number;
+            /** @enum {string} */
+            role: "user" | "moderator" | "admin";
+            /** Format: int32 */
+            uses: number;
+        };
+        /** @description A page of account invites. */
+        AccountInvitePage: {
+            invites: components["schemas"]["AccountInvite"][];
+            next_cursor: components["schemas"]["Cursor"];
+        };
+        /** @description The new role of an account. */
+        AccountRoleChange: {
+            /** @enum {string} */
+            role: "user" | "moderator" | "admin";
+        };
+        /** @description Your role, and the optional features that the administration pages depend on. */
+        Administration: {
+            /** @enum {string} */
+            role: "user" | "moderator" | "admin";
+            /** @description Whether invites can be sent by email. */
+            sends_mail: boolean;
+            /** @description Whether file storage is configured. */
+            stores_files: boolean;
+        };
         /** @description An API key, without its secret. */
         ApiKey: {
             created_at: components["schemas"]["Time"];
@@ -2263,6 +3347,22 @@ export interface components {
             t: "auth";
             token: string;
         };
+        /** @description A user who is banned from a thread. */
+        Ban: {
+            banned_by: components["schemas"]["UserId"];
+            created_at: components["schemas"]["Time"];
+            user_id: components["schemas"]["UserId"];
+        };
+        /** @description A user was banned or unbanned. */
+        BanChange: {
+            banned: boolean;
+            user_id: components["schemas"]["UserId"];
+        };
+        /** @description A page of bans. */
+        BanPage: {
+            bans: components["schemas"]["Ban"][];
+            next_cursor: components["schemas"]["Cursor"];
+        };
         /** @description A message with its own idempotency key. */
         BatchMessage: {
             attachment_id?: string | null;
@@ -2273,9 +3373,17 @@ export interface components {
             content_type?: components["schemas"]["ContentType"] | null;
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
             envelopes?: components["schemas"]["Envelopes"] | null;
+            forwarded?: boolean | null;
             idempotency_key: string;
+            mention_all?: boolean | null;
+            mentions?: components["schemas"]["UserId"][] | null;
+            metadata?: {
+                [key: string]: unknown;
+            } | null;
             notify?: ("silent" | "normal" | "urgent") | null;
             reply_to_msg_id?: components["schemas"]["MessageId"] | null;
+            /** @description Makes the message a reply in the reply thread under this message, which must not be such a reply itself. */
+            root_id?: components["schemas"]["MessageId"] | null;
             ttl_seconds?: number | null;
         };
         /** @description An account to create. */
@@ -2323,6 +3431,8 @@ export interface components {
         Capabilities: {
             /** @description The values of `encryption` that are accepted for a new thread. */
             encryption: ("e2e" | "server")[];
+            /** @description The values of `type` that are accepted for a new thread. Channels require `server` encryption. */
+            thread_types: ("1_TO_1" | "GROUP" | "CHANNEL")[];
         };
         /** @description The replay of missed events is complete. The frames that follow are live. */
         CaughtUpFrame: {
@@ -2333,6 +3443,57 @@ export interface components {
             frame_seq: number;
             /** @enum {string} */
             t: "caught_up";
+        };
+        /** @description A channel in the directory. */
+        Channel: {
+            /** @description Whether the channel is read-only. */
+            archived: boolean;
+            created_at: components["schemas"]["Time"];
+            created_by: components["schemas"]["UserId"];
+            /** @description Whether new accounts join the channel. */
+            default: boolean;
+            description: string | null;
+            /** @description The id of the channel's thread. */
+            id: components["schemas"]["ThreadId"];
+            /** @description Whether you are a member. */
+            joined: boolean;
+            last_message_at: components["schemas"]["Time"] | null;
+            /** Format: int32 */
+            member_count: number;
+            picture: string | null;
+            title: string | null;
+            /**
+             * @description `public`: every user can find, preview and join the channel. `private`: users must be added or invited.
+             * @enum {string}
+             */
+            visibility: "public" | "private";
+        };
+        /** @description Changes to a channel's settings. Omitted fields are unchanged. */
+        ChannelChange: {
+            archived?: boolean | null;
+            default?: boolean | null;
+            visibility?: ("public" | "private") | null;
+        };
+        /** @description A page of channels, sorted by title. */
+        ChannelPage: {
+            channels: components["schemas"]["Channel"][];
+            next_cursor: components["schemas"]["Cursor"];
+        };
+        /** @description The newest messages of a channel. */
+        ChannelPreview: {
+            messages: components["schemas"]["Message"][];
+        };
+        /** @description The settings of a channel. */
+        ChannelSettings: {
+            /** @description Whether the channel is read-only. */
+            archived: boolean;
+            /** @description Whether new accounts join the channel. */
+            default: boolean;
+            /**
+             * @description `public`: every user can find, preview and join the channel. `private`: users must be added or invited.
+             * @enum {string}
+             */
+            visibility: "public" | "private";
         };
         /** @description 1 to 65,536 bytes in standard base64 with padding. Opaque to the cluster. */
         Ciphertext: string;
@@ -2356,10 +3517,28 @@ export interface components {
          * @description The device's own sequence number for the message in its thread. Gaps are allowed. A number cannot be reused, even after the device is deleted and restored with the same id: continue from the last number, or use a new device id.
          */
         ClientSeq: number;
+        /** @description The maximum age of all messages in the cluster, or null. */
+        ClusterRetention: {
+            max_age_seconds: number | null;
+        };
         /** @description A verification code received by email. */
         CodeTyped: {
             /** @description Up to 1024 bytes of UTF-8. */
             code: string;
+        };
+        /** @description A recent proof of your identity. */
+        Confirmation: {
+            confirmation: string;
+            /**
+             * Format: int64
+             * @description The lifetime of the confirmation, in seconds.
+             */
+            expires_in: number;
+        };
+        /** @description A recent proof of your identity. */
+        Confirmed: {
+            /** @description From `POST /v1/users/me/two-factor/confirm`. */
+            confirmation: string;
         };
         /** @description A conflict error. With the code `duplicate_client_seq`, it includes the fields of the existing message. With `device_mismatch`, it lists how the envelopes differ from the participants' current devices. */
         ConflictProblem: {
@@ -2382,14 +3561,32 @@ export interface components {
             expires_at?: components["schemas"]["Time"] | null;
             /** @description Devices that have an envelope but do not belong to a participant, or that are the sending device. */
             extra_devices?: components["schemas"]["DeviceName"][];
+            /** @description Present and true if the sender marked the message as forwarded. */
+            forwarded?: boolean;
             id?: components["schemas"]["MessageId"];
             /** @description The request path. In a frame, the path of the connection. */
             instance: string;
+            /** @description Present and true if the message mentions all participants. */
+            mention_all?: boolean;
+            /** @description The users that the message mentions. Absent if there are none. */
+            mentions?: components["schemas"]["UserId"][];
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
             /** @description Devices that have no envelope. */
             missing_devices?: components["schemas"]["DeviceName"][];
             reactions?: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
+            replies?: components["schemas"]["Replies"];
+            /**
+             * Format: int64
+             * @description The reply's position under its root, from 1.
+             */
+            reply_number?: number;
             reply_to_msg_id?: components["schemas"]["MessageId"] | null;
+            /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
+            root_id?: components["schemas"]["MessageId"];
             sender_device_id?: components["schemas"]["DeviceId"];
             sender_id?: components["schemas"]["UserId"];
             /**
@@ -2407,6 +3604,8 @@ export interface components {
             title: string;
             /** @description Identifies the request in the operator's logs. Also returned in `X-Request-Id`. */
             trace_id: string;
+            /** @description With the code `two_factor_required`, the challenge to answer. */
+            two_factor?: components["schemas"]["TwoFactorChallenge"];
             type: string;
         };
         /** @description Who can start a thread with you or add you to a group. */
@@ -2416,6 +3615,13 @@ export interface components {
         };
         /** @enum {string} */
         ContentType: "text" | "image_ref" | "video_ref" | "audio_ref" | "file_ref";
+        /** @description A new API key. */
+        CreatedApiKey: {
+            device_id: components["schemas"]["DeviceId"];
+            /** @description The bearer token. */
+            key: string;
+            user_id: components["schemas"]["UserId"];
+        };
         /** @description A new incoming webhook, with its secret. */
         CreatedIncomingWebhook: {
             /** @description The API key that created it. The webhook stops working when that key is revoked or expires. */
@@ -2433,6 +3639,22 @@ export interface components {
             /** @description The path that contains the secret. Prefix it with the server's address. */
             url: string;
         };
+        /** @description A new invite link, with its code. */
+        CreatedThreadInvite: {
+            code: string;
+            created_at: components["schemas"]["Time"];
+            created_by: components["schemas"]["UserId"];
+            expires_at: components["schemas"]["Time"] | null;
+            id: components["schemas"]["ThreadInviteId"];
+            max_uses: number | null;
+            requires_approval: boolean;
+            thread_id: components["schemas"]["ThreadId"];
+            /**
+             * Format: int32
+             * @description How many users have joined with it. Pending requests also count toward `max_uses`.
+             */
+            uses: number;
+        };
         /** @description The credentials for signing in with a password. */
         Credentials: {
             /** @description Generated if omitted. A device that has signed in before keeps its id. */
@@ -2447,6 +3669,29 @@ export interface components {
         };
         /** @description The cursor for the next page, or null on the last page. */
         Cursor: string | null;
+        /** @description A custom emoji. */
+        CustomEmoji: {
+            content_type: string;
+            created_at: components["schemas"]["Time"];
+            /** @description The name, without colons. */
+            name: string;
+            /**
+             * Format: int64
+             * @description The size of the image, in bytes.
+             */
+            size: number;
+            /** @description The path of the image. It changes when the image is replaced. */
+            url: string;
+        };
+        /** @description The custom emoji of the cluster. */
+        CustomEmojiList: {
+            emoji: components["schemas"]["CustomEmoji"][];
+        };
+        /** @description The image of a custom emoji. */
+        CustomEmojiUpload: {
+            /** @description A PNG, GIF, WebP or JPEG image of up to 128 KiB and 512 by 512 pixels. Its metadata is removed. */
+            image: string;
+        };
         /** @description The new value of an entry. */
         DataChange: {
             name: string;
@@ -2471,10 +3716,24 @@ export interface components {
         DeadLetterSelection: {
             delivery_ids: string[];
         };
+        /** @description A page of the messages that you deleted for yourself. */
+        DeletedForMePage: {
+            /**
+             * Format: int64
+             * @description The number of deletions up to the end of this page.
+             */
+            count: number;
+            has_more: boolean;
+            message_ids: components["schemas"]["MessageId"][];
+        };
         /** @description The options for deleting an account. */
         Deletion: {
             messages?: ("keep" | "erase") | null;
             password?: string | null;
+        };
+        /** @description The messages to delete for yourself. */
+        DeletionsForMe: {
+            message_ids: components["schemas"]["MessageId"][];
         };
         /** @description A message was deleted. */
         DelFrame: {
@@ -2630,7 +3889,7 @@ export interface components {
         /** @description A sender-defined ciphertext type: a string of up to 32 bytes, or an integer. Opaque to the cluster, except for `control`: a message whose envelopes all have that type is intended only for devices and does not count as unread. */
         EnvelopeType: unknown;
         /** @enum {string} */
-        ErrorCode: "invalid_request" | "invalid_cursor" | "unauthenticated" | "token_expired" | "missing_scope" | "forbidden" | "not_a_member" | "not_found" | "method_not_allowed" | "not_a_group" | "thread_full" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required" | "body_too_large" | "ciphertext_too_large" | "unsupported_media_type" | "upgrade_required" | "rate_limited" | "overloaded" | "unavailable" | "outcome_unknown" | "internal" | "headers_too_large" | "conflict" | "change_window_closed" | "message_deleted" | "too_many_reactions" | "too_many_pins" | "prekeys_exhausted" | "key_conflict" | "too_many_devices" | "stale_registration" | "too_many_prekeys" | "device_revoked" | "device_mismatch" | "presence_hidden" | "too_many_blocks" | "suspended" | "username_taken" | "email_taken" | "wrong_credentials" | "registration_closed" | "invalid_invitation" | "invalid_refresh_token" | "invalid_code" | "not_a_pair" | "contact_refused" | "account_deleted" | "user_deleted" | "invalid_sign_in" | "provider_unavailable" | "identity_taken" | "last_sign_in" | "quota_exceeded" | "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "asset_processing" | "checksum_mismatch" | "forbidden_file" | "precondition_failed" | "file_missing" | "metadata_not_removed" | "not_searchable";
+        ErrorCode: "invalid_request" | "invalid_cursor" | "unauthenticated" | "token_expired" | "missing_scope" | "forbidden" | "not_a_member" | "not_found" | "method_not_allowed" | "not_a_group" | "thread_full" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required" | "body_too_large" | "ciphertext_too_large" | "unsupported_media_type" | "upgrade_required" | "rate_limited" | "overloaded" | "unavailable" | "outcome_unknown" | "internal" | "headers_too_large" | "conflict" | "change_window_closed" | "message_deleted" | "too_many_reactions" | "too_many_pins" | "prekeys_exhausted" | "key_conflict" | "too_many_devices" | "stale_registration" | "too_many_prekeys" | "device_revoked" | "device_mismatch" | "presence_hidden" | "too_many_blocks" | "suspended" | "username_taken" | "email_taken" | "wrong_credentials" | "registration_closed" | "invalid_invitation" | "invalid_refresh_token" | "invalid_code" | "not_a_pair" | "contact_refused" | "account_deleted" | "user_deleted" | "invalid_sign_in" | "provider_unavailable" | "identity_taken" | "last_sign_in" | "two_factor_required" | "invalid_challenge" | "quota_exceeded" | "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "asset_processing" | "checksum_mismatch" | "forbidden_file" | "precondition_failed" | "file_missing" | "metadata_not_removed" | "not_searchable" | "banned" | "last_admin";
         /** @description A client frame failed. A `duplicate_client_seq` error includes the existing message. A `device_mismatch` error lists the differences, and the same `idempotency_key` and `client_seq` can then be reused with corrected envelopes. */
         ErrorFrame: {
             attachments?: components["schemas"]["Attachment"][];
@@ -2652,6 +3911,8 @@ export interface components {
             expires_at?: components["schemas"]["Time"] | null;
             /** @description Devices that have an envelope but do not belong to a participant, or that are the sending device. */
             extra_devices?: components["schemas"]["DeviceName"][];
+            /** @description Present and true if the sender marked the message as forwarded. */
+            forwarded?: boolean;
             /**
              * Format: int64
              * @description The sequence number of the frame on this connection. It has no gaps.
@@ -2660,12 +3921,28 @@ export interface components {
             id?: components["schemas"]["MessageId"];
             /** @description The request path. In a frame, the path of the connection. */
             instance: string;
+            /** @description Present and true if the message mentions all participants. */
+            mention_all?: boolean;
+            /** @description The users that the message mentions. Absent if there are none. */
+            mentions?: components["schemas"]["UserId"][];
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
             /** @description Devices that have no envelope. */
             missing_devices?: components["schemas"]["DeviceName"][];
             reactions?: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
+            replies?: components["schemas"]["Replies"];
+            /**
+             * Format: int64
+             * @description The reply's position under its root, from 1.
+             */
+            reply_number?: number;
             reply_to_msg_id?: components["schemas"]["MessageId"] | null;
             request_id: unknown | null;
+            /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
+            root_id?: components["schemas"]["MessageId"];
             sender_device_id?: components["schemas"]["DeviceId"];
             sender_id?: components["schemas"]["UserId"];
             /**
@@ -2685,6 +3962,8 @@ export interface components {
             title: string;
             /** @description Identifies the request in the operator's logs. Also returned in `X-Request-Id`. */
             trace_id: string;
+            /** @description With the code `two_factor_required`, the challenge to answer. */
+            two_factor?: components["schemas"]["TwoFactorChallenge"];
             type: string;
         };
         /** @description The result of a long poll. */
@@ -2695,6 +3974,22 @@ export interface components {
             events: components["schemas"]["ServerFrame"][];
             /** @description Pass this id to the next poll after you have processed the events. */
             last_event_id: string;
+        };
+        /** @description An authenticator app or a passkey. */
+        Factor: {
+            created_at: components["schemas"]["Time"];
+            id: string;
+            last_used_at: components["schemas"]["Time"] | null;
+            name: string | null;
+            type: components["schemas"]["TwoFactorMethod"];
+        };
+        /** @description A new second factor. */
+        FactorAdded: {
+            /** @description The confirmation for further changes. The first factor invalidates earlier confirmations. */
+            confirmation: string;
+            factor_id: string;
+            /** @description The recovery codes if this is the account's first factor, and otherwise empty. They are returned only once. */
+            recovery_codes: string[];
         };
         /** @description An invalid field. */
         FieldError: {
@@ -2716,6 +4011,10 @@ export interface components {
             /** @description Visible only to users who can see this user's presence. */
             last_active_at: components["schemas"]["Time"] | null;
             last_name: string | null;
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
             mutual_contacts: number | null;
             picture: string | null;
             status_message: string | null;
@@ -2794,6 +4093,15 @@ export interface components {
         Identities: {
             identities: components["schemas"]["LinkedProvider"][];
         };
+        /** @description A password, or the answer to a two-factor challenge. */
+        IdentityProof: {
+            challenge?: string | null;
+            code?: string | null;
+            passkey?: {
+                [key: string]: unknown;
+            } | null;
+            password?: string | null;
+        };
         /** @description Assigns a user of the export to a user of the cluster. */
         ImportedUser: {
             /** @description The Slack id, the username or the email address in the export. */
@@ -2818,6 +4126,22 @@ export interface components {
         IncomingWebhooks: {
             incoming_webhooks: components["schemas"]["IncomingWebhook"][];
         };
+        /** @description A user who is waiting for approval. */
+        JoinRequest: {
+            created_at: components["schemas"]["Time"];
+            invite_id: components["schemas"]["ThreadInviteId"];
+            user_id: components["schemas"]["UserId"];
+        };
+        /** @description A request to join was made or ended. */
+        JoinRequestChange: {
+            /** @enum {string} */
+            state: "pending" | "approved" | "declined" | "withdrawn";
+            user_id: components["schemas"]["UserId"];
+        };
+        /** @description The pending requests to join a thread. */
+        JoinRequestList: {
+            join_requests: components["schemas"]["JoinRequest"][];
+        };
         /** @description A report of a message, a thread or a user. Only the fields that apply to its subject are present. */
         KeptReport: {
             /** @description When the report was filed. */
@@ -2832,6 +4156,9 @@ export interface components {
             reporter: string;
             /** @description The device from which the report was filed. */
             reporter_device: string;
+            /** @description When the report was marked as resolved. */
+            resolved_at?: components["schemas"]["Time"] | null;
+            resolved_by?: string | null;
             sender_device_id?: string | null;
             sender_id?: string | null;
             /** @description When the message was sent. */
@@ -2872,6 +4199,19 @@ export interface components {
         };
         /** Format: int64 */
         KeyId: number;
+        /** @description A thread that is exempt from retention. */
+        LegalHold: {
+            created_at: components["schemas"]["Time"];
+            placed_by: components["schemas"]["UserId"];
+            reason: string | null;
+            thread_id: components["schemas"]["ThreadId"];
+            title: string | null;
+        };
+        /** @description A page of legal holds. */
+        LegalHoldPage: {
+            legal_holds: components["schemas"]["LegalHold"][];
+            next_cursor: components["schemas"]["Cursor"];
+        };
         /** @description An identity provider linked to your account. */
         LinkedProvider: {
             /** @description The issuer URL of the provider. */
@@ -2905,11 +4245,54 @@ export interface components {
         ListenerResults: {
             results: components["schemas"]["ListenerResult"][];
         };
+        /** @description An account, as admins and moderators see it. */
+        ManagedAccount: {
+            created_at: components["schemas"]["Time"];
+            display_name: string | null;
+            email: string | null;
+            email_verified: boolean;
+            files_bytes: number | null;
+            /** @enum {string} */
+            role: "user" | "moderator" | "admin";
+            /** @description The means by which the user can sign in: `password`, `provider` and `two_factor`. */
+            sign_in_methods: string[];
+            suspended: boolean;
+            user_id: components["schemas"]["UserId"];
+            username: string | null;
+        };
+        /** @description A page of accounts. */
+        ManagedAccountPage: {
+            next_cursor: components["schemas"]["Cursor"];
+            users: components["schemas"]["ManagedAccount"][];
+        };
+        /** @description An API key and its owner, without the secret. */
+        ManagedApiKey: {
+            created_at: components["schemas"]["Time"];
+            device_id: components["schemas"]["DeviceId"];
+            expires_at: components["schemas"]["Time"] | null;
+            /** @description Accurate to a few minutes. */
+            last_used_at: components["schemas"]["Time"] | null;
+            name: string | null;
+            /** @description The networks from which the key can be used. Empty means any network. */
+            networks: string[];
+            scopes: string[];
+            user_id: components["schemas"]["UserId"];
+        };
+        /** @description A page of API keys. */
+        ManagedApiKeyPage: {
+            keys: components["schemas"]["ManagedApiKey"][];
+            next_cursor: components["schemas"]["Cursor"];
+        };
         /** @description Another of your devices changed your settings for a thread. Not sent when a new message restores an archived or hidden thread. */
         MeFrame: {
             /** @description Whether the thread is archived. A new message unarchives it, unless the thread is muted. */
             archived: boolean;
             at: components["schemas"]["Time"];
+            /**
+             * Format: int64
+             * @description The number of messages that you deleted for yourself. Absent if there are none.
+             */
+            deleted_for_me?: number;
             favourite: boolean;
             /**
              * Format: int64
@@ -2918,6 +4301,8 @@ export interface components {
             frame_seq: number;
             /** @description Whether the thread is hidden from the thread list until the next message. */
             hidden: boolean;
+            /** @description Present and true if you marked the thread as unread. */
+            marked_unread?: boolean;
             /** @description Notifications are muted until this time, which may be in the past. */
             muted_until: components["schemas"]["Time"] | null;
             /**
@@ -2958,10 +4343,28 @@ export interface components {
             edited_at: components["schemas"]["Time"] | null;
             envelope_type?: components["schemas"]["EnvelopeType"];
             expires_at: components["schemas"]["Time"] | null;
+            /** @description Present and true if the sender marked the message as forwarded. */
+            forwarded?: boolean;
             id: components["schemas"]["MessageId"];
+            /** @description Present and true if the message mentions all participants. */
+            mention_all?: boolean;
+            /** @description The users that the message mentions. Absent if there are none. */
+            mentions?: components["schemas"]["UserId"][];
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
             reactions: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
+            replies?: components["schemas"]["Replies"];
+            /**
+             * Format: int64
+             * @description The reply's position under its root, from 1.
+             */
+            reply_number?: number;
             reply_to_msg_id: components["schemas"]["MessageId"] | null;
+            /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
+            root_id?: components["schemas"]["MessageId"];
             sender_device_id: components["schemas"]["DeviceId"];
             sender_id: components["schemas"]["UserId"];
             /**
@@ -3072,6 +4475,8 @@ export interface components {
             title: string;
             /** @description Identifies the request in the operator's logs. Also returned in `X-Request-Id`. */
             trace_id: string;
+            /** @description With the code `two_factor_required`, the challenge to answer. */
+            two_factor?: components["schemas"]["TwoFactorChallenge"];
             type: string;
         };
         /** @description A message. Your own messages are delivered to all your devices, including the sending device. There, `msg` may arrive before `sent`; match the two by `id`. */
@@ -3089,15 +4494,33 @@ export interface components {
             edited_at: components["schemas"]["Time"] | null;
             envelope_type?: components["schemas"]["EnvelopeType"];
             expires_at: components["schemas"]["Time"] | null;
+            /** @description Present and true if the sender marked the message as forwarded. */
+            forwarded?: boolean;
             /**
              * Format: int64
              * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             id: components["schemas"]["MessageId"];
+            /** @description Present and true if the message mentions all participants. */
+            mention_all?: boolean;
+            /** @description The users that the message mentions. Absent if there are none. */
+            mentions?: components["schemas"]["UserId"][];
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
             reactions: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
+            replies?: components["schemas"]["Replies"];
+            /**
+             * Format: int64
+             * @description The reply's position under its root, from 1.
+             */
+            reply_number?: number;
             reply_to_msg_id: components["schemas"]["MessageId"] | null;
+            /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
+            root_id?: components["schemas"]["MessageId"];
             sender_device_id: components["schemas"]["DeviceId"];
             sender_id: components["schemas"]["UserId"];
             /**
@@ -3109,6 +4532,27 @@ export interface components {
             t: "msg";
             thread_id: components["schemas"]["ThreadId"];
         };
+        /** @description The options of a new account invite. */
+        NewAccountInvite: {
+            email?: string | null;
+            expires_in_seconds?: number | null;
+            max_uses?: number | null;
+            origin?: string | null;
+            role?: ("user" | "moderator" | "admin") | null;
+        };
+        /** @description The options of a new API key. */
+        NewApiKey: {
+            expires_in_seconds?: number | null;
+            name?: string | null;
+            scopes: ("chat.read" | "chat.write" | "webhooks")[];
+            /** @description The owner. */
+            user_id: components["schemas"]["UserId"];
+        };
+        /** @description The names of a new bot. */
+        NewBot: {
+            display_name?: string | null;
+            username: string;
+        };
         /** @description A command to register. */
         NewBotCommand: {
             description?: string | null;
@@ -3119,6 +4563,16 @@ export interface components {
         /** @description All commands of a bot. */
         NewBotCommands: {
             commands: components["schemas"]["NewBotCommand"][];
+        };
+        /** @description The answer to a setup challenge. */
+        NewFactor: {
+            /** @description Up to 2048 bytes of UTF-8. */
+            challenge: string;
+            code?: string | null;
+            name?: string | null;
+            passkey?: {
+                [key: string]: unknown;
+            } | null;
         };
         /** @description An import. */
         NewImport: {
@@ -3146,6 +4600,10 @@ export interface components {
             registration_id: components["schemas"]["RegistrationId"];
             signed_prekey: components["schemas"]["SignedKey"];
         };
+        /** @description A legal hold. */
+        NewLegalHold: {
+            reason?: string | null;
+        };
         /** @description The message to send. */
         NewMessage: {
             attachment_id?: string | null;
@@ -3156,8 +4614,16 @@ export interface components {
             content_type?: components["schemas"]["ContentType"] | null;
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
             envelopes?: components["schemas"]["Envelopes"] | null;
+            forwarded?: boolean | null;
+            mention_all?: boolean | null;
+            mentions?: components["schemas"]["UserId"][] | null;
+            metadata?: {
+                [key: string]: unknown;
+            } | null;
             notify?: ("silent" | "normal" | "urgent") | null;
             reply_to_msg_id?: components["schemas"]["MessageId"] | null;
+            /** @description Makes the message a reply in the reply thread under this message, which must not be such a reply itself. */
+            root_id?: components["schemas"]["MessageId"] | null;
             ttl_seconds?: number | null;
         };
         /** @description Your new notification preferences. */
@@ -3183,6 +4649,9 @@ export interface components {
             display_name?: string | null;
             first_name?: string | null;
             last_name?: string | null;
+            metadata?: {
+                [key: string]: unknown;
+            } | null;
             picture?: string | null;
             status_message?: string | null;
             username?: string | null;
@@ -3200,15 +4669,23 @@ export interface components {
             thread_id?: components["schemas"]["ThreadId"] | null;
             user_id?: components["schemas"]["UserId"] | null;
         };
+        /** @description A maximum age. */
+        NewRetention: {
+            max_age_seconds?: number | null;
+        };
         /** @description The thread to create. */
         NewThread: {
+            default?: boolean | null;
             description?: string | null;
             encryption?: ("e2e" | "server") | null;
-            /** @description Up to 250, including the creator. For a 1_TO_1, the other user. */
-            participants: components["schemas"]["UserId"][];
+            metadata?: {
+                [key: string]: unknown;
+            } | null;
+            participants?: components["schemas"]["UserId"][] | null;
             title?: string | null;
             /** @enum {string} */
-            type: "1_TO_1" | "GROUP";
+            type: "1_TO_1" | "GROUP" | "CHANNEL";
+            visibility?: ("public" | "private") | null;
         };
         /** @description The options of a thread export. */
         NewThreadExport: {
@@ -3219,13 +4696,19 @@ export interface components {
              */
             format: "jsonl" | "html";
         };
+        /** @description The invite to create. */
+        NewThreadInvite: {
+            expires_in_seconds?: number | null;
+            max_uses?: number | null;
+            requires_approval?: boolean | null;
+        };
         /** @description A new webhook. */
         NewWebhook: {
             all_threads?: boolean | null;
             api_version?: ("2026-12-26" | "preview") | null;
             description?: string | null;
             /** @description `*` selects every type that the webhook may receive, except receipts. */
-            events: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created")[];
+            events: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created" | "member.updated" | "member.banned" | "member.unbanned" | "member.requested")[];
             listener?: boolean | null;
             payload?: ("thin" | "fat") | null;
             url?: string | null;
@@ -3305,9 +4788,16 @@ export interface components {
         OwnThreadSettings: {
             /** @description Whether the thread is archived. A new message unarchives it, unless the thread is muted. */
             archived: boolean;
+            /**
+             * Format: int64
+             * @description The number of messages that you deleted for yourself. Absent if there are none.
+             */
+            deleted_for_me?: number;
             favourite: boolean;
             /** @description Whether the thread is hidden from the thread list until the next message. */
             hidden: boolean;
+            /** @description Present and true if you marked the thread as unread. */
+            marked_unread?: boolean;
             /** @description Notifications are muted until this time, which may be in the past. */
             muted_until: components["schemas"]["Time"] | null;
             /**
@@ -3323,12 +4813,45 @@ export interface components {
             role: "admin" | "member";
             user_id: components["schemas"]["UserId"];
         };
+        /** @description The participant's new role. */
+        ParticipantChange: {
+            /** @enum {string} */
+            role: "admin" | "member";
+        };
+        /** @description A page of participants. */
+        ParticipantPage: {
+            /**
+             * Format: int32
+             * @description The number of participants in the thread, regardless of the filters.
+             */
+            member_count: number;
+            next_cursor: components["schemas"]["Cursor"];
+            participants: components["schemas"]["Participant"][];
+        };
+        /** @description The credentials for signing in with a passkey. */
+        PasskeySignIn: {
+            /** @description Up to 2048 bytes of UTF-8. */
+            challenge: string;
+            /** @description Generated if omitted. A device that has signed in before keeps its id. */
+            device_id?: components["schemas"]["DeviceId"] | null;
+            device_type?: string | null;
+            /** @description The result of `PublicKeyCredential.toJSON()`, up to 16 KiB. */
+            passkey: {
+                [key: string]: unknown;
+            };
+            platform?: string | null;
+        };
         /** @description The current password and the new password. */
         PasswordChange: {
             /** Format: password */
             current_password: string;
             /** Format: password */
             new_password: string;
+        };
+        /** @description A one-time code for setting a password. */
+        PasswordResetCode: {
+            code: string;
+            expires_at: components["schemas"]["Time"];
         };
         /** @description A pinned message. */
         Pin: {
@@ -3456,6 +4979,8 @@ export interface components {
             title: string;
             /** @description Identifies the request in the operator's logs. Also returned in `X-Request-Id`. */
             trace_id: string;
+            /** @description With the code `two_factor_required`, the challenge to answer. */
+            two_factor?: components["schemas"]["TwoFactorChallenge"];
             type: string;
         };
         /** @description An identity provider that users can sign in with. */
@@ -3477,6 +5002,8 @@ export interface components {
         };
         /** @description The identity providers that users can sign in with. */
         Providers: {
+            /** @description The domain on which users can sign in with a passkey. Absent if passkeys are not configured. */
+            passkey_rp_id?: string;
             providers: components["schemas"]["Provider"][];
             /** @description Who can create an account: `open`, `invitation` or `closed`. `null` if built-in accounts are disabled. */
             registration: components["schemas"]["RegistrationPolicy"] | null;
@@ -3628,6 +5155,10 @@ export interface components {
         Recipients: {
             recipients: components["schemas"]["Recipient"][];
         };
+        /** @description New recovery codes. Each can be used once instead of a second factor. */
+        RecoveryCodes: {
+            recovery_codes: string[];
+        };
         /** @description The refresh token to exchange. */
         Refreshing: {
             /** @description Up to 1024 bytes of UTF-8. */
@@ -3670,6 +5201,87 @@ export interface components {
         ReplayResults: {
             results: components["schemas"]["ReplayResult"][];
         };
+        /** @description The replies under a message. Absent if there are none. */
+        Replies: {
+            /**
+             * Format: int64
+             * @description The number of replies, including those that were deleted or that you cannot see.
+             */
+            count: number;
+            last_reply_at: components["schemas"]["Time"];
+            last_reply_id: components["schemas"]["MessageId"];
+        };
+        /** @description The replies under a root message, and your own state in them. */
+        ReplyThread: {
+            /** @description Whether you are notified of new replies. */
+            following: boolean;
+            last_read_id: components["schemas"]["MessageId"] | null;
+            last_reply_at: components["schemas"]["Time"] | null;
+            last_reply_id: components["schemas"]["MessageId"] | null;
+            /**
+             * Format: int64
+             * @description The number of replies, including those that were deleted or that you cannot see.
+             */
+            reply_count: number;
+            root?: components["schemas"]["Message"];
+            root_id: components["schemas"]["MessageId"];
+            thread_id: components["schemas"]["ThreadId"];
+            /**
+             * Format: int32
+             * @description The number of unread replies, up to 100. It is 0 unless you follow the reply thread.
+             */
+            unread_count: number;
+            /**
+             * Format: int32
+             * @description How many of those replies mention you.
+             */
+            unread_mentions: number;
+        };
+        /** @description Changes to your state in a reply thread. Omitted fields are unchanged. */
+        ReplyThreadChange: {
+            following?: boolean | null;
+            /** @description Marks the replies up to this one as read. */
+            read_up_to_msg_id?: components["schemas"]["MessageId"] | null;
+        };
+        /** @description You followed or unfollowed a reply thread, or marked its replies as read. It is sent to all your connected devices, without `root`, and is not replayed. */
+        ReplyThreadFrame: {
+            /** @description Whether you are notified of new replies. */
+            following: boolean;
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            last_read_id: components["schemas"]["MessageId"] | null;
+            last_reply_at: components["schemas"]["Time"] | null;
+            last_reply_id: components["schemas"]["MessageId"] | null;
+            /**
+             * Format: int64
+             * @description The number of replies, including those that were deleted or that you cannot see.
+             */
+            reply_count: number;
+            root?: components["schemas"]["Message"];
+            root_id: components["schemas"]["MessageId"];
+            /** @enum {string} */
+            t: "reply_thread";
+            thread_id: components["schemas"]["ThreadId"];
+            /**
+             * Format: int32
+             * @description The number of unread replies, up to 100. It is 0 unless you follow the reply thread.
+             */
+            unread_count: number;
+            /**
+             * Format: int32
+             * @description How many of those replies mention you.
+             */
+            unread_mentions: number;
+        };
+        /** @description A page of reply threads. */
+        ReplyThreadPage: {
+            /** @description Whether another page follows. Request it with `before`. */
+            has_more: boolean;
+            reply_threads: components["schemas"]["ReplyThread"][];
+        };
         /** @description A stored report. */
         Report: {
             report_id: components["schemas"]["ReportId"];
@@ -3685,6 +5297,18 @@ export interface components {
             new_password: string;
             username?: string | null;
         };
+        /** @description The answer to a two-factor challenge. */
+        SecondFactor: {
+            /** @description Up to 2048 bytes of UTF-8. */
+            challenge: string;
+            code?: string | null;
+            /** @description Replaces the `device_id` of the first step. */
+            device_id?: components["schemas"]["DeviceId"] | null;
+            name?: string | null;
+            passkey?: {
+                [key: string]: unknown;
+            } | null;
+        };
         /** @description Sends a message, like `POST /v1/threads/{thread_id}/messages`. The node replies with `sent` or `error`. */
         SendFrame: {
             allow_mismatch?: boolean | null;
@@ -3696,11 +5320,19 @@ export interface components {
             content_type?: components["schemas"]["ContentType"] | null;
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
             envelopes?: components["schemas"]["Envelopes"] | null;
+            forwarded?: boolean | null;
             idempotency_key?: string | null;
+            mention_all?: boolean | null;
+            mentions?: components["schemas"]["UserId"][] | null;
+            metadata?: {
+                [key: string]: unknown;
+            } | null;
             notify?: ("silent" | "normal" | "urgent") | null;
             reply_to_msg_id?: components["schemas"]["MessageId"] | null;
             /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
             request_id?: unknown;
+            /** @description Makes the message a reply in the reply thread under this message, which must not be such a reply itself. */
+            root_id?: components["schemas"]["MessageId"] | null;
             /** @enum {string} */
             t: "send";
             thread_id: components["schemas"]["ThreadId"];
@@ -3721,18 +5353,36 @@ export interface components {
             edited_at: components["schemas"]["Time"] | null;
             envelope_type?: components["schemas"]["EnvelopeType"];
             expires_at: components["schemas"]["Time"] | null;
+            /** @description Present and true if the sender marked the message as forwarded. */
+            forwarded?: boolean;
             /**
              * Format: int64
              * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
             id: components["schemas"]["MessageId"];
+            /** @description Present and true if the message mentions all participants. */
+            mention_all?: boolean;
+            /** @description The users that the message mentions. Absent if there are none. */
+            mentions?: components["schemas"]["UserId"][];
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
             reactions: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
             /** @description Present and true if the message had already been sent. */
             replayed?: boolean;
+            replies?: components["schemas"]["Replies"];
+            /**
+             * Format: int64
+             * @description The reply's position under its root, from 1.
+             */
+            reply_number?: number;
             reply_to_msg_id: components["schemas"]["MessageId"] | null;
             request_id: unknown | null;
+            /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
+            root_id?: components["schemas"]["MessageId"];
             sender_device_id: components["schemas"]["DeviceId"];
             sender_id: components["schemas"]["UserId"];
             /**
@@ -3745,7 +5395,7 @@ export interface components {
             thread_id: components["schemas"]["ThreadId"];
         };
         /** @description A frame sent by a node. */
-        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
+        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
         /** @description A device that has access to your account. */
         Session: {
             created_at: components["schemas"]["Time"];
@@ -3773,6 +5423,7 @@ export interface components {
             archived?: boolean | null;
             favourite?: boolean | null;
             hidden?: boolean | null;
+            marked_unread?: boolean | null;
             muted_until?: string | null;
             state?: ("accepted" | "declined") | null;
         };
@@ -3826,6 +5477,18 @@ export interface components {
         Status: {
             /** @enum {string} */
             status: "alive" | "ready";
+        };
+        /** @description The use of file storage. */
+        StorageUse: {
+            /** @description True if a shard has more than 50,000 users with files. The others are then not counted. */
+            partial: boolean;
+            /** @description Up to 20 users, in descending order of size. */
+            top_users: components["schemas"]["UserStorageUse"][];
+            /** Format: int64 */
+            total_bytes: number;
+            user_quota_bytes: number | null;
+            /** Format: int64 */
+            users_with_files: number;
         };
         /** @description The threads for which the device receives live frames from now on. */
         SubscribedFrame: {
@@ -3883,6 +5546,7 @@ export interface components {
         TaskId: string;
         /** @description A thread, as seen by a participant. */
         Thread: {
+            channel?: components["schemas"]["ChannelSettings"];
             created_at: components["schemas"]["Time"];
             created_by: components["schemas"]["UserId"];
             description: string | null;
@@ -3898,20 +5562,40 @@ export interface components {
              * @description The sequence number of the latest event in the thread.
              */
             last_seq: number;
+            /**
+             * Format: int32
+             * @description The age at which messages are erased, if one is set for this thread. The cluster may have a lower one.
+             */
+            max_age_seconds?: number;
             /** @description Your personal settings for the thread. */
             me: components["schemas"]["OwnThreadSettings"];
+            /**
+             * Format: int32
+             * @description The number of participants of a channel. Absent for other threads.
+             */
+            member_count?: number;
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
+            /** @description For a channel, only you and up to 20 admins. List its participants to get all of them. */
             participants: components["schemas"]["Participant"][];
             picture: string | null;
+            /** @description Absent in a one-to-one thread. */
+            rules?: components["schemas"]["ThreadRules"];
             /** @description Reserved. Currently empty. */
             settings: Record<string, never>;
             title: string | null;
             /** @enum {string} */
-            type: "1_TO_1" | "GROUP";
+            type: "1_TO_1" | "GROUP" | "CHANNEL";
             updated_at: components["schemas"]["Time"];
         };
         /** @description Changes to a group's title, description and picture. Omitted fields are unchanged. */
         ThreadChange: {
             description?: string | null;
+            metadata?: {
+                [key: string]: unknown;
+            } | null;
             picture?: string | null;
             title?: string | null;
         };
@@ -3933,24 +5617,34 @@ export interface components {
             device_list_version: components["schemas"]["DeviceListVersion"];
             members: components["schemas"]["MemberDevices"][];
             /** @enum {string} */
-            type: "1_TO_1" | "GROUP";
+            type: "1_TO_1" | "GROUP" | "CHANNEL";
         };
-        /** @description A thread changed. The other fields depend on `op`. `created` has `thread`. `participant_added` has `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id` and `promoted` (the user who became admin as a result, or null). `updated` has whichever of `title`, `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. */
+        /** @description A thread changed. The other fields depend on `op`. `created` has `thread`. `participant_added` has `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id` and `promoted` (the user who became admin as a result, or null). `updated` has whichever of `title`, `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. An `updated` frame may instead have one of `rules`, `max_age_seconds`, `metadata`, `ban`, `join_request` and `participant` (a new role). */
         ThreadFrame: {
             at: components["schemas"]["Time"];
+            ban?: components["schemas"]["BanChange"];
             by: components["schemas"]["UserId"];
+            /** @description A channel's new settings, in an `updated` frame. */
+            channel?: components["schemas"]["ChannelSettings"];
             description?: string | null;
             /**
              * Format: int64
              * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
+            join_request?: components["schemas"]["JoinRequestChange"];
+            max_age_seconds?: number | null;
             message_id?: components["schemas"]["MessageId"];
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
             /** @enum {string} */
             op: "created" | "participant_added" | "participant_removed" | "updated" | "pinned" | "unpinned";
             participant?: components["schemas"]["Participant"];
             picture?: string | null;
             promoted?: components["schemas"]["UserId"] | null;
+            rules?: components["schemas"]["ThreadRules"];
             /**
              * Format: int64
              * @description The sequence number of an event in its thread.
@@ -3968,13 +5662,102 @@ export interface components {
          * @description A thread id.
          */
         ThreadId: string;
+        /** @description An invite link, without its code. */
+        ThreadInvite: {
+            created_at: components["schemas"]["Time"];
+            created_by: components["schemas"]["UserId"];
+            expires_at: components["schemas"]["Time"] | null;
+            id: components["schemas"]["ThreadInviteId"];
+            max_uses: number | null;
+            requires_approval: boolean;
+            thread_id: components["schemas"]["ThreadId"];
+            /**
+             * Format: int32
+             * @description How many users have joined with it. Pending requests also count toward `max_uses`.
+             */
+            uses: number;
+        };
+        /** @description The code of an invite link. */
+        ThreadInviteCode: {
+            /** @description Up to 128 bytes of UTF-8. */
+            code: string;
+        };
+        /** @description An invite id (a ULID). */
+        ThreadInviteId: string;
+        /** @description The invite links of a thread. */
+        ThreadInviteList: {
+            invites: components["schemas"]["ThreadInvite"][];
+        };
+        /** @description The thread that an invite leads to. */
+        ThreadInvitePreview: {
+            description: string | null;
+            /** @enum {string} */
+            encryption: "e2e" | "server";
+            expires_at: components["schemas"]["Time"] | null;
+            invited_by: components["schemas"]["UserId"];
+            /** Format: int32 */
+            member_count: number;
+            requires_approval: boolean;
+            /**
+             * @description Whether you are already a participant, or are waiting for approval.
+             * @enum {string}
+             */
+            status: "none" | "pending" | "joined";
+            thread_id: components["schemas"]["ThreadId"];
+            title: string | null;
+            /** @enum {string} */
+            type: "1_TO_1" | "GROUP" | "CHANNEL";
+        };
         /** @description A page of threads. */
         ThreadPage: {
             next_cursor: components["schemas"]["Cursor"];
             threads: components["schemas"]["ThreadSummary"][];
         };
+        /** @description The maximum ages that apply to a thread's messages. Each is null if there is none. */
+        ThreadRetention: {
+            cluster_max_age_seconds: number | null;
+            effective_max_age_seconds: number | null;
+            max_age_seconds: number | null;
+        };
+        /** @description Who may do what in a group or channel. Admins may always do everything. */
+        ThreadRules: {
+            /**
+             * @description Add participants and create invite links.
+             * @enum {string}
+             */
+            add_members: "everyone" | "admins";
+            /**
+             * @description Change the title, description, picture and metadata.
+             * @enum {string}
+             */
+            edit_details: "everyone" | "admins";
+            /**
+             * @description Notify all participants with `@all`.
+             * @enum {string}
+             */
+            mention_all: "everyone" | "admins";
+            /**
+             * @description Pin and unpin messages.
+             * @enum {string}
+             */
+            pin: "everyone" | "admins";
+            /**
+             * @description Send and edit messages.
+             * @enum {string}
+             */
+            post: "everyone" | "admins";
+        };
+        /** @description The rules to change. Omitted rules are unchanged. */
+        ThreadRulesChange: {
+            add_members?: ("everyone" | "admins") | null;
+            edit_details?: ("everyone" | "admins") | null;
+            mention_all?: ("everyone" | "admins") | null;
+            pin?: ("everyone" | "admins") | null;
+            post?: ("everyone" | "admins") | null;
+        };
         /** @description An entry in the thread list. */
         ThreadSummary: {
+            channel?: components["schemas"]["ChannelSettings"];
             created_at: components["schemas"]["Time"];
             created_by: components["schemas"]["UserId"];
             description: string | null;
@@ -3992,17 +5775,47 @@ export interface components {
              * @description The sequence number of the latest event in the thread.
              */
             last_seq: number;
+            /**
+             * Format: int32
+             * @description The age at which messages are erased, if one is set for this thread. The cluster may have a lower one.
+             */
+            max_age_seconds?: number;
             /** @description Your personal settings for the thread. */
             me: components["schemas"]["OwnThreadSettings"];
+            /**
+             * Format: int32
+             * @description The number of participants of a channel. Absent for other threads.
+             */
+            member_count?: number;
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
+            /** @description For a channel, only you and up to 20 admins. List its participants to get all of them. */
             participants: components["schemas"]["Participant"][];
             picture: string | null;
+            /** @description Absent in a one-to-one thread. */
+            rules?: components["schemas"]["ThreadRules"];
             /** @description Reserved. Currently empty. */
             settings: Record<string, never>;
             title: string | null;
             /** @enum {string} */
-            type: "1_TO_1" | "GROUP";
-            /** Format: int32 */
+            type: "1_TO_1" | "GROUP" | "CHANNEL";
+            /**
+             * Format: int32
+             * @description The number of unread messages. Replies under a root are not included.
+             */
             unread_count: number;
+            /**
+             * Format: int32
+             * @description The number of unread messages that mention you, including replies in reply threads that you follow. Absent if it is 0.
+             */
+            unread_mentions?: number;
+            /**
+             * Format: int32
+             * @description The number of unread replies in reply threads that you follow. Absent if it is 0.
+             */
+            unread_replies?: number;
             updated_at: components["schemas"]["Time"];
         };
         /**
@@ -4010,6 +5823,72 @@ export interface components {
          * @description A timestamp in UTC, with milliseconds.
          */
         Time: string;
+        /** @description The secret for a new authenticator app. */
+        TotpSetup: {
+            /** @description The secret in base 32, for manual entry. */
+            secret: string;
+            /** @description The `otpauth://` URI, to be shown as a QR code. */
+            uri: string;
+        };
+        /** @description A request to prove or to set up a second factor. */
+        TwoFactorChallenge: {
+            /** @description An opaque value to send back with the answer. It can be used once. */
+            challenge: string;
+            /** @description If true, the answer sets up a new factor. */
+            enroll: boolean;
+            /**
+             * Format: int64
+             * @description The lifetime of the challenge, in seconds.
+             */
+            expires_in: number;
+            /** @description The ways to answer. */
+            methods: components["schemas"]["TwoFactorMethod"][];
+            /** @description The options for `navigator.credentials.get` or, if `enroll` is true, for `navigator.credentials.create`, in their JSON form. Present if `methods` includes `passkey`. */
+            passkey_options?: {
+                [key: string]: unknown;
+            };
+            /** @description Present if `enroll` is true. */
+            totp?: components["schemas"]["TotpSetup"];
+            /** @description The user who must answer. Absent in a sign-in with a passkey alone. */
+            user_id?: components["schemas"]["UserId"];
+        };
+        /** @description A way to answer a challenge. */
+        TwoFactorMethod: "totp" | "passkey" | "recovery_code";
+        /** @description The result of signing in with a second factor. */
+        TwoFactorSignedIn: {
+            /** @description The bearer token for all other requests. */
+            access_token: string;
+            /** @description The signed-in device. Matches the token's `did` claim. */
+            device_id: components["schemas"]["DeviceId"];
+            /** @description Returned by a registration or a sign-in with a password. Keep it after signing out, and send it with the next sign-in. It grants no access. */
+            device_token?: string;
+            /**
+             * Format: int64
+             * @description The lifetime of the access token, in seconds.
+             */
+            expires_in: number;
+            /** @description The recovery codes if this sign-in set up the account's first factor, and otherwise empty. They are returned only once. */
+            recovery_codes: string[];
+            /** @description A single-use token for obtaining the next access token. */
+            refresh_token: string;
+            user: components["schemas"]["User"];
+        };
+        /** @description Your two-factor settings. */
+        TwoFactorStatus: {
+            /** @description Whether signing in needs a second factor. */
+            enabled: boolean;
+            factors: components["schemas"]["Factor"][];
+            /** @description Whether your account has a password. */
+            has_password: boolean;
+            passkey_rp_id: string | null;
+            /**
+             * Format: int32
+             * @description The number of unused recovery codes.
+             */
+            recovery_codes_left: number;
+            /** @description Whether the cluster requires two-factor sign-in for your account. */
+            required: boolean;
+        };
         /** @description A user started or stopped typing. A message from that user also ends the typing indicator. */
         TypingFrame: {
             /**
@@ -4051,27 +5930,49 @@ export interface components {
             unread_count: number;
             /**
              * Format: int32
+             * @description The number of unread messages that mention you, in accepted threads, even if they are muted or archived. Absent if it is 0.
+             */
+            unread_mentions?: number;
+            /**
+             * Format: int32
+             * @description The number of unread replies in reply threads that you follow, in threads that are neither muted nor archived. Absent if it is 0.
+             */
+            unread_replies?: number;
+            /**
+             * Format: int32
              * @description The number of message requests that have unread messages and are neither muted nor archived.
              */
             unread_requests: number;
             /**
              * Format: int32
-             * @description The number of threads that contain those messages.
+             * @description The number of threads that contain those messages, or that you marked as unread.
              */
             unread_threads: number;
         };
         /** @description A thread that has unread messages. */
         UnreadThread: {
             archived: boolean;
+            /** @description Present and true if you marked the thread as unread. */
+            marked_unread?: boolean;
             muted: boolean;
             /** @enum {string} */
             state: "accepted" | "requested" | "declined";
             thread_id: components["schemas"]["ThreadId"];
             /**
              * Format: int32
-             * @description The number of unread messages, up to 999.
+             * @description The number of unread messages, up to 999. Replies under a root are not included.
              */
             unread_count: number;
+            /**
+             * Format: int32
+             * @description The number of unread messages that mention you, including replies. Absent if it is 0.
+             */
+            unread_mentions?: number;
+            /**
+             * Format: int32
+             * @description The number of unread replies in reply threads that you follow. Absent if it is 0.
+             */
+            unread_replies?: number;
         };
         /** @description A user. Fields that are unknown or not visible to you are null. */
         User: {
@@ -4082,6 +5983,10 @@ export interface components {
             /** @description Visible only to users who can see this user's presence. */
             last_active_at: components["schemas"]["Time"] | null;
             last_name: string | null;
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
             picture: string | null;
             status_message: string | null;
             user_id: components["schemas"]["UserId"];
@@ -4106,6 +6011,10 @@ export interface components {
              */
             frame_seq: number;
             last_name: string | null;
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
             picture: string | null;
             status_message: string | null;
             /** @enum {string} */
@@ -4164,6 +6073,12 @@ export interface components {
         Users: {
             users: components["schemas"]["User"][];
         };
+        /** @description The size of one user's files. */
+        UserStorageUse: {
+            /** Format: int64 */
+            bytes: number;
+            user_id: components["schemas"]["UserId"];
+        };
         /** @description An endpoint that receives events. */
         Webhook: {
             /** @description Whether the webhook receives all threads and users, or only the threads that its owner is in. */
@@ -4205,7 +6120,7 @@ export interface components {
             api_version?: ("2026-12-26" | "preview") | null;
             description?: string | null;
             enabled?: boolean | null;
-            events?: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created")[] | null;
+            events?: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created" | "member.updated" | "member.banned" | "member.unbanned" | "member.requested")[] | null;
             next_api_version?: ("2026-12-26" | "preview") | null;
             payload?: ("thin" | "fat") | null;
             url?: string | null;
@@ -4324,6 +6239,11 @@ export interface components {
     };
     pathItems: never;
 }
+export type AcceptedThreadInvite = components['schemas']['AcceptedThreadInvite'];
+export type AccountInvite = components['schemas']['AccountInvite'];
+export type AccountInvitePage = components['schemas']['AccountInvitePage'];
+export type AccountRoleChange = components['schemas']['AccountRoleChange'];
+export type Administration = components['schemas']['Administration'];
 export type ApiKey = components['schemas']['ApiKey'];
 export type ApiKeys = components['schemas']['ApiKeys'];
 export type App = components['schemas']['App'];
@@ -4333,6 +6253,9 @@ export type AssetFrame = components['schemas']['AssetFrame'];
 export type Attachment = components['schemas']['Attachment'];
 export type AuthenticatedFrame = components['schemas']['AuthenticatedFrame'];
 export type AuthFrame = components['schemas']['AuthFrame'];
+export type Ban = components['schemas']['Ban'];
+export type BanChange = components['schemas']['BanChange'];
+export type BanPage = components['schemas']['BanPage'];
 export type BatchMessage = components['schemas']['BatchMessage'];
 export type BatchUser = components['schemas']['BatchUser'];
 export type Blocks = components['schemas']['Blocks'];
@@ -4342,24 +6265,39 @@ export type Bundle = components['schemas']['Bundle'];
 export type Bundles = components['schemas']['Bundles'];
 export type Capabilities = components['schemas']['Capabilities'];
 export type CaughtUpFrame = components['schemas']['CaughtUpFrame'];
+export type Channel = components['schemas']['Channel'];
+export type ChannelChange = components['schemas']['ChannelChange'];
+export type ChannelPage = components['schemas']['ChannelPage'];
+export type ChannelPreview = components['schemas']['ChannelPreview'];
+export type ChannelSettings = components['schemas']['ChannelSettings'];
 export type Ciphertext = components['schemas']['Ciphertext'];
 export type ClaimedKeys = components['schemas']['ClaimedKeys'];
 export type ClientAckFrame = components['schemas']['ClientAckFrame'];
 export type ClientFrame = components['schemas']['ClientFrame'];
 export type ClientSeq = components['schemas']['ClientSeq'];
+export type ClusterRetention = components['schemas']['ClusterRetention'];
 export type CodeTyped = components['schemas']['CodeTyped'];
+export type Confirmation = components['schemas']['Confirmation'];
+export type Confirmed = components['schemas']['Confirmed'];
 export type ConflictProblem = components['schemas']['ConflictProblem'];
 export type Contacts = components['schemas']['Contacts'];
 export type ContentType = components['schemas']['ContentType'];
+export type CreatedApiKey = components['schemas']['CreatedApiKey'];
 export type CreatedIncomingWebhook = components['schemas']['CreatedIncomingWebhook'];
+export type CreatedThreadInvite = components['schemas']['CreatedThreadInvite'];
 export type Credentials = components['schemas']['Credentials'];
 export type Cursor = components['schemas']['Cursor'];
+export type CustomEmoji = components['schemas']['CustomEmoji'];
+export type CustomEmojiList = components['schemas']['CustomEmojiList'];
+export type CustomEmojiUpload = components['schemas']['CustomEmojiUpload'];
 export type DataChange = components['schemas']['DataChange'];
 export type DataChanges = components['schemas']['DataChanges'];
 export type DataEntry = components['schemas']['DataEntry'];
 export type DataPage = components['schemas']['DataPage'];
 export type DeadLetterSelection = components['schemas']['DeadLetterSelection'];
+export type DeletedForMePage = components['schemas']['DeletedForMePage'];
 export type Deletion = components['schemas']['Deletion'];
+export type DeletionsForMe = components['schemas']['DeletionsForMe'];
 export type DelFrame = components['schemas']['DelFrame'];
 export type DeliveredFrame = components['schemas']['DeliveredFrame'];
 export type DeliveredMarkFrame = components['schemas']['DeliveredMarkFrame'];
@@ -4383,6 +6321,8 @@ export type EnvelopeType = components['schemas']['EnvelopeType'];
 export type ErrorCode = components['schemas']['ErrorCode'];
 export type ErrorFrame = components['schemas']['ErrorFrame'];
 export type EventPage = components['schemas']['EventPage'];
+export type Factor = components['schemas']['Factor'];
+export type FactorAdded = components['schemas']['FactorAdded'];
 export type FieldError = components['schemas']['FieldError'];
 export type Forgotten = components['schemas']['Forgotten'];
 export type FoundUser = components['schemas']['FoundUser'];
@@ -4392,9 +6332,13 @@ export type GraphqlResponse = components['schemas']['GraphqlResponse'];
 export type HelloFrame = components['schemas']['HelloFrame'];
 export type Highlight = components['schemas']['Highlight'];
 export type Identities = components['schemas']['Identities'];
+export type IdentityProof = components['schemas']['IdentityProof'];
 export type ImportedUser = components['schemas']['ImportedUser'];
 export type IncomingWebhook = components['schemas']['IncomingWebhook'];
 export type IncomingWebhooks = components['schemas']['IncomingWebhooks'];
+export type JoinRequest = components['schemas']['JoinRequest'];
+export type JoinRequestChange = components['schemas']['JoinRequestChange'];
+export type JoinRequestList = components['schemas']['JoinRequestList'];
 export type KeptReport = components['schemas']['KeptReport'];
 export type KeptReports = components['schemas']['KeptReports'];
 export type Key = components['schemas']['Key'];
@@ -4402,11 +6346,17 @@ export type KeyClaim = components['schemas']['KeyClaim'];
 export type KeyClaims = components['schemas']['KeyClaims'];
 export type KeyCounts = components['schemas']['KeyCounts'];
 export type KeyId = components['schemas']['KeyId'];
+export type LegalHold = components['schemas']['LegalHold'];
+export type LegalHoldPage = components['schemas']['LegalHoldPage'];
 export type LinkedProvider = components['schemas']['LinkedProvider'];
 export type ListenerRequest = components['schemas']['ListenerRequest'];
 export type ListenerRequests = components['schemas']['ListenerRequests'];
 export type ListenerResult = components['schemas']['ListenerResult'];
 export type ListenerResults = components['schemas']['ListenerResults'];
+export type ManagedAccount = components['schemas']['ManagedAccount'];
+export type ManagedAccountPage = components['schemas']['ManagedAccountPage'];
+export type ManagedApiKey = components['schemas']['ManagedApiKey'];
+export type ManagedApiKeyPage = components['schemas']['ManagedApiKeyPage'];
 export type MeFrame = components['schemas']['MeFrame'];
 export type MemberDevices = components['schemas']['MemberDevices'];
 export type Message = components['schemas']['Message'];
@@ -4421,11 +6371,16 @@ export type MessageSearchResult = components['schemas']['MessageSearchResult'];
 export type MessageVersion = components['schemas']['MessageVersion'];
 export type MismatchProblem = components['schemas']['MismatchProblem'];
 export type MsgFrame = components['schemas']['MsgFrame'];
+export type NewAccountInvite = components['schemas']['NewAccountInvite'];
+export type NewApiKey = components['schemas']['NewApiKey'];
+export type NewBot = components['schemas']['NewBot'];
 export type NewBotCommand = components['schemas']['NewBotCommand'];
 export type NewBotCommands = components['schemas']['NewBotCommands'];
+export type NewFactor = components['schemas']['NewFactor'];
 export type NewImport = components['schemas']['NewImport'];
 export type NewIncomingWebhook = components['schemas']['NewIncomingWebhook'];
 export type NewKeys = components['schemas']['NewKeys'];
+export type NewLegalHold = components['schemas']['NewLegalHold'];
 export type NewMessage = components['schemas']['NewMessage'];
 export type NewNotificationPreferences = components['schemas']['NewNotificationPreferences'];
 export type NewParticipants = components['schemas']['NewParticipants'];
@@ -4433,8 +6388,10 @@ export type NewPin = components['schemas']['NewPin'];
 export type NewProfile = components['schemas']['NewProfile'];
 export type NewReaction = components['schemas']['NewReaction'];
 export type NewReport = components['schemas']['NewReport'];
+export type NewRetention = components['schemas']['NewRetention'];
 export type NewThread = components['schemas']['NewThread'];
 export type NewThreadExport = components['schemas']['NewThreadExport'];
+export type NewThreadInvite = components['schemas']['NewThreadInvite'];
 export type NewWebhook = components['schemas']['NewWebhook'];
 export type NotificationDevice = components['schemas']['NotificationDevice'];
 export type NotificationPreferences = components['schemas']['NotificationPreferences'];
@@ -4446,7 +6403,11 @@ export type OfferedKey = components['schemas']['OfferedKey'];
 export type OfferedPqKey = components['schemas']['OfferedPqKey'];
 export type OwnThreadSettings = components['schemas']['OwnThreadSettings'];
 export type Participant = components['schemas']['Participant'];
+export type ParticipantChange = components['schemas']['ParticipantChange'];
+export type ParticipantPage = components['schemas']['ParticipantPage'];
+export type PasskeySignIn = components['schemas']['PasskeySignIn'];
 export type PasswordChange = components['schemas']['PasswordChange'];
+export type PasswordResetCode = components['schemas']['PasswordResetCode'];
 export type Pin = components['schemas']['Pin'];
 export type PingFrame = components['schemas']['PingFrame'];
 export type Pins = components['schemas']['Pins'];
@@ -4478,6 +6439,7 @@ export type RealtimeDocument = components['schemas']['RealtimeDocument'];
 export type Receipts = components['schemas']['Receipts'];
 export type Recipient = components['schemas']['Recipient'];
 export type Recipients = components['schemas']['Recipients'];
+export type RecoveryCodes = components['schemas']['RecoveryCodes'];
 export type Refreshing = components['schemas']['Refreshing'];
 export type RegisteredForNotifications = components['schemas']['RegisteredForNotifications'];
 export type Registration = components['schemas']['Registration'];
@@ -4485,9 +6447,15 @@ export type RegistrationId = components['schemas']['RegistrationId'];
 export type RegistrationPolicy = components['schemas']['RegistrationPolicy'];
 export type ReplayResult = components['schemas']['ReplayResult'];
 export type ReplayResults = components['schemas']['ReplayResults'];
+export type Replies = components['schemas']['Replies'];
+export type ReplyThread = components['schemas']['ReplyThread'];
+export type ReplyThreadChange = components['schemas']['ReplyThreadChange'];
+export type ReplyThreadFrame = components['schemas']['ReplyThreadFrame'];
+export type ReplyThreadPage = components['schemas']['ReplyThreadPage'];
 export type Report = components['schemas']['Report'];
 export type ReportId = components['schemas']['ReportId'];
 export type Resetting = components['schemas']['Resetting'];
+export type SecondFactor = components['schemas']['SecondFactor'];
 export type SendFrame = components['schemas']['SendFrame'];
 export type SentFrame = components['schemas']['SentFrame'];
 export type ServerFrame = components['schemas']['ServerFrame'];
@@ -4500,6 +6468,7 @@ export type SignedKey = components['schemas']['SignedKey'];
 export type SlackMessage = components['schemas']['SlackMessage'];
 export type Started = components['schemas']['Started'];
 export type Status = components['schemas']['Status'];
+export type StorageUse = components['schemas']['StorageUse'];
 export type SubscribedFrame = components['schemas']['SubscribedFrame'];
 export type SubscribeFrame = components['schemas']['SubscribeFrame'];
 export type Task = components['schemas']['Task'];
@@ -4512,9 +6481,22 @@ export type ThreadCommands = components['schemas']['ThreadCommands'];
 export type ThreadDevices = components['schemas']['ThreadDevices'];
 export type ThreadFrame = components['schemas']['ThreadFrame'];
 export type ThreadId = components['schemas']['ThreadId'];
+export type ThreadInvite = components['schemas']['ThreadInvite'];
+export type ThreadInviteCode = components['schemas']['ThreadInviteCode'];
+export type ThreadInviteId = components['schemas']['ThreadInviteId'];
+export type ThreadInviteList = components['schemas']['ThreadInviteList'];
+export type ThreadInvitePreview = components['schemas']['ThreadInvitePreview'];
 export type ThreadPage = components['schemas']['ThreadPage'];
+export type ThreadRetention = components['schemas']['ThreadRetention'];
+export type ThreadRules = components['schemas']['ThreadRules'];
+export type ThreadRulesChange = components['schemas']['ThreadRulesChange'];
 export type ThreadSummary = components['schemas']['ThreadSummary'];
 export type Time = components['schemas']['Time'];
+export type TotpSetup = components['schemas']['TotpSetup'];
+export type TwoFactorChallenge = components['schemas']['TwoFactorChallenge'];
+export type TwoFactorMethod = components['schemas']['TwoFactorMethod'];
+export type TwoFactorSignedIn = components['schemas']['TwoFactorSignedIn'];
+export type TwoFactorStatus = components['schemas']['TwoFactorStatus'];
 export type TypingFrame = components['schemas']['TypingFrame'];
 export type TypingStateFrame = components['schemas']['TypingStateFrame'];
 export type Unread = components['schemas']['Unread'];
@@ -4529,6 +6511,7 @@ export type UserRef = components['schemas']['UserRef'];
 export type UserResult = components['schemas']['UserResult'];
 export type UserResults = components['schemas']['UserResults'];
 export type Users = components['schemas']['Users'];
+export type UserStorageUse = components['schemas']['UserStorageUse'];
 export type Webhook = components['schemas']['Webhook'];
 export type WebhookAttempt = components['schemas']['WebhookAttempt'];
 export type WebhookChanges = components['schemas']['WebhookChanges'];
@@ -4725,6 +6708,688 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["Status"];
                 };
+            };
+        };
+    };
+    getAdministration: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Your current role. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Administration"];
+                };
+            };
+        };
+    };
+    createBot: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "display_name": "Alerts",
+                 *       "username": "alerts"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewBot"];
+            };
+        };
+        responses: {
+            /** @description The account. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ManagedAccount"];
+                };
+            };
+        };
+    };
+    listAllChannels: {
+        parameters: {
+            query?: {
+                /** @description Whether to include archived channels. The default is true. */
+                archived?: boolean;
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+                /** @description Words that must each occur in the title or the description. */
+                q?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of channels, sorted by title. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ChannelPage"];
+                };
+            };
+        };
+    };
+    takeOverChannel: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The channel's thread. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Thread"];
+                };
+            };
+        };
+    };
+    putCustomEmoji: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of the custom emoji, without colons. */
+                emoji_name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "image": "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8DwHwAFBQIAX8jx0gAAAABJRU5ErkJggg=="
+                 *     }
+                 */
+                "application/json": components["schemas"]["CustomEmojiUpload"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    deleteCustomEmoji: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of the custom emoji, without colons. */
+                emoji_name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    listAccountInvites: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of invites. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AccountInvitePage"];
+                };
+            };
+        };
+    };
+    createAccountInvite: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "max_uses": 10
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewAccountInvite"];
+            };
+        };
+        responses: {
+            /** @description The invite, with its code. The code cannot be retrieved again. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AccountInvite"];
+                };
+            };
+        };
+    };
+    revokeAccountInvite: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of the invite. */
+                account_invite_id: string;
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    listAllApiKeys: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of keys. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ManagedApiKeyPage"];
+                };
+            };
+        };
+    };
+    createApiKey: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "name": "Monitoring",
+                 *       "scopes": [
+                 *         "chat.write"
+                 *       ],
+                 *       "user_id": "alerts"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewApiKey"];
+            };
+        };
+        responses: {
+            /** @description The key. It cannot be retrieved again. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CreatedApiKey"];
+                };
+            };
+        };
+    };
+    revokeAnyApiKey: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The device id. */
+                device_id: components["schemas"]["DeviceId"];
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    listLegalHolds: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of holds, in no particular order. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["LegalHoldPage"];
+                };
+            };
+        };
+    };
+    placeLegalHold: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "reason": "Case 2031-17"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewLegalHold"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    releaseLegalHold: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    resolveReport: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The report id. */
+                report_id: string;
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    reopenReport: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The report id. */
+                report_id: string;
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    getClusterRetention: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The maximum age of all messages. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClusterRetention"];
+                };
+            };
+        };
+    };
+    setClusterRetention: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "max_age_seconds": 31536000
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewRetention"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    setAnyThreadRetention: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "max_age_seconds": 31536000
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewRetention"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    getStorageUse: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The total, and the users who use the most. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StorageUse"];
+                };
+            };
+        };
+    };
+    listAccounts: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+                /** @description The start of each word of a name, a part of an email address, or a user id. */
+                q?: string;
+                /** @description Return only accounts with this role. */
+                role?: "user" | "moderator" | "admin";
+                /** @description If true, return only suspended accounts. */
+                suspended?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of accounts. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ManagedAccountPage"];
+                };
+            };
+        };
+    };
+    getAccount: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The account. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ManagedAccount"];
+                };
+            };
+        };
+    };
+    deleteAccount: {
+        parameters: {
+            query?: {
+                /** @description If true, also delete the user's messages. */
+                erase_messages?: boolean;
+            };
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    createPasswordReset: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The code. It replaces any earlier code. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PasswordResetCode"];
+                };
+            };
+        };
+    };
+    setAccountRole: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "role": "moderator"
+                 *     }
+                 */
+                "application/json": components["schemas"]["AccountRoleChange"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    resetTwoFactor: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };
@@ -5033,6 +7698,58 @@ export interface operations {
             };
         };
     };
+    signInWithPasskey: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "challenge": "mtf_CAESIQ",
+                 *       "passkey": {
+                 *         "rawId": "AQID"
+                 *       }
+                 *     }
+                 */
+                "application/json": components["schemas"]["PasskeySignIn"];
+            };
+        };
+        responses: {
+            /** @description The device is signed in. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SignedIn"];
+                };
+            };
+        };
+    };
+    startPasskeySignIn: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The challenge. Answer it within ten minutes. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TwoFactorChallenge"];
+                };
+            };
+        };
+    };
     changePassword: {
         parameters: {
             query?: never;
@@ -5202,6 +7919,36 @@ export interface operations {
             };
         };
     };
+    completeSignIn: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "challenge": "mtf_CAESIQ",
+                 *       "code": "287082"
+                 *     }
+                 */
+                "application/json": components["schemas"]["SecondFactor"];
+            };
+        };
+        responses: {
+            /** @description The device is signed in. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TwoFactorSignedIn"];
+                };
+            };
+        };
+    };
     getCapabilities: {
         parameters: {
             query?: never;
@@ -5219,6 +7966,186 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["Capabilities"];
                 };
+            };
+        };
+    };
+    listChannels: {
+        parameters: {
+            query?: {
+                /** @description Whether to include archived channels. The default is false. */
+                archived?: boolean;
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+                /** @description Words that must each occur in the title or the description, ignoring case. Up to 256 bytes. */
+                q?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of channels. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ChannelPage"];
+                };
+            };
+        };
+    };
+    getChannel: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The channel. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Channel"];
+                };
+            };
+        };
+    };
+    updateChannel: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "archived": true
+                 *     }
+                 */
+                "application/json": components["schemas"]["ChannelChange"];
+            };
+        };
+        responses: {
+            /** @description The updated channel. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Channel"];
+                };
+            };
+        };
+    };
+    joinChannel: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The channel's thread. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Thread"];
+                };
+            };
+        };
+    };
+    previewChannel: {
+        parameters: {
+            query?: {
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The newest messages, newest first. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ChannelPreview"];
+                };
+            };
+        };
+    };
+    listCustomEmoji: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description All custom emoji, sorted by name. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CustomEmojiList"];
+                };
+            };
+        };
+    };
+    downloadCustomEmoji: {
+        parameters: {
+            query?: {
+                /** @description The version in the emoji's `url`. With it, the response can be cached. */
+                v?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The name of the custom emoji, without colons. */
+                emoji_name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A PNG, GIF, WebP or JPEG image. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };
@@ -5468,6 +8395,64 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    acceptThreadInvite: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "code": "ti_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
+                 *     }
+                 */
+                "application/json": components["schemas"]["ThreadInviteCode"];
+            };
+        };
+        responses: {
+            /** @description You have joined, or you are waiting for approval. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AcceptedThreadInvite"];
+                };
+            };
+        };
+    };
+    previewThreadInvite: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "code": "ti_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
+                 *     }
+                 */
+                "application/json": components["schemas"]["ThreadInviteCode"];
+            };
+        };
+        responses: {
+            /** @description The thread that the invite leads to. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ThreadInvitePreview"];
+                };
             };
         };
     };
@@ -5757,6 +8742,62 @@ export interface operations {
             };
         };
     };
+    getReplyThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The message id. */
+                message_id: components["schemas"]["MessageId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The reply thread. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ReplyThread"];
+                };
+            };
+        };
+    };
+    updateReplyThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The message id. */
+                message_id: components["schemas"]["MessageId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "following": true,
+                 *       "read_up_to_msg_id": "01KT0ABCDEFGHJKMNPQRSTVWXY"
+                 *     }
+                 */
+                "application/json": components["schemas"]["ReplyThreadChange"];
+            };
+        };
+        responses: {
+            /** @description The reply thread, without `root`. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ReplyThread"];
+                };
+            };
+        };
+    };
     moderateMessage: {
         parameters: {
             query?: never;
@@ -5785,6 +8826,8 @@ export interface operations {
                 cursor?: string;
                 /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
+                /** @description Return only open or only resolved reports. A page can then be empty without being the last. */
+                status?: "open" | "resolved";
             };
             header?: never;
             path?: never;
@@ -6055,6 +9098,31 @@ export interface operations {
         requestBody?: never;
         responses: never;
     };
+    listFollowedReplyThreads: {
+        parameters: {
+            query?: {
+                /** @description The `last_reply_id` of the last item of the previous page. */
+                before?: components["schemas"]["MessageId"];
+                /** @description The maximum number of reply threads in a page. */
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of reply threads. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ReplyThreadPage"];
+                };
+            };
+        };
+    };
     report: {
         parameters: {
             query?: never;
@@ -6198,10 +9266,16 @@ export interface operations {
             query?: {
                 /** @description The `next_cursor` value from the previous page. */
                 cursor?: string;
+                /** @description Lists only threads whose metadata has this key with the value `metadata_value`. */
+                metadata_key?: string;
+                /** @description Required with `metadata_key`. Matches an equal string, and a number or boolean that is written this way. */
+                metadata_value?: string;
                 /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
                 /** @description `requested` lists message requests: threads that users you do not know added you to and that you have not accepted. They appear only in this list. */
                 state?: "accepted" | "requested";
+                /** @description Lists only threads of this type. */
+                type?: "1_TO_1" | "GROUP" | "CHANNEL";
             };
             header?: never;
             path?: never;
@@ -6325,6 +9399,80 @@ export interface operations {
             };
         };
     };
+    listBans: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of bans, in order of user id. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BanPage"];
+                };
+            };
+        };
+    };
+    banUser: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+                /** @description The user id. `me` is not accepted. */
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    unbanUser: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+                /** @description The user id. `me` is not accepted. */
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     listThreadCommands: {
         parameters: {
             query?: never;
@@ -6345,6 +9493,64 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["ThreadCommands"];
                 };
+            };
+        };
+    };
+    listMessagesDeletedForMe: {
+        parameters: {
+            query?: {
+                /** @description Skip this many deletions. Use the `count` of the previous response. */
+                after?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of message ids. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["DeletedForMePage"];
+                };
+            };
+        };
+    };
+    deleteMessagesForMe: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "message_ids": [
+                 *         "01KT0ABCDEFGHJKMNPQRSTVWXY"
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["DeletionsForMe"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };
@@ -6484,6 +9690,153 @@ export interface operations {
             };
         };
     };
+    listThreadInvites: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The invites, oldest first, without their codes. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ThreadInviteList"];
+                };
+            };
+        };
+    };
+    createThreadInvite: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "expires_in_seconds": 604800
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewThreadInvite"];
+            };
+        };
+        responses: {
+            /** @description The invite. Its code is not shown again. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CreatedThreadInvite"];
+                };
+            };
+        };
+    };
+    revokeThreadInvite: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+                /** @description The invite id. */
+                thread_invite_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    listJoinRequests: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The pending requests, oldest first. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["JoinRequestList"];
+                };
+            };
+        };
+    };
+    deleteJoinRequest: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+                /** @description The user id. `me` is not accepted. */
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    approveJoinRequest: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+                /** @description The user id. `me` is not accepted. */
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     updateThreadSettings: {
         parameters: {
             query?: never;
@@ -6526,8 +9879,14 @@ export interface operations {
                 changed_since?: number;
                 /** @description The `next_cursor` value from the previous page. */
                 cursor?: string;
+                /** @description If true, return only messages that have attachments. */
+                media?: boolean;
                 /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
+                /** @description `exclude` leaves out messages that have a `root_id`. The default is `include`. */
+                replies?: "include" | "exclude";
+                /** @description Return only the replies under this message. */
+                root_id?: components["schemas"]["MessageId"];
                 /** @description Return messages after this message id or RFC 3339 timestamp, oldest first. */
                 since?: string;
                 /** @description Return messages before this message id or RFC 3339 timestamp. */
@@ -6635,6 +9994,38 @@ export interface operations {
             };
         };
     };
+    listParticipants: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+                /** @description Return only participants with this role. */
+                role?: "admin" | "member";
+                /** @description Return only these users, if they are participants. Up to 100 ids, separated by commas. */
+                user_ids?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of participants. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ParticipantPage"];
+                };
+            };
+        };
+    };
     addParticipants: {
         parameters: {
             query?: never;
@@ -6692,6 +10083,40 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    updateParticipant: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+                /** @description The user id of the participant. To leave, use your own user id; `me` is not accepted. */
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "role": "admin"
+                 *     }
+                 */
+                "application/json": components["schemas"]["ParticipantChange"];
+            };
+        };
+        responses: {
+            /** @description The updated thread. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Thread"];
+                };
             };
         };
     };
@@ -6806,6 +10231,119 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    listReplyThreads: {
+        parameters: {
+            query?: {
+                /** @description The `root_id` of the last item of the previous page. */
+                before?: components["schemas"]["MessageId"];
+                /** @description The maximum number of reply threads in a page. */
+                page_size?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of reply threads. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ReplyThreadPage"];
+                };
+            };
+        };
+    };
+    getThreadRetention: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The maximum ages that apply to the thread. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ThreadRetention"];
+                };
+            };
+        };
+    };
+    setThreadRetention: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "max_age_seconds": 31536000
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewRetention"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    updateThreadRules: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "post": "admins"
+                 *     }
+                 */
+                "application/json": components["schemas"]["ThreadRulesChange"];
+            };
+        };
+        responses: {
+            /** @description The updated thread. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Thread"];
+                };
             };
         };
     };
@@ -7685,6 +11223,173 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    getTwoFactor: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Your two-factor settings. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TwoFactorStatus"];
+                };
+            };
+        };
+    };
+    confirmIdentity: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "password": "correct horse battery"
+                 *     }
+                 */
+                "application/json": components["schemas"]["IdentityProof"];
+            };
+        };
+        responses: {
+            /** @description The confirmation. It is valid only on this device. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Confirmation"];
+                };
+            };
+        };
+    };
+    addFactor: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "challenge": "mtf_CAESIQ",
+                 *       "code": "287082"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewFactor"];
+            };
+        };
+        responses: {
+            /** @description The factor was added. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["FactorAdded"];
+                };
+            };
+        };
+    };
+    removeFactor: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of the second factor. */
+                factor_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "confirmation": "mtf_CAESIQ"
+                 *     }
+                 */
+                "application/json": components["schemas"]["Confirmed"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    replaceRecoveryCodes: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "confirmation": "mtf_CAESIQ"
+                 *     }
+                 */
+                "application/json": components["schemas"]["Confirmed"];
+            };
+        };
+        responses: {
+            /** @description The new codes. The earlier ones are no longer valid. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RecoveryCodes"];
+                };
+            };
+        };
+    };
+    startFactorSetup: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "confirmation": "mtf_CAESIQ"
+                 *     }
+                 */
+                "application/json": components["schemas"]["Confirmed"];
+            };
+        };
+        responses: {
+            /** @description The challenge. It expires with the confirmation. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TwoFactorChallenge"];
+                };
             };
         };
     };

@@ -67,6 +67,10 @@ export interface WebhookEventData {
   "thread.updated": ThreadEventData;
   "member.added": ThreadEventData & { readonly user_id: string };
   "member.removed": ThreadEventData & { readonly user_id: string };
+  "member.updated": ThreadEventData & { readonly user_id: string };
+  "member.banned": ThreadEventData & { readonly user_id: string };
+  "member.unbanned": ThreadEventData & { readonly user_id: string };
+  "member.requested": ThreadEventData & { readonly user_id: string };
   "receipt.delivered": Omit<MessageEventData, "message">;
   "receipt.read": Omit<MessageEventData, "message">;
   "command.invoked": CommandEventData;

@@ -30,7 +30,7 @@ import { VirtualList, type VirtualHandle } from "./virtual";
 const LIT_MS = 1600;
 /** Messages of before this device from which on older ones are loaded by hand. */
 const MANY = 50;
-/** What one request can delete. */
+/** The number of messages that one request can delete. */
 const SELECTED_MAX = 100;
 
 function Status({ thread }: { thread: Thread }): JSX.Element | null {

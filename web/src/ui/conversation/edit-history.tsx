@@ -32,7 +32,7 @@ function Versions({ message }: { message: Message }): JSX.Element {
             <h3 class="quiet small">
               {index === 0 ? td().currentVersion : at === message.at ? td().originalVersion : td().earlierVersion} · <time dateTime={new Date(at).toISOString()}>{when(at)}</time>
             </h3>
-            <div class="content">{text ? <RichText text={text} /> : <span class="gone">{text === null ? td().versionMissing : td().noText}</span>}</div>
+            <div class="content">{text ? <RichText text={text} isReadable={isReadable} /> : <span class="gone">{text === null ? td().versionMissing : td().noText}</span>}</div>
             {reason !== null && <p class="quiet small">{td().reasonLabel} <bdi>{printable(reason)}</bdi></p>}
           </li>
         ))}

@@ -7,7 +7,7 @@ import { isMentioned, isPending, isSaid, may, type Message, type Thread } from "
 import { preview, spoken } from "../../state/preview";
 import { go } from "../../state/route";
 import type { Row } from "../../state/rows";
-import { attempt, me, nameOf, titleOf } from "../../state/store";
+import { attempt, me, nameOf, threads, titleOf } from "../../state/store";
 import { toTyped } from "../../text/mentions";
 import { Attachments, parts, withParts } from "./attachments";
 import { Avatar, hueOf } from "../shared/avatar";
@@ -160,7 +160,7 @@ function Body({ message }: { message: Message }): JSX.Element {
     case "unreadable":
       return <span class="gone"><Icon name="lock" size={15} /> {t().unreadable}</span>;
     default:
-      return <><Attachments message={message} /><RichText text={message.text} source={message} /></>;
+      return <><Attachments message={message} /><RichText text={message.text} source={message} isReadable={threads.peek().get(message.thread)?.readable} /></>;
   }
 }
 

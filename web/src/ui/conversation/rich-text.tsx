@@ -15,8 +15,8 @@ import { loadExtras } from "./extras";
 const SHORT = 1500;
 const LONG = 3000;
 
-/** What decides whether a mention is addressed to the reader. */
-type Source = Pick<Message, "mentions" | "mentionAll"> | undefined;
+/** What decides whether a mention is addressed to the reader, and whether the server can read the text. */
+type Source = Pick<Message, "mentions" | "mentionAll"> & { isReadable: boolean };
 
 function Custom({ text }: { text: string }): JSX.Element {
   const extras = useLoaded(loadExtras);
@@ -31,8 +31,9 @@ export function Emoji({ text }: { text: string }): JSX.Element {
 /** The sender chooses the name in `text`, so the profile's name replaces it. */
 function Mention({ user, text, source }: { user: string; text: string; source: Source }): JSX.Element {
   const isKnown = people.value.has(user);
-  useEffect(() => void (isKnown || call("wantPeople", { users: [user] }).catch(() => undefined)), [user]);
-  return isKnown ? <bdi class={user === me.value?.id && source?.mentions?.includes(user) ? "mention me" : "mention"}>@{nameOf(user)}</bdi> : <>{text}</>;
+  // Requesting a profile would reveal an id from an encrypted text to the server.
+  useEffect(() => void (isKnown || !source.isReadable || call("wantPeople", { users: [user] }).catch(() => undefined)), [user]);
+  return isKnown ? <bdi class={user === me.value?.id && source.mentions?.includes(user) ? "mention me" : "mention"}>@{nameOf(user)}</bdi> : <>{text}</>;
 }
 
 function unstyled(part: Inline, source: Source): JSX.Element | string {
@@ -40,7 +41,7 @@ function unstyled(part: Inline, source: Source): JSX.Element | string {
   if (part.t === "code") return <code dir="ltr">{part.text}</code>;
   if (part.t === "emoji") return <Custom text={part.text} />;
   if (part.t === "mention" && part.user !== null) return <Mention user={part.user} text={part.text} source={source} />;
-  return part.t === "mention" && source?.mentionAll ? <span class="mention me">{part.text}</span> : part.text;
+  return part.t === "mention" && source.mentionAll ? <span class="mention me">{part.text}</span> : part.text;
 }
 
 function styled(parts: readonly Inline[], source: Source): (JSX.Element | string)[] {
@@ -74,7 +75,8 @@ export async function copy(text: string): Promise<void> {
   }
 }
 
-export function RichText({ text, source }: { text: string; source?: Source }): JSX.Element {
+export function RichText({ text, source: message, isReadable = false }: { text: string; source?: Message; isReadable?: boolean | undefined }): JSX.Element {
+  const source = { ...message, isReadable };
   const [whole, setWhole] = useState(false);
   const isCut = !whole && text.length > LONG;
   const blocks = useMemo(() => withLists(parse(isCut ? text.slice(0, SHORT) : text)), [text, isCut]);

@@ -1,4 +1,4 @@
-// The results of the search in the conversation list: conversations, people and messages.
+// The results of the search in the conversation list: conversations, channels, people and messages.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -8,6 +8,7 @@ import type { FoundPerson, Thread } from "../../model";
 import { call, partner } from "../../state/store";
 import { writeTo } from "../chat-list/write-to";
 import { Avatar } from "../shared/avatar";
+import { ChannelRow, useFoundChannels } from "../team/channels";
 import { Hits, TYPING_MS, useSearch } from "./messages";
 
 interface Props {
@@ -24,6 +25,7 @@ interface Props {
 export function Found({ text, threads, children, empty, onOpened }: Props): JSX.Element {
   const [found, setFound] = useState<{ text: string; people: readonly FoundPerson[] }>({ text: "", people: [] });
   const search = useSearch(text, null);
+  const channels = useFoundChannels(text);
   useEffect(() => {
     let isOver = false;
     const find = (): void => void call("findPeople", { query: text }).catch(() => []).then((people) => isOver || setFound({ text, people }));
@@ -35,11 +37,13 @@ export function Found({ text, threads, children, empty, onOpened }: Props): JSX.
   }, [text]);
   const known = new Set(threads.map(partner));
   const people = found.people.filter((person) => !known.has(person.id));
-  const isDone = found.text === text && !search.isLoading && !search.hasMore && search.notice === null;
-  if (isDone && people.length + search.hits.length + threads.length === 0) return empty;
+  const isDone = found.text === text && !channels.isLoading && !search.isLoading && !search.hasMore && search.notice === null;
+  if (isDone && people.length + channels.found.length + search.hits.length + threads.length === 0) return empty;
   return (
     <div class="scroller found">
       <ul>{children}</ul>
+      {channels.found.length > 0 && <h2>{t().channels}</h2>}
+      <ul>{channels.found.map((channel) => <ChannelRow key={channel.id} channel={channel} isInList onOpened={onOpened} />)}</ul>
       {people.length > 0 && <h2>{t().people}</h2>}
       <ul>
         {people.map((person) => (

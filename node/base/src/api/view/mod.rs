@@ -6,14 +6,22 @@
 //! that is not another type's, is its schema's description.
 
 mod asset;
+mod channel;
 mod message;
+mod metadata;
+mod policy;
+mod replies;
 mod scalars;
 mod task;
 mod thread;
 mod user;
 
 pub use asset::{AssetView, hex};
+pub use channel::{ChannelSettingsView, ChannelView};
 pub use message::{AttachmentView, MessageView, MismatchView, PinView, RecipientView};
+pub use metadata::MetadataView;
+pub use policy::PolicyUpdateView;
+pub use replies::{RepliesView, ReplyThreadView};
 pub use scalars::{Base64, Ciphertext, ContentView, KindView, Text, Told};
 pub use task::TaskView;
 pub use thread::{ParticipantView, PresenceView, SettingsView, SummaryView, ThreadView};
@@ -54,6 +62,7 @@ mod tests {
             reactions: Vec::new(),
             enveloped: None,
             readable: false,
+            extras: None,
         }
     }
 
@@ -130,9 +139,11 @@ mod tests {
             }),
             picture: Some("https://example.org/g.png".into()),
             encryption: messenger_proto::model::Encryption::E2e,
+            channel: None,
+            policy: None,
         };
         let id = last.id.to_string();
-        let row = ThreadSummary { thread, last_message: Some(last), last_read: None, unread: 999 };
+        let row = ThreadSummary { thread, last_message: Some(last), last_read: None, unread: 999, attention: None };
         let seen = value(&SummaryView::of(&row));
         assert_eq!(seen["last_message"]["id"], json!(id));
         let mut rest = seen.clone();

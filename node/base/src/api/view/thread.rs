@@ -66,6 +66,7 @@ impl Serialize for ParticipantsView<'_> {
 /// Your personal settings for a thread.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, JsonSchema)]
 #[schemars(rename = "OwnThreadSettings")]
+#[expect(clippy::struct_excessive_bools, reason = "the fields are those of the JSON object")]
 pub struct SettingsView {
     /// Notifications are muted until this time, which may be in the past.
     muted_until: Option<Rfc3339>,
@@ -77,14 +78,31 @@ pub struct SettingsView {
     /// `requested` means that a user you do not know added you to the thread. Until you accept the request, the other
     /// participants do not see your delivery receipts, read receipts or presence.
     state: ThreadState,
+    /// Present and true if you marked the thread as unread.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    marked_unread: bool,
+    /// The number of messages that you deleted for yourself. Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u64")]
+    deleted_for_me: Option<u64>,
 }
 
 impl SettingsView {
     /// The view of a user's settings.
     #[must_use]
     pub fn of(settings: &ThreadSettings) -> Self {
-        let ThreadSettings { muted_until, archived, favourite, hidden, state } = *settings;
-        Self { muted_until: muted_until.map(Rfc3339), archived, favourite, hidden, state }
+        let ThreadSettings { muted_until, archived, favourite, hidden, state, marked_unread, deleted_for_me } =
+            *settings;
+        let deleted_for_me = (deleted_for_me > 0).then_some(deleted_for_me);
+        Self {
+            muted_until: muted_until.map(Rfc3339),
+            archived,
+            favourite,
+            hidden,
+            state,
+            marked_unread,
+            deleted_for_me,
+        }
     }
 }
 
@@ -104,11 +122,21 @@ pub struct ThreadView<'a> {
     created_at: Rfc3339,
     updated_at: Rfc3339,
     created_by: &'a UserId,
+    /// For a channel, only you and up to 20 admins. List its participants to get all of them.
     participants: ParticipantsView<'a>,
+    /// The number of participants of a channel. Absent for other threads.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32")]
+    member_count: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "super::ChannelSettingsView")]
+    channel: Option<super::ChannelSettingsView>,
     last_msg_id: Option<MessageId>,
     /// The sequence number of the latest event in the thread.
     last_seq: Seq,
     settings: Empty,
+    #[serde(flatten)]
+    policy: super::policy::PolicyView<'a>,
     /// Your personal settings for the thread.
     me: SettingsView,
 }
@@ -128,9 +156,12 @@ impl<'a> ThreadView<'a> {
             updated_at: Rfc3339(thread.updated_at),
             created_by: &thread.created_by,
             participants: ParticipantsView(&thread.participants),
+            member_count: thread.channel.map(|channel| channel.members),
+            channel: thread.channel.map(|channel| super::ChannelSettingsView::of(&channel.settings)),
             last_msg_id: thread.last_message,
             last_seq: thread.last_seq,
             settings: Empty {},
+            policy: super::policy::PolicyView::of(thread),
             me: thread.settings.as_ref().map_or_else(SettingsView::default, SettingsView::of),
         }
     }
@@ -144,8 +175,17 @@ pub struct SummaryView<'a> {
     thread: ThreadView<'a>,
     last_message: Option<MessageView<'a>>,
     last_read_msg_id: Option<MessageId>,
+    /// The number of unread messages. Replies under a root are not included.
     #[schemars(range(max = UNREAD_MAX))]
     unread_count: u32,
+    /// The number of unread messages that mention you, including replies in reply threads that you follow. Absent if it is 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32")]
+    unread_mentions: Option<u32>,
+    /// The number of unread replies in reply threads that you follow. Absent if it is 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32")]
+    unread_replies: Option<u32>,
 }
 
 impl<'a> SummaryView<'a> {
@@ -157,6 +197,8 @@ impl<'a> SummaryView<'a> {
             last_message: summary.last_message.as_ref().map(MessageView::of),
             last_read_msg_id: summary.last_read,
             unread_count: summary.unread,
+            unread_mentions: summary.attention.map(|unread| unread.mentions).filter(|count| *count > 0),
+            unread_replies: summary.attention.map(|unread| unread.replies).filter(|count| *count > 0),
         }
     }
 }

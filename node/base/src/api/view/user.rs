@@ -22,6 +22,9 @@ pub struct ProfileView<'a> {
     /// The URL of the profile picture.
     picture: Option<&'a str>,
     status_message: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "super::MetadataView")]
+    metadata: Option<super::MetadataView<'a>>,
     /// Whether the user was deleted. If so, all other profile fields are null, and the user's messages are anonymous.
     deleted: bool,
 }
@@ -39,6 +42,7 @@ impl<'a> ProfileView<'a> {
             last_name: text(&profile.last_name),
             picture: profile.picture.as_deref(),
             status_message: profile.status_message.as_deref().filter(|_| has_status),
+            metadata: super::MetadataView::of(profile.metadata.as_ref()).filter(|_| has_status),
             deleted: profile.deleted,
         }
     }

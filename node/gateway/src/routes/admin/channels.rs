@@ -44,7 +44,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Join any channel as one of its admins",
         about: "The channel can be private. Its members see that you joined.",
         successes: &[success::<ThreadView>(200, "The channel's thread.")],
-        errors: &[E::Forbidden, E::NotFound, E::Banned, E::ThreadFull, E::Conflict],
+        errors: &[E::Forbidden, E::NotFound, E::ThreadFull, E::Conflict],
         ..ADMIN_WRITE
     },
 ];

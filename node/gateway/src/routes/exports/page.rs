@@ -81,7 +81,10 @@ fn header(thread: &Thread, names: &Names, created_at: Millis) -> String {
         "{HEAD}<title>{title}</title>\n</head>\n<body>\n<header>\n<h1 dir=\"auto\">{title}</h1>\n{}\
          <p class=\"note\">Participants: {}</p>\n<p class=\"note\">Exported {}</p>\n</header>\n<main>\n",
         description.unwrap_or_default(),
-        names.list(thread.participants.iter().map(|participant| &participant.user)),
+        match thread.channel {
+            Some(channel) => channel.members.to_string(),
+            None => names.list(thread.participants.iter().map(|participant| &participant.user)),
+        },
         time(created_at),
     )
 }

@@ -7,16 +7,18 @@ use crate::GatewayState;
 use crate::parse::envelopes::MessageChange;
 use crate::parse::input::Object;
 use crate::parse::read::Members;
-use crate::routes::{message_search, people, thread_list, threads};
+use crate::routes::{channels, member_list, message_search, people, thread_list, threads};
 use axum::http::Uri;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
+use messenger_proto::channel::ChannelEntry;
 use messenger_proto::command::ThreadReply;
-use messenger_proto::ids::MessageId;
+use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::inbox::ThreadList;
 use messenger_proto::message_search::Hit;
-use messenger_proto::model::{Message, ThreadSummary};
+use messenger_proto::model::{Message, Participant, ThreadSummary};
 use messenger_proto::request::Replied;
+use messenger_service::use_cases::channels::{Listing, MemberFilter};
 use messenger_service::use_cases::idempotency::IdempotencyKey;
 use messenger_service::use_cases::messages;
 use messenger_service::use_cases::profiles::SeenUser;
@@ -79,6 +81,38 @@ pub async fn list_threads(
 ) -> Result<Page<ThreadSummary>, ApiError> {
     let (items, next) = thread_list::page(state, viewer, list, cursor, limit as usize).await?;
     Ok(Page { items, next, partial: false })
+}
+
+/// Returns a page of `GET /v1/channels`.
+///
+/// # Errors
+/// Those of that route.
+pub async fn list_channels(
+    state: &GatewayState,
+    viewer: &Identity,
+    (query, archived_too): (&str, bool),
+    cursor: Option<String>,
+    limit: u32,
+) -> Result<Page<ChannelEntry>, ApiError> {
+    let words = channels::parse_words(query).map_err(|complaint| ApiError::field("query", complaint))?;
+    let listing = Listing { words, private_too: false, archived_too, after: None, limit };
+    let (items, next) = channels::read_page(state, viewer, listing, cursor).await?;
+    Ok(Page { items, next, partial: false })
+}
+
+/// Returns a page of `GET /v1/threads/{id}/participants`.
+///
+/// # Errors
+/// Those of that route.
+pub async fn list_participants(
+    state: &GatewayState,
+    viewer: &Identity,
+    thread: ThreadId,
+    cursor: Option<String>,
+    limit: u32,
+) -> Result<Page<Participant>, ApiError> {
+    let (found, next) = member_list::read_page(state, viewer, (thread, MemberFilter::default()), cursor, limit).await?;
+    Ok(Page { items: found.participants, next, partial: false })
 }
 
 /// Returns a page of `GET /v1/users/search`.

@@ -7,6 +7,7 @@
 
 pub mod boxes;
 mod child;
+pub mod emoji;
 mod metadata;
 mod sandbox;
 mod shrink;

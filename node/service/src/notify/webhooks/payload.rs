@@ -116,7 +116,14 @@ impl<'a> Data<'a> {
                 data.arguments = Some(Resource(invocation(parcel).map(|invocation| invocation.arguments)));
                 data.message = message();
             }
-            E::ThreadCreated | E::ThreadUpdated | E::MemberAdded | E::MemberRemoved => {
+            E::ThreadCreated
+            | E::ThreadUpdated
+            | E::MemberAdded
+            | E::MemberRemoved
+            | E::MemberUpdated
+            | E::MemberBanned
+            | E::MemberUnbanned
+            | E::MemberRequested => {
                 data.thread = Some(Resource(parcel.thread.as_ref().and_then(shared_view)));
             }
             E::UserCreated | E::UserUpdated | E::UserSuspended | E::UserUnsuspended | E::UserDeleted => {

@@ -89,6 +89,7 @@ pub(super) fn parcel(number: u64, text: &str) -> Parcel {
         reactions: Vec::new(),
         enveloped: None,
         readable: true,
+        extras: None,
     };
     let delivery = Delivery {
         id: DeliveryId(number.into()),

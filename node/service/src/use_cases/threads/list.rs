@@ -45,7 +45,7 @@ pub async fn active(
     as_of: Millis,
 ) -> Result<Vec<ThreadActivity>, Refusal> {
     let viewer = &actor.identity.user;
-    let ask = |threads| ActivityQuery { viewer: viewer.clone(), threads, as_of, list: Some(list) };
+    let ask = |threads| ActivityQuery { viewer: viewer.clone(), threads, as_of, list: Some(list), filter: None };
     Ok(each(actor, threads, ask).await?.into_iter().flat_map(|answer| answer.threads).collect())
 }
 
