@@ -1,6 +1,6 @@
 // The requests that displaying a message's text makes.
 
-import { isValidElement, type ComponentChildren, type VNode } from "preact";
+import { isValidElement, type ComponentChildren } from "preact";
 import { expect, test, vi } from "vitest";
 import { RichText } from "./rich-text";
 
@@ -15,7 +15,7 @@ vi.mock("preact/hooks", () => ({ useEffect: (run: () => void) => run(), useMemo:
 function run(node: ComponentChildren): void {
   if (Array.isArray(node)) return (node as ComponentChildren[]).forEach(run);
   if (!isValidElement(node)) return;
-  const { type, props } = node as VNode;
+  const { type, props } = node;
   run(typeof type === "function" ? (type as (props: object) => ComponentChildren)(props) : props.children);
 }
 
