@@ -15,12 +15,11 @@ use crate::store::writer::Task;
 use crate::store::{Inner, StoreError};
 use crate::types::GroupId;
 use messenger_proto::split::Split;
-use rocksdb::properties::NUM_RUNNING_COMPACTIONS;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::{OwnedRwLockReadGuard, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 
 /// With this many changed keys, the copy stops until they are updated.
 const CHANGED_MAX: usize = 200_000;
@@ -28,12 +27,6 @@ const CHANGED_MAX: usize = 200_000;
 const UPDATE_KEYS: usize = 128;
 /// The pause after a burst of work, which leaves the processors and the disk to requests.
 const REST: Duration = Duration::from_millis(3);
-/// The same while the shard is being written to.
-const REST_WHEN_BUSY: Duration = Duration::from_millis(9);
-/// A copy of this many bytes causes enough compaction to delay the syncs of the commit and of the child's first election.
-const SETTLES_FROM_BYTES: u64 = 64 << 20;
-/// The longest wait for that compaction.
-const SETTLE_WITHIN: Duration = Duration::from_secs(15);
 /// The time between two updates of finished halves.
 const FOLLOW_EVERY: Duration = Duration::from_millis(20);
 /// The wait after the files could not be written.
@@ -135,10 +128,9 @@ impl Preparation {
 
     /// Pauses between two bursts, unless the work is urgent. Returns whether the next burst may follow.
     async fn rest(&self) -> bool {
-        let (pace, changed) = (*self.pace.borrow(), self.changed_count());
-        let has_room = changed < CHANGED_MAX;
+        let (pace, has_room) = (*self.pace.borrow(), self.changed_count() < CHANGED_MAX);
         if pace == Pace::Background && has_room {
-            sleep(if changed == 0 { REST } else { REST_WHEN_BUSY }).await;
+            sleep(REST).await;
         }
         pace != Pace::Cancelled && has_room
     }
@@ -203,30 +195,12 @@ impl Preparation {
 
     /// Keeps complete halves current until they are taken or the copy is cancelled.
     async fn follow(&self, halves: Halves) -> Result<(), StoreError> {
-        self.settle(&halves).await?;
         *self.complete.lock().await = Some(halves);
         self.percent.send_replace(READY);
         while self.wait(FOLLOW_EVERY).await {
             let complete = self.complete.lock().await;
             let Some(halves) = &*complete else { break };
             self.update(halves, &self.take_changed()).await?;
-        }
-        Ok(())
-    }
-
-    /// Keeps the halves of a large shard current until the database has compacted what the copy added.
-    async fn settle(&self, halves: &Halves) -> Result<(), StoreError> {
-        let (engine, until) = (&self.store.engine, Instant::now() + SETTLE_WITHIN);
-        if engine.row_bytes(self.group.id, self.source) < SETTLES_FROM_BYTES {
-            return Ok(());
-        }
-        let is_compacting =
-            || engine.db().property_int_value(NUM_RUNNING_COMPACTIONS).is_ok_and(|count| count > Some(0));
-        while self.wait(FOLLOW_EVERY).await && *self.pace.borrow() == Pace::Background {
-            self.update(halves, &self.take_changed()).await?;
-            if !is_compacting() || Instant::now() >= until {
-                break;
-            }
         }
         Ok(())
     }
