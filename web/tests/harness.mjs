@@ -126,15 +126,19 @@ export async function startCluster(withStore) {
 /** For a test file: what it needs, from its first test to its last. `flags` are the browser's. */
 export const stage = (...flags) => stageWith(false, flags);
 
+/** The same in the full browser, because the headless shell has no notifications. */
+export const stageWithNotifications = () => stageWith(false, [], ["chromium", "google-chrome"]);
+
 /** The same with a cluster that keeps files in an S3 store, where one is installed. */
 export const stageWithStore = (...flags) => stageWith(true, flags);
 
-function stageWith(withStore, flags) {
+/** The headless shell is preferred because it draws no browser window, which saves about a quarter of the processor time. */
+function stageWith(withStore, flags, programs = ["chromium-headless-shell", "chromium", "google-chrome"]) {
   const all = { cluster: undefined, site: undefined, browser: undefined, problems: [], neighbours: [] };
   before(async () => {
     all.cluster = await startCluster(withStore);
     all.site = await serve(all.cluster.ports);
-    const executablePath = process.env.CHROMIUM ?? (await found("chromium")) ?? (await found("google-chrome"));
+    const executablePath = process.env.CHROMIUM ?? (await Promise.all(programs.map(found))).find(Boolean);
     assert.ok(executablePath, "Chromium is not installed; CHROMIUM can name it");
     const args = ["--disable-background-networking", "--disable-quic", "--disable-component-update", "--disable-sync", ...flags];
     all.browser = await chromium.launch({ executablePath, args });

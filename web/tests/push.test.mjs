@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { idOf, leaveEarlier, message, PASSWORD, programOf, send, signUp, stage, writeTo } from "./harness.mjs";
+import { idOf, leaveEarlier, message, PASSWORD, programOf, send, signUp, stageWithNotifications, writeTo } from "./harness.mjs";
 import { askOnAndOn, click, deliver, deliverWhole, digestOfStore, dismiss, hidePages, startPushService, untilShown } from "./push.mjs";
 
-const all = stage();
+const all = stageWithNotifications();
 const service = await startPushService();
 after(() => service.stop());
 

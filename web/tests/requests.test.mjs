@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { attach, composer, message, photo, send, signUp, stage, writeTo } from "./harness.mjs";
+import { attach, composer, message, photo, send, signUp, stageWithNotifications, writeTo } from "./harness.mjs";
 
-const all = stage();
+const all = stageWithNotifications();
 
 test("a stranger is let in or blocked, and heard in the background from then on", async () => {
   await all.cluster.configure((text) => text.replace("requests = false", "requests = true"));
