@@ -142,6 +142,8 @@ export function VirtualList<T extends Row>({ rows, estimate, render, onStart, on
   };
 
   const scrolled = (): void => {
+    // The browser can deliver a scroll event after the list was unmounted.
+    if (scroller.current === null) return;
     look();
     follow();
   };
