@@ -176,9 +176,10 @@ void test("a message that was deleted for oneself does not return from a backup"
   const [, unwanted] = [await hers.send("kept"), await hers.send("unwanted")];
   await received(ben, unwanted);
   const recoveryKey = await ben.encryption.beginBackup();
+  while (await ben.encryption.backUp());
   const laptop = await ben.another();
   await laptop.messenger.thread(hers.id).deleteForMe(unwanted.id);
-  await laptop.encryption.restoreBackup(recoveryKey);
+  assert.equal(await laptop.encryption.restoreBackup(recoveryKey), 2);
   assert.deepEqual(texts(await laptop.messenger.thread(hers.id).history(9)), ["kept"]);
   assert.deepEqual(await laptop.encryption.search("unwanted", 9), []);
 });
