@@ -428,8 +428,9 @@ fn every_command_of_the_runbooks_is_one_of_the_binary() {
             takes(&command.iter().map(String::as_str).collect::<Vec<_>>());
             seen += 1;
         }
-        // Links lead somewhere.
-        for target in page.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
+        // Every link outside a code block has a target.
+        let prose: String = page.split("```").step_by(2).collect();
+        for target in prose.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
             let file = target.split('#').next().unwrap_or(target);
             let there =
                 file.is_empty() || file.starts_with("https://") || workspace::root().join("docs").join(file).exists();
