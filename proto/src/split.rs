@@ -42,7 +42,7 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// Ends a split for good, whether or not it was prepared. Rejected with `conflict` if the split was committed.
+    /// Ends a split permanently, whether or not it was prepared. Rejected with `conflict` if the split was committed.
     pub struct AbortSplit { 1 => split: Split }
 }
 

@@ -51,7 +51,7 @@ crate::wire_struct! {
 }
 
 crate::wire_enum! {
-    /// A change that an `Updated` event reports. Blocks do not hide it.
+    /// A change that an `Updated` event reports. Blocks hide only a change of metadata.
     pub enum PolicyUpdate {
         1 => Rules(Rules),
         2 => MaxAge(MaxAge),

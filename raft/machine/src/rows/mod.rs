@@ -52,7 +52,7 @@
 //! | 33 | [`device`] | user, device | prefix | one per device that has keys published, 32 at most |
 //! | 34 | [`prekey`] | user, device, kind, number | prefix | one per one-time key in store, 1,000 of a kind at most |
 //! | 35 | [`bundles`] | command | copied | one per remembered command that took keys |
-//! | 36 | [`device_past`] | user, device | prefix | one per device that was deleted or began anew, 1,032 at most |
+//! | 36 | [`device_past`] | user, device | prefix | one per device that was deleted or was reset, 1,032 at most |
 //! | 37 | [`devices`] | user | prefix | one per user with devices |
 //! | 38 | [`privacy`] | user | prefix | one per user that does not show everything |
 //! | 39 | [`spent`] | user, device, kind, number | prefix | one per range of numbers of keys that were handed out, beyond 128 |

@@ -150,8 +150,8 @@ impl Twins {
         self.run(op)
     }
 
-    /// Threads of one shard share what any of them was told of a member, so the unsplit shard would know a snapshot earlier than
-    /// a half does, unless every thread is told at once.
+    /// The threads of a shard share a member's snapshot. Updating all threads together keeps the unsplit shard from receiving
+    /// a snapshot earlier than a half.
     fn tell_all(&mut self, user: &UserId) {
         let snapshot = member_snapshot_of(&self.whole.tables, user).unwrap();
         for thread in THREADS {
