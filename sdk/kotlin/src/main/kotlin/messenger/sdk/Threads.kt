@@ -1,0 +1,53 @@
+package messenger.sdk
+
+import messenger.sdk.ffi.Client
+
+/** Direct threads, groups and channels. For the next page of a list, pass the previous page's `nextCursor` as `cursor`. */
+class Threads internal constructor(private val client: Client) {
+    /** A page of the user's threads or, with [requests], of message requests. */
+    suspend fun list(cursor: String? = null, limit: Int? = null, requests: Boolean = false): ThreadPage =
+        native { client.threads(cursor, limit, requests) }
+
+    /** Fetches a thread. Check `isEncrypted` before you send anything that the server must not read. */
+    suspend fun get(threadId: String): ThreadInfo = native { client.thread(threadId) }
+
+    /** Returns the direct thread with a user, and creates it if necessary. [readable] requires [Options.allowReadable]. */
+    suspend fun openDirect(userId: String, readable: Boolean = false): ThreadInfo = native { client.openDirect(userId, readable) }
+
+    /** Creates a group of this user and [members]. [readable] requires [Options.allowReadable]. */
+    suspend fun createGroup(title: String, members: List<String>, readable: Boolean = false): ThreadInfo =
+        native { client.createGroup(title, members, readable) }
+
+    /** A page of a thread's members. */
+    suspend fun members(threadId: String, cursor: String? = null): MemberPage = native { client.members(threadId, cursor) }
+
+    /** Adds users to a group or channel. */
+    suspend fun addMembers(threadId: String, userIds: List<String>): Unit = native { client.addMembers(threadId, userIds) }
+
+    /** Removes a user from a group or channel. */
+    suspend fun removeMember(threadId: String, userId: String): Unit = native { client.removeMember(threadId, userId) }
+
+    /** Leaves a group or channel. */
+    suspend fun leave(threadId: String): Unit = native { client.leave(threadId) }
+
+    /** The numbers of unread messages. */
+    suspend fun unread(): Unread = native { client.unread() }
+
+    /** A page of the channel directory, optionally filtered by [words]. */
+    suspend fun channels(words: String? = null, archived: Boolean = false, cursor: String? = null): ChannelPage =
+        native { client.channels(words, archived, cursor) }
+
+    /** Creates a channel. The server can read channels, so this requires [Options.allowReadable]. */
+    suspend fun createChannel(
+        title: String,
+        isPublic: Boolean = true,
+        description: String? = null,
+        members: List<String> = emptyList(),
+    ): ThreadInfo = native { client.createChannel(title, isPublic, description, members) }
+
+    /** Joins a public channel. */
+    suspend fun joinChannel(nameOrId: String): ThreadInfo = native { client.joinChannel(nameOrId) }
+
+    /** The slash commands of the bots in a thread. */
+    suspend fun commands(threadId: String): List<ThreadCommand> = native { client.threadCommands(threadId) }
+}

@@ -1,0 +1,103 @@
+package messenger.sdk
+
+import kotlinx.coroutines.CompletableDeferred
+import kotlinx.coroutines.flow.first
+import kotlinx.coroutines.launch
+import java.util.concurrent.atomic.AtomicReference
+import kotlin.random.Random
+import kotlin.test.Test
+import kotlin.test.assertContentEquals
+import kotlin.test.assertEquals
+import kotlin.test.assertFailsWith
+import kotlin.test.assertFalse
+import kotlin.test.assertIs
+import kotlin.test.assertNotNull
+import kotlin.test.assertTrue
+
+class FeaturesTest {
+    @Test
+    fun `an encrypted message is received, replied to, edited, found and deleted`() = scenario {
+        val (annAccount, benAccount, thread) = conversation()
+        val (ann, ben) = annAccount.client to benAccount.client
+        val sent = ann.send(thread, "héllo 👋")
+        val received = ben.messages().first()
+        assertEquals(listOf(sent.id, "héllo 👋", MessageKind.ENCRYPTED), listOf(received.id, received.text, received.kind))
+        assertEquals(sent.id, ann.messages(includeOwn = true).first().id)
+
+        assertEquals(ben.reply(received, "hi"), ben.reply(received, "hi"))
+        assertEquals(sent.id, ann.messages().first().replyTo)
+        ben.typing(thread)
+        assertTrue(ann.next<Event.Typing>().ttl.isPositive())
+        ben.markRead(received)
+        assertEquals(sent.id, ann.next<Event.Read>().upTo)
+        ann.react(sent, "👍")
+        assertEquals(listOf(Reaction("👍", ann.userId)), ben.next<Event.Changed>().message.reactions)
+        ann.edit(sent, "goodbye")
+        assertEquals(Change.EDITED, ben.next<Event.Changed>().change)
+
+        assertEquals(listOf("goodbye", "hi"), ben.history(thread).map { it.text })
+        assertEquals(listOf(sent.id), ben.searchStored("goodbye").map { it.id })
+        assertEquals(assertNotNull(ann.security.safetyNumber(ben.userId)), ben.security.safetyNumber(ann.userId))
+        ann.delete(sent)
+        assertEquals(Change.DELETED, ben.next<Event.Changed>().change)
+    }
+
+    @Test
+    fun `files are transferred with progress, and their keys are not printed`() = scenario {
+        val (ann, ben, thread) = conversation()
+        val data = Random(1).nextBytes(100_000)
+        val source = Cluster.directory().resolve("data.bin").apply { writeBytes(data) }
+        val progress = AtomicReference<Pair<Long, Long>>()
+        val fromDisk = ann.client.attachments.upload(thread, source) { done, total -> progress.set(done to total) }
+        assertTrue(progress.get().let { (done, total) -> done == total && total >= data.size })
+        ann.client.send(thread, "files", files = listOf(fromDisk, ann.client.attachments.upload(thread, "a.txt", "note".toByteArray())))
+
+        val (first, second) = ben.client.messages().first().files
+        val destination = source.resolveSibling("copy.bin")
+        ben.client.attachments.download(first, destination) { _, _ -> error("a failing listener is ignored") }
+        assertContentEquals(data, destination.readBytes())
+        assertEquals("a.txt" to "note", second.name to ben.client.attachments.read(second).decodeToString())
+        assertEquals("too_large", assertFailsWith<MessengerException> { ben.client.attachments.read(first, maxBytes = 10) }.code)
+        assertFalse(first.key.contentToString() in first.toString())
+    }
+
+    @Test
+    fun `groups and channels are managed`() = scenario {
+        val (ann, ben) = conversation(allowReadable = true)
+        val benId = assertNotNull(ann.client.users.find(ben.name)).userId
+        val group = ann.client.threads.createGroup("Team", listOf(benId))
+        assertTrue(group.isEncrypted)
+        ann.client.send(group.id, "${mention(benId, "Ben")} welcome", parseMentions = true)
+        assertEquals(listOf(benId), ben.client.messages().first().mentions)
+        ann.client.threads.removeMember(group.id, benId)
+        assertEquals(listOf(ann.client.userId), ann.client.threads.members(group.id).members.map { it.userId })
+
+        val channel = ann.client.threads.createChannel("news-${ann.name}")
+        assertFalse(ben.client.threads.joinChannel(channel.id).isEncrypted)
+        val root = ann.client.send(channel.id, "root")
+        assertEquals(MessageKind.PLAIN, ben.client.messages().first().kind)
+        assertEquals(root.id, ben.client.send(channel.id, "under", rootId = root.id).rootId)
+    }
+
+    @Test
+    fun `a linked device receives the history`() = scenario {
+        val (ann, _, thread) = conversation()
+        ann.client.send(thread, "before the phone")
+        val phone = keep(Messenger.signIn(options(), ann.name, PASSWORD)).also { it.ready() }
+        val code = CompletableDeferred<String>()
+        val matched = CompletableDeferred<Boolean>()
+        launch {
+            val link = ann.client.security.link()
+            assertEquals(LinkStep.EnterCode, link.next())
+            matched.complete(link.enterCode(code.await()))
+        }
+
+        val link = phone.security.link()
+        code.complete(assertIs<LinkStep.ShowCode>(link.next()).code)
+        assertTrue(matched.await())
+        assertEquals(LinkStep.Confirm, link.next())
+        assertEquals(Confirmation.ACCEPTED, link.confirm(true))
+        phone.security.restoreBackup(assertIs<LinkStep.Received>(link.next()).recoveryKey)
+        assertEquals(listOf("before the phone"), phone.storedHistory(thread).map { it.text })
+    }
+}
