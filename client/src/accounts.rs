@@ -144,6 +144,7 @@ shown_without_secrets!(Registration: username, Credentials: username, SignedIn: 
 pub struct Accounts {
     rest: Rest,
     device_token: Arc<Mutex<Option<String>>>,
+    challenge: Arc<Mutex<Option<TwoFactorChallenge>>>,
 }
 
 /// A request or a response with an optional device token.
@@ -159,7 +160,7 @@ impl Accounts {
     /// At these nodes.
     #[must_use]
     pub fn new(servers: Servers) -> Self {
-        Self { rest: Rest::new(RestConfig::new(servers, TokenSource::fixed(""))), device_token: Arc::default() }
+        Self { rest: Rest::new(RestConfig::new(servers, TokenSource::fixed(""))), device_token: Arc::default(), challenge: Arc::default() }
     }
 
     /// The device token from the last registration or sign-in with a password. Store it, and pass it to
@@ -182,7 +183,8 @@ impl Accounts {
 
     async fn post<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T, ClientError> {
         let call = Call::new(Method::POST, path).body(to_json(body)?);
-        from_json(&self.rest.call(call.header(IDEMPOTENCY_KEY, key_value(&crate::fresh_key())?)).await?)
+        let call = call.header(IDEMPOTENCY_KEY, key_value(&crate::fresh_key())?);
+        from_json(&self.rest.call_inspecting(call, |answer| self.store_challenge(answer)).await?)
     }
 
     /// Makes an account, and signs in.

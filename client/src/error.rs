@@ -7,7 +7,6 @@ use crate::devices::Mismatch;
 use crate::model::Message;
 use bytes::Bytes;
 use messenger_proto::error::{ErrorCode, FIELDS_DETAIL};
-use messenger_proto::meta::SecretBytes;
 use serde::Deserialize;
 use std::time::Duration;
 
@@ -41,8 +40,6 @@ pub struct Problem {
     pub existing: Option<Box<Message>>,
     /// Which envelopes don't fit; with `device_mismatch`.
     pub mismatch: Option<Box<Mismatch>>,
-    /// The whole document, which contains a challenge; with `two_factor_required`.
-    pub two_factor: Option<SecretBytes>,
 }
 
 #[derive(Deserialize)]
@@ -76,7 +73,6 @@ impl Problem {
                 retry_after,
                 existing: None,
                 mismatch: None,
-                two_factor: None,
             },
         }
     }
@@ -99,7 +95,6 @@ impl Problem {
             _ => None,
         };
         Some(Self {
-            two_factor: (document.code == "two_factor_required").then(|| SecretBytes(Bytes::copy_from_slice(body))),
             status: document.status.unwrap_or(0),
             code: document.code,
             title: document.title.unwrap_or_default(),

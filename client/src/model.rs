@@ -4,6 +4,8 @@
 //! Must not know: how they travel.
 //! Invariants: unknown members are ignored, so that a newer cluster can be talked to.
 
+mod wire_message;
+
 use crate::devices::Envelope;
 use crate::text::{base64_bytes, base64_option, shown, shown_option};
 use bytes::Bytes;
@@ -13,6 +15,7 @@ use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, ThreadId, UserId};
 use serde::{Deserialize, Serialize};
 #[cfg(feature = "os")]
 use serde_json::Value;
+use wire_message::WireMessage;
 
 /// A member of a thread.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,6 +69,7 @@ pub struct ReceiptCounts {
 
 /// A message.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "WireMessage")]
 pub struct Message {
     /// Its id; increases along the thread's order.
     #[serde(with = "shown")]
@@ -84,30 +88,22 @@ pub struct Message {
     /// The device's own number for it.
     pub client_seq: u64,
     /// The content; `None` once deleted, and where envelopes were sent and none for this device.
-    #[serde(default, with = "base64_option")]
+    #[serde(with = "base64_option")]
     pub ciphertext: Option<Bytes>,
-    /// The type that the sender gave this device's envelope: a number or a name.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub envelope_type: Option<serde_json::Value>,
-    /// `text`, `image_ref`, …
-    #[serde(default)]
+    /// `text`, `image_ref`, …, or `control` if the sender labelled this device's envelope as a control message.
     pub content_type: String,
     /// What it answers.
-    #[serde(default, with = "shown_option")]
+    #[serde(with = "shown_option")]
     pub reply_to_msg_id: Option<MessageId>,
     /// RFC 3339.
     pub created_at: String,
     /// Whether only a tombstone is left.
-    #[serde(default)]
     pub deleted: bool,
     /// RFC 3339; `None` of what was never edited.
-    #[serde(default)]
     pub edited_at: Option<String>,
     /// Each emoji, and who put it there.
-    #[serde(default)]
     pub reactions: Vec<Reaction>,
     /// Only in answers to the sender.
-    #[serde(default)]
     pub receipts: Option<ReceiptCounts>,
 }
 

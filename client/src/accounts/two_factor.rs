@@ -4,11 +4,14 @@
 //! Must not know: how a user is asked for the code.
 
 use super::{Accounts, SignedIn, WithDeviceToken};
+use crate::call::Answer;
 use crate::error::ClientError;
 use serde::Deserialize;
+use std::sync::PoisonError;
 
 /// A request for a second factor.
 #[derive(Clone, Deserialize)]
+#[non_exhaustive]
 pub struct TwoFactorChallenge {
     /// The value to send back with the code.
     pub challenge: String,
@@ -21,6 +24,7 @@ pub struct TwoFactorChallenge {
 
 /// The secret for a new authenticator app.
 #[derive(Clone, Deserialize)]
+#[non_exhaustive]
 pub struct TotpSetup {
     /// The secret in base 32.
     pub secret: String,
@@ -28,20 +32,22 @@ pub struct TotpSetup {
     pub uri: String,
 }
 
-impl TwoFactorChallenge {
-    /// The challenge of a sign-in that failed because it needs a second factor.
+impl Accounts {
+    /// Returns the challenge of the last sign-in, if that failed with `two_factor_required`. A second call returns `None`.
     #[must_use]
-    pub fn of(error: &ClientError) -> Option<Self> {
+    pub fn take_challenge(&self) -> Option<TwoFactorChallenge> {
+        self.challenge.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+
+    pub(super) fn store_challenge(&self, response: &Answer) {
         #[derive(Deserialize)]
         struct Document {
             two_factor: TwoFactorChallenge,
         }
-        let document: Document = serde_json::from_slice(&error.problem()?.two_factor.as_ref()?.0).ok()?;
-        Some(document.two_factor)
+        let document = serde_json::from_slice::<Document>(&response.body).ok();
+        *self.challenge.lock().unwrap_or_else(PoisonError::into_inner) = document.map(|document| document.two_factor);
     }
-}
 
-impl Accounts {
     /// Completes a sign-in with a code from an authenticator app, or a recovery code. If this sets up the account's first factor,
     /// also returns the recovery codes.
     ///

@@ -184,7 +184,6 @@ mod tests {
             client_seq: 1,
             ciphertext: Some(bytes::Bytes::copy_from_slice(text.as_bytes())),
             content_type: "text".into(),
-            envelope_type: None,
             reply_to_msg_id: None,
             created_at: String::new(),
             deleted: false,

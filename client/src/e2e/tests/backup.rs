@@ -84,7 +84,6 @@ fn hears(store: &KeyStore, id: u128, text: &str) {
         // Without one there was nothing for this device.
         ciphertext: (!text.starts_with('\0')).then(|| bytes::Bytes::copy_from_slice(text.as_bytes())),
         content_type: "text".into(),
-        envelope_type: None,
         reply_to_msg_id: None,
         created_at: String::new(),
         deleted: false,

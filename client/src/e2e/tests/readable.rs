@@ -16,7 +16,7 @@ fn world() -> World {
 }
 
 fn text(content: &str) -> Readable {
-    Readable { content: Some(content.into()), files: Vec::new() }
+    Readable { content: Some(content.into()), files: Vec::new(), extras: crate::readable::Extras::default() }
 }
 
 /// A message as a readable thread has it: without a ciphertext.
@@ -158,7 +158,9 @@ fn the_last_earlier_texts_are_kept_until_the_message_is_deleted() {
 fn text_that_is_labelled_as_a_control_message_is_not_shown() {
     let mut world = world();
     for mut sent in [world.send(0, THREAD, "a post"), world.plain("alice", "curl", THREAD, b"a post")] {
-        sent.message.envelope_type = Some("control".into());
+        let mut json = serde_json::to_value(&sent.message).unwrap();
+        json["envelope_type"] = "control".into();
+        sent.message = serde_json::from_value(json).unwrap();
         assert!(matches!(world.receive(1, &sent), Arrival::Control(_)));
     }
 }

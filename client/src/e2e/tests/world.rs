@@ -290,7 +290,6 @@ impl World {
             client_seq: seq.0,
             ciphertext: None,
             content_type: "text".into(),
-            envelope_type: None,
             reply_to_msg_id: None,
             created_at: "2030-01-01T10:00:00.000Z".into(),
             deleted: false,

@@ -11,7 +11,7 @@ use clap::Args;
 use http::Method;
 use messenger_base::config::is_provider_id;
 use messenger_client::accounts::{
-    Accounts, Credentials, ProviderCode, Registration, SignedIn, TwoFactorChallenge, User,
+    Accounts, Credentials, ProviderCode, Registration, SignedIn, User,
 };
 use messenger_client::{Call, ClientError, Rest, RestConfig, TokenSource};
 use messenger_proto::ids::DeviceId;
@@ -184,7 +184,7 @@ pub async fn run(args: LoginArgs) -> Result<(), CliError> {
 
 /// Asks for a code if the sign-in needs a second factor. A terminal cannot use passkeys.
 async fn second_step(accounts: &Accounts, first: Result<SignedIn, ClientError>) -> Result<SignedIn, CliError> {
-    let Some(challenge) = first.as_ref().err().and_then(TwoFactorChallenge::of) else { return Ok(first?) };
+    let Some(challenge) = accounts.take_challenge().filter(|_| first.is_err()) else { return Ok(first?) };
     let prompt = if let Some(totp) = &challenge.totp {
         outln!(
             "This account must use two-factor sign-in. Add this key to an authenticator app:\n\n{}\n{}\n",
