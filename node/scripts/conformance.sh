@@ -1,16 +1,25 @@
 #!/usr/bin/env bash
-# Holds a running cluster against its own OpenAPI document: generated clients send messages (see clients.sh), and Schemathesis
-# (https://schemathesis.readthedocs.io) asks every route what the document allows and what it forbids; no answer may be a 5xx or one
-# that is not described.
+# Starts a cluster and tests it against its own OpenAPI document.
 #
-# Schemathesis does so twice: with ids that are made up, and with ids of a thread, a message and users that are there.
+#   node/scripts/conformance.sh [MESSENGER_BINARY [PART...]]
 #
-#   node/scripts/conformance.sh [path of the messenger binary]
+# The parts, all of which run by default:
+#
+#   go       A generated Go client and the Go examples of the documentation send messages (go.sh). It needs only Go and curl.
+#   clients  Generated clients in other languages send messages (clients.sh).
+#   routes   Schemathesis (https://schemathesis.readthedocs.io) sends valid and invalid requests to every route, once with random ids
+#            and once with existing ones. Every response must be described, and none may be a 5xx.
 #
 # SECONDS_EACH=120  SEED=1  CONFORMANCE_DIR=.conformance  BASE_PORT=17501  MESSENGER_TOOLS=~/.cache/messenger/tools
 set -euo pipefail
 
 messenger=$(realpath "${1:-${MESSENGER:-messenger}}")
+parts=("${@:2}")
+((${#parts[@]})) || parts=(go clients routes)
+for part in "${parts[@]}"; do
+  [[ $part =~ ^(go|clients|routes)$ ]] || { echo "conformance: unknown part $part; use go, clients or routes" >&2; exit 2; }
+done
+selected() { [[ " ${parts[*]} " == *" $1 "* ]]; }
 seconds=${SECONDS_EACH:-120}
 seed=${SEED:-1}
 dir=${CONFORMANCE_DIR:-.conformance}
@@ -38,9 +47,18 @@ until grep -q "nodes are ready" "$dir/dev.log"; do
 done
 
 status=0
-"$scripts/clients.sh" "$server" "$messenger" "$dir/data" "$dir/clients" || status=$?
-# What it needs is not here.
-((status != 2)) || exit 2
+# Runs a part's script. Status 2 means that a required program is missing.
+run() {
+  local result=0
+  "$scripts/$1.sh" "$server" "$messenger" "$dir/data" "$dir/$1" || result=$?
+  ((result != 2)) || exit 2
+  ((result == 0)) || status=1
+}
+# The nodes use ports from the base port, and 100 and 200 above it.
+if selected go; then TOKEN_PORT=$((base_port + 50)) run go; fi
+if selected clients; then run clients; fi
+selected routes || exit "$status"
+"$scripts/clients.sh" install
 
 token=$("$messenger" token alice --device phone --data "$dir/data")
 post() {

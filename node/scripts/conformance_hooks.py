@@ -68,6 +68,10 @@ BEYOND_SCHEMAS = {
     # A letter of any script, and ids but `.`, `..` and `me`.
     "must contain a letter or a digit",
     "must be user ids, separated by commas",
+    # Query parameters of GraphQL that contain JSON.
+    "must be a JSON object",
+    # The description declares a provider id as any string.
+    "must be 1-32 characters from a-z 0-9 - _",
 }
 # What has to come with a provider's code or ID token.
 GOES_ALONG = {"nonce", "session", "state"}
@@ -100,6 +104,9 @@ def filter_failure(_context: object, failure: Failure, _case: object, response: 
     try:
         problem = json.loads(response.content)
         errors = [error for error in problem["errors"] if error["field"] not in GOES_ALONG | URL_FIELDS]
+        if problem["instance"] == "/v1/graphql":
+            # `query` is optional in the description, because a WebSocket upgrade has none.
+            errors = [error for error in errors if (error["field"], error["message"]) != ("query", "is required")]
         if problem["errors"] and not errors:
             return False
         complaints = [error["message"] for error in errors]
@@ -115,3 +122,5 @@ def filter_failure(_context: object, failure: Failure, _case: object, response: 
 
 
 schemathesis.hook(filter_failure)
+# Resumable uploads send raw bytes under the media type of the tus protocol.
+schemathesis.serializer.alias("application/offset+octet-stream", "application/octet-stream")
