@@ -1,0 +1,69 @@
+//! Devices and trust.
+//!
+//! Owns: the exported calls for safety numbers and device management.
+//! Must not know: keys.
+
+use crate::client::Client;
+use crate::convert::{convert_all, parse, parse_all, signed};
+use crate::error::Result;
+use messenger_client::messenger as rust;
+
+/// A device that has published keys.
+#[derive(uniffi::Record)]
+pub struct DeviceInfo {
+    pub id: String,
+    pub updated_at: String,
+    /// Whether it is this device.
+    pub is_current: bool,
+    /// Whether it is one of the user's own devices and has not been approved.
+    pub is_unverified: bool,
+}
+
+impl From<rust::DeviceInfo> for DeviceInfo {
+    fn from(it: rust::DeviceInfo) -> Self {
+        Self {
+            id: it.id.to_string(),
+            updated_at: it.updated_at,
+            is_current: it.is_current,
+            is_unverified: it.is_unverified,
+        }
+    }
+}
+
+#[uniffi::export]
+impl Client {
+    /// Returns the number to compare with a user through another channel, or nothing if the user has no device.
+    pub async fn safety_number(&self, user: String) -> Result<Option<String>> {
+        let user = parse(&user)?;
+        self.call(|messenger| async move { Ok(messenger.safety_number(&user).await?) }).await
+    }
+
+    /// Lists a user's devices.
+    pub async fn devices(&self, user: String) -> Result<Vec<DeviceInfo>> {
+        let user = parse(&user)?;
+        self.call(|messenger| async move { Ok(convert_all(messenger.devices(&user).await?)) }).await
+    }
+
+    /// Approves another of the user's own devices.
+    pub async fn approve_device(&self, device: String) -> Result<()> {
+        let device = parse(&device)?;
+        self.call(|messenger| async move { Ok(messenger.approve_device(&device).await?) }).await
+    }
+
+    /// Deletes another of the user's own devices.
+    pub async fn remove_device(&self, device: String) -> Result<()> {
+        let device = parse(&device)?;
+        self.call(|messenger| async move { Ok(messenger.remove_device(&device).await?) }).await
+    }
+
+    /// Replaces the account key, which changes the user's safety numbers.
+    pub async fn reset_account_key(&self) -> Result<()> {
+        self.call(|messenger| async move { Ok(messenger.reset_account_key().await?) }).await
+    }
+
+    /// Grants these users' held requests to send messages again. Returns the number of devices.
+    pub async fn resend_to(&self, users: Vec<String>) -> Result<i64> {
+        let users = parse_all(&users)?;
+        self.call_blocking(move |messenger| Ok(signed(messenger.resend_to(&users)?.len()))).await
+    }
+}
