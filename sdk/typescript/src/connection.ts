@@ -66,6 +66,8 @@ export class Connection {
   #ackTimer: Timer;
   #taken = 0;
   #acknowledged = 0;
+  /** How many seconds this device's clock is ahead of the server's. Negative if it is behind. */
+  #clockOffset = 0;
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
@@ -181,6 +183,7 @@ export class Connection {
         return;
       case "hello":
         this.#isGreeted = true;
+        this.#clockOffset = (Date.now() - Date.parse(frame.server_time)) / 1000 || 0;
         this.#silence = Math.max(frame.ping_interval_s, 1) * 1000 * OVERDUE_INTERVALS;
         this.#listen();
         this.#renewLater();
@@ -222,7 +225,8 @@ export class Connection {
   #renewLater(): void {
     const life = secondsLeft(this.#token);
     if (life === undefined) return;
-    const wait = Math.min(Math.max(life * 750, RENEWAL_PAUSE), TIMER_MAX);
+    // By a clock that is ahead, every new token has already expired, and would be replaced every second.
+    const wait = Math.min(Math.max((life + this.#clockOffset) * 750, RENEWAL_PAUSE), TIMER_MAX);
     this.#renewalTimer = setTimeout(() => {
       void this.#renew();
     }, wait);

@@ -32,7 +32,7 @@ export class Peer {
   }
 
   greet(ping_interval_s = 30): void {
-    this.say({ t: "hello", connection_id: "c", user_id: "ann", device_id: "pc", server_time: TIME, ping_interval_s });
+    this.say({ t: "hello", connection_id: "c", user_id: "ann", device_id: "pc", server_time: new Date().toISOString(), ping_interval_s });
   }
 
   close(code: number): void {
