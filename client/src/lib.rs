@@ -37,6 +37,8 @@ pub mod json;
 mod live;
 #[cfg(feature = "os")]
 mod live_task;
+#[cfg(feature = "os")]
+pub mod messenger;
 mod model;
 #[cfg(feature = "os")]
 mod outbox;
@@ -86,7 +88,7 @@ pub use rest::{Rest, RestConfig};
 #[cfg(feature = "os")]
 pub use socket::{CloseReason, Socket, SocketConfig, SocketItem};
 #[cfg(feature = "os")]
-pub use token::{Mint, NoToken, TokenSource, bearer_of};
+pub use token::{Mint, NoToken, TokenFuture, TokenSource, bearer_of};
 #[cfg(feature = "os")]
 pub use wire::{InvalidTrust, Trust};
 

@@ -11,10 +11,11 @@ use crate::call::Sender;
 use crate::dedupe::Seen;
 use crate::error::{ClientError, Problem};
 use crate::frames::{ClientFrame, Hello, ServerFrame};
-use crate::live_task::{Command, Task};
+use crate::live_task::{Command, Supervision, Task};
 use crate::model::{Draft, Message, Readers, Sent};
 use crate::outbox::Unsent;
 use crate::readable::{Readable, TextDraft};
+use crate::socket::FrameDetail;
 use crate::token::TokenSource;
 use messenger_proto::asset::AssetId;
 use messenger_proto::error::ErrorCode;
@@ -139,7 +140,7 @@ pub(super) struct Item {
     pub(super) event: LiveEvent,
     /// Connection and frame number; `None` for what is no frame.
     pub(super) place: Option<(u64, u64)>,
-    pub(super) readable: Option<Readable>,
+    pub(super) detail: FrameDetail,
 }
 
 /// What the user has taken.
@@ -172,12 +173,18 @@ impl Live {
     /// Starts connecting; must be called within a Tokio runtime.
     #[must_use]
     pub fn connect(config: LiveConfig) -> Self {
+        Self::start(config, None)
+    }
+
+    /// The same, and with `supervision` the connection is also probed and can be woken.
+    pub(crate) fn start(config: LiveConfig, supervision: Option<Arc<Supervision>>) -> Self {
         let (commands, commands_in) = mpsc::channel(COMMANDS_MAX);
         let (events_out, events) = mpsc::channel(EVENTS_MAX);
         let (taken, taken_in) = watch::channel(Taken { last_seen: config.last_seen, ..Taken::default() });
         let sender = LiveSender { commands, deadline: config.send_deadline };
         let closing = Arc::new(Notify::new());
-        let task = tokio::spawn(Task::new(config, commands_in, events_out, taken_in, Arc::clone(&closing)).run());
+        let task =
+            tokio::spawn(Task::new(config, commands_in, events_out, taken_in, Arc::clone(&closing), supervision).run());
         Self { sender, events, taken, given: None, seen: Seen::new(SEEN_MAX), closing, task }
     }
 
@@ -194,18 +201,28 @@ impl Live {
 
     /// The same, with the text if the event is a message or an edit in a readable thread.
     pub async fn next_full(&mut self) -> Option<(LiveEvent, Option<Readable>)> {
+        self.next_detailed().await.map(|(event, detail)| (event, detail.readable))
+    }
+
+    pub(crate) async fn next_detailed(&mut self) -> Option<(LiveEvent, FrameDetail)> {
         loop {
             self.take_given();
-            let Item { event, place, readable } = self.events.recv().await?;
+            let Item { event, place, detail } = self.events.recv().await?;
             let id = match &event {
                 LiveEvent::Frame(ServerFrame::Message(message)) => Some(message.id),
                 _ => None,
             };
             self.given = place.map(|(connection, frame_seq)| (connection, frame_seq, id));
             if id.is_none_or(|id| self.seen.insert(id)) {
-                return Some((event, readable));
+                return Some((event, detail));
             }
         }
+    }
+
+    /// Closes the connection without acknowledging the last event, so that the server replays it.
+    pub(crate) async fn abandon(mut self) {
+        self.given = None;
+        self.close().await;
     }
 
     fn take_given(&mut self) {

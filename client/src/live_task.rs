@@ -6,18 +6,19 @@
 //! Invariants: while the user's queue is full the socket is not read, and while too many sends wait for their answers no
 //! more are taken; a silent connection is given up.
 
+mod supervision;
+mod tokens;
+
 use crate::backoff::Backoff;
-use crate::error::ClientError;
 use crate::frames::{ClientFrame, Hello, Incoming, ServerFrame};
 use crate::live::{AckMode, EndReason, Item, LiveConfig, LiveEvent, Taken};
 use crate::outbox::{Outbox, Reply, Unsent};
-use crate::readable::Readable;
-use crate::socket::{CloseReason, Socket, SocketConfig, SocketItem};
-use crate::token::life_of;
+use crate::socket::{CloseReason, FrameDetail, Socket, SocketItem};
 use messenger_proto::ids::{MessageId, ThreadId};
-use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
+pub(crate) use supervision::Supervision;
+use supervision::{Probe, Signal, signal, woken};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -25,11 +26,6 @@ use tokio::time::{Instant, sleep, sleep_until};
 const ACK_DELAY: Duration = Duration::from_millis(20);
 /// Silence of this many ping intervals, in halves, ends a connection.
 const SILENCE_HALF_INTERVALS: u32 = 5;
-
-/// Between two fresh tokens at least, however short-lived they are.
-const RENEWAL_PAUSE: Duration = Duration::from_secs(1);
-/// Names the frames that carry them.
-const RENEWAL: &str = "renewal";
 
 pub(super) enum Command {
     Send { thread: ThreadId, message: Unsent, reply: Reply },
@@ -71,6 +67,11 @@ pub(super) struct Task {
     /// The token of the last connection. It is shown once more before there is another, unless a deleted device may come back by
     /// itself: only a token that was issued before the deletion is told of it.
     token: Option<Arc<str>>,
+    /// The token that was rejected last, until the source has been asked to replace it.
+    stale_token: Option<Arc<str>>,
+    /// The earliest time for the next attempt, after a rate limit.
+    not_before: Option<Instant>,
+    supervision: Option<Arc<Supervision>>,
 }
 
 /// What one connection carries along.
@@ -84,6 +85,8 @@ struct Connected {
     parked: Option<Item>,
     /// When the connection is given a fresh token.
     renew_at: Option<Instant>,
+    token: Arc<str>,
+    probe: Probe,
 }
 
 impl Task {
@@ -93,10 +96,25 @@ impl Task {
         events: mpsc::Sender<Item>,
         taken: watch::Receiver<Taken>,
         closing: Arc<Notify>,
+        supervision: Option<Arc<Supervision>>,
     ) -> Self {
         let backoff = Backoff::new(config.pause, config.servers.count());
         let (outbox, connection, refused_tokens) = (Outbox::default(), 0, 0);
-        Self { config, commands, events, taken, closing, outbox, backoff, connection, refused_tokens, token: None }
+        Self {
+            config,
+            commands,
+            events,
+            taken,
+            closing,
+            outbox,
+            backoff,
+            connection,
+            refused_tokens,
+            token: None,
+            stale_token: None,
+            not_before: None,
+            supervision,
+        }
     }
 
     pub(super) async fn run(mut self) {
@@ -126,11 +144,11 @@ impl Task {
                     if !self.tell(LiveEvent::Disconnected { reason }).await {
                         return;
                     }
-                    let pause = self.backoff.next_random();
+                    let (events, closing) = (self.events.clone(), Arc::clone(&self.closing));
                     tokio::select! {
-                        () = sleep(pause) => {}
-                        () = self.events.closed() => return,
-                        () = self.closing.notified() => return self.outbox.fail_all("the connection was closed"),
+                        () = self.pause() => {}
+                        () = events.closed() => return,
+                        () = closing.notified() => return self.outbox.fail_all("the connection was closed"),
                     }
                 }
             }
@@ -145,7 +163,7 @@ impl Task {
         loop {
             tokio::select! {
                 permit = &mut permit => {
-                    return permit.map(|permit| permit.send(Item { event, place: None, readable: None })).is_ok();
+                    return permit.map(|permit| permit.send(Item { event, place: None, detail: FrameDetail::default() })).is_ok();
                 }
                 Some(command) = self.commands.recv(), if self.outbox.has_room() => self.take(command),
             }
@@ -153,101 +171,30 @@ impl Task {
     }
 
     async fn connect(&mut self, at: usize) -> Result<Connected, Over> {
-        let (opened, token) = self.sign_in(at).await?;
-        let socket = opened.map_err(|error| self.refused(error))?;
-        let renew_at = self.renewal_of(&token);
-        self.keep(token);
+        let (socket, token) = self.sign_in(at).await?;
         self.connection += 1;
-        let silence = self.config.handshake;
-        let silent_at = Instant::now() + silence;
-        let server = self.config.servers.at(at).to_string();
-        Ok(Connected { socket, server, acked: 0, ack_at: None, silence, silent_at, parked: None, renew_at })
+        Ok(Connected {
+            socket,
+            server: self.config.servers.at(at).to_string(),
+            acked: 0,
+            ack_at: None,
+            silence: self.config.handshake,
+            silent_at: Instant::now() + self.config.handshake,
+            parked: None,
+            renew_at: self.renewal_of(&token),
+            token,
+            probe: Probe::default(),
+        })
     }
 
-    /// Opens a socket with the token of the last connection, if one is remembered and still taken, else with the next one.
-    async fn sign_in(&mut self, at: usize) -> Result<(Result<Socket, ClientError>, Arc<str>), Over> {
-        let remembered = self.token.clone().filter(|token| life_of(token).is_some_and(|life| !life.is_zero()));
-        if let Some(token) = remembered {
-            let opened = self.open(at, &token).await?;
-            if !matches!(&opened, Err(ClientError::Refused(problem)) if problem.status == 401) {
-                return Ok((opened, token));
-            }
-            self.token = None;
+    /// Waits before the next attempt to connect. Waking ends the backoff, but not the delay that a rate limit requires.
+    async fn pause(&mut self) {
+        tokio::select! {
+            () = sleep(self.backoff.next_random()) => {}
+            () = woken(self.supervision.as_deref()) => {}
         }
-        let token = self.config.token.token();
-        let token = token.map_err(|e| Over::Ended(EndReason::Unauthenticated(e.to_string())))?;
-        Ok((self.open(at, &token).await?, token))
-    }
-
-    /// Opens a socket with a token. The connection is over where the device was deleted and is not to come back by itself.
-    async fn open(&mut self, at: usize, token: &Arc<str>) -> Result<Result<Socket, ClientError>, Over> {
-        let config = SocketConfig {
-            server: self.config.servers.at(at).clone(),
-            token: Arc::clone(token),
-            device: self.config.device.clone(),
-            last_seen: self.taken.borrow().last_seen,
-            limit: self.config.handshake,
-        };
-        let socket = tokio::select! {
-            socket = Socket::connect(&config) => socket,
-            () = self.events.closed() => return Err(Over::Closed),
-            () = self.closing.notified() => return Err(Over::Closed),
-        };
-        match socket {
-            Err(ClientError::Refused(problem)) if problem.is_deletion() && !self.config.token.revives() => {
-                Err(Over::Ended(EndReason::Unauthenticated(problem.to_string())))
-            }
-            socket => Ok(socket),
-        }
-    }
-
-    /// Remembers the token that the connection has.
-    fn keep(&mut self, token: Arc<str>) {
-        self.token = (!self.config.token.revives()).then_some(token);
-    }
-
-    /// A server closed the connection for its token. Why is told to who shows it again.
-    async fn signed_out(&mut self, reason: &CloseReason) -> Over {
-        if let Some(token) = self.token.clone()
-            && let Err(over) = self.open(self.config.servers.favourite(), &token).await
-        {
-            return over;
-        }
-        self.token_refused(reason.to_string())
-    }
-
-    /// When a token is to be replaced: after three quarters of its life, if there can be another.
-    fn renewal_of(&self, token: &str) -> Option<Instant> {
-        let life = life_of(token).filter(|_| self.config.token.renews())?;
-        Instant::now().checked_add((life / 4 * 3).max(RENEWAL_PAUSE))
-    }
-
-    /// Gives the connection a fresh token. Where there is none, or the server takes none, it ends with the one it has, and another
-    /// is opened.
-    async fn renew(&mut self, connected: &mut Connected) -> Result<(), CloseReason> {
-        connected.renew_at = None;
-        let Ok(token) = self.config.token.token() else { return Ok(()) };
-        connected.renew_at = self.renewal_of(&token);
-        let frame = json!({ "t": "auth", "request_id": RENEWAL, "token": &*token });
-        self.keep(token);
-        connected.socket.send_text(frame.to_string()).await
-    }
-
-    fn refused(&mut self, error: ClientError) -> Over {
-        match error {
-            ClientError::Refused(problem) if problem.status == 401 => self.token_refused(problem.to_string()),
-            ClientError::Refused(problem) if !problem.retryable() => Over::Ended(EndReason::Refused(problem)),
-            other => Over::Broken(other.to_string()),
-        }
-    }
-
-    /// A token that can be minted anew gets one more try.
-    fn token_refused(&mut self, detail: String) -> Over {
-        self.refused_tokens += 1;
-        if self.config.token.renews() && self.refused_tokens < 2 {
-            Over::Broken(detail)
-        } else {
-            Over::Ended(EndReason::Unauthenticated(detail))
+        if let Some(at) = self.not_before.take() {
+            sleep_until(at).await;
         }
     }
 
@@ -255,22 +202,25 @@ impl Task {
         let mut greeted = false;
         let events = self.events.clone();
         loop {
-            if greeted && let Err(reason) = self.write_due(connected).await {
-                return reason.into();
+            if greeted && let Err(over) = self.write_due(connected).await {
+                return over;
             }
             let (retry, renewal) = (self.outbox.next_retry(), connected.renew_at);
-            let wake = [connected.ack_at, retry.filter(|_| greeted), renewal.filter(|_| greeted)];
+            // The answer to a probe is not read while a frame is parked.
+            let probe = connected.probe.at.filter(|_| greeted && connected.parked.is_none());
+            let wake = [connected.ack_at, retry.filter(|_| greeted), renewal.filter(|_| greeted), probe];
             let wake = wake.into_iter().flatten().min();
             tokio::select! {
-                (item, readable) = connected.socket.next_full(), if connected.parked.is_none() => match item {
+                (item, detail) = connected.socket.next_detailed(), if connected.parked.is_none() => match item {
                     SocketItem::Closed(reason) if reason.code == Some(CloseReason::UNAUTHENTICATED) => {
-                        return self.signed_out(&reason).await;
+                        return self.signed_out(connected, &reason).await;
                     }
                     SocketItem::Closed(reason) => return reason.into(),
                     SocketItem::Frame(incoming) => {
                         connected.silent_at = Instant::now() + connected.silence;
+                        connected.probe.heard(self.supervision.as_deref());
                         greeted |= matches!(incoming.frame, ServerFrame::Hello(_));
-                        if let Err(reason) = self.frame(connected, incoming, readable).await {
+                        if let Err(reason) = self.frame(connected, incoming, detail).await {
                             return reason.into();
                         }
                     }
@@ -297,12 +247,28 @@ impl Task {
                     Ok(()) => {}
                     Err(_) => return Over::Closed,
                 },
+                signal = signal(self.supervision.as_deref()), if greeted => self.signalled(connected, &signal),
                 () = until(wake) => {}
                 () = sleep_until(connected.silent_at), if connected.parked.is_none() => {
                     return Over::Broken("the server stopped responding".into());
                 }
             }
         }
+    }
+
+    fn signalled(&mut self, connected: &mut Connected, signal: &Signal) {
+        match signal {
+            Signal::Wake => connected.probe.hurry(),
+            Signal::Expect => connected.probe.expect(),
+            Signal::Presence => {
+                let status = if self.is_away() { "away" } else { "online" };
+                self.outbox.remark(ClientFrame::Presence { status });
+            }
+        }
+    }
+
+    fn is_away(&self) -> bool {
+        self.supervision.as_deref().is_some_and(Supervision::is_away)
     }
 
     fn take(&mut self, command: Command) {
@@ -313,17 +279,24 @@ impl Task {
         }
     }
 
-    async fn write_due(&mut self, connected: &mut Connected) -> Result<(), CloseReason> {
+    async fn write_due(&mut self, connected: &mut Connected) -> Result<(), Over> {
         let now = Instant::now();
         if connected.renew_at.is_some_and(|at| at <= now) {
             self.renew(connected).await?;
+        }
+        if connected.parked.is_none()
+            && let Some(deadline) = connected.probe.take_due(self.supervision.as_deref())
+        {
+            connected.silent_at = connected.silent_at.min(deadline);
+            // The server answers an `auth` frame, and the connection's own token changes nothing.
+            connected.socket.send_text(tokens::auth_frame(&connected.token)).await?;
         }
         for frame in self.outbox.due(now) {
             connected.socket.send_text(frame).await?;
         }
         if connected.ack_at.is_some_and(|at| at <= now) {
             connected.ack_at = None;
-            return self.write_ack(connected).await;
+            self.write_ack(connected).await?;
         }
         Ok(())
     }
@@ -348,7 +321,7 @@ impl Task {
         &mut self,
         connected: &mut Connected,
         incoming: Incoming,
-        readable: Option<Readable>,
+        detail: FrameDetail,
     ) -> Result<(), CloseReason> {
         let Incoming { frame_seq, frame } = incoming;
         match frame {
@@ -368,7 +341,7 @@ impl Task {
                     self.backoff.reset();
                 }
                 let place = Some((self.connection, frame_seq));
-                connected.parked = Some(Item { event: LiveEvent::Frame(frame), place, readable });
+                connected.parked = Some(Item { event: LiveEvent::Frame(frame), place, detail });
             }
         }
         Ok(())
@@ -376,11 +349,14 @@ impl Task {
 
     fn hello(&mut self, connected: &mut Connected, hello: Hello) {
         self.refused_tokens = 0;
+        if self.is_away() {
+            self.signalled(connected, &Signal::Presence);
+        }
         let half_interval = Duration::from_millis(500 * hello.ping_interval_s.clamp(1, 600));
         connected.silence = half_interval * SILENCE_HALF_INTERVALS;
         connected.silent_at = Instant::now() + connected.silence;
         let event = LiveEvent::Connected { server: connected.server.clone(), hello };
-        connected.parked = Some(Item { event, place: None, readable: None });
+        connected.parked = Some(Item { event, place: None, detail: FrameDetail::default() });
     }
 }
 

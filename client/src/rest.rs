@@ -62,7 +62,9 @@ impl RestConfig {
 struct Inner {
     config: RestConfig,
     pool: Pool,
-    authorization: Mutex<Option<HeaderValue>>,
+    token: Mutex<Option<Arc<str>>>,
+    /// A 429 is not retried before its `Retry-After`, even at another server.
+    obeys_rate_limits: bool,
 }
 
 /// One user's calls to a cluster; clones share connections.
@@ -75,8 +77,12 @@ impl Rest {
     /// A client; connects when it is first used.
     #[must_use]
     pub fn new(config: RestConfig) -> Self {
+        Self::with_policy(config, false)
+    }
+
+    pub(crate) fn with_policy(config: RestConfig, obeys_rate_limits: bool) -> Self {
         let pool = Pool::new(&config.servers, config.attempt);
-        Self { inner: Arc::new(Inner { config, pool, authorization: Mutex::new(None) }) }
+        Self { inner: Arc::new(Inner { config, pool, token: Mutex::new(None), obeys_rate_limits }) }
     }
 
     /// The same client with time for calls that carry much.
@@ -86,7 +92,8 @@ impl Rest {
         // Connecting takes no longer than before.
         let pool = Pool::new(&config.servers, config.attempt);
         let config = RestConfig { deadline, attempt, ..config.clone() };
-        Self { inner: Arc::new(Inner { config, pool, authorization: Mutex::new(None) }) }
+        let obeys_rate_limits = self.inner.obeys_rate_limits;
+        Self { inner: Arc::new(Inner { config, pool, token: Mutex::new(None), obeys_rate_limits }) }
     }
 
     /// Creates a thread, or finds the one of the pair.
@@ -275,22 +282,29 @@ impl Rest {
     /// # Errors
     /// [`ClientError`].
     pub async fn call(&self, call: Call) -> Result<Answer, ClientError> {
+        self.call_inspecting(call, |_| ()).await
+    }
+
+    /// Like [`Self::call`], and passes each error response to `inspect`.
+    pub(crate) async fn call_inspecting(&self, call: Call, inspect: impl Fn(&Answer)) -> Result<Answer, ClientError> {
         let config = &self.inner.config;
         let deadline = Instant::now() + config.deadline;
         let mut backoff = Backoff::new(config.pause, config.servers.count());
         let mut renewed = false;
         let mut unsure = false;
+        let mut token = self.token(None, deadline).await?;
         loop {
             let at = config.servers.favourite();
-            let authorized = call.clone().header(AUTHORIZATION, self.authorization()?);
+            let authorized = call.clone().header(AUTHORIZATION, bearer(&token)?);
             let error = match self.attempt(at, &authorized, deadline).await {
                 Ok(answer) if answer.is_success() => return Ok(answer),
                 Ok(answer) => {
+                    inspect(&answer);
                     let problem = Problem::from_answer(answer.status, answer.retry_after(), &answer.body);
                     let is_over = problem.is_deletion() && !config.token.revives();
                     if problem.status == 401 && config.token.renews() && !renewed && !is_over {
                         renewed = true;
-                        self.forget_token();
+                        token = self.token(Some(&token), deadline).await?;
                         continue;
                     }
                     ClientError::Refused(Box::new(problem))
@@ -304,10 +318,12 @@ impl Rest {
             config.servers.move_on(at);
             let asked = error.problem().and_then(|problem| problem.retry_after).unwrap_or_default();
             // With another server to ask there is no need to wait as long as this one would like.
-            let pause =
-                if config.servers.count() > 1 { backoff.next_random() } else { asked.max(backoff.next_random()) };
-            if Instant::now() + pause >= deadline {
-                return Err(if unsure { ClientError::TimedOut(config.deadline) } else { error });
+            let is_limited =
+                self.inner.obeys_rate_limits && error.problem().is_some_and(|problem| problem.status == 429);
+            let moves_on = config.servers.count() > 1 && !is_limited;
+            let pause = if moves_on { backoff.next_random() } else { asked.max(backoff.next_random()) };
+            if pause >= deadline.saturating_duration_since(Instant::now()) {
+                return Err(if unsure && !is_limited { ClientError::TimedOut(config.deadline) } else { error });
             }
             sleep_until(Instant::now() + pause).await;
         }
@@ -336,19 +352,21 @@ impl Rest {
         }
     }
 
-    fn authorization(&self) -> Result<HeaderValue, ClientError> {
-        let mut kept = self.inner.authorization.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(value) = kept.as_ref() {
-            return Ok(value.clone());
+    /// Returns the cached token, unless there is none or it is the `stale` one.
+    async fn token(&self, stale: Option<&str>, deadline: Instant) -> Result<Arc<str>, ClientError> {
+        let cached = || self.inner.token.lock().unwrap_or_else(PoisonError::into_inner);
+        {
+            let mut cached = cached();
+            cached.take_if(|token| Some(&**token) == stale);
+            if let Some(token) = &*cached {
+                return Ok(Arc::clone(token));
+            }
         }
-        let token = self.inner.config.token.token().map_err(|e| ClientError::Token(e.to_string()))?;
-        let value = bearer(&token)?;
-        *kept = Some(value.clone());
-        Ok(value)
-    }
-
-    fn forget_token(&self) {
-        *self.inner.authorization.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        let config = &self.inner.config;
+        let provided = timeout_at(deadline, config.token.provide(stale)).await;
+        let token = provided.map_err(|_| ClientError::TimedOut(config.deadline))??;
+        *cached() = Some(Arc::clone(&token));
+        Ok(token)
     }
 }
 

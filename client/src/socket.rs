@@ -14,7 +14,7 @@ use crate::rest::bearer;
 use crate::wire::{self, Wire};
 use bytes::Bytes;
 use futures_util::{SinkExt, StreamExt};
-use http::header::AUTHORIZATION;
+use http::header::{AUTHORIZATION, RETRY_AFTER};
 use messenger_proto::ids::{DeviceId, MessageId};
 use std::fmt;
 use std::sync::Arc;
@@ -84,6 +84,14 @@ pub enum SocketItem {
     Closed(CloseReason),
 }
 
+/// What a frame contains beyond its [`ServerFrame`].
+#[derive(Default)]
+pub(crate) struct FrameDetail {
+    pub(crate) readable: Option<Readable>,
+    /// The whole frame, if its kind is unknown.
+    pub(crate) json: Option<Box<serde_json::Value>>,
+}
+
 /// Parses a frame again for its plain text, unless it has a ciphertext.
 fn readable_of(frame: &ServerFrame, text: &str) -> Option<Readable> {
     match frame {
@@ -127,8 +135,13 @@ impl Socket {
             Ok((stream, _)) => Ok(Self { stream }),
             Err(tungstenite::Error::Http(answer)) => {
                 let status = answer.status().as_u16();
+                let seconds = answer.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
                 let body = Bytes::from(answer.into_body().unwrap_or_default());
-                Err(ClientError::Refused(Box::new(Problem::from_answer(status, None, &body))))
+                Err(ClientError::Refused(Box::new(Problem::from_answer(
+                    status,
+                    seconds.map(Duration::from_secs),
+                    &body,
+                ))))
             }
             Err(other) => Err(unreachable(other.to_string())),
         }
@@ -141,14 +154,21 @@ impl Socket {
 
     /// The same, with the text if the frame is a message or an edit in a readable thread.
     pub async fn next_full(&mut self) -> (SocketItem, Option<Readable>) {
+        let (item, detail) = self.next_detailed().await;
+        (item, detail.readable)
+    }
+
+    pub(crate) async fn next_detailed(&mut self) -> (SocketItem, FrameDetail) {
         match self.next_text().await {
-            Err(reason) => (SocketItem::Closed(reason), None),
+            Err(reason) => (SocketItem::Closed(reason), FrameDetail::default()),
             Ok(text) => match Incoming::parse(&text) {
                 Ok(incoming) => {
                     let readable = readable_of(&incoming.frame, &text);
-                    (SocketItem::Frame(incoming), readable)
+                    let is_unknown = matches!(incoming.frame, ServerFrame::Other(_));
+                    let json = is_unknown.then(|| serde_json::from_str(&text).ok()).flatten();
+                    (SocketItem::Frame(incoming), FrameDetail { readable, json })
                 }
-                Err(e) => (SocketItem::Closed(CloseReason::broken(e.to_string())), None),
+                Err(e) => (SocketItem::Closed(CloseReason::broken(e.to_string())), FrameDetail::default()),
             },
         }
     }

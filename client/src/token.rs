@@ -4,11 +4,13 @@
 //! Must not know: how tokens are signed or checked.
 //! Invariants: a token never reaches a URL, a log or an error text.
 
+use crate::error::ClientError;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use messenger_proto::ids::{DeviceId, UserId};
 use serde::Deserialize;
 use std::fmt;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -17,6 +19,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 #[error("{0}")]
 pub struct NoToken(pub String);
 
+/// The result of [`Mint::provide`].
+pub type TokenFuture<'a> = Pin<Box<dyn Future<Output = Result<String, ClientError>> + Send + 'a>>;
+
 /// Makes tokens: a signing key at hand, or whoever can be asked for one.
 pub trait Mint: Send + Sync {
     /// A token that is good from now on.
@@ -24,6 +29,15 @@ pub trait Mint: Send + Sync {
     /// # Errors
     /// [`NoToken`].
     fn mint(&self) -> Result<String, NoToken>;
+
+    /// Returns a token, for sources that must wait for one. Clients call this method, which calls [`Mint::mint`] by default.
+    ///
+    /// `stale` is a token that the server rejected or that is about to expire, and must not be returned again. Calls can be
+    /// concurrent and can be cancelled. A [retryable](ClientError::retryable) error is retried, and any other ends the connection.
+    fn provide<'a>(&'a self, stale: Option<&'a str>) -> TokenFuture<'a> {
+        let _ = stale;
+        Box::pin(async move { self.mint().map_err(|error| ClientError::Token(error.0)) })
+    }
 
     /// Whether a device that was deleted comes back with the next token. Where its user is to sign in again first, its
     /// connection ends instead ([`EndReason::is_deletion`](crate::EndReason::is_deletion)).
@@ -68,6 +82,22 @@ impl TokenSource {
         }
     }
 
+    /// See [`Mint::provide`].
+    pub(crate) async fn provide(&self, stale: Option<&str>) -> Result<Arc<str>, ClientError> {
+        match self {
+            Self::Fixed(token) => Ok(Arc::clone(token)),
+            Self::Minted(mint) => mint.provide(stale).await.map(Into::into),
+        }
+    }
+
+    /// The same tokens, but a deleted device stays signed out.
+    pub(crate) fn without_revival(self) -> Self {
+        match self {
+            Self::Minted(mint) if mint.revives() => Self::Minted(Arc::new(WithoutRevival(mint))),
+            other => other,
+        }
+    }
+
     /// Whether a device that was deleted comes back by itself.
     pub(crate) fn revives(&self) -> bool {
         matches!(self, Self::Minted(mint) if mint.revives())
@@ -78,6 +108,37 @@ impl TokenSource {
     pub fn renews(&self) -> bool {
         matches!(self, Self::Minted(_))
     }
+}
+
+struct WithoutRevival(Arc<dyn Mint>);
+
+impl Mint for WithoutRevival {
+    fn mint(&self) -> Result<String, NoToken> {
+        self.0.mint()
+    }
+
+    fn provide<'a>(&'a self, stale: Option<&'a str>) -> TokenFuture<'a> {
+        self.0.provide(stale)
+    }
+
+    fn revives(&self) -> bool {
+        false
+    }
+}
+
+/// The remaining life of a token that the server has just accepted. If the local clock contradicts that, the token is assumed to be
+/// new, and without an `iat` claim its life is unknown.
+pub(crate) fn accepted_life_of(token: &str) -> Option<Duration> {
+    #[derive(Deserialize)]
+    struct Span {
+        iat: f64,
+        exp: f64,
+    }
+    let by_clock = life_of(token).filter(|life| !life.is_zero());
+    let claims = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
+    let span = serde_json::from_slice::<Span>(&claims).ok();
+    let whole = span.and_then(|Span { iat, exp }| Duration::try_from_secs_f64(exp - iat).ok());
+    by_clock.into_iter().chain(whole).min()
 }
 
 /// How much longer a token says it is good, unchecked; `None` if it says nothing of an end.

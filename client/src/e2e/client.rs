@@ -113,6 +113,13 @@ impl<C: Caller> E2e<C> {
         Self { notified, ..self }
     }
 
+    /// The same client, with the same cache, over another caller.
+    #[cfg(feature = "os")]
+    pub(crate) fn with_caller<D>(&self, caller: D) -> E2e<D> {
+        let (key_store, directory) = (Arc::clone(&self.key_store), Arc::clone(&self.directory));
+        E2e { caller, key_store, directory, told: Arc::clone(&self.told), notified: Arc::clone(&self.notified) }
+    }
+
     pub(super) fn directory(&self) -> MutexGuard<'_, Directory> {
         self.directory.lock().unwrap_or_else(PoisonError::into_inner)
     }

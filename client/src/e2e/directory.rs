@@ -141,6 +141,12 @@ impl<C: Caller> E2e<C> {
         Ok(self.key_store.peers(user)?.iter().any(|(_, peer)| peer.is_suspect && !peer.gone))
     }
 
+    /// Drops the cached recipients of a thread, because its members changed.
+    #[cfg(feature = "os")]
+    pub(crate) fn forget_thread(&self, thread: ThreadId) {
+        self.directory().rosters.retain(|(of, _)| *of != thread);
+    }
+
     /// Drops the whole cache, because changes may have been missed.
     pub fn forget_all(&self) {
         let mut directory = self.directory();

@@ -181,6 +181,8 @@ impl KeyStore {
             keep_beside(tx, &message_key(thread, id), read.reply_to, read.files)?;
             self.note_missing(tx, &after)?;
             if after.kind == RecordKind::Encrypted {
+                #[cfg(feature = "os")]
+                super::event_log::announce_again(tx, thread, id)?;
                 restored.push((before, after));
             }
         }

@@ -17,6 +17,7 @@ use bytes::Bytes;
 use messenger_proto::ids::{ClientSeq, DeviceId, Millis, ThreadId, UserId};
 #[cfg(feature = "os")]
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use vodozemac::olm::Account;
@@ -57,7 +58,7 @@ pub enum Notice {
 
 /// A device's own state.
 pub struct KeyStore {
-    pub(super) store: Store,
+    pub(super) store: Arc<Store>,
     pub(super) user: UserId,
     pub(super) device: DeviceId,
     /// What comes is what was missed.
@@ -89,8 +90,8 @@ impl KeyStore {
     }
 
     /// A key store in an open database.
-    pub(super) fn over(store: Store, user: UserId, device: DeviceId) -> Result<Self, StoreError> {
-        let key_store = Self { store, user, device, in_replay: AtomicBool::new(true) };
+    pub(crate) fn over(store: impl Into<Arc<Store>>, user: UserId, device: DeviceId) -> Result<Self, StoreError> {
+        let key_store = Self { store: store.into(), user, device, in_replay: AtomicBool::new(true) };
         key_store.store.write(|tx| match tx.get::<AccountRow>(ACCOUNT, ONLY)? {
             Some(row) if !row.identity.is_empty() => Ok(()),
             Some(row) => {

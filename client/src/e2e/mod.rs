@@ -13,6 +13,8 @@ mod client;
 mod consent;
 mod decrypt;
 mod directory;
+#[cfg(feature = "os")]
+mod event_log;
 mod group_inbox;
 mod group_outbox;
 mod history;
@@ -32,6 +34,8 @@ mod recovery;
 mod recovery_key;
 mod rows;
 mod safety;
+#[cfg(feature = "os")]
+mod sends;
 mod sessions;
 mod thread_kinds;
 mod versions;
@@ -61,5 +65,10 @@ pub use payload::{TEXT_MAX, is_encrypted};
 pub use recovery::ControlReceived;
 pub use recovery_key::{InvalidRecoveryKey, RecoveryKey};
 pub use rows::{Record, RecordKind, RecordReaction};
+#[cfg(feature = "os")]
+pub(crate) use {
+    rows::ALL as TABLES,
+    sends::{NewSend, SendRow, StoredSend},
+};
 pub use safety::{Compared, safety_number};
 pub use waiting::{Opened, WaitingReader};

@@ -148,6 +148,24 @@ pub(super) fn next_number(tx: &mut Tx<'_>) -> Result<ClientSeq, StoreError> {
     Ok(row.last_number)
 }
 
+/// Queues a message for encryption, and pins its thread as encrypted.
+pub(super) fn enqueue(
+    tx: &mut Tx<'_>,
+    thread: ThreadId,
+    text: &str,
+    reply_to: Option<MessageId>,
+    files: &Files,
+) -> Result<ClientSeq, SealError> {
+    if text.len() + length(files) > TEXT_MAX {
+        return Err(SealError::TooLong(1));
+    }
+    pin_encrypted(tx, thread)?;
+    let number = next_number(tx)?;
+    let row = OutgoingRow { reply_to, files: files.to_vec(), ..OutgoingRow::new(thread, text) };
+    tx.put(OUTBOX, &outgoing_key(number), &row)?;
+    Ok(number)
+}
+
 impl KeyStore {
     /// Takes a message to be sent.
     ///
@@ -181,16 +199,7 @@ impl KeyStore {
         reply_to: Option<MessageId>,
         files: &Files,
     ) -> Result<ClientSeq, SealError> {
-        if text.len() + length(files) > TEXT_MAX {
-            return Err(SealError::TooLong(1));
-        }
-        self.store.write(|tx| {
-            pin_encrypted(tx, thread)?;
-            let number = next_number(tx)?;
-            let row = OutgoingRow { reply_to, files: files.to_vec(), ..OutgoingRow::new(thread, text) };
-            tx.put(OUTBOX, &outgoing_key(number), &row)?;
-            Ok(number)
-        })
+        self.store.write(|tx| enqueue(tx, thread, text, reply_to, files))
     }
 
     /// What waits of what the person wrote, of every thread, in the order it was taken.

@@ -64,6 +64,12 @@ impl PeerRow {
 }
 
 impl KeyStore {
+    /// Whether this device has seen keys of another of the user's devices.
+    #[cfg(feature = "os")]
+    pub(crate) fn knows_own_device(&self, device: &DeviceId) -> Result<bool, StoreError> {
+        Ok(self.peers(&self.user)?.iter().any(|(id, _)| id == device))
+    }
+
     /// Compares a user's devices with the known ones. Returns those that are gone, and those that need a bundle.
     ///
     /// # Errors

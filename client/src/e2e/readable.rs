@@ -20,10 +20,13 @@ use crate::error::{ClientError, Problem};
 use crate::files::Files;
 use crate::frames::EditFrame;
 use crate::model::Message;
-use crate::readable::{CONTENT_MAX, FullMessage, Readable, TextDraft};
+use crate::readable::{CONTENT_MAX, Extras, FullMessage, Readable, TextDraft};
 use crate::rest::Rest;
-use crate::store::StoreError;
+use crate::store::{StoreError, Table, Tx};
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId};
+
+/// By thread and message: the [`Extras`] of readable messages that have any.
+const EXTRAS: Table = Table::new("extras");
 
 fn rejected(status: u16, code: &str, title: &str) -> E2eError {
     ClientError::Refused(Box::new(Problem::local(status, code, title))).into()
@@ -33,7 +36,45 @@ fn is_gone(record: &Record) -> bool {
     matches!(record.kind, RecordKind::Deleted | RecordKind::Expired)
 }
 
+fn encrypted_thread() -> E2eError {
+    rejected(409, "encrypted_thread", "This device does not send plain text to an encrypted conversation")
+}
+
+/// See [`KeyStore::queue_readable`].
+pub(super) fn enqueue(
+    tx: &mut Tx<'_>,
+    thread: ThreadId,
+    text: &str,
+    reply_to: Option<MessageId>,
+    files: &Files,
+) -> Result<ClientSeq, E2eError> {
+    if !is_readable(tx, thread)? {
+        return Err(encrypted_thread());
+    }
+    if text.len() > CONTENT_MAX {
+        return Err(rejected(413, "too_long", &format!("A message can be up to {CONTENT_MAX} bytes long")));
+    }
+    if files.iter().any(|file| !file.key.is_empty()) {
+        return Err(rejected(400, "encrypted_file", "An encrypted file cannot be sent to a readable conversation"));
+    }
+    let number = next_number(tx)?;
+    let row =
+        OutgoingRow { key: crate::fresh_key(), reply_to, files: files.to_vec(), ..OutgoingRow::new(thread, text) };
+    tx.put(READABLE_OUTBOX, &outgoing_key(number), &row)?;
+    Ok(number)
+}
+
 impl KeyStore {
+    /// Returns the root and the mentions of a readable message.
+    pub(crate) fn extras(&self, thread: ThreadId, id: MessageId) -> Result<Extras, StoreError> {
+        Ok(self.store.read(|view| view.get(EXTRAS, &message_key(thread, id)))?.unwrap_or_default())
+    }
+
+    /// Whether a thread is pinned as readable.
+    pub(crate) fn is_readable(&self, thread: ThreadId) -> Result<bool, StoreError> {
+        self.has_pin(READABLE_THREADS, thread)
+    }
+
     /// Checks that plain text and unencrypted files may be sent to a thread.
     ///
     /// # Errors
@@ -42,7 +83,7 @@ impl KeyStore {
         if self.has_pin(READABLE_THREADS, thread)? {
             return Ok(());
         }
-        Err(rejected(409, "encrypted_thread", "This device does not send plain text to an encrypted conversation"))
+        Err(encrypted_thread())
     }
 
     /// Stores a readable message, or applies its newer state. Returns `None`, and stores nothing, unless its thread is pinned as
@@ -75,6 +116,9 @@ impl KeyStore {
                 Some(_) | None => {}
             }
             tx.put(HISTORY, &key, &record)?;
+            if readable.extras != Extras::default() {
+                tx.put(EXTRAS, &key, &readable.extras)?;
+            }
             tx.delete(MISSING, &key)?;
             Ok(Some(Received { record, is_new, news: Vec::new() }))
         })
@@ -115,24 +159,7 @@ impl KeyStore {
         reply_to: Option<MessageId>,
         files: &Files,
     ) -> Result<ClientSeq, E2eError> {
-        self.require_readable(thread)?;
-        if text.len() > CONTENT_MAX {
-            return Err(rejected(413, "too_long", &format!("A message can be up to {CONTENT_MAX} bytes long")));
-        }
-        if files.iter().any(|file| !file.key.is_empty()) {
-            return Err(rejected(400, "encrypted_file", "An encrypted file cannot be sent to a readable conversation"));
-        }
-        self.store.write(|tx| {
-            let number = next_number(tx)?;
-            let row = OutgoingRow {
-                key: crate::fresh_key(),
-                reply_to,
-                files: files.to_vec(),
-                ..OutgoingRow::new(thread, text)
-            };
-            tx.put(READABLE_OUTBOX, &outgoing_key(number), &row)?;
-            Ok(number)
-        })
+        self.store.write(|tx| enqueue(tx, thread, text, reply_to, files))
     }
 
     /// Returns the queued plain-text messages of all threads, oldest first.
@@ -168,17 +195,19 @@ impl<C: Caller> E2e<C> {
         let Some(OutgoingRow { thread, text, key, reply_to, files, .. }) = row else { return Ok(None) };
         self.key_store.require_readable(thread)?;
         let draft = TextDraft { key, files, reply_to_msg_id: reply_to, ..TextDraft::new(number, text) };
-        let message: Message = match self.caller.call(draft.call(thread)?).await {
-            Ok(answer) => from_json(&answer)?,
+        let (message, extras): (Message, _) = match self.caller.call(draft.call(thread)?).await {
+            Ok(answer) => (from_json(&answer)?, Extras::of(&from_json(&answer)?)),
             Err(error) => match error.problem().and_then(|problem| problem.existing.clone()) {
-                Some(existing) if self.is_earlier_attempt(&existing, &draft.content).await? => *existing,
+                Some(existing) if self.is_earlier_attempt(&existing, &draft.content).await? => {
+                    (*existing, Extras::default())
+                }
                 _ => return Err(error.into()),
             },
         };
         // If an earlier attempt was committed and has been edited since, the queued text is outdated.
         if message.edited_at.is_none() {
             self.key_store
-                .receive_readable(&message, &Readable { content: Some(draft.content), files: draft.files })?;
+                .receive_readable(&message, &Readable { content: Some(draft.content), files: draft.files, extras })?;
         }
         // After a crash before this write, the message is sent again with the same key and number, and is stored once.
         self.key_store.give_up_readable(number)?;
@@ -209,7 +238,8 @@ impl E2e<Rest> {
         self.key_store.require_readable(thread)?;
         let edited_at = self.caller.edit_text(message, text, reason).await?.message.edited_at.unwrap_or_default();
         let frame = EditFrame { thread_id: thread, id: message, ciphertext: None, edited_at };
-        self.key_store.edited_readable(&frame, &Readable { content: Some(text.to_owned()), files: Vec::new() })?;
+        let readable = Readable { content: Some(text.to_owned()), files: Vec::new(), extras: Extras::default() };
+        self.key_store.edited_readable(&frame, &readable)?;
         Ok(())
     }
 }

@@ -353,6 +353,8 @@ fn take_resends(
             let after = Record { kind: RecordKind::Encrypted, text: resend.text, ..before.clone() };
             put_record(tx, &after)?;
             keep_beside(tx, &key, resend.reply_to, within_bounds(resend.files))?;
+            #[cfg(feature = "os")]
+            super::event_log::announce_again(tx, thread, resend.id)?;
             restored.push((before, after));
         }
     }

@@ -65,7 +65,7 @@ pub(super) const READABLE_THREADS: Table = Table::new("readable_threads");
 pub(super) const READABLE_OUTBOX: Table = Table::new("readable_outbox");
 /// By thread, message and time of the edit: earlier texts of encrypted messages.
 pub(super) const VERSIONS: Table = Table::new("versions");
-pub(super) const ALL: [Table; 27] = [
+pub(crate) const ALL: [Table; 27] = [
     ACCOUNT,
     PEERS,
     USERS,

@@ -14,7 +14,9 @@ mod search;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use calls::with_query;
 pub use channels::{Channel, ChannelChange, ChannelPage, ChannelQuery, MemberPage, NewChannel, Visibility};
+pub(crate) use model::Extras;
 pub use model::{
     Capabilities, DirectMessages, DirectQuery, FullMessage, FullMessagePage, ListedThread, MessageVersion, Readable,
     TextDraft, ThreadInfo, ThreadList, Unread, UnreadThread,

@@ -57,6 +57,30 @@ pub struct Readable {
     pub content: Option<String>,
     /// The attachments that are files of the cluster. Their names, types and sizes are what the sender declared.
     pub files: Vec<MessageFile>,
+    pub(crate) extras: Extras,
+}
+
+messenger_proto::wire_struct! {
+    /// The reply thread of a message, the users that it mentions, and whether it was forwarded.
+    #[derive(Default)]
+    pub(crate) struct Extras {
+        1 => root_id: Option<MessageId>,
+        2 => mentions: Vec<UserId>,
+        3 => mention_all: bool,
+        4 => forwarded: bool,
+    }
+}
+
+impl Extras {
+    pub(crate) fn of(message: &Value) -> Self {
+        let mentions = message["mentions"].as_array().into_iter().flatten();
+        Self {
+            root_id: message["root_id"].as_str().and_then(|id| id.parse().ok()),
+            mentions: mentions.filter_map(|user| UserId::new(user.as_str()?).ok()).collect(),
+            mention_all: message["mention_all"] == true,
+            forwarded: message["forwarded"] == true,
+        }
+    }
 }
 
 impl Readable {
@@ -64,7 +88,7 @@ impl Readable {
     pub(crate) fn of(message: &Value) -> Option<Self> {
         let content = message.get("content")?.as_str().map(str::to_owned);
         let files = message["attachments"].as_array().into_iter().flatten().filter_map(file_of).collect();
-        Some(Self { content, files: within_bounds(files) })
+        Some(Self { content, files: within_bounds(files), extras: Extras::of(message) })
     }
 }
 

@@ -8,8 +8,10 @@ use super::StoreError;
 use super::engine::{Changes, Engine, Look, Order, Rows, Table};
 use redb::{
     Builder, Database, ReadTransaction, ReadableDatabase, ReadableTable, StorageBackend, TableDefinition, TableError,
-    WriteTransaction,
+    TransactionError, WriteTransaction,
 };
+use std::fs::File;
+use std::sync::{PoisonError, RwLock};
 
 /// Bytes of the database that are kept in memory at most.
 const CACHE: usize = 8 * 1024 * 1024;
@@ -20,24 +22,47 @@ fn definition(table: Table) -> TableDefinition<'static, Bytes, Bytes> {
     TableDefinition::new(table.name())
 }
 
-pub(super) struct Redb(Database);
+/// The database, and the lock on its directory, which the system releases however the process ends. `None` once closed.
+pub(super) struct Redb(RwLock<Option<(Database, Option<File>)>>);
 
 impl Redb {
-    /// A database that is made if the storage is empty.
+    /// Opens a database, and creates it if the storage is empty.
     pub(super) fn open(backend: impl StorageBackend) -> Result<Self, StoreError> {
+        Self::open_locked(backend, None)
+    }
+
+    pub(super) fn open_locked(backend: impl StorageBackend, lock: Option<File>) -> Result<Self, StoreError> {
         let mut builder = Builder::new();
         builder.set_cache_size(CACHE);
-        Ok(Self(builder.create_with_backend(backend).map_err(StoreError::database)?))
+        let database = builder.create_with_backend(backend).map_err(StoreError::database)?;
+        Ok(Self(RwLock::new(Some((database, lock)))))
+    }
+
+    fn begin<T>(&self, begin: impl FnOnce(&Database) -> Result<T, TransactionError>) -> Result<T, StoreError> {
+        match &*self.0.read().unwrap_or_else(PoisonError::into_inner) {
+            Some((database, _)) => begin(database).map_err(StoreError::database),
+            None => Err(StoreError::database(super::CLOSED)),
+        }
     }
 }
 
 impl Engine for Redb {
     fn read(&self) -> Result<Box<dyn Rows + '_>, StoreError> {
-        Ok(Box::new(self.0.begin_read().map_err(StoreError::database)?))
+        Ok(Box::new(self.begin(Database::begin_read)?))
     }
 
     fn write(&self) -> Result<Box<dyn Changes + '_>, StoreError> {
-        Ok(Box::new(self.0.begin_write().map_err(StoreError::database)?))
+        Ok(Box::new(self.begin(Database::begin_write)?))
+    }
+
+    fn close(&self) {
+        let mut open = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        if let Some((database, lock)) = open.take() {
+            // This waits for a write in progress, which must not outlive the lock.
+            drop(database.begin_write());
+            drop(database);
+            drop(lock);
+        }
     }
 }
 

@@ -69,4 +69,8 @@ pub(super) trait Engine: Send + Sync {
     fn read(&self) -> Result<Box<dyn Rows + '_>, StoreError>;
     /// Waits for another write to end.
     fn write(&self) -> Result<Box<dyn Changes + '_>, StoreError>;
+
+    /// Releases the storage. Later reads and writes fail.
+    #[cfg(feature = "os")]
+    fn close(&self) {}
 }

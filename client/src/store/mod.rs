@@ -34,7 +34,6 @@ pub use redb::StorageBackend;
 #[cfg(feature = "os")]
 use redb::backends::FileBackend;
 use seal::Seal;
-use std::fs::File;
 #[cfg(feature = "os")]
 use std::path::Path;
 use std::path::PathBuf;
@@ -79,28 +78,42 @@ impl From<WireError> for StoreError {
     }
 }
 
+/// The text of the [`StoreError::Database`] that a closed store returns.
+#[cfg(feature = "os")]
+pub(crate) const CLOSED: &str = "it was closed";
+
 /// An open store.
 pub(crate) struct Store {
     engine: Box<dyn Engine>,
     seal: Seal,
-    /// Held for as long as the store is open, and let go by the system however the process ends.
-    _lock: Option<File>,
 }
 
 impl Store {
     /// Opens the store in a directory, which is made if there is none.
     #[cfg(feature = "os")]
     pub(crate) fn open(path: &Path, tables: &[Table]) -> Result<Self, StoreError> {
+        Self::open_with(path, None, tables)
+    }
+
+    /// The same with the caller's key, if there is one, in place of a key file.
+    #[cfg(feature = "os")]
+    pub(crate) fn open_with(path: &Path, key: Option<[u8; 32]>, tables: &[Table]) -> Result<Self, StoreError> {
         directory::make(path)?;
         let lock = directory::lock(path)?;
-        let key = directory::key(path)?;
+        let key = key.map_or_else(|| directory::key(path), Ok)?;
         let database = directory::database(path, |file| Self::make(&key, file, tables))?;
-        let store = Self { _lock: Some(lock), ..Self::on(Standard::open(directory::backend(database, path)?)?, &key) };
+        let store = Self::on(Standard::open_locked(directory::backend(database, path)?, Some(lock))?, &key);
         store.check(tables).map_err(|error| match error {
             StoreError::Damaged(_) => StoreError::Key(directory::key_path(path)),
             other => other,
         })?;
         Ok(store)
+    }
+
+    /// Releases the directory, even if the store is still referenced.
+    #[cfg(feature = "os")]
+    pub(crate) fn close(&self) {
+        self.engine.close();
     }
 
     /// Opens the store on any storage, which may be empty. Keeping others out is up to the caller.
@@ -119,7 +132,7 @@ impl Store {
     }
 
     fn on(engine: impl Engine + 'static, key: &[u8; 32]) -> Self {
-        Self { engine: Box::new(engine), seal: Seal::new(key), _lock: None }
+        Self { engine: Box::new(engine), seal: Seal::new(key) }
     }
 
     /// A new database with its tables.

@@ -274,6 +274,11 @@ fn commit(node: &Shared, sender: &str, device: &str, thread: &str, body: &Value)
     if body["attachments"].is_array() {
         message["attachments"] = body["attachments"].clone();
     }
+    for member in ["content", "reply_to_msg_id", "root_id", "mentions", "mention_all"] {
+        if let Some(value) = body.get(member) {
+            message[member] = value.clone();
+        }
+    }
     memory.messages.push(message.clone());
     drop(memory);
     node.append(framed("msg", message.clone()));

@@ -108,6 +108,8 @@ async fn converse(mut talk: Talk, node: Node, mut live: Live, missed: Vec<(usize
     if let Some(Fault::Close(code)) = fault {
         let close = CloseFrame { code: code.into(), reason: "on purpose".into() };
         let _ = talk.stream.send(WsMessage::Close(Some(close))).await;
+        // Closing with unread input would reset the connection, and the client could miss the code.
+        while let Some(Ok(_)) = talk.stream.next().await {}
         return;
     }
     loop {
@@ -129,6 +131,9 @@ async fn converse(mut talk: Talk, node: Node, mut live: Live, missed: Vec<(usize
                     *acked = upto.max(*acked);
                 }
                 node.note();
+                if frame["t"] == "auth" {
+                    talk.write(None, json!({"t": "authenticated", "request_id": frame["request_id"]})).await;
+                }
                 if frame["t"] == "send" && !answer(&mut talk, &node, &frame).await {
                     return;
                 }

@@ -1,0 +1,133 @@
+//! The task that reads the realtime connection.
+//!
+//! Owns: the connection's state, what each frame triggers, and filling gaps.
+//! Must not know: how the connection is kept up, or whether the application reads events.
+//! Invariants: a frame is acknowledged only after its effects are stored. A gap is acknowledged only after it was read completely.
+
+use super::{Error, Event, Inner, Result, State, Task, blocking};
+use crate::socket::FrameDetail;
+use crate::{Backoff, Gap, GapReader, Live, LiveEvent, ServerFrame};
+use messenger_proto::ids::MessageId;
+use messenger_proto::model::ReceiptKind;
+use std::sync::Arc;
+
+/// The number of a gap's messages that are sorted together. In a longer gap, an edited message can be reported late.
+const SORTED_MAX: usize = 100_000;
+
+pub(super) async fn run(inner: Arc<Inner>, mut live: Live) {
+    let mut was_online = false;
+    loop {
+        let next = tokio::select! {
+            biased;
+            () = inner.stopped.cancelled() => None,
+            next = live.next_detailed() => next,
+        };
+        let Some((event, detail)) = next else { return live.close().await };
+        match event {
+            LiveEvent::Connected { server, .. } => inner.connected(server, std::mem::replace(&mut was_online, true)),
+            LiveEvent::Disconnected { reason } => {
+                inner.upkeep.set_caught_up(false);
+                inner.set_state(State::Offline { reason });
+            }
+            LiveEvent::Ended(reason) => inner.end(reason.into()),
+            LiveEvent::Frame(frame) => {
+                if let Err(error) = inner.frame(frame, detail).await {
+                    inner.end(error);
+                    return live.abandon().await;
+                }
+            }
+        }
+    }
+}
+
+impl Inner {
+    fn connected(&self, server: String, is_again: bool) {
+        self.key_store.replays();
+        // Devices may have changed while the client was offline.
+        self.e2e.forget_all();
+        self.upkeep.connected(is_again);
+        self.outbox.hurry();
+        self.set_state(State::Online { server });
+    }
+
+    /// Runs work that writes to the store.
+    pub(super) async fn write<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce(&Arc<Self>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let inner = Arc::clone(self);
+        blocking(move || work(&inner)).await
+    }
+
+    async fn frame(self: &Arc<Self>, frame: ServerFrame, FrameDetail { readable, json }: FrameDetail) -> Result<()> {
+        match frame {
+            ServerFrame::Message(message) => self.write(move |it| it.take_message(&message, readable.as_ref())).await?,
+            ServerFrame::Edit(edit) => self.write(move |it| it.take_edit(&edit, readable.as_ref())).await?,
+            ServerFrame::Delete(deletion) => self.write(move |it| it.take_deletion(&deletion)).await?,
+            ServerFrame::Reaction(reaction) => self.write(move |it| it.take_reaction(*reaction)).await?,
+            ServerFrame::Thread(frame) => self.write(move |it| it.take_thread(*frame)).await?,
+            ServerFrame::CaughtUp => self.write(|it| it.take_caught_up()).await?,
+            ServerFrame::Gap(gap) => {
+                self.stopped.run_until_cancelled(self.fill(&gap)).await.unwrap_or_else(|| Err(Error::closed()))?;
+            }
+            ServerFrame::Receipt(receipt) => self.events.emit(match receipt.kind {
+                ReceiptKind::Delivered => Event::Delivered(*receipt),
+                ReceiptKind::Read => Event::Read(*receipt),
+            }),
+            ServerFrame::Typing(typing) => self.events.emit(Event::Typing(*typing)),
+            ServerFrame::Presence(presence) => self.events.emit(Event::Presence(*presence)),
+            ServerFrame::Devices(user) => {
+                self.e2e.forget(&user);
+                if user == *self.key_store.user() {
+                    // This adopts an account key that another device has replaced, and then checks the user's devices.
+                    self.upkeep.check_keys();
+                }
+                self.outbox.hurry();
+            }
+            ServerFrame::PrekeysLow(_) => self.upkeep.refill_keys(),
+            // A read marker can refer to a message that no longer exists, as after a restore.
+            ServerFrame::Error { problem, .. } if problem.code == "not_found" => {}
+            ServerFrame::Error { problem, .. } => {
+                let error = crate::ClientError::Refused(problem).into();
+                self.events.emit(Event::Error { task: Task::Connection, error });
+            }
+            _ => json.into_iter().for_each(|json| self.events.emit(Event::Other(*json))),
+        }
+        Ok(())
+    }
+
+    /// Fetches what the replay left out, including changes to stored messages.
+    async fn fill(self: &Arc<Self>, gap: &Gap) -> Result<()> {
+        let (thread, after) = (gap.thread_id, gap.after_id.as_deref().and_then(|id| id.parse::<MessageId>().ok()));
+        let (mut reader, mut new) = (GapReader::of(gap), Vec::new());
+        let mut backoff = Backoff::new(self.options.timeouts.task_backoff(), 1);
+        let mut failures = super::outbox::AuthFailures::default();
+        loop {
+            match reader.next_full(&self.rest).await.map_err(Error::from) {
+                Ok(Some(mut page)) => {
+                    backoff.reset();
+                    failures.reset();
+                    page.retain(|message| message.thread_id == thread);
+                    let stored = self.write(move |it| it.take_page(&page)).await?;
+                    new.extend(stored.into_iter().filter(|id| Some(*id) > after));
+                }
+                Ok(None) => break,
+                Err(error) if failures.allows_retry(&error)? => {
+                    tokio::time::sleep(backoff.next_random().max(error.retry_after().unwrap_or_default())).await;
+                }
+                Err(error) if error.problem().is_none() => return Err(error),
+                // The user is no longer a member, or the thread was deleted.
+                Err(error) if matches!(error.status(), Some(403 | 404)) => break,
+                Err(error) => {
+                    self.events.emit(Event::Error { task: Task::Connection, error });
+                    break;
+                }
+            }
+            if new.len() >= SORTED_MAX {
+                let ids = std::mem::take(&mut new);
+                self.write(move |it| it.announce_all(thread, ids)).await?;
+            }
+        }
+        self.write(move |it| it.announce_all(thread, new)).await
+    }
+}

@@ -1,0 +1,74 @@
+//! High-level client: one signed-in device, with its threads, events, durable outbox and encryption.
+//!
+//! Owns: everything between an application and the low-level REST, realtime and encryption clients.
+//! Must not know: how an application presents anything.
+//! Invariants: a queued message is committed exactly once, or stays in the outbox. A received message is reported in the order of
+//! its thread until the application acknowledges it. Plain text never goes to a thread that this device knows as encrypted.
+//!
+//! Use a multi-threaded Tokio runtime, so that writes to the store do not delay other tasks, and do not call the client from a task
+//! of a `LocalSet` on such a runtime.
+//!
+//! A bot that answers every message:
+//!
+//! ```ignore
+//! let bot = Messenger::open(options, tokens, user, device).await?;
+//! bot.connect();
+//! while let Some(event) = bot.next_event().await {
+//!     if let Event::Message(message) = event && !message.is_own {
+//!         bot.reply(&message, "received").await?;
+//!     }
+//! }
+//! ```
+//!
+//! The `connection` task receives the message's frame. `receiving` decrypts and stores it and appends it to the event log, and only
+//! then is the frame acknowledged. `event_queue` hands it to the bot. `sending` stores the reply with a key that is derived from the
+//! message, and a lane of `outbox` sends it until it is committed. The next `next_event` deletes the log entry. If the process dies
+//! before that, the bot receives the message again, and the key prevents a second reply.
+
+mod backup;
+mod bots;
+mod channels;
+mod devices;
+mod history;
+mod link;
+mod messages;
+mod open;
+mod search;
+mod session;
+mod threads;
+mod transfers;
+mod users;
+mod client;
+mod connection;
+mod device_store;
+mod error;
+mod event;
+mod event_queue;
+mod marks;
+mod members;
+mod message;
+mod options;
+mod outbox;
+mod receiving;
+mod sending;
+#[cfg(test)]
+mod tests;
+mod upkeep;
+
+use client::Inner;
+pub use client::Messenger;
+pub(crate) use device_store::{DeviceStore, blocking, unblocked};
+pub use devices::DeviceInfo;
+pub use link::{Confirmation, Link, LinkStep};
+pub use messages::Version;
+pub use open::{OpenError, Opened, Target};
+pub use search::{SearchPage, SearchResult};
+pub use session::TokenProvider;
+pub use threads::{ThreadEntry, ThreadPage, ThreadQuery};
+pub use users::UserPage;
+pub use error::{Error, ErrorKind, Result};
+pub use event::{Activity, Change, DeviceEvent, Event, Presence, State, Task};
+pub use marks::mention;
+pub use message::{Command, Message, MessageKind, QueuedMessage, SendOptions};
+pub use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, ThreadId, UserId};
+pub use options::{Options, Timeouts};

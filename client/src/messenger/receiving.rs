@@ -1,0 +1,251 @@
+//! The effect of incoming messages and changes on the store, and the events that follow.
+//!
+//! Owns: storing each kind of frame, and deciding what is new.
+//! Must not know: connections. Every function here blocks on the store.
+//! Invariants: a message from a frame or a gap is in the event log when its function returns. Plain text is accepted only in a thread
+//! that this device has never seen as encrypted.
+
+use super::message::has_text;
+use super::{Activity, Change, DeviceEvent, ErrorKind, Event, Inner, Message, MessageKind, Result};
+use crate::e2e::{Arrival, ControlReceived, News, Opened, Received, Record};
+use crate::readable::{Encryption, FullMessage, Readable, ThreadInfo};
+use crate::{DeleteFrame, DeviceRef, EditFrame, ReactionFrame, ThreadChange, ThreadFrame};
+use messenger_proto::ids::{MessageId, ThreadId, UserId};
+use serde::Deserialize;
+
+fn is_missing(record: &Record) -> bool {
+    matches!(record.kind, MessageKind::Unreadable | MessageKind::Absent)
+}
+
+impl Inner {
+    pub(super) fn load(&self, record: Record) -> Result<Message> {
+        Message::load(&self.key_store, record)
+    }
+
+    pub(super) fn stored(&self, thread: ThreadId, id: MessageId) -> Result<Option<Message>> {
+        self.key_store.record(thread, id)?.map(|record| self.load(record)).transpose()
+    }
+
+    pub(super) fn report(&self, activity: Activity) {
+        if self.options.reports_activity {
+            self.events.emit(Event::Activity(activity));
+        }
+    }
+
+    fn emit_news(&self, news: Vec<News>) {
+        for news in news {
+            self.events.emit_news(news);
+        }
+    }
+
+    fn admits_plain(&self, thread: ThreadId) -> Result<bool> {
+        let store = &self.key_store;
+        Ok(self.options.allow_readable
+            && (store.is_readable(thread)? || store.pin_encryption(thread, Encryption::Server)? == Encryption::Server))
+    }
+
+    /// Stores a message, or its newer state. Returns its record unless it is a control message or is not accepted.
+    pub(super) fn store_message(
+        &self,
+        message: &crate::Message,
+        readable: Option<&Readable>,
+    ) -> Result<Option<Record>> {
+        let (thread_id, id) = (message.thread_id, message.id);
+        let before = self.stored(thread_id, id)?;
+        let arrival = match readable {
+            Some(_) if !self.admits_plain(thread_id)? => None,
+            Some(readable) => self.key_store.receive_readable(message, readable)?.map(Arrival::Message),
+            None => Some(self.key_store.receive(message)?),
+        };
+        match arrival {
+            Some(Arrival::Message(received)) => self.received(before, received).map(Some),
+            Some(Arrival::Control(control)) => {
+                let (user_id, device_id) = (message.sender_id.clone(), message.sender_device_id.clone());
+                self.take_control(DeviceRef { user_id, device_id }, control)?;
+                self.report(Activity::Control { thread_id, id });
+                Ok(None)
+            }
+            None => {
+                let (sender_id, was_encrypted) = (message.sender_id.clone(), self.key_store.was_encrypted(thread_id)?);
+                self.events.emit(Event::Ignored { thread_id, id, sender_id, was_encrypted });
+                Ok(None)
+            }
+        }
+    }
+
+    /// Reports what storing a message or a change has caused.
+    fn received(&self, before: Option<Message>, Received { record, news, .. }: Received) -> Result<Record> {
+        self.emit_news(news);
+        if is_missing(&record) && before.as_ref().is_none_or(|before| before.kind != record.kind) {
+            self.cannot_read(&record);
+        }
+        let has_changed = |before: &Message| (before.kind, &before.record().text) != (record.kind, &record.text);
+        if let Some(before) = before.filter(has_changed) {
+            // A message that waits for the end of the replay has not been reported as unreadable.
+            if is_missing(before.record()) && !before.record().waits() && has_text(&record) {
+                self.key_store.announce_again(record.thread, record.id)?;
+                self.events.refresh()?;
+            }
+            let is_gone = matches!(record.kind, MessageKind::Deleted | MessageKind::Expired);
+            self.changed(before, record.clone(), if is_gone { Change::Deleted } else { Change::Edited })?;
+        }
+        Ok(record)
+    }
+
+    fn changed(&self, before: Message, after: Record, change: Change) -> Result<()> {
+        self.events.emit(Event::Changed { before: Box::new(before), message: self.load(after)?, change });
+        Ok(())
+    }
+
+    fn cannot_read(&self, record: &Record) {
+        // The next message to that device starts a new session.
+        self.e2e.forget(&record.sender);
+        self.upkeep.recover();
+    }
+
+    pub(super) fn take_message(&self, message: &crate::Message, readable: Option<&Readable>) -> Result<()> {
+        let Some(record) = self.store_message(message, readable)? else { return Ok(()) };
+        if !self.key_store.is_announced(record.thread, record.id)?
+            && let Some(position) = self.key_store.announce(record.thread, &[record.id])?
+        {
+            let snapshot = if record.waits() { None } else { Some(self.load(record)?) };
+            self.events.logged(position, snapshot);
+        }
+        Ok(())
+    }
+
+    /// Stores messages in the given order, and returns the ids of those that an application can show.
+    pub(super) fn take_page(&self, page: &[FullMessage]) -> Result<Vec<MessageId>> {
+        let mut ids = Vec::new();
+        for message in page {
+            ids.extend(self.store_message(message, message.readable.as_ref())?.map(|record| record.id));
+        }
+        Ok(ids)
+    }
+
+    /// Enters the messages of a gap in the event log. They arrive in the order of their changes, not of their thread.
+    pub(super) fn announce_all(&self, thread: ThreadId, mut ids: Vec<MessageId>) -> Result<()> {
+        ids.sort_unstable();
+        if let Some(position) = self.key_store.announce(thread, &ids)? {
+            self.events.logged(position, None);
+        }
+        Ok(())
+    }
+
+    pub(super) fn take_edit(&self, edit: &EditFrame, readable: Option<&Readable>) -> Result<()> {
+        let before = self.stored(edit.thread_id, edit.id)?;
+        let received = match readable {
+            Some(readable) => self.key_store.edited_readable(edit, readable)?,
+            None => self.key_store.edited(edit)?,
+        };
+        received.map_or(Ok(()), |received| self.received(before, received).map(drop))
+    }
+
+    pub(super) fn take_deletion(&self, deletion: &DeleteFrame) -> Result<()> {
+        let before = self.stored(deletion.thread_id, deletion.id)?;
+        self.key_store.deleted(deletion)?.map_or(Ok(()), |received| self.received(before, received).map(drop))
+    }
+
+    pub(super) fn take_reaction(&self, reaction: ReactionFrame) -> Result<()> {
+        match (self.stored(reaction.thread_id, reaction.id)?, self.key_store.reacted(&reaction)?) {
+            (Some(before), Some(received)) => self.changed(before, received.record, Change::Reaction(reaction)),
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) fn take_thread(&self, frame: ThreadFrame) -> Result<()> {
+        let thread = frame.thread_id;
+        let info = frame.rest.get("thread").and_then(|info| ThreadInfo::deserialize(info).ok());
+        if let Some(info) = info.filter(|info| info.thread.id == thread) {
+            match self.pin(&info) {
+                Err(error) if matches!(error.kind(), ErrorKind::Storage | ErrorKind::Closed) => return Err(error),
+                // A frame that fails is replayed forever. The next send to the thread reports any other error.
+                _ => {}
+            }
+        }
+        let change = frame.change();
+        if let ThreadChange::Added(user) | ThreadChange::Removed(user) = change {
+            if let Ok(user) = UserId::new(user) {
+                self.members.set(thread, &user, matches!(change, ThreadChange::Added(_)));
+            }
+            self.e2e.forget_thread(thread);
+            self.outbox.hurry();
+        }
+        self.events.emit(Event::Thread(frame));
+        Ok(())
+    }
+
+    /// Pins a thread's kind, and the members of an encrypted direct thread. Returns the kind that applies.
+    pub(super) fn pin(&self, ThreadInfo { thread, encryption, .. }: &ThreadInfo) -> Result<Encryption> {
+        if *encryption == Encryption::Server && !self.options.allow_readable {
+            return Ok(if self.key_store.was_encrypted(thread.id)? { Encryption::E2e } else { Encryption::Server });
+        }
+        let kind = self.key_store.pin_encryption(thread.id, *encryption)?;
+        if kind == Encryption::E2e && thread.kind == "1_TO_1" {
+            let members: Vec<UserId> = thread.participants.iter().map(|member| member.user_id.clone()).collect();
+            self.key_store.pin_members(thread.id, &members, true)?;
+        }
+        Ok(kind)
+    }
+
+    /// Decrypts the messages that had to wait for the end of the replay.
+    pub(super) fn take_caught_up(&self) -> Result<()> {
+        let mut waiting = self.key_store.waiting_messages()?;
+        while let Some(batch) = waiting.next_batch()? {
+            batch.into_iter().try_for_each(|opened| self.take_opened(opened))?;
+        }
+        self.key_store.caught_up()?;
+        self.upkeep.set_caught_up(true);
+        self.events.emit(Event::CaughtUp);
+        Ok(())
+    }
+
+    fn take_opened(&self, Opened { before, now }: Opened) -> Result<()> {
+        let (thread_id, id) = (before.thread, before.id);
+        match now {
+            Arrival::Control(control) => {
+                self.events.emit(Event::Removed { thread_id, id });
+                self.take_control(DeviceRef { user_id: before.sender, device_id: before.sender_device }, control)
+            }
+            Arrival::Message(received) if before.waits() => {
+                self.emit_news(received.news);
+                if is_missing(&received.record) {
+                    self.cannot_read(&received.record);
+                }
+                if self.key_store.is_announced(thread_id, id)? {
+                    return Ok(());
+                }
+                self.changed(self.load(before)?, received.record, Change::Decrypted)
+            }
+            Arrival::Message(received) => self.received(Some(self.load(before)?), received).map(drop),
+        }
+    }
+
+    /// Handles a key message that was fetched.
+    pub(super) fn take_arrival(&self, sender: DeviceRef, arrival: Arrival) -> Result<()> {
+        match arrival {
+            Arrival::Control(control) => self.take_control(sender, control),
+            Arrival::Message(received) => {
+                self.emit_news(received.news);
+                Ok(())
+            }
+        }
+    }
+
+    fn take_control(&self, by: DeviceRef, control: ControlReceived) -> Result<()> {
+        let ControlReceived { requested: count, is_held, restored, news } = control;
+        self.emit_news(news);
+        if count > 0 || !restored.is_empty() {
+            self.upkeep.recover();
+        }
+        if count > 0 || is_held {
+            self.events.emit(Event::Devices(DeviceEvent::ResendRequested { by, count, is_held }));
+        }
+        if !restored.is_empty() {
+            self.events.refresh()?;
+            let messages = restored.into_iter().map(|(_, after)| self.load(after));
+            self.events.emit(Event::Recovered(messages.collect::<Result<_>>()?));
+        }
+        Ok(())
+    }
+}
