@@ -1,0 +1,208 @@
+"""The calls of `Messenger` for the outbox, history, files and search."""
+
+from __future__ import annotations
+
+import dataclasses
+import os
+from collections.abc import Iterable
+from datetime import datetime, timezone
+
+from . import _native
+from ._callbacks import Progress, ProgressCallback
+from ._convert import lift, lift_all, lift_optional, lower_file, public_errors
+from ._runtime import native_call, within
+from .models import FileInfo, Highlight, Message, MessageVersion, QueuedMessage, SearchPage, SearchResult
+
+
+class MessageCalls:
+    _client: _native.Client
+
+    @native_call
+    async def queue(
+        self,
+        thread_id: str,
+        text: str,
+        *,
+        reply_to: str | None = None,
+        root_id: str | None = None,
+        files: Iterable[FileInfo] = (),
+        parse_mentions: bool = False,
+        key: str | None = None,
+    ) -> int:
+        """Store a message in the outbox and return its `client_seq`. It is sent in the background, also after a restart.
+
+        `reply_to` quotes a message, and `root_id` replies in a message's reply thread. `parse_mentions` enables the markup that
+        `mention` returns. A repeated call with the same `key` in the same thread queues nothing, for 30 days.
+        """
+        attached = [lower_file(file) for file in files]
+        options = _native.SendOptions(reply_to=reply_to, root_id=root_id, files=attached, parse_mentions=parse_mentions, key=key)
+        return await self._client.queue(thread_id, text, options)
+
+    @native_call
+    async def send(
+        self,
+        thread_id: str,
+        text: str,
+        *,
+        reply_to: str | None = None,
+        root_id: str | None = None,
+        files: Iterable[FileInfo] = (),
+        parse_mentions: bool = False,
+        key: str | None = None,
+        timeout: float | None = None,
+    ) -> Message:
+        """Queue a message like `queue`, and wait until the server has committed it.
+
+        It waits through outages, for up to `timeout` seconds. After a `TimeoutError`, the message is still in the outbox.
+        """
+        attached = [lower_file(file) for file in files]
+        options = _native.SendOptions(reply_to=reply_to, root_id=root_id, files=attached, parse_mentions=parse_mentions, key=key)
+        return await self.sent(thread_id, await self._client.queue(thread_id, text, options), timeout=timeout)
+
+    @native_call
+    async def sent(self, thread_id: str, client_seq: int, *, timeout: float | None = None) -> Message:
+        """Wait until the server has committed a queued message."""
+        return lift(Message, await within(timeout, self._client.sent(thread_id, client_seq)))
+
+    @native_call
+    async def reply(self, message: Message, text: str) -> int:
+        """Queue a reply and return its `client_seq`. The same text is queued only once for a message, even after a restart."""
+        return await self._client.reply(message.thread_id, message.id, text)
+
+    @native_call
+    async def flush(self, *, timeout: float | None = None) -> None:
+        """Wait until every message in the outbox is committed or rejected."""
+        await within(timeout, self._client.flush())
+
+    @native_call
+    async def waiting(self) -> list[QueuedMessage]:
+        """Return the messages in the outbox, oldest first, including rejected ones."""
+        return lift_all(QueuedMessage, await self._client.waiting())
+
+    @native_call
+    async def retry(self, client_seq: int) -> None:
+        """Send a rejected message again."""
+        await self._client.retry(client_seq)
+
+    @native_call
+    async def discard(self, client_seq: int) -> None:
+        """Remove a message from the outbox."""
+        await self._client.discard(client_seq)
+
+    @native_call
+    async def history(self, thread_id: str, *, limit: int = 50, before: str | None = None) -> list[Message]:
+        """Return the latest messages, or those before a message id, oldest first. `limit` is up to 1,000.
+
+        The history of an encrypted thread is what this device has received or restored.
+        """
+        return lift_all(Message, await self._client.history(thread_id, limit, before))
+
+    @native_call
+    async def stored_history(self, thread_id: str, *, limit: int = 50, before: str | None = None) -> list[Message]:
+        """Return messages like `history`, without a request."""
+        return lift_all(Message, await self._client.stored_history(thread_id, limit, before))
+
+    @native_call
+    async def get_message(self, thread_id: str, message_id: str) -> Message | None:
+        """Return one message."""
+        return lift_optional(Message, await self._client.get_message(thread_id, message_id))
+
+    @native_call
+    async def edit(self, message: Message, text: str, *, reason: str | None = None) -> None:
+        """Replace the text of one of the user's messages."""
+        await self._client.edit(message.thread_id, message.id, text, reason)
+
+    @native_call
+    async def edits(self, message: Message) -> list[MessageVersion]:
+        """Return the edit history of a message."""
+        return lift_all(MessageVersion, await self._client.edits(message.thread_id, message.id))
+
+    @native_call
+    async def delete(self, message: Message) -> None:
+        """Delete a message for all participants."""
+        await self._client.delete(message.id)
+
+    @native_call
+    async def react(self, message: Message, emoji: str) -> None:
+        """Add a reaction."""
+        await self._client.react(message.id, emoji)
+
+    @native_call
+    async def unreact(self, message: Message, emoji: str) -> None:
+        """Remove a reaction."""
+        await self._client.unreact(message.id, emoji)
+
+    @native_call
+    async def mark_read(self, message: Message) -> None:
+        """Mark a thread as read up to and including this message."""
+        await self._client.mark_read(message.thread_id, message.id)
+
+    def typing(self, thread_id: str, *, stop: bool = False) -> None:
+        """Report that the user is typing, or has stopped. It is throttled, so you can call it on every keystroke."""
+        with public_errors():
+            self._client.typing(thread_id, stop)
+
+    @native_call
+    async def upload(self, thread_id: str, path: str | os.PathLike[str], *, progress: Progress | None = None) -> FileInfo:
+        """Upload a file, encrypted unless the thread is readable. Pass the result to `send` in `files`."""
+        return lift(FileInfo, await self._client.upload(thread_id, os.fspath(path), _callback(progress)))
+
+    @native_call
+    async def upload_bytes(self, thread_id: str, name: str, data: bytes) -> FileInfo:
+        """Upload a file from memory."""
+        return lift(FileInfo, await self._client.upload_bytes(thread_id, name, data))
+
+    @native_call
+    async def download(self, file: FileInfo, path: str | os.PathLike[str], *, progress: Progress | None = None) -> None:
+        """Download and decrypt a file. It appears at `path` only when it is complete, and never replaces an existing file."""
+        await self._client.download(lower_file(file), os.fspath(path), _callback(progress))
+
+    @native_call
+    async def download_bytes(self, file: FileInfo, *, limit: int = 64 << 20) -> bytes:
+        """Download and decrypt a file of up to `limit` bytes into memory."""
+        return await self._client.download_bytes(lower_file(file), limit)
+
+    @native_call
+    async def search_stored(self, text: str, *, thread_id: str | None = None, limit: int = 50) -> list[Message]:
+        """Search the messages on this device, including encrypted ones. The newest match is first."""
+        return lift_all(Message, await self._client.search_stored(text, thread_id, limit))
+
+    @native_call
+    async def search(
+        self,
+        text: str,
+        *,
+        thread_id: str | None = None,
+        sender_id: str | None = None,
+        since: datetime | str | None = None,
+        until: datetime | str | None = None,
+        has: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> SearchPage:
+        """Search readable threads on the server. `since` and `until` are times or message ids. `has` is `attachment` or `link`."""
+        query = _native.SearchQuery(
+            text=text, thread_id=thread_id, sender_id=sender_id, since=_bound(since), until=_bound(until), has=has, limit=limit, cursor=cursor
+        )
+        page = lift(SearchPage, await self._client.search(query))
+        return dataclasses.replace(page, results=tuple(map(_with_character_offsets, page.results)))
+
+
+def _callback(progress: Progress | None) -> ProgressCallback | None:
+    return None if progress is None else ProgressCallback(progress)
+
+
+def _bound(value: datetime | str | None) -> str | None:
+    if isinstance(value, datetime):
+        return value.astimezone(timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    return value
+
+
+def _with_character_offsets(result: SearchResult) -> SearchResult:
+    encoded = result.message.text.encode()
+
+    def characters(byte_offset: int) -> int:
+        return len(encoded[:byte_offset].decode(errors="ignore"))
+
+    highlights = tuple(Highlight(start=characters(each.start), end=characters(each.end)) for each in result.highlights)
+    return dataclasses.replace(result, highlights=highlights)

@@ -1,0 +1,121 @@
+"""The calls of `Messenger` for threads, channels, users and slash commands."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from . import _native
+from ._convert import lift, lift_all, lift_optional, strings
+from ._runtime import native_call
+from .models import ChannelPage, Command, MemberPage, Message, SlashCommand, ThreadCommand, ThreadInfo, ThreadPage, Unread, User, UserPage
+
+
+class ThreadCalls:
+    _client: _native.Client
+
+    @native_call
+    async def threads(self, *, cursor: str | None = None, limit: int | None = None, requests: bool = False) -> ThreadPage:
+        """Return a page of the user's threads, or of the message requests."""
+        return lift(ThreadPage, await self._client.threads(cursor, limit, requests))
+
+    @native_call
+    async def thread(self, thread_id: str) -> ThreadInfo:
+        """Return one thread."""
+        return lift(ThreadInfo, await self._client.thread(thread_id))
+
+    @native_call
+    async def open_direct(self, user_id: str, *, readable: bool = False) -> ThreadInfo:
+        """Return the direct thread with a user, and create it if necessary. It is end-to-end encrypted unless `readable`."""
+        return lift(ThreadInfo, await self._client.open_direct(user_id, readable))
+
+    @native_call
+    async def create_group(self, title: str, user_ids: Iterable[str], *, readable: bool = False) -> ThreadInfo:
+        """Create a group. It is end-to-end encrypted unless `readable`."""
+        return lift(ThreadInfo, await self._client.create_group(title, strings(user_ids), readable))
+
+    @native_call
+    async def members(self, thread_id: str, *, cursor: str | None = None) -> MemberPage:
+        """Return a page of a thread's members."""
+        return lift(MemberPage, await self._client.members(thread_id, cursor))
+
+    @native_call
+    async def add_members(self, thread_id: str, user_ids: Iterable[str]) -> None:
+        """Add users to a group or channel."""
+        await self._client.add_members(thread_id, strings(user_ids))
+
+    @native_call
+    async def remove_member(self, thread_id: str, user_id: str) -> None:
+        """Remove a user from a group or channel."""
+        await self._client.remove_member(thread_id, user_id)
+
+    @native_call
+    async def leave(self, thread_id: str) -> None:
+        """Leave a group or channel."""
+        await self._client.leave(thread_id)
+
+    @native_call
+    async def unread(self) -> Unread:
+        """Return the unread counts."""
+        return lift(Unread, await self._client.unread())
+
+    @native_call
+    async def channels(self, words: str | None = None, *, archived: bool = False, cursor: str | None = None) -> ChannelPage:
+        """List or search the channel directory."""
+        return lift(ChannelPage, await self._client.channels(words, archived, cursor))
+
+    @native_call
+    async def create_channel(self, title: str, *, public: bool = True, description: str | None = None, user_ids: Iterable[str] = ()) -> ThreadInfo:
+        """Create a channel. Channels require `allow_readable`."""
+        return lift(ThreadInfo, await self._client.create_channel(title, public, description, strings(user_ids)))
+
+    @native_call
+    async def join_channel(self, name_or_id: str) -> ThreadInfo:
+        """Join a public channel."""
+        return lift(ThreadInfo, await self._client.join_channel(name_or_id))
+
+    @native_call
+    async def me(self) -> User:
+        """Return the signed-in user."""
+        return lift(User, await self._client.me())
+
+    @native_call
+    async def users(self, user_ids: Iterable[str]) -> list[User]:
+        """Return the profiles of several users."""
+        return lift_all(User, await self._client.users(strings(user_ids)))
+
+    @native_call
+    async def find_user(self, username_or_id: str) -> User | None:
+        """Return the user with exactly this username or id."""
+        return lift_optional(User, await self._client.find_user(username_or_id))
+
+    @native_call
+    async def search_users(self, words: str, *, cursor: str | None = None) -> UserPage:
+        """Search users by name."""
+        return lift(UserPage, await self._client.search_users(words, cursor))
+
+    @native_call
+    async def block(self, user_id: str) -> None:
+        """Block a user."""
+        await self._client.set_blocked(user_id, is_blocked=True)
+
+    @native_call
+    async def unblock(self, user_id: str) -> None:
+        """Remove a block."""
+        await self._client.set_blocked(user_id, is_blocked=False)
+
+    @native_call
+    async def set_commands(self, commands: Iterable[SlashCommand]) -> None:
+        """Replace the slash commands that this user offers."""
+        await self._client.set_commands([_native.SlashCommand(name=it.name, description=it.description, usage=it.usage) for it in commands])
+
+    @native_call
+    async def thread_commands(self, thread_id: str) -> list[ThreadCommand]:
+        """Return the slash commands of the other participants."""
+        return lift_all(ThreadCommand, await self._client.thread_commands(thread_id))
+
+    @native_call
+    async def command(self, message: Message) -> Command | None:
+        """Return the message's slash command if this user has registered it, and it does not address another bot."""
+        if message.command is None:
+            return None
+        return lift_optional(Command, await self._client.registered_command(message.thread_id, message.id))

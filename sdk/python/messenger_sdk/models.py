@@ -1,0 +1,362 @@
+"""The immutable values that a `Messenger` accepts and returns. Ids are strings, and times are in UTC."""
+
+from __future__ import annotations
+
+import enum
+import os
+from collections.abc import Sequence
+from dataclasses import KW_ONLY, dataclass, field
+from datetime import datetime
+
+from .errors import MessengerError
+
+
+@dataclass(frozen=True)
+class Options:
+    """The settings of a `Messenger`."""
+
+    servers: str | Sequence[str]
+    """The URLs of one or more nodes, or of a load balancer. A string can contain several, separated by commas."""
+    store: str | os.PathLike[str]
+    """The directory for this device's keys, messages, outbox and session. Only one `Messenger` can have it open."""
+    _: KW_ONLY
+    store_key: bytes | None = field(default=None, repr=False)
+    """32 bytes that encrypt the store. By default, the key is a file in the directory."""
+    allow_readable: bool = False
+    """Whether to use threads that the server can read, which include all channels."""
+    trusted_certificates: str | None = field(default=None, repr=False)
+    """PEM certificates to trust instead of those of the operating system."""
+    request_timeout: float | None = None
+    """The time limit of a request with its retries, in seconds. The default is 15."""
+    heartbeat: float | None = None
+    """The idle time after which the connection is probed, in seconds. The default is 40."""
+
+
+class Status(enum.Enum):
+    """The phase of the connection. The client reconnects while it is `OFFLINE`. `ENDED` is permanent."""
+
+    IDLE = "idle"
+    CONNECTING = "connecting"
+    ONLINE = "online"
+    OFFLINE = "offline"
+    ENDED = "ended"
+    CLOSED = "closed"
+
+
+@dataclass(frozen=True, kw_only=True)
+class ConnectionState:
+    """The state of the connection. `server` is set when it is online, `reason` when offline, and `error` when ended."""
+
+    status: Status
+    server: str | None
+    reason: str | None
+    error: MessengerError | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class Thumbnail:
+    """A smaller image of a file, stored as a separate file."""
+
+    id: str
+    key: bytes = field(repr=False)
+    file_type: str
+    size: int
+
+
+@dataclass(frozen=True, kw_only=True)
+class FileInfo:
+    """A file in a message. The sender chooses `name`, so never use it as a path. Unknown values are empty or 0."""
+
+    id: str
+    key: bytes = field(repr=False)
+    """The secret that decrypts the file. Empty in a readable thread."""
+    name: str
+    file_type: str
+    """The media type."""
+    size: int
+    """In bytes, after decryption."""
+    width: int
+    height: int
+    duration_ms: int
+    voice: bool
+    waveform: bytes = field(repr=False)
+    preview: bytes = field(repr=False)
+    """A small image to show while the file loads."""
+    thumbnail: Thumbnail | None
+
+
+class MessageKind(enum.Enum):
+    """Only `ENCRYPTED` and `PLAIN` messages have text."""
+
+    ENCRYPTED = "encrypted"
+    PLAIN = "plain"
+    UNREADABLE = "unreadable"
+    """It could not be decrypted."""
+    ABSENT = "absent"
+    """It was not encrypted for this device."""
+    DELETED = "deleted"
+    EXPIRED = "expired"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Reaction:
+    """One user's reaction to a message."""
+
+    emoji: str
+    user_id: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class Command:
+    """A slash command in a message: `/name@bot arguments`."""
+
+    name: str
+    """In lowercase, without the slash."""
+    bot: str | None
+    arguments: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class Message:
+    """A message that the server has stored."""
+
+    id: str
+    thread_id: str
+    seq: int
+    """Its position among the events of its thread."""
+    sender_id: str
+    sender_device_id: str
+    client_seq: int
+    created_at: datetime
+    edited_at: datetime | None
+    kind: MessageKind
+    text: str
+    reply_to: str | None
+    root_id: str | None
+    """The first message of the reply thread that it is in."""
+    mentions: tuple[str, ...]
+    mention_all: bool
+    forwarded: bool
+    files: tuple[FileInfo, ...]
+    reactions: tuple[Reaction, ...]
+    is_own: bool
+    """Whether this user sent it, from any device."""
+    was_unreadable: bool
+    """Whether it arrives late, after an `Unreadable` event."""
+    command: Command | None
+    """Set if the text has the form of a slash command, for any bot. See `Messenger.command`."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class QueuedMessage:
+    """A message in the outbox."""
+
+    client_seq: int
+    thread_id: str
+    text: str
+    reply_to: str | None
+    root_id: str | None
+    files: tuple[FileInfo, ...]
+    failure: str | None
+    """The error code, if the server rejected it. It then stays in the outbox until `retry` or `discard`."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class MessageVersion:
+    """One version of an edited message."""
+
+    version: int
+    edited_at: datetime
+    reason: str | None
+    text: str | None
+
+
+class ThreadKind(enum.Enum):
+    """`UNKNOWN` is a kind that a newer server has added."""
+
+    DIRECT = "direct"
+    GROUP = "group"
+    CHANNEL = "channel"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Member:
+    """A participant of a thread."""
+
+    user_id: str
+    role: str
+    joined_at: datetime
+
+
+@dataclass(frozen=True, kw_only=True)
+class MemberPage:
+    """A page of members. Pass `next_cursor` as `cursor` to get the next one."""
+
+    members: tuple[Member, ...]
+    member_count: int
+    next_cursor: str | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class ThreadInfo:
+    """A direct thread, a group or a channel. For all members of a channel, use `Messenger.members`."""
+
+    id: str
+    kind: ThreadKind
+    title: str | None
+    description: str | None
+    created_at: datetime
+    members: tuple[Member, ...]
+    last_message_id: str | None
+    is_encrypted: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class ThreadEntry:
+    """A thread in the user's list."""
+
+    thread: ThreadInfo
+    last_message: Message | None
+    last_read: str | None
+    unread_count: int
+
+
+@dataclass(frozen=True, kw_only=True)
+class ThreadPage:
+    """A page of threads. Pass `next_cursor` as `cursor` to get the next one."""
+
+    threads: tuple[ThreadEntry, ...]
+    next_cursor: str | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class UnreadThread:
+    """A thread with unread messages."""
+
+    thread_id: str
+    unread_count: int
+    muted: bool
+    archived: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class Unread:
+    """The user's unread counts. `partial` means that some shards did not respond."""
+
+    unread_count: int
+    unread_threads: int
+    unread_requests: int
+    threads: tuple[UnreadThread, ...]
+    has_more: bool
+    partial: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class ChannelInfo:
+    """A channel in the directory."""
+
+    id: str
+    title: str | None
+    description: str | None
+    is_public: bool
+    is_default: bool
+    archived: bool
+    member_count: int
+    joined: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class ChannelPage:
+    """A page of channels. Pass `next_cursor` as `cursor` to get the next one."""
+
+    channels: tuple[ChannelInfo, ...]
+    next_cursor: str | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class User:
+    """A user's public profile."""
+
+    user_id: str
+    username: str | None
+    display_name: str | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class UserPage:
+    """A page of users. Pass `next_cursor` as `cursor` to get the next one."""
+
+    users: tuple[User, ...]
+    next_cursor: str | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class Highlight:
+    """A match, which is `message.text[start:end]`."""
+
+    start: int
+    end: int
+
+
+@dataclass(frozen=True, kw_only=True)
+class SearchResult:
+    """A message that the server found."""
+
+    message: Message
+    score: float
+    highlights: tuple[Highlight, ...]
+
+
+@dataclass(frozen=True, kw_only=True)
+class SearchPage:
+    """A page of results. `partial` means that some shards did not respond."""
+
+    results: tuple[SearchResult, ...]
+    next_cursor: str | None
+    partial: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class DeviceInfo:
+    """A device of a user. `is_unverified` is set only for this user's devices."""
+
+    id: str
+    updated_at: datetime
+    is_current: bool
+    is_unverified: bool
+
+
+class BackupStatus(enum.Enum):
+    """Whether the user has a backup, and whether this device has its key (`OWN`) or not (`OTHER`)."""
+
+    ABSENT = "absent"
+    OWN = "own"
+    RESTORING = "restoring"
+    OTHER = "other"
+
+
+@dataclass(frozen=True, kw_only=True)
+class BackupState:
+    """The state of the encrypted backup. `recovery_key` is set if the status is `OWN`."""
+
+    status: BackupStatus
+    recovery_key: str | None = field(repr=False)
+
+
+@dataclass(frozen=True)
+class SlashCommand:
+    """A command that a bot offers. `usage` is a hint for its arguments."""
+
+    name: str
+    description: str | None = None
+    usage: str | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class ThreadCommand:
+    """A command that is available in a thread. A message invokes it by starting with `invocation`."""
+
+    command: SlashCommand
+    bot_id: str
+    invocation: str

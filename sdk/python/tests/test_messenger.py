@@ -1,0 +1,250 @@
+"""Every group of calls, against a cluster."""
+
+import asyncio
+import logging
+import pickle
+import queue
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from datetime import datetime, timedelta, timezone
+
+import pytest
+from harness import PASSWORD, PATIENCE, eventually, free_port
+
+import messenger_sdk as sdk
+from messenger_sdk import Messenger, blocking, events, linking
+
+
+def next_event(messenger, kind, condition=lambda _: True):
+    for event in messenger.events(timeout=PATIENCE):
+        messenger.acknowledge()
+        if isinstance(event, kind) and condition(event):
+            return event
+    raise AssertionError("the events ended")
+
+
+async def test_a_session_is_resumed_until_it_is_signed_out(options, unique):
+    name = unique("ann")
+    assert await Messenger.resume(options("ann")) is None
+    async with Messenger.register(options("ann"), name, PASSWORD, display_name="Ann") as ann:
+        identity = (ann.user_id, ann.device_id)
+        with pytest.raises(sdk.StorageError) as in_use:
+            await Messenger.resume(options("ann"))
+        assert in_use.value.code == "store_in_use"
+    with pytest.raises(sdk.ClosedError):
+        await ann.waiting()
+
+    async with await Messenger.resume(options("ann")) as ann:
+        assert (ann.user_id, ann.device_id) == identity
+        assert await ann.me() == sdk.User(user_id=ann.user_id, username=name, display_name="Ann")
+        await ann.sign_out()
+    assert await Messenger.resume(options("ann")) is None
+
+
+async def test_errors_have_a_class_and_a_code(options, unique):
+    name = unique("ann")
+    async with Messenger.register(options("ann"), name, PASSWORD) as ann:
+        with pytest.raises(sdk.ConflictError):
+            await Messenger.register(options("again"), name, PASSWORD)
+        with pytest.raises(sdk.AuthenticationError) as wrong:
+            await Messenger.sign_in(options("wrong"), name, "not the password")
+        assert (wrong.value.status, wrong.value.retryable) == (401, False)
+        assert pickle.loads(pickle.dumps(wrong.value)).code == wrong.value.code
+        with pytest.raises(sdk.NotFoundError):
+            await ann.thread("09090909-0909-0909-0909-090909090909")
+        with pytest.raises(sdk.PermissionDeniedError):
+            await ann.request("GET", "/v1/webhooks")
+        with pytest.raises(sdk.InvalidRequestError, match="invalid_argument"):
+            ann.typing("not an id")
+        with pytest.raises(TypeError, match="list of strings"):
+            await ann.create_group("Title", ann.user_id)
+
+    unreachable = replace(options("ann"), servers=f"http://127.0.0.1:{free_port()}", request_timeout=0.2)
+    async with await Messenger.resume(unreachable) as ann:
+        with pytest.raises(sdk.NetworkError) as network:
+            await ann.threads()
+    assert network.value.retryable
+    with pytest.raises(sdk.InvalidRequestError, match="32 bytes"):
+        await Messenger.resume(options("key", store_key=b"short"))
+
+
+async def test_a_token_provider_runs_on_the_callers_loop_and_its_error_is_retryable(cluster, options, unique, caplog):
+    user, loop, calls = unique("user"), asyncio.get_running_loop(), []
+    token = cluster.run("token", user)
+
+    async def provide(rejected):
+        calls.append((rejected, asyncio.get_running_loop()))
+        if len(calls) == 1:
+            raise OSError(f"cannot use {token}")
+        return token
+
+    with pytest.raises(sdk.NetworkError, match="OSError") as failed:
+        await Messenger.with_token_provider(options("user"), provide)
+    assert failed.value.retryable
+    async with Messenger.with_token_provider(options("user"), provide) as messenger:
+        await messenger.ready()
+        assert messenger.user_id == user
+    assert calls[:2] == [(None, loop), (None, loop)]
+    assert "OSError" in caplog.text
+    assert token not in caplog.text + str(failed.value)
+
+
+def test_the_loop_raises_when_the_key_is_revoked(bot, cluster, options):
+    key = bot.environment["MESSENGER_API_KEY"]
+    with blocking.Messenger.with_token(options("bot"), key) as messenger:
+        messenger.ready()
+        cluster.run("key", "revoke", key)
+        with pytest.raises(sdk.AuthenticationError):
+            next(messenger.messages(timeout=PATIENCE))
+        assert messenger.state.status is sdk.Status.ENDED
+
+
+def test_a_message_sent_offline_stays_in_the_outbox(options, person):
+    ann, ben = person("ann"), person("ben")
+    thread = ann.open_direct(ben.user_id)
+    ann.close()
+    with blocking.Messenger.resume(replace(options("ann"), servers=f"http://127.0.0.1:{free_port()}")) as ann:
+        with pytest.raises(TimeoutError):
+            ann.send(thread.id, "kept", key="once", timeout=0.05)
+        ann.queue(thread.id, "kept", key="once")
+        ann.queue(thread.id, "last")
+        with pytest.raises(TimeoutError):
+            ann.flush(timeout=0.05)
+        assert [queued.text for queued in ann.waiting()] == ["kept", "last"]
+    with blocking.Messenger.resume(options("ann")) as ann:
+        ann.flush(timeout=PATIENCE)
+    messages = ben.messages(timeout=PATIENCE)
+    assert [next(messages).text, next(messages).text] == ["kept", "last"]
+
+
+def test_a_rejected_message_is_logged_and_kept_until_it_is_discarded(person, caplog):
+    ann, ben = person("ann"), person("ben")
+    group = ann.create_group("Plans", [ben.user_id], readable=True)
+    ben.thread(group.id)
+    ann.remove_member(group.id, ben.user_id)
+    with pytest.raises((sdk.NotFoundError, sdk.PermissionDeniedError)) as rejected:
+        ben.send(group.id, "too late", timeout=PATIENCE)
+    (queued,) = ben.waiting()
+    assert (queued.text, queued.failure) == ("too late", rejected.value.code)
+
+    ann.send(ann.open_direct(ben.user_id).id, "direct", timeout=PATIENCE)
+    with caplog.at_level(logging.WARNING, "messenger_sdk"):
+        assert next(ben.messages(timeout=PATIENCE)).text == "direct"
+    assert "was rejected" in caplog.text
+    ben.discard(queued.client_seq)
+    assert ben.waiting() == []
+
+
+def test_changes_to_an_encrypted_message_reach_the_other_user(person):
+    ann, ben = person("ann"), person("ben")
+    thread = ann.open_direct(ben.user_id)
+    assert (thread.kind, thread.is_encrypted) == (sdk.ThreadKind.DIRECT, True)
+    sent = ann.send(thread.id, f"Hello {sdk.mention(ben.user_id, 'Ben')}", parse_mentions=True, timeout=PATIENCE)
+    received = next_event(ben, events.Received).message
+    assert (received.id, received.kind, received.mentions) == (sent.id, sdk.MessageKind.ENCRYPTED, (ben.user_id,))
+    assert (sent.is_own, received.is_own) == (True, False)
+    assert abs(received.created_at - datetime.now(timezone.utc)) < timedelta(minutes=10)
+    assert ben.unread().unread_count == 1
+
+    ben.typing(thread.id)
+    assert next_event(ann, events.Typing).ttl_seconds > 0
+    ben.mark_read(received)
+    assert next_event(ann, events.Read).up_to == sent.id
+    ben.react(received, "👍")
+    assert next_event(ann, events.Changed).message.reactions == (sdk.Reaction(emoji="👍", user_id=ben.user_id),)
+    ann.edit(sent, "Goodbye")
+    edited = next_event(ben, events.Changed, lambda event: event.change is events.Change.EDITED).message
+    assert edited.text == "Goodbye"
+    assert edited.edited_at >= edited.created_at
+    assert ben.history(thread.id) == ben.search_stored("goodbye") == [edited]
+    assert ben.threads().threads[0].last_message.text == "Goodbye"
+    assert ann.safety_number(ben.user_id) == ben.safety_number(ann.user_id) is not None
+    ann.delete(sent)
+    assert next_event(ben, events.Changed, lambda event: event.change is events.Change.DELETED).message.text == ""
+
+
+def test_groups_channels_and_users(person, unique):
+    ann, ben, cat = person("ann"), person("ben"), person("cat")
+    assert ann.find_user(ben.me().username).user_id == ben.user_id
+    assert ann.find_user(unique("nobody")) is None
+    group = ann.create_group("Plans", [ben.user_id])
+    assert next_event(ben, events.ThreadChanged).thread_id == group.id
+    ann.add_members(group.id, [cat.user_id])
+    ben.leave(group.id)
+    assert {member.user_id for member in ann.members(group.id).members} == {ann.user_id, cat.user_id}
+
+    name = unique("news")
+    channel = ann.create_channel(name, description="What is new")
+    for text in ("one", "two", "three"):
+        last = ann.send(channel.id, text, timeout=PATIENCE)
+    assert [each.id for each in eventually(lambda: ben.channels(name).channels)] == [channel.id]
+    assert ben.join_channel(name).kind is sdk.ThreadKind.CHANNEL
+    assert [message.text for message in ben.history(channel.id, limit=1, before=last.id)] == ["two"]
+
+
+def test_search_highlights_are_string_indexes(person):
+    ann, ben = person("ann"), person("ben")
+    thread = ann.open_direct(ben.user_id, readable=True)
+    sent = ann.send(thread.id, "😀 Lunch at the café today", timeout=PATIENCE)
+    since = sent.created_at - timedelta(minutes=1)
+
+    def search():
+        time.sleep(0.5)  # stays below the rate limit of searches
+        return ann.search("cafe", thread_id=thread.id, since=since).results
+
+    (result,) = eventually(search)
+    assert [result.message.text[each.start : each.end] for each in result.highlights] == ["café"]
+
+
+async def test_an_encrypted_file_is_transferred_with_progress_on_the_callers_thread(options, unique, tmp_path):
+    data, reports = bytes(range(256)) * 400, []
+    (tmp_path / "data.bin").write_bytes(data)
+    async with (
+        Messenger.register(options("ann"), unique("ann"), PASSWORD) as ann,
+        Messenger.register(options("ben"), unique("ben"), PASSWORD) as ben,
+    ):
+        await ben.ready()
+        thread = await ann.open_direct(ben.user_id)
+        file = await ann.upload(thread.id, tmp_path / "data.bin", progress=lambda *sizes: reports.append((threading.get_ident(), *sizes)))
+        await ann.send(thread.id, "", files=[file, await ann.upload_bytes(thread.id, "note.txt", b"note")])
+        large, small = (await anext(ben.messages())).files
+        await ben.download(large, tmp_path / "copy.bin")
+        assert await ben.download_bytes(small) == b"note"
+    assert (large.name, large.size, (tmp_path / "copy.bin").read_bytes()) == ("data.bin", len(data), data)
+    assert large.key
+    assert "key" not in repr(large)
+    reporter, done, total = reports[-1]
+    assert (reporter, done) == (threading.get_ident(), total)
+
+
+def test_linking_transfers_the_history_to_a_new_device(options, person):
+    ann, ben = person("ann"), person("ben")
+    thread = ann.open_direct(ben.user_id)
+    ann.send(thread.id, "before the link", timeout=PATIENCE)
+    codes = queue.Queue()
+
+    def follow(messenger):
+        link = messenger.link()
+        while True:
+            match link.next_step():
+                case linking.ShowCode(code):
+                    codes.put(code)
+                case linking.EnterCode():
+                    return link.enter_code(codes.get(timeout=PATIENCE))
+                case linking.Confirm():
+                    assert link.confirm(accepted=True) is linking.Confirmation.ACCEPTED
+                case linking.Received(recovery_key):
+                    return messenger.restore_backup(recovery_key)
+                case step:
+                    raise AssertionError(step)
+
+    with ThreadPoolExecutor() as pool, ann, blocking.Messenger.sign_in(options("laptop"), ann.me().username, PASSWORD) as laptop:
+        laptop.ready()
+        assert {device.id for device in ann.devices()} == {ann.device_id, laptop.device_id}
+        assert list(pool.map(follow, [ann, laptop], timeout=PATIENCE)) == [True, 1]
+        assert [message.text for message in laptop.stored_history(thread.id)] == ["before the link"]
+        backup = ann.backup_state()
+        assert backup.status is sdk.BackupStatus.OWN
+        assert backup.recovery_key not in repr(backup)
