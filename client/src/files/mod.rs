@@ -19,6 +19,8 @@ pub use about::{FILES_MAX, Files, InvalidFiles, MessageFile, Thumbnail};
 pub(crate) use about::{length, named, within_bounds};
 #[cfg(feature = "os")]
 pub use format::{CHUNK, Damaged, FileCipher};
+#[cfg(feature = "os")]
+pub(crate) use upload::Data;
 
 /// Why a file was not uploaded or downloaded.
 #[cfg(feature = "os")]

@@ -35,9 +35,37 @@ const METADATA: HeaderName = HeaderName::from_static("upload-metadata");
 const OFFSET: HeaderName = HeaderName::from_static("upload-offset");
 const MORE: HeaderValue = HeaderValue::from_static("application/offset+octet-stream");
 
-/// A file on its way, and what opens it.
+/// The content of an upload.
+pub(crate) enum Data {
+    File(File),
+    Memory(Vec<u8>),
+}
+
+impl Data {
+    /// The size, and the time of the last change.
+    fn state(&self) -> std::io::Result<(u64, Option<SystemTime>)> {
+        match self {
+            Self::File(file) => file.metadata().map(|about| (about.len(), about.modified().ok())),
+            Self::Memory(bytes) => Ok((bytes.len() as u64, None)),
+        }
+    }
+
+    fn read(&self, range: Range<u64>) -> std::io::Result<Vec<u8>> {
+        fn read(mut from: impl Read + Seek, range: Range<u64>) -> std::io::Result<Vec<u8>> {
+            let mut bytes = Vec::new();
+            from.seek(SeekFrom::Start(range.start))?;
+            from.take(range.end - range.start).read_to_end(&mut bytes).map(|_| bytes)
+        }
+        match self {
+            Self::File(file) => read(file, range),
+            Self::Memory(bytes) => read(std::io::Cursor::new(bytes), range),
+        }
+    }
+}
+
+/// An upload's content and cipher.
 struct Source {
-    file: File,
+    data: Data,
     size: u64,
     modified: Option<SystemTime>,
     /// `None` if the file is sent unencrypted.
@@ -45,10 +73,9 @@ struct Source {
 }
 
 impl Source {
-    fn of(file: File, key: Option<&[u8; 32]>) -> Result<Self, TransferError> {
-        let about = file.metadata()?;
-        let (size, modified) = (about.len(), about.modified().ok());
-        Ok(Self { file, size, modified, cipher: key.map(|key| FileCipher::new(key, size)) })
+    fn of(data: Data, key: Option<&[u8; 32]>) -> Result<Self, TransferError> {
+        let (size, modified) = data.state()?;
+        Ok(Self { data, size, modified, cipher: key.map(|key| FileCipher::new(key, size)) })
     }
 
     /// The number of bytes that are sent.
@@ -57,10 +84,7 @@ impl Source {
     }
 
     fn read(&self, range: Range<u64>) -> Result<Vec<u8>, TransferError> {
-        let mut bytes = Vec::new();
-        let mut file = &self.file;
-        file.seek(SeekFrom::Start(range.start))?;
-        file.take(range.end - range.start).read_to_end(&mut bytes)?;
+        let bytes = self.data.read(range.clone())?;
         if bytes.len() as u64 != range.end - range.start {
             return Err(TransferError::Changed);
         }
@@ -69,9 +93,8 @@ impl Source {
 
     /// Some of the bytes that are sent.
     fn sealed(&self, range: Range<u64>) -> Result<Vec<u8>, TransferError> {
-        let about = self.file.metadata()?;
         // Two texts under one key would give away both.
-        if (about.len(), about.modified().ok()) != (self.size, self.modified) {
+        if self.data.state()? != (self.size, self.modified) {
             return Err(TransferError::Changed);
         }
         let Some(cipher) = &self.cipher else { return self.read(range) };
@@ -99,8 +122,16 @@ impl Rest {
     /// # Errors
     /// [`TransferError`]; what had arrived is deleted.
     pub async fn upload_file(&self, file: File, told: impl FnMut(u64)) -> Result<MessageFile, TransferError> {
+        self.upload_encrypted(Data::File(file), told).await
+    }
+
+    pub(crate) async fn upload_encrypted(
+        &self,
+        data: Data,
+        told: impl FnMut(u64),
+    ) -> Result<MessageFile, TransferError> {
         let key: [u8; 32] = rand::random();
-        let sent = self.upload(Source::of(file, Some(&key))?, ("encrypted", "true"), told).await?;
+        let sent = self.upload(Source::of(data, Some(&key))?, ("encrypted", "true"), told).await?;
         Ok(MessageFile { key: key.to_vec().into(), ..sent })
     }
 
@@ -115,8 +146,17 @@ impl Rest {
         name: &str,
         told: impl FnMut(u64),
     ) -> Result<MessageFile, TransferError> {
+        self.upload_readable(Data::File(file), name, told).await
+    }
+
+    pub(crate) async fn upload_readable(
+        &self,
+        data: Data,
+        name: &str,
+        told: impl FnMut(u64),
+    ) -> Result<MessageFile, TransferError> {
         let name = messenger_proto::file_name::clean(name);
-        let sent = self.upload(Source::of(file, None)?, ("filename", &name), told).await?;
+        let sent = self.upload(Source::of(data, None)?, ("filename", &name), told).await?;
         Ok(MessageFile { name, ..sent })
     }
 

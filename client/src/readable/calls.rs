@@ -34,7 +34,7 @@ struct Versions {
 }
 
 /// Appends the parameters that have a value to a path, which may already have a query.
-pub(super) fn with_query(mut target: String, parameters: &[(&str, Option<String>)]) -> String {
+pub(crate) fn with_query(mut target: String, parameters: &[(&str, Option<String>)]) -> String {
     for (name, value) in parameters {
         let Some(value) = value else { continue };
         target.push(if target.contains('?') { '&' } else { '?' });

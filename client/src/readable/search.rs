@@ -4,8 +4,8 @@
 //! Must not know: how messages are indexed or ranked.
 //! Invariants: a highlight's byte range can always be used to slice its text.
 
-use super::calls::with_query;
 use super::model::FullMessage;
+use super::with_query;
 use crate::error::ClientError;
 use crate::rest::Rest;
 use messenger_proto::ids::{ThreadId, UserId};
