@@ -1,15 +1,17 @@
 /** An HTTP proxy that plays the node for one device: it records requests, and can change or answer them. It can also forge realtime frames. */
 import { once } from "node:events";
-import { createServer, request as httpRequest, type IncomingMessage, type ServerResponse } from "node:http";
+import { createServer, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from "node:http";
 import { connect, type AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { WebSocket, WebSocketServer } from "ws";
+import { relay, type SocketTap } from "./socket-relay.js";
 
 export interface NodeRequest {
   readonly method: string;
   /** The path, without the query. */
   readonly path: string;
+  readonly query: URLSearchParams;
+  readonly headers: IncomingHttpHeaders;
   /** The JSON body, if there is one. */
   readonly body: unknown;
   /** The size of the body in bytes. */
@@ -19,10 +21,20 @@ export interface NodeRequest {
 export interface NodeResponse {
   readonly status: number;
   readonly body: unknown;
+  readonly headers?: IncomingHttpHeaders;
 }
 
-/** Answers a request. `forward` sends it to the real node, optionally with another body. */
-export type Interceptor = (request: NodeRequest, forward: (body?: unknown) => Promise<NodeResponse>) => Promise<NodeResponse>;
+/** Sends a request to the real node, optionally with another body, or with some headers replaced. */
+export type Forward = (body?: unknown, headers?: IncomingHttpHeaders) => Promise<NodeResponse>;
+
+/** Answers a request, or throws {@link ConnectionCut}. */
+export type Interceptor = (request: NodeRequest, forward: Forward) => Promise<NodeResponse>;
+
+/** Closes the client's connection without a response. It is also thrown if the node is unreachable. */
+export class ConnectionCut extends Error {}
+
+/** The headers of the node's response that an interceptor receives. */
+const RESPONSE_HEADERS = ["retry-after", "idempotent-replayed"];
 
 /** An error response. */
 export function problem(status: number, code: string, fields: object = {}): NodeResponse {
@@ -34,16 +46,26 @@ function jsonOf(message: IncomingMessage, bytes: Buffer): unknown {
   return bytes.length > 0 && message.headers["content-type"]?.includes("json") ? JSON.parse(bytes.toString()) : undefined;
 }
 
+function cut(cause: unknown): never {
+  throw new ConnectionCut("the connection was lost", { cause });
+}
+
 export class NodeProxy {
   readonly requests: NodeRequest[] = [];
   /** While this is undefined, the proxy is honest. */
   intercept: Interceptor | undefined;
   /** Changes the node's frames on the connections that are opened while it is set. */
   rewrite: ((frame: Record<string, unknown>) => object) | undefined;
+  /** Like `rewrite`, with full control over both directions of each connection. */
+  tap: (() => SocketTap) | undefined;
   readonly #target: URL;
   readonly #sockets = new Set<Duplex>();
   readonly #server = createServer((request, response) => {
     this.#serve(request, response).catch((error: unknown) => {
+      if (error instanceof ConnectionCut) {
+        response.destroy();
+        return;
+      }
       // A client does not retry this status, so a mistake in an interceptor fails the test at once.
       const { status, body } = problem(400, "proxy_failed", { detail: String(error) });
       response.writeHead(status).end(JSON.stringify(body));
@@ -53,7 +75,9 @@ export class NodeProxy {
   constructor(target: string) {
     this.#target = new URL(target);
     this.#server.on("upgrade", (request, socket, head) => {
-      if (this.rewrite) this.#relay(request, socket, head);
+      this.#sockets.add(socket);
+      const tap = this.tap?.() ?? (this.rewrite && { fromNode: (frame, link) => { link.toClient(this.rewrite?.(frame) ?? frame); } });
+      if (tap) relay(this.#target, request, socket, head, tap);
       else this.#tunnel(request, socket);
     });
   }
@@ -71,49 +95,30 @@ export class NodeProxy {
   }
 
   async #serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
-    const bytes = await buffer(incoming);
-    const path = new URL(incoming.url ?? "/", this.#target).pathname;
-    const request = { method: incoming.method ?? "GET", path, body: jsonOf(incoming, bytes), size: bytes.length };
+    const bytes = await buffer(incoming).catch(cut);
+    const { pathname: path, searchParams: query } = new URL(incoming.url ?? "/", this.#target);
+    const request = { method: incoming.method ?? "GET", path, query, headers: incoming.headers, body: jsonOf(incoming, bytes), size: bytes.length };
     this.requests.push(request);
     if (!this.intercept) {
       const real = await this.#forward(incoming, bytes);
       real.pipe(response.writeHead(real.statusCode ?? 502, real.headers));
       return;
     }
-    const { status, body } = await this.intercept(request, async (changed) => {
-      const real = await this.#forward(incoming, changed === undefined ? bytes : Buffer.from(JSON.stringify(changed)));
-      return { status: real.statusCode ?? 502, body: jsonOf(real, await buffer(real)) };
+    const { status, body, headers } = await this.intercept(request, async (changed, replaced) => {
+      const real = await this.#forward(incoming, changed === undefined ? bytes : Buffer.from(JSON.stringify(changed)), replaced);
+      const kept = Object.fromEntries(Object.entries(real.headers).filter(([name]) => RESPONSE_HEADERS.includes(name)));
+      return { status: real.statusCode ?? 502, body: jsonOf(real, await buffer(real).catch(cut)), headers: kept };
     });
-    response.writeHead(status, { "Content-Type": "application/json" }).end(body === undefined ? "" : JSON.stringify(body));
+    response.writeHead(status, { ...headers, "Content-Type": "application/json" }).end(body === undefined ? "" : JSON.stringify(body));
   }
 
-  async #forward({ method, url, headers }: IncomingMessage, body: Buffer): Promise<IncomingMessage> {
-    const changed = { ...headers, "content-length": String(body.length), "accept-encoding": "identity" };
+  async #forward({ method, url, headers }: IncomingMessage, body: Buffer, replaced: IncomingHttpHeaders = {}): Promise<IncomingMessage> {
+    const changed = { ...headers, ...replaced, "content-length": String(body.length), "accept-encoding": "identity" };
     const request = httpRequest(new URL(url ?? "/", this.#target), { method, headers: changed, agent: false }).end(body);
-    const [response] = (await once(request, "response")) as [IncomingMessage];
+    // An error after the response has begun also fails the response's stream.
+    request.on("error", () => undefined);
+    const [response] = (await once(request, "response").catch(cut)) as [IncomingMessage];
     return response;
-  }
-
-  #relay(request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    this.#sockets.add(socket);
-    const { authorization } = request.headers;
-    const node = new WebSocket(`ws://${this.#target.host}${request.url ?? "/"}`, { headers: authorization === undefined ? {} : { authorization } });
-    node.on("error", () => socket.destroy()).on("close", () => socket.destroy());
-    socket.on("close", () => {
-      node.terminate();
-    });
-    node.on("open", () => {
-      new WebSocketServer({ noServer: true }).handleUpgrade(request, socket, head, (client) => {
-        client.on("error", () => socket.destroy());
-        client.on("message", (data: Buffer) => {
-          node.send(data.toString());
-        });
-        node.on("message", (data: Buffer) => {
-          const frame = JSON.parse(data.toString()) as Record<string, unknown>;
-          client.send(JSON.stringify(this.rewrite?.(frame) ?? frame));
-        });
-      });
-    });
   }
 
   #tunnel({ url = "/", headers }: IncomingMessage, client: Duplex): void {

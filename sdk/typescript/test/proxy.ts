@@ -41,8 +41,8 @@ class Pair {
     this.#random = random;
   }
 
-  /** Carries data until the end; `isStormy` says whether each piece is late. */
-  carry(isStormy: () => boolean): void {
+  /** Forwards data in both directions. `isStormy` decides whether a chunk is delayed, and `onDropped` reports one that a freeze discards. */
+  carry(isStormy: () => boolean, onDropped: () => void): void {
     for (const [from, to] of [
       [this.#client, this.#server],
       [this.#server, this.#client],
@@ -55,6 +55,7 @@ class Pair {
         });
       };
       from.on("data", (data) => {
+        if (this.#isFrozen) onDropped();
         next(() => to.write(data));
       });
       from.on("end", () => {
@@ -94,6 +95,8 @@ export class Proxy {
   #weather: Weather = "calm";
   /** How many connections were spoilt. */
   spoilt = 0;
+  /** Called for each chunk that a frozen connection discards. */
+  onDropped: (() => void) | undefined;
 
   private constructor(target: URL, random: () => number) {
     this.#random = random;
@@ -131,7 +134,10 @@ export class Proxy {
     const pair = new Pair(client, server, this.#random);
     this.#pairs.add(pair);
     client.on("close", () => this.#pairs.delete(pair));
-    pair.carry(() => this.#weather === "storm");
+    pair.carry(
+      () => this.#weather === "storm",
+      () => this.onDropped?.(),
+    );
     if (this.#weather === "storm") this.#spoilSoon(pair);
   }
 

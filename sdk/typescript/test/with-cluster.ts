@@ -1,5 +1,5 @@
 /** Starts a cluster, proxies before its nodes and a page server, runs the tests against them, and ends all of it. */
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer as createHttpServer } from "node:http";
@@ -8,44 +8,12 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, typesOf } from "../scripts/schema.js";
+import { startCluster, type Cluster } from "./cluster.js";
 import type { Addresses } from "./place.js";
-import { freePorts } from "./ports.js";
 import { Proxy, randomOf, type Weather } from "./proxy.js";
 
-const NODES = 3;
-const READY_WITHIN = 120_000;
 /** A test that failed may leave connections that would keep its process alive. */
 const RUNNER = ["--enable-source-maps", "--test", "--test-force-exit", "--test-concurrency=3", "--test-reporter=spec"];
-
-/** Whether a node does what tests begin with. On a busy machine a cluster that has just begun elects its leaders for a while yet. */
-async function takesPeople(server: string): Promise<boolean> {
-  const body = JSON.stringify({ username: `first-${Math.random().toString(36).slice(2)}`, password: "correct horse battery" });
-  const request = { method: "POST", headers: { "Content-Type": "application/json" }, body, signal: AbortSignal.timeout(5_000) };
-  return fetch(`${server}/v1/auth/register`, request).then(
-    (answer) => answer.ok,
-    () => false,
-  );
-}
-
-async function startCluster(origin: string, folder: string): Promise<{ cluster: ChildProcess; servers: string[] }> {
-  const program = process.env["MESSENGER_BIN"];
-  if (!program) throw new Error("MESSENGER_BIN is not set: name the messenger program to test against");
-  const base = await freePorts(NODES);
-  const args = ["dev", "--nodes", String(NODES), "--base-port", String(base), "--data", folder, "--origin", origin];
-  const cluster = spawn(program, args, { stdio: ["ignore", "ignore", "pipe"] });
-  let said = "";
-  cluster.stderr.setEncoding("utf8").on("data", (text: string) => (said = (said + text).slice(-4_000)));
-  const servers = Array.from({ length: NODES }, (_, node) => `http://127.0.0.1:${String(base + node)}`);
-  const until = Date.now() + READY_WITHIN;
-  for (const server of servers) {
-    while (!(await takesPeople(server))) {
-      if (cluster.exitCode !== null) throw new Error(`${program} ended with ${String(cluster.exitCode)}: ${said}`);
-      if (Date.now() > until) throw new Error(`${server} is not ready after ${String(READY_WITHIN / 1000)} s`);
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
-  }
-  return { cluster, servers };
-}
 
 const here = dirname(fileURLToPath(import.meta.url));
 const folder = await mkdtemp(join(tmpdir(), "messenger-sdk-"));
@@ -101,20 +69,16 @@ async function test(servers: readonly string[], options: readonly string[]): Pro
   return code ?? 1;
 }
 
-let cluster: ChildProcess | undefined;
+let cluster: Cluster | undefined;
 try {
-  const started = await startCluster(page, join(folder, "cluster"));
-  cluster = started.cluster;
+  cluster = await startCluster(join(folder, "cluster"), page);
   const options = process.argv.slice(2);
-  if (options.includes("--generate")) await generate(started.servers[0] ?? "");
-  else process.exitCode = await test(started.servers, options);
+  if (options.includes("--generate")) await generate(cluster.servers[0] ?? "");
+  else process.exitCode = await test(cluster.servers, options);
 } finally {
   for (const proxy of [...proxies.values()].flat()) proxy.close();
   pages.close();
   pages.closeAllConnections();
-  if (cluster?.exitCode === null) {
-    cluster.kill("SIGTERM");
-    await once(cluster, "exit");
-  }
+  await cluster?.stop();
   await rm(folder, { recursive: true, force: true });
 }
