@@ -11,6 +11,6 @@ suspend fun main(args: Array<String>) {
     (Messenger.resume(options) ?: Messenger.register(options, username, password)).use { bot ->
         bot.ready()
         println("$username is online")
-        bot.messages().collect { bot.reply(it, "You said: ${it.text}") }
+        bot.messages().collect { bot.reply(it, if (it.text.length > 4000) "That is too long." else "You said: ${it.text}") }
     }
 }

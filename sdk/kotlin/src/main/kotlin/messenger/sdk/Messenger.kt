@@ -20,7 +20,7 @@ import messenger.sdk.ffi.withTokenProvider as nativeWithTokenProvider
  *
  * ```kotlin
  * Messenger.signIn(options, "ann", password).use { client ->
- *     client.messages().collect { client.reply(it, "You said: ${it.text}") }
+ *     client.messages().collect { client.reply(it, "Received") }
  * }
  * ```
  *
@@ -86,7 +86,7 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
     suspend fun acknowledge(): Unit = reader.acknowledge()
 
     /**
-     * Stores a message in the outbox and returns its `clientSeq`. It is sent once, in order within its thread, even after a restart.
+     * Adds a message to the outbox and returns its `clientSeq`. The cluster stores it once and in order, even after a restart.
      *
      * @param replyTo The id of the message to quote.
      * @param rootId The id of the message to reply under. It cannot be combined with [replyTo].
@@ -218,7 +218,8 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
 
         /**
          * Uses tokens from your own server. The client calls [provider] on a background thread whenever it needs a new token, and passes
-         * the token that must be replaced, if any. A call that throws or takes more than 30 seconds is retried.
+         * the token that must be replaced, if any. A call fails if it throws or takes more than 30 seconds. If the first call
+         * fails, this function throws [MessengerException.Network]. Later calls are retried.
          */
         suspend fun withTokenProvider(options: Options, provider: suspend (rejected: String?) -> String): Messenger =
             Messenger(openClient { nativeWithTokenProvider(options.toNative(), SuspendingTokenProvider(provider)) })

@@ -9,7 +9,7 @@ import kotlin.time.Duration
 import kotlin.time.Duration.Companion.milliseconds
 
 /** A failed call. The subclass is the kind of failure, and [code] is the exact cause. */
-sealed class MessengerException(info: ErrorInfo) : Exception("${info.detail} (${info.code})") {
+sealed class MessengerException(info: ErrorInfo) : Exception(info.detail) {
     /** A stable identifier such as `rate_limited` or `store_in_use`. Match on this, not on the message. */
     val code: String = info.code
 

@@ -12,7 +12,7 @@ class Security internal constructor(private val client: Client) {
     /** The devices of a user that have published keys. */
     suspend fun devices(userId: String = client.userId()): List<DeviceInfo> = native { client.devices(userId) }
 
-    /** Signs another device of this user with the account key. */
+    /** Trusts another device of this user, which can then request past messages from this one. */
     suspend fun approveDevice(deviceId: String): Unit = native { client.approveDevice(deviceId) }
 
     /** Permanently signs out another device of this user. */
@@ -60,7 +60,7 @@ class Link internal constructor(private val link: NativeLink) {
     /** Submits the code that the other device displays, and returns whether it matched. This ends the link on this device. */
     suspend fun enterCode(code: String): Boolean = native { link.enterCode(code) }
 
-    /** Accepts or declines the history that the other device offers. */
+    /** Pass true only after the user has confirmed that the other device reported a matching code. Never accept automatically. */
     suspend fun confirm(isAccepted: Boolean): Confirmation = native { link.confirm(isAccepted) }
 }
 
@@ -78,7 +78,7 @@ sealed interface LinkStep {
     /** Pass [recoveryKey] to [Security.restoreBackup]. */
     class Received(val recoveryKey: String) : LinkStep
 
-    /** The other device rejected the link. */
+    /** A different code was entered on the other device. */
     data object Refused : LinkStep
 
     /** The other device did not respond in time. */

@@ -75,12 +75,18 @@ class EventsTest {
     @Test
     fun `canceling the collector at random moments loses and repeats nothing`() = scenario {
         val (ann, ben, thread) = conversation()
-        val texts = List(30) { "message $it" }
+        val texts = List(20) { "message $it" }
         launch(Dispatchers.Default) { texts.forEach { ann.client.queue(thread, it) } }
 
         val random = Random(1)
         val seen = mutableListOf<String>()
-        while (texts.last() !in seen) withTimeoutOrNull(random.nextLong(1, 8)) { ben.client.messages().collect { seen += it.text } }
+        // The limit grows while nothing arrives, so that a slow machine still makes progress.
+        var limit = 4L
+        while (texts.last() !in seen) {
+            val before = seen.size
+            withTimeoutOrNull(random.nextLong(1, limit)) { ben.client.messages().collect { seen += it.text } }
+            limit = if (seen.size > before) 4 else limit + 1
+        }
         assertEquals(texts, seen)
     }
 

@@ -71,6 +71,8 @@ class ExamplesTest {
             bot.awaitLine("$name is online")
             val sent = ann.send(ann.threads.openDirect(assertNotNull(ann.users.find(name)).userId).id, "ping")
             assertEquals("You said: ping" to sent.id, ann.messages().first().let { it.text to it.replyTo })
+            ann.send(sent.threadId, "x".repeat(4001))
+            assertEquals("That is too long.", ann.messages().first().text)
         }
     }
 }

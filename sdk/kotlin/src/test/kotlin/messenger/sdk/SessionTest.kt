@@ -9,7 +9,6 @@ import kotlinx.coroutines.launch
 import kotlinx.coroutines.withContext
 import kotlinx.coroutines.yield
 import java.io.IOException
-import java.util.concurrent.atomic.AtomicBoolean
 import kotlin.test.Test
 import kotlin.test.assertEquals
 import kotlin.test.assertFailsWith
@@ -98,11 +97,12 @@ class SessionTest {
     fun `a token provider can suspend and fail, and a fixed token works`() = scenario {
         val ann = keep(Messenger.withToken(options(), Cluster.token(Cluster.name()))).also { it.ready() }
         val token = Cluster.token(Cluster.name())
-        val hasFailed = AtomicBoolean()
+        val failure = assertFailsWith<MessengerException.Network> { Messenger.withTokenProvider(options()) { throw IOException("down") } }
+        assertTrue(failure.isRetryable)
         val ben = keep(
             Messenger.withTokenProvider(options()) {
                 yield()
-                if (hasFailed.getAndSet(true)) token else throw IOException("the token server is down")
+                token
             },
         )
         ben.ready()
