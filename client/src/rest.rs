@@ -63,8 +63,8 @@ struct Inner {
     config: RestConfig,
     pool: Pool,
     token: Mutex<Option<Arc<str>>>,
-    /// A 429 is not retried before its `Retry-After`, even at another server.
-    obeys_rate_limits: bool,
+    /// A 429 is not retried before its `Retry-After`, even at another server, and a token is renewed up to twice per call.
+    is_persistent: bool,
 }
 
 /// One user's calls to a cluster; clones share connections.
@@ -80,9 +80,9 @@ impl Rest {
         Self::with_policy(config, false)
     }
 
-    pub(crate) fn with_policy(config: RestConfig, obeys_rate_limits: bool) -> Self {
+    pub(crate) fn with_policy(config: RestConfig, is_persistent: bool) -> Self {
         let pool = Pool::new(&config.servers, config.attempt);
-        Self { inner: Arc::new(Inner { config, pool, token: Mutex::new(None), obeys_rate_limits }) }
+        Self { inner: Arc::new(Inner { config, pool, token: Mutex::new(None), is_persistent }) }
     }
 
     /// The same client with time for calls that carry much.
@@ -92,8 +92,8 @@ impl Rest {
         // Connecting takes no longer than before.
         let pool = Pool::new(&config.servers, config.attempt);
         let config = RestConfig { deadline, attempt, ..config.clone() };
-        let obeys_rate_limits = self.inner.obeys_rate_limits;
-        Self { inner: Arc::new(Inner { config, pool, token: Mutex::new(None), obeys_rate_limits }) }
+        let is_persistent = self.inner.is_persistent;
+        Self { inner: Arc::new(Inner { config, pool, token: Mutex::new(None), is_persistent }) }
     }
 
     /// Creates a thread, or finds the one of the pair.
@@ -290,7 +290,8 @@ impl Rest {
         let config = &self.inner.config;
         let deadline = Instant::now() + config.deadline;
         let mut backoff = Backoff::new(config.pause, config.servers.count());
-        let mut renewed = false;
+        // The first renewal can return a token that another user of the source obtained long ago.
+        let mut renewals_left = if self.inner.is_persistent { 2 } else { 1 };
         let mut unsure = false;
         let mut token = self.token(None, deadline).await?;
         loop {
@@ -302,8 +303,8 @@ impl Rest {
                     inspect(&answer);
                     let problem = Problem::from_answer(answer.status, answer.retry_after(), &answer.body);
                     let is_over = problem.is_deletion() && !config.token.revives();
-                    if problem.status == 401 && config.token.renews() && !renewed && !is_over {
-                        renewed = true;
+                    if problem.status == 401 && config.token.renews() && renewals_left > 0 && !is_over {
+                        renewals_left -= 1;
                         token = self.token(Some(&token), deadline).await?;
                         continue;
                     }
@@ -318,8 +319,7 @@ impl Rest {
             config.servers.move_on(at);
             let asked = error.problem().and_then(|problem| problem.retry_after).unwrap_or_default();
             // With another server to ask there is no need to wait as long as this one would like.
-            let is_limited =
-                self.inner.obeys_rate_limits && error.problem().is_some_and(|problem| problem.status == 429);
+            let is_limited = self.inner.is_persistent && error.problem().is_some_and(|problem| problem.status == 429);
             let moves_on = config.servers.count() > 1 && !is_limited;
             let pause = if moves_on { backoff.next_random() } else { asked.max(backoff.next_random()) };
             if pause >= deadline.saturating_duration_since(Instant::now()) {

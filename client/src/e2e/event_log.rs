@@ -30,7 +30,11 @@ messenger_proto::wire_struct! {
 
 messenger_proto::wire_struct! {
     /// See [`ANNOUNCED`].
-    struct PositionRow { 1 => position: u64 }
+    struct PositionRow {
+        1 => position: u64,
+        /// The application has handled the message with its text. An edit can make it unreadable and then readable again.
+        2 => is_delivered: bool,
+    }
 }
 
 /// An entry of the log.
@@ -45,13 +49,13 @@ fn append(tx: &mut Tx<'_>, row: &EventRow) -> Result<u64, StoreError> {
     bounds.last += 1;
     tx.put(EVENT_BOUNDS, ONLY, &bounds)?;
     tx.put(EVENTS, &bounds.last.to_be_bytes(), row)?;
-    tx.put(ANNOUNCED, &message_key(row.thread, row.id), &PositionRow { position: bounds.last })?;
+    tx.put(ANNOUNCED, &message_key(row.thread, row.id), &PositionRow { position: bounds.last, is_delivered: false })?;
     Ok(bounds.last)
 }
 
-/// Enters a message again because it became readable. Does nothing if it was never entered.
+/// Enters a message again because it became readable. Does nothing if it was never entered, or was already delivered.
 pub(super) fn announce_again(tx: &mut Tx<'_>, thread: ThreadId, id: MessageId) -> Result<(), StoreError> {
-    if tx.get::<PositionRow>(ANNOUNCED, &message_key(thread, id))?.is_some() {
+    if tx.get::<PositionRow>(ANNOUNCED, &message_key(thread, id))?.is_some_and(|row| !row.is_delivered) {
         append(tx, &EventRow { thread, id, is_late: true })?;
     }
     Ok(())
@@ -86,22 +90,34 @@ impl KeyStore {
         Ok((bounds.handled, bounds.last))
     }
 
-    /// Returns the entry at a position, unless a later entry replaces it or it turned out to be a control message.
+    /// Returns the entry at a position, unless it was replaced, was already delivered, or turned out to be a control message.
     pub(crate) fn logged(&self, position: u64) -> Result<Option<LoggedMessage>, StoreError> {
         self.store.read(|view| {
             let Some(row) = view.get::<EventRow>(EVENTS, &position.to_be_bytes())? else { return Ok(None) };
             let key = message_key(row.thread, row.id);
-            if view.get::<PositionRow>(ANNOUNCED, &key)?.is_some_and(|latest| latest.position != position) {
+            if view
+                .get::<PositionRow>(ANNOUNCED, &key)?
+                .is_some_and(|latest| latest.position != position || latest.is_delivered)
+            {
                 return Ok(None);
             }
             Ok(view.get(HISTORY, &key)?.map(|record| LoggedMessage { record, is_late: row.is_late }))
         })
     }
 
-    /// Deletes the entries up to and including a position.
-    pub(crate) fn mark_handled(&self, position: u64) -> Result<(), StoreError> {
+    /// Deletes the entries up to and including a position. `delivered` is the message that was handled with its text.
+    pub(crate) fn mark_handled(
+        &self,
+        position: u64,
+        delivered: Option<(ThreadId, MessageId)>,
+    ) -> Result<(), StoreError> {
         self.store.write(|tx| {
             let mut bounds: BoundsRow = tx.get(EVENT_BOUNDS, ONLY)?.unwrap_or_default();
+            if let Some(key) = delivered.map(|(thread, id)| message_key(thread, id))
+                && let Some(row) = tx.get::<PositionRow>(ANNOUNCED, &key)?
+            {
+                tx.put(ANNOUNCED, &key, &PositionRow { is_delivered: true, ..row })?;
+            }
             while bounds.handled < position.min(bounds.last) {
                 bounds.handled += 1;
                 tx.delete(EVENTS, &bounds.handled.to_be_bytes())?;

@@ -96,6 +96,10 @@ impl Task {
     }
 
     fn broken_by(&mut self, error: &ClientError) -> Over {
+        if self.supervision.is_some() {
+            // The renewed token can expire during an outage, so its rejection must not count as the second in a row.
+            self.refused_tokens = 0;
+        }
         let limit = error.problem().filter(|problem| problem.status == 429 && self.supervision.is_some());
         self.not_before = limit.and_then(|problem| Instant::now().checked_add(problem.retry_after?));
         Over::Broken(error.to_string())

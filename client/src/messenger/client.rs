@@ -17,10 +17,13 @@ use crate::e2e::{E2eClient, KeyStore, Notice};
 use crate::live_task::Supervision;
 use crate::readable::{Encryption, FullMessage};
 use crate::{ClientError, Live, LiveConfig, LiveSender, Rest, Servers, Thread, TokenSource};
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use messenger_proto::ids::{DeviceId, MessageId, ThreadId, UserId};
 use messenger_proto::limits::TYPING_INTERVAL;
 use std::collections::HashMap;
 use std::fmt;
+use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use tokio::runtime::Handle;
@@ -154,8 +157,18 @@ impl Inner {
     }
 
     /// Runs a task, which may write to the store directly, until the client stops.
-    pub(super) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        self.runtime.spawn(self.stopped.clone().run_until_cancelled_owned(unblocked(Box::pin(task))));
+    pub(super) fn spawn(self: &Arc<Self>, task: impl Future<Output = ()> + Send + 'static) {
+        self.runtime.spawn(self.stopped.clone().run_until_cancelled_owned(unblocked(self.guarded(task))));
+    }
+
+    /// Ends the client if a task panics, because callers would otherwise wait forever.
+    fn guarded(self: &Arc<Self>, task: impl Future<Output = ()> + Send + 'static) -> BoxFuture<'static, ()> {
+        let inner = Arc::clone(self);
+        Box::pin(async move {
+            if AssertUnwindSafe(task).catch_unwind().await.is_err() {
+                inner.end(Error::internal());
+            }
+        })
     }
 
     pub(super) fn socket_sender(&self) -> Option<LiveSender> {
@@ -234,7 +247,7 @@ impl Messenger {
             inner.set_state(State::Connecting);
             inner.start_upkeep();
             let live = Live::start(config, Some(Arc::clone(&inner.supervision)));
-            (live.sender(), Some(tokio::spawn(connection::run(Arc::clone(inner), live))).into())
+            (live.sender(), Some(tokio::spawn(inner.guarded(connection::run(Arc::clone(inner), live)))).into())
         });
         if is_first {
             inner.spawn(Arc::clone(inner).maintain_backup());

@@ -2,27 +2,39 @@
 //!
 //! Owns: the connection's state, what each frame triggers, and filling gaps.
 //! Must not know: how the connection is kept up, or whether the application reads events.
-//! Invariants: a frame is acknowledged only after its effects are stored. A gap is acknowledged only after it was read completely.
+//! Invariants: a frame is acknowledged only after its effects are stored. A gap is acknowledged only after it was read completely,
+//! or after the server has rejected the request for it with a 4xx status.
 
 use super::{Error, Event, Inner, Result, State, Task, blocking};
 use crate::socket::FrameDetail;
 use crate::{Backoff, Gap, GapReader, Live, LiveEvent, ServerFrame};
-use messenger_proto::ids::MessageId;
+use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::model::ReceiptKind;
+use std::collections::HashMap;
 use std::sync::Arc;
 
 /// The number of a gap's messages that are sorted together. In a longer gap, an edited message can be reported late.
 const SORTED_MAX: usize = 100_000;
 
+/// The number of threads whose last gap is remembered.
+const GAPS_MAX: usize = 1_024;
+
+/// The last gap that was read in each thread. If the connection broke meanwhile, the server repeats the gap, and only its end is read.
+type ReadGaps = HashMap<ThreadId, GapReader>;
+
 pub(super) async fn run(inner: Arc<Inner>, mut live: Live) {
-    let mut was_online = false;
+    let (mut was_online, mut gaps) = (false, ReadGaps::new());
     loop {
         let next = tokio::select! {
             biased;
             () = inner.stopped.cancelled() => None,
             next = live.next_detailed() => next,
         };
-        let Some((event, detail)) = next else { return live.close().await };
+        let Some((event, detail)) = next else {
+            // This does nothing if the client has already stopped.
+            inner.end(Error::internal());
+            return live.close().await;
+        };
         match event {
             LiveEvent::Connected { server, .. } => inner.connected(server, std::mem::replace(&mut was_online, true)),
             LiveEvent::Disconnected { reason } => {
@@ -31,7 +43,7 @@ pub(super) async fn run(inner: Arc<Inner>, mut live: Live) {
             }
             LiveEvent::Ended(reason) => inner.end(reason.into()),
             LiveEvent::Frame(frame) => {
-                if let Err(error) = inner.frame(frame, detail).await {
+                if let Err(error) = inner.frame(frame, detail, &mut gaps).await {
                     inner.end(error);
                     return live.abandon().await;
                 }
@@ -59,7 +71,12 @@ impl Inner {
         blocking(move || work(&inner)).await
     }
 
-    async fn frame(self: &Arc<Self>, frame: ServerFrame, FrameDetail { readable, json }: FrameDetail) -> Result<()> {
+    async fn frame(
+        self: &Arc<Self>,
+        frame: ServerFrame,
+        FrameDetail { readable, json }: FrameDetail,
+        gaps: &mut ReadGaps,
+    ) -> Result<()> {
         match frame {
             ServerFrame::Message(message) => self.write(move |it| it.take_message(&message, readable.as_ref())).await?,
             ServerFrame::Edit(edit) => self.write(move |it| it.take_edit(&edit, readable.as_ref())).await?,
@@ -68,7 +85,10 @@ impl Inner {
             ServerFrame::Thread(frame) => self.write(move |it| it.take_thread(*frame)).await?,
             ServerFrame::CaughtUp => self.write(|it| it.take_caught_up()).await?,
             ServerFrame::Gap(gap) => {
-                self.stopped.run_until_cancelled(self.fill(&gap)).await.unwrap_or_else(|| Err(Error::closed()))?;
+                self.stopped
+                    .run_until_cancelled(self.fill(&gap, gaps))
+                    .await
+                    .unwrap_or_else(|| Err(Error::closed()))?;
             }
             ServerFrame::Receipt(receipt) => self.events.emit(match receipt.kind {
                 ReceiptKind::Delivered => Event::Delivered(*receipt),
@@ -97,9 +117,9 @@ impl Inner {
     }
 
     /// Fetches what the replay left out, including changes to stored messages.
-    async fn fill(self: &Arc<Self>, gap: &Gap) -> Result<()> {
+    async fn fill(self: &Arc<Self>, gap: &Gap, gaps: &mut ReadGaps) -> Result<()> {
         let (thread, after) = (gap.thread_id, gap.after_id.as_deref().and_then(|id| id.parse::<MessageId>().ok()));
-        let (mut reader, mut new) = (GapReader::of(gap), Vec::new());
+        let (mut reader, mut new) = (GapReader::resume(gaps.remove(&thread), gap), Vec::new());
         let mut backoff = Backoff::new(self.options.timeouts.task_backoff(), 1);
         let mut failures = super::outbox::AuthFailures::default();
         loop {
@@ -115,7 +135,7 @@ impl Inner {
                 Err(error) if failures.allows_retry(&error)? => {
                     tokio::time::sleep(backoff.next_random().max(error.retry_after().unwrap_or_default())).await;
                 }
-                Err(error) if error.problem().is_none() => return Err(error),
+                Err(error) if !matches!(error.status(), Some(400..=499)) => return Err(error),
                 // The user is no longer a member, or the thread was deleted.
                 Err(error) if matches!(error.status(), Some(403 | 404)) => break,
                 Err(error) => {
@@ -128,6 +148,10 @@ impl Inner {
                 self.write(move |it| it.announce_all(thread, ids)).await?;
             }
         }
+        if gaps.len() >= GAPS_MAX {
+            gaps.clear();
+        }
+        gaps.insert(thread, reader);
         self.write(move |it| it.announce_all(thread, new)).await
     }
 }

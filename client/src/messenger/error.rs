@@ -118,6 +118,10 @@ impl Error {
         Self::new(ErrorKind::Closed, "closed", "the client was closed")
     }
 
+    pub(super) fn internal() -> Self {
+        Self::new(ErrorKind::Closed, "closed", "a background task of the client stopped unexpectedly")
+    }
+
     fn with(mut self, retryable: bool, cause: Cause) -> Self {
         (self.0.retryable, self.0.cause) = (retryable, cause);
         self

@@ -146,7 +146,7 @@ pub enum State {
     Ended {
         /// The cause.
         error: Error,
-        /// The same cause, unless the store failed.
+        /// The same cause, if the server ended the connection.
         reason: Option<EndReason>,
     },
     /// `close` was called. This is not reported as an event.

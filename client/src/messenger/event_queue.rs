@@ -145,18 +145,18 @@ impl EventQueue {
     }
 
     async fn acknowledge(&self) -> Result<()> {
-        let position = {
+        let (position, delivered) = {
             let mut queue = self.lock();
-            let Some((Some(position), _)) = queue.in_hand else {
+            let Some((Some(position), event)) = &queue.in_hand else {
                 let event = queue.in_hand.take();
                 queue.is_finished |= matches!(event, Some((_, Event::State(State::Ended { .. }))));
                 return Ok(());
             };
-            position
+            (*position, if let Event::Message(message) = event { Some((message.thread_id, message.id)) } else { None })
         };
         let key_store = Arc::clone(&self.key_store);
         // If the caller is cancelled here, the event stays in hand, and the next call repeats the write.
-        blocking(move || Ok(key_store.mark_handled(position)?)).await?;
+        blocking(move || Ok(key_store.mark_handled(position, delivered)?)).await?;
         self.lock().in_hand.take_if(|(held, _)| *held == Some(position));
         Ok(())
     }
@@ -219,7 +219,7 @@ impl Messenger {
     pub async fn skip_events(&self) -> Result<()> {
         let events = &self.inner.events;
         let last = events.lock().last;
-        self.with_store(move |store| Ok(store.mark_handled(last)?)).await?;
+        self.with_store(move |store| Ok(store.mark_handled(last, None)?)).await?;
         let mut queue = events.lock();
         queue.cursor = queue.cursor.max(last);
         queue.snapshots.retain(|position, _| *position > last);

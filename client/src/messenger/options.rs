@@ -73,6 +73,9 @@ pub struct Options {
     /// Enables server-readable threads, in which messages are plain text. The client then trusts the server about the kind of a
     /// thread that it sees for the first time. Default: `false`.
     pub allow_readable: bool,
+    /// Reports messages that were sent without encryption to an encrypted thread, with the kind `Plain`. The server can forge them,
+    /// so a program that sets this must label them. Default: `false`, which reports them as [`Event::Ignored`](super::Event::Ignored).
+    pub allow_unencrypted: bool,
     /// The certificates to trust instead of the system's.
     pub trust: Option<Trust>,
     /// Time limits.
@@ -95,6 +98,7 @@ impl Options {
             store: store.into(),
             store_key: None,
             allow_readable: false,
+            allow_unencrypted: false,
             trust: None,
             timeouts: Timeouts::default(),
             send_stored: true,

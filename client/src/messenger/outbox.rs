@@ -12,7 +12,7 @@ use crate::{Answer, Backoff, Call, Caller, ClientError, EndReason, Rest};
 use http::Method;
 use messenger_proto::ids::{ClientSeq, ThreadId};
 use serde_json::{Map, Value};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, sleep, timeout};
@@ -21,6 +21,8 @@ use tokio::time::{Instant, sleep, timeout};
 const IN_FLIGHT_MAX: usize = 32;
 /// Consecutive authentication failures that end the client. Each has already tried a new token.
 const AUTH_FAILURES_MAX: u32 = 3;
+/// The number of rejected messages that are kept. Older ones are deleted, so that a peer who causes rejections cannot fill the store.
+const REJECTED_MAX: usize = 1_000;
 /// The committed copy of a message is searched for among this many pages of its thread's newest messages.
 const SEARCHED_PAGES_MAX: usize = 512;
 const SEARCHED_PAGE: usize = 32;
@@ -35,12 +37,13 @@ pub(super) struct Lane {
 pub(super) struct Lanes {
     pub(super) by_thread: HashMap<ThreadId, Lane>,
     /// The rejected messages, each with its error.
-    pub(super) failed: HashMap<ClientSeq, Error>,
+    pub(super) failed: BTreeMap<ClientSeq, Error>,
 }
 
 impl Lanes {
+    /// The number of messages that are still to be sent.
     pub(super) fn len(&self) -> usize {
-        self.failed.len() + self.by_thread.values().map(|lane| lane.numbers.len()).sum::<usize>()
+        self.by_thread.values().map(|lane| lane.numbers.len()).sum::<usize>()
     }
 
     pub(super) fn contains(&self, thread: ThreadId, number: ClientSeq) -> bool {
@@ -284,6 +287,7 @@ impl Inner {
         let Some(send) = self.key_store.stored_send(number)? else { return self.committed(thread, number) };
         self.key_store.set_failure(number, error.code(), &error.to_string())?;
         let message = QueuedMessage { failure: Some(error.code().to_owned()), ..QueuedMessage::of(&send) };
+        let mut expired = None;
         // The event is emitted under the lock, so that a `retry` or `discard` in response to it finds the message rejected.
         self.outbox.lanes.send_modify(|lanes| {
             if lanes.contains(thread, number) {
@@ -291,7 +295,10 @@ impl Inner {
                 lanes.failed.insert(number, error.clone());
                 self.events.emit(Event::Failed { message, error });
             }
+            if lanes.failed.len() > REJECTED_MAX {
+                expired = lanes.failed.pop_first();
+            }
         });
-        Ok(())
+        expired.map_or(Ok(()), |(number, _)| Ok(self.key_store.delete_send(number)?))
     }
 }

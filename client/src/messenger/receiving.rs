@@ -2,8 +2,8 @@
 //!
 //! Owns: storing each kind of frame, and deciding what is new.
 //! Must not know: connections. Every function here blocks on the store.
-//! Invariants: a message from a frame or a gap is in the event log when its function returns. Plain text is accepted only in a thread
-//! that this device has never seen as encrypted.
+//! Invariants: a message from a frame or a gap is in the event log when its function returns. Unless the application opts in, plain
+//! text is reported only in a thread that this device has never seen as encrypted.
 
 use super::message::has_text;
 use super::{Activity, Change, DeviceEvent, ErrorKind, Event, Inner, Message, MessageKind, Result};
@@ -58,14 +58,20 @@ impl Inner {
             None => Some(self.key_store.receive(message)?),
         };
         match arrival {
-            Some(Arrival::Message(received)) => self.received(before, received).map(Some),
+            Some(Arrival::Message(received))
+                if readable.is_some()
+                    || received.record.kind != MessageKind::Plain
+                    || self.options.allow_unencrypted =>
+            {
+                self.received(before, received).map(Some)
+            }
             Some(Arrival::Control(control)) => {
                 let (user_id, device_id) = (message.sender_id.clone(), message.sender_device_id.clone());
                 self.take_control(DeviceRef { user_id, device_id }, control)?;
                 self.report(Activity::Control { thread_id, id });
                 Ok(None)
             }
-            None => {
+            Some(Arrival::Message(_)) | None => {
                 let (sender_id, was_encrypted) = (message.sender_id.clone(), self.key_store.was_encrypted(thread_id)?);
                 self.events.emit(Event::Ignored { thread_id, id, sender_id, was_encrypted });
                 Ok(None)
@@ -80,7 +86,10 @@ impl Inner {
             self.cannot_read(&record);
         }
         let has_changed = |before: &Message| (before.kind, &before.record().text) != (record.kind, &record.text);
-        if let Some(before) = before.filter(has_changed) {
+        let is_ignored = record.kind == MessageKind::Plain
+            && !self.options.allow_unencrypted
+            && !self.key_store.is_readable(record.thread)?;
+        if let Some(before) = before.filter(has_changed).filter(|_| !is_ignored) {
             // A message that waits for the end of the replay has not been reported as unreadable.
             if is_missing(before.record()) && !before.record().waits() && has_text(&record) {
                 self.key_store.announce_again(record.thread, record.id)?;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// The number of queued and rejected messages.
+/// The number of messages that can wait to be sent.
 const OUTBOX_MAX: usize = 10_000;
 const KEY_MAX: usize = 256;
 /// A client that only encrypts waits this long for the kind of an unknown thread, and then assumes that it is encrypted.
@@ -182,7 +182,7 @@ impl Messenger {
         .await
     }
 
-    /// Returns the queued and the rejected messages, oldest first.
+    /// Returns the queued messages and the last 1,000 rejected ones, oldest first.
     ///
     /// # Errors
     /// The store failed or was closed.

@@ -147,3 +147,12 @@ fn a_wrong_clock_does_not_change_the_life_of_an_accepted_token() {
     assert!(life(json!({"iat": now - 600, "exp": now + 300})).unwrap() <= Duration::from_mins(5));
     assert_eq!(life(json!({"exp": now - 2_700})), None);
 }
+
+#[tokio::test]
+async fn a_task_that_panics_ends_the_client() {
+    let cluster = FakeCluster::start(1).await;
+    let device = Device::new(&cluster, "alice");
+    let client = device.open().await;
+    client.inner.spawn(async { panic!("on purpose") });
+    assert!(matches!(next_state(&client).await, State::Ended { reason: None, .. }));
+}

@@ -171,3 +171,38 @@ async fn plain_text_is_accepted_only_when_allowed_and_never_in_an_encrypted_thre
     client.connect();
     assert!(next(&client, ignored).await);
 }
+
+#[tokio::test]
+async fn unencrypted_text_in_an_encrypted_thread_is_ignored_by_default() {
+    let cluster = FakeCluster::start(1).await;
+    cluster.say("bob", "/in-a-gap");
+    cluster.say("bob", "/in-a-frame");
+    cluster.memory().replayed_max = Some(1);
+    let mut device = Device::new(&cluster, "alice");
+    device.options.allow_unencrypted = Options::new(cluster.servers(), "").allow_unencrypted;
+    let client = device.ready().await;
+    let mut ignored = std::collections::BTreeSet::new();
+    while let Some(event) = client.try_next_event().await {
+        assert!(!matches!(event, Event::Message(_)), "{event:?}");
+        if let Event::Ignored { id, was_encrypted: true, .. } = event {
+            ignored.insert(id);
+        }
+    }
+    assert_eq!(ignored.len(), 2);
+}
+
+#[tokio::test]
+async fn a_handled_message_is_not_repeated_when_an_unreadable_edit_becomes_readable() {
+    let cluster = FakeCluster::start(1).await;
+    let (alice, bob) = (Device::new(&cluster, "alice"), Device::new(&cluster, "bob"));
+    let (alice, bob) = (alice.ready().await, bob.ready().await);
+    let id = send(&alice, "one").await.id;
+    assert_eq!(next_texts(&bob, 1).await, ["one"]);
+    // Alice must not serve a resend, which would race with her edit.
+    alice.inner.stopped.cancel();
+    cluster.change(json!({"t": "edit", "id": id.to_string(), "thread_id": THREAD, "edited_at": NOW}));
+    alice.e2e().edit(thread(), id, "uno", Vec::new()).await.unwrap();
+    cluster.say("alice", "two");
+    assert_eq!(next_texts(&bob, 1).await, ["two"]);
+    assert_eq!(bob.stored_message(thread(), id).unwrap().unwrap().text, "uno");
+}

@@ -40,6 +40,8 @@ impl Device {
         options.timeouts.backoff = Pause { first: Duration::from_millis(5), ceiling: Duration::from_millis(50) };
         (options.timeouts.attempt, options.timeouts.handshake, options.timeouts.request) = (LIMIT, LIMIT, LIMIT);
         options.timeouts.probe = LIMIT;
+        // `FakeCluster::say` does not encrypt.
+        options.allow_unencrypted = true;
         Self { name, options, tokens: minted(name), _directory: directory }
     }
 
