@@ -5,7 +5,7 @@
 //! Invariants: a frame is acknowledged only after its effects are stored. A gap is acknowledged only after it was read completely,
 //! or after the server has rejected the request for it with a 4xx status.
 
-use super::{Error, Event, Inner, Result, State, Task, blocking};
+use super::{Activity, Error, Event, Inner, Result, State, Task, blocking};
 use crate::socket::FrameDetail;
 use crate::{Backoff, Gap, GapReader, Live, LiveEvent, ServerFrame};
 use messenger_proto::ids::{MessageId, ThreadId};
@@ -130,6 +130,7 @@ impl Inner {
                     page.retain(|message| message.thread_id == thread);
                     let stored = self.write(move |it| it.take_page(&page)).await?;
                     new.extend(stored.into_iter().filter(|id| Some(*id) > after));
+                    self.report(Activity::GapPage);
                 }
                 Ok(None) => break,
                 Err(error) if failures.allows_retry(&error)? => {

@@ -85,6 +85,8 @@ pub enum Activity {
         /// Its id.
         id: MessageId,
     },
+    /// A page of a gap was stored. Its messages are reported once the whole gap is read.
+    GapPage,
     /// A round of requesting and serving resends ended.
     RecoveryEnded,
     /// [`Messenger::is_idle`](super::Messenger::is_idle) became true.

@@ -84,9 +84,11 @@ async fn a_gap_is_reported_in_thread_order_although_an_edit_reorders_it() {
     cluster.change(edit);
     cluster.say("bob", "three");
     cluster.memory().replayed_max = Some(1);
-    let device = Device::new(&cluster, "alice");
+    let mut device = Device::new(&cluster, "alice");
+    device.options.reports_activity = true;
     let client = device.ready().await;
     cluster.say("bob", "four");
+    next(&client, |event| (event == Event::Activity(Activity::GapPage)).then_some(())).await;
     assert_eq!(next_texts(&client, 4).await, ["uno", "two", "three", "four"]);
 }
 
