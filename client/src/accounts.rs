@@ -160,7 +160,11 @@ impl Accounts {
     /// At these nodes.
     #[must_use]
     pub fn new(servers: Servers) -> Self {
-        Self { rest: Rest::new(RestConfig::new(servers, TokenSource::fixed(""))), device_token: Arc::default(), challenge: Arc::default() }
+        Self::with_config(RestConfig::new(servers, TokenSource::fixed("")))
+    }
+
+    pub(crate) fn with_config(config: RestConfig) -> Self {
+        Self { rest: Rest::new(config), device_token: Arc::default(), challenge: Arc::default() }
     }
 
     /// The device token from the last registration or sign-in with a password. Store it, and pass it to

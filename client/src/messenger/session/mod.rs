@@ -16,6 +16,7 @@ use super::{DeviceStore, Error, ErrorKind, Messenger, Options, Result, blocking}
 use crate::accounts::{Accounts, Credentials, Registration, SignedIn};
 use crate::error::ClientError;
 use crate::rest::Rest;
+use crate::token::TokenSource;
 use messenger_proto::ids::{DeviceId, UserId};
 use refresh::{SESSION, Session, Tokens};
 
@@ -53,7 +54,7 @@ impl Attempt {
             Ok((device_id, stored_text(&reading, DEVICE_TOKEN)?))
         })
         .await?;
-        let accounts = Accounts::new(options.trusted_servers());
+        let accounts = Accounts::with_config(options.rest_config(TokenSource::fixed("")));
         accounts.set_device_token(device_token);
         Ok(Self { options, store, accounts, device_id })
     }

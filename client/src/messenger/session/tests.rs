@@ -3,7 +3,7 @@
 use super::external::{Claimed, Provided};
 use super::refresh::{Session, Tokens};
 use crate::error::{ClientError, Problem};
-use crate::messenger::{DeviceStore, Options};
+use crate::messenger::{DeviceStore, Messenger, Options};
 use crate::token::Mint;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -122,6 +122,16 @@ async fn only_a_rejected_refresh_token_ends_the_session() {
     assert_eq!(caller.await.unwrap().unwrap_err().code(), "signed_out");
     assert_eq!(fixture.stored(), None);
     assert_eq!(fixture.session.provide(None).await.unwrap_err().code(), "signed_out");
+}
+
+#[tokio::test]
+async fn a_sign_in_ends_after_the_request_timeout_of_the_options() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let mut options = Options::from_urls(&[silent.local_addr().unwrap().to_string()], directory.path()).unwrap();
+    options.timeouts.request = Duration::from_millis(200);
+    let error = Messenger::sign_in(options, "ann", "password").await.unwrap_err();
+    assert_eq!(error.client_error(), Some(&ClientError::TimedOut(Duration::from_millis(200))));
 }
 
 fn jwt(subject: &str, signature: usize) -> String {
