@@ -148,7 +148,7 @@ async fn open(options: Options, tokens: TokenSource, claimed: Claimed) -> Result
     let reading = store.clone();
     let (owner, known) = blocking(move || Ok((reading.owner()?, stored_text(&reading, SUBJECT)?))).await?;
     let user = match owner {
-        Some((user, owned)) if owned != device => return Err(other_owner(&user, &owned)),
+        Some((user, other)) if other != device => return Err(other_owner(&user, &other)),
         Some((user, _)) if user.as_str() == subject || known.as_ref() == Some(&subject) => user,
         _ => user_of(&options, &tokens, &subject).await?,
     };
@@ -176,8 +176,8 @@ impl Messenger {
     /// # Errors
     /// As [`Messenger::with_token`]; `unreachable` if the first call of the provider fails.
     pub async fn with_token_provider(options: Options, provider: impl TokenProvider) -> Result<Self> {
-        let provided = Provided::new(provider).await?;
-        let claimed = provided.claimed.clone();
-        open(options, TokenSource::Minted(Arc::new(provided)), claimed).await
+        let mint = Provided::new(provider).await?;
+        let claimed = mint.claimed.clone();
+        open(options, TokenSource::Minted(Arc::new(mint)), claimed).await
     }
 }

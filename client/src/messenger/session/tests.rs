@@ -151,14 +151,14 @@ async fn a_provider_is_called_for_a_stale_token_and_cannot_change_the_user() {
             _ => Ok(jwt("ann", call)),
         })
     };
-    let provided = Provided::new(provider).await.unwrap();
+    let mint = Provided::new(provider).await.unwrap();
     let (first, second) = (jwt("ann", 0), jwt("ann", 2));
-    assert_eq!(provided.provide(None).await.unwrap(), first);
-    assert!(provided.provide(Some(&first)).await.unwrap_err().retryable());
-    assert_eq!(provided.provide(Some(&first)).await.unwrap(), second);
-    assert_eq!(provided.provide(Some(&first)).await.unwrap(), second);
-    assert_eq!(provided.provide(Some(&second)).await.unwrap_err().code(), "token");
-    assert_eq!(provided.provide(None).await.unwrap(), second);
+    assert_eq!(mint.provide(None).await.unwrap(), first);
+    assert!(mint.provide(Some(&first)).await.unwrap_err().retryable());
+    assert_eq!(mint.provide(Some(&first)).await.unwrap(), second);
+    assert_eq!(mint.provide(Some(&first)).await.unwrap(), second);
+    assert_eq!(mint.provide(Some(&second)).await.unwrap_err().code(), "token");
+    assert_eq!(mint.provide(None).await.unwrap(), second);
 }
 
 proptest! {
