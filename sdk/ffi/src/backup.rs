@@ -7,7 +7,6 @@
 use crate::client::Client;
 use crate::convert::{parse, signed};
 use crate::error::Result;
-use crate::runtime::run;
 use messenger_client::{e2e, messenger as rust};
 use std::sync::Arc;
 use tokio::sync::Mutex;
@@ -72,7 +71,7 @@ impl Link {
     /// Waits for the next step. A link times out after 10 minutes.
     pub async fn next_step(&self) -> Result<LinkStep> {
         let link = self.link.clone();
-        Ok(match run(|| async move { Ok(link.lock().await.next().await?) }).await? {
+        Ok(match self.client.call(|_| async move { Ok(link.lock().await.next().await?) }).await? {
             rust::LinkStep::ShowCode(code) => LinkStep::ShowCode { code },
             rust::LinkStep::EnterCode => LinkStep::EnterCode,
             rust::LinkStep::Confirm => LinkStep::Confirm,
@@ -98,7 +97,7 @@ impl Link {
     /// Reports whether the other device accepted the code. After `Accepted`, the next step is `Received`.
     pub async fn confirm(&self, is_accepted: bool) -> Result<Confirmation> {
         let link = self.link.clone();
-        Ok(match run(move || async move { Ok(link.lock().await.confirm(is_accepted).await?) }).await? {
+        Ok(match self.client.call(move |_| async move { Ok(link.lock().await.confirm(is_accepted).await?) }).await? {
             rust::Confirmation::Accepted => Confirmation::Accepted,
             rust::Confirmation::Canceled => Confirmation::Canceled,
             rust::Confirmation::Expired => Confirmation::Expired,

@@ -2,13 +2,14 @@
 //!
 //! Owns: `Client`, its lifecycle calls, and running a call of the Rust client.
 //! Must not know: the calls of each feature, which other modules add.
+//! Invariants: a forked child never uses or closes a client that it inherited, because the parent is still using the store.
 
 use crate::convert::parse;
 use crate::error::{Result, SdkError};
 use crate::event::{ConnectionState, Event};
 use crate::inbox::Inbox;
 use crate::runtime::{handle, run, run_blocking};
-use messenger_client::messenger::{Messenger, Presence};
+use messenger_client::messenger::{Error, ErrorKind, Messenger, Presence, State};
 use std::sync::Arc;
 
 /// One signed-in device.
@@ -16,11 +17,34 @@ use std::sync::Arc;
 pub struct Client {
     messenger: Messenger,
     inbox: Arc<Inbox>,
+    /// The process that opened the store.
+    process: u32,
+}
+
+impl Drop for Client {
+    fn drop(&mut self) {
+        if self.is_inherited() {
+            // Dropping the last clone would write this process's outdated state to the parent's store.
+            std::mem::forget(self.messenger.clone());
+        }
+    }
 }
 
 impl Client {
     pub(crate) fn new(messenger: Messenger) -> Arc<Self> {
-        Arc::new(Self { messenger, inbox: Arc::default() })
+        Arc::new(Self { messenger, inbox: Arc::default(), process: std::process::id() })
+    }
+
+    fn is_inherited(&self) -> bool {
+        self.process != std::process::id()
+    }
+
+    fn messenger(&self) -> Result<&Messenger> {
+        if self.is_inherited() {
+            let detail = "the client was opened in another process; open it after the fork";
+            return Err(Error::new(ErrorKind::Closed, "closed", detail).into());
+        }
+        Ok(&self.messenger)
     }
 
     pub(crate) async fn call<T, F>(&self, call: impl FnOnce(Messenger) -> F + Send + 'static) -> Result<T>
@@ -28,7 +52,7 @@ impl Client {
         T: Send + 'static,
         F: Future<Output = Result<T>> + Send + 'static,
     {
-        let messenger = self.messenger.clone();
+        let messenger = self.messenger()?.clone();
         run(|| call(messenger)).await
     }
 
@@ -37,7 +61,7 @@ impl Client {
         &self,
         call: impl FnOnce(Messenger) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        let messenger = self.messenger.clone();
+        let messenger = self.messenger()?.clone();
         run_blocking(|| call(messenger)).await
     }
 }
@@ -56,12 +80,14 @@ impl Client {
 
     /// Returns the state of the connection.
     pub fn state(&self) -> ConnectionState {
-        self.messenger.state().into()
+        self.messenger().map_or(State::Closed, Messenger::state).into()
     }
 
     /// Starts the connection and the outbox in the background.
     pub fn connect(&self) {
-        self.messenger.connect();
+        if let Ok(messenger) = self.messenger() {
+            messenger.connect();
+        }
     }
 
     /// Connects, and waits until this device has caught up and published its keys.
@@ -71,17 +97,21 @@ impl Client {
 
     /// Probes the connection, or reconnects immediately. Call it after a network change or a push notification.
     pub fn wake(&self) {
-        self.messenger.wake();
+        if let Ok(messenger) = self.messenger() {
+            messenger.wake();
+        }
     }
 
     /// Reports the user as away or online.
     pub fn set_presence(&self, is_away: bool) {
-        self.messenger.presence(if is_away { Presence::Away } else { Presence::Online });
+        if let Ok(messenger) = self.messenger() {
+            messenger.presence(if is_away { Presence::Away } else { Presence::Online });
+        }
     }
 
     /// Reports that the user is typing, or has stopped.
     pub fn typing(&self, thread: &str, stop: bool) -> Result<()> {
-        self.messenger.typing(parse(thread)?, !stop);
+        self.messenger()?.typing(parse(thread)?, !stop);
         Ok(())
     }
 
@@ -105,7 +135,7 @@ impl Client {
 
     /// Closes the connection and the store. It does not acknowledge an event, and it completes even if it is cancelled.
     pub async fn shutdown(&self) -> Result<()> {
-        let messenger = self.messenger.clone();
+        let Ok(messenger) = self.messenger().cloned() else { return Ok(()) };
         let closing = handle()?.spawn(async move { messenger.close().await });
         closing.await.map_err(|error| SdkError::internal(error.to_string()))
     }

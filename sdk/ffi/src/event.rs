@@ -138,12 +138,15 @@ pub enum Event {
         status: String,
         last_seen: Option<String>,
     },
-    /// Devices or their keys changed.
+    /// Devices or their keys changed. After `checked`, `unverified` lists the user's unapproved devices, and `is_unsigned` reports
+    /// whether this device still needs approval.
     Devices {
         name: String,
         user_id: Option<String>,
         device_id: Option<String>,
         thread_id: Option<String>,
+        unverified: Vec<String>,
+        is_unsigned: bool,
     },
     /// Everything that arrived while this device was offline has been delivered.
     CaughtUp,
@@ -200,12 +203,7 @@ impl Event {
                 error: error.into(),
             },
             rust::Event::Failed { message, error, .. } => Self::Failed { message: message.into(), error: error.into() },
-            rust::Event::Devices(event) => Self::Devices {
-                name: event.name().to_owned(),
-                user_id: optional_id(event.user()),
-                device_id: optional_id(event.device()),
-                thread_id: optional_id(event.thread()),
-            },
+            rust::Event::Devices(event) => Self::from_devices(&event),
             rust::Event::CaughtUp => Self::CaughtUp,
             rust::Event::State(state) => Self::StateChanged { state: state.into() },
             rust::Event::Error { task, error, .. } => {
@@ -214,6 +212,21 @@ impl Event {
             rust::Event::Lagged { dropped, .. } => Self::Lagged { dropped: signed(dropped) },
             frame => return Self::from_frame(frame),
         })
+    }
+
+    fn from_devices(event: &rust::DeviceEvent) -> Self {
+        let (unverified, is_unsigned) = match event {
+            rust::DeviceEvent::Checked { unverified, is_unsigned, .. } => (unverified.as_slice(), *is_unsigned),
+            _ => (&[][..], false),
+        };
+        Self::Devices {
+            name: event.name().to_owned(),
+            user_id: optional_id(event.user()),
+            device_id: optional_id(event.device()),
+            thread_id: optional_id(event.thread()),
+            unverified: unverified.iter().map(ToString::to_string).collect(),
+            is_unsigned,
+        }
     }
 
     fn from_frame(event: rust::Event) -> Option<Self> {

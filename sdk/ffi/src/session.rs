@@ -35,6 +35,9 @@ pub struct Options {
     /// The idle time after which the connection is probed.
     #[uniffi(default = None)]
     pub heartbeat_ms: Option<i64>,
+    /// Whether to accept unencrypted text in an encrypted thread. The server can forge such a message.
+    #[uniffi(default = false)]
+    pub allow_unencrypted: bool,
 }
 
 impl Options {
@@ -43,6 +46,7 @@ impl Options {
         let store_key = self.store_key.map(<[u8; 32]>::try_from).transpose();
         options.store_key = store_key.map_err(|_| SdkError::invalid("the store key must be 32 bytes"))?;
         options.allow_readable = self.allow_readable;
+        options.allow_unencrypted = self.allow_unencrypted;
         let trust = self.trusted_certificates.map(|pem| Trust::only(pem.as_bytes())).transpose();
         options.trust = trust.map_err(|error| SdkError::invalid(error.to_string()))?;
         if let Some(millis) = self.request_timeout_ms {
