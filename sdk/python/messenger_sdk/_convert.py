@@ -139,6 +139,7 @@ def lower_options(options: Options) -> _native.Options:
         store=os.path.abspath(options.store) if os.fspath(options.store) else "",
         store_key=options.store_key,
         allow_readable=options.allow_readable,
+        allow_unencrypted=options.allow_unencrypted,
         trusted_certificates=options.trusted_certificates,
         request_timeout_ms=_milliseconds(options.request_timeout),
         heartbeat_ms=_milliseconds(options.heartbeat),
@@ -150,6 +151,8 @@ def _milliseconds(seconds: float | None) -> int | None:
 
 
 def lower_file(file: FileInfo) -> _native.FileInfo:
+    if not isinstance(file, FileInfo):
+        raise TypeError(f"expected a FileInfo from upload() or from a message, not {type(file).__name__}")
     fields = dataclasses.asdict(file)
     thumbnail = fields.pop("thumbnail")
     return _native.FileInfo(**fields, thumbnail=thumbnail and _native.Thumbnail(**thumbnail))

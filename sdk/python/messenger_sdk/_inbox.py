@@ -44,6 +44,7 @@ class Inbox:
         self._waiting = asyncio.Lock()
         # Without this lock, an acknowledgement in progress could apply to the next event.
         self._advancing = asyncio.Lock()
+        self._is_offline = False
         self.consumer = threading.Lock()
 
     async def next(self) -> Entry | None:
@@ -57,6 +58,7 @@ class Inbox:
                 async with self._advancing:
                     if (taken := self._client.take_event()) is not None:
                         self._current = Entry(lift_variant(Event, taken))
+                        self._log_outage(self._current.event)
             return None if self._state().status is Status.CLOSED else self._current
 
     async def acknowledge(self) -> None:
@@ -69,6 +71,16 @@ class Inbox:
         async with self._advancing:
             if self._current is not None and self._current.is_handled:
                 await self._client.acknowledge()
+
+    def _log_outage(self, event: Event) -> None:
+        """Warn once per outage. The client retries indefinitely, so a wrong address would otherwise go unnoticed."""
+        match event:
+            case events.StateChanged(ConnectionState(status=Status.OFFLINE, reason=reason)) if not self._is_offline:
+                self._is_offline = True
+                _log.warning("offline, reconnecting: %s", reason)
+            case events.StateChanged(ConnectionState(status=Status.ONLINE, server=server)):
+                self._is_offline = False
+                _log.info("connected to %s", server)
 
     def _state(self) -> ConnectionState:
         return lift(ConnectionState, self._client.state())
@@ -150,6 +162,4 @@ def incoming_message(event: Event) -> Message | None:
             _log.warning("background task %s failed: %s", task, error)
         case events.Ignored(thread_id, message_id):
             _log.warning("ignored the unencrypted message %s in thread %s", message_id, thread_id)
-        case events.StateChanged(state):
-            _log.info("the connection is %s", state.status.value)
     return None

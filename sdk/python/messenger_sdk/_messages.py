@@ -11,7 +11,10 @@ from . import _native
 from ._callbacks import Progress, ProgressCallback
 from ._convert import lift, lift_all, lift_optional, lower_file, public_errors
 from ._runtime import native_call, within
+from .errors import InvalidRequestError
 from .models import FileInfo, Highlight, Message, MessageVersion, QueuedMessage, SearchPage, SearchResult
+
+_HISTORY_MAX = 1000
 
 
 class MessageCalls:
@@ -95,12 +98,12 @@ class MessageCalls:
 
         The history of an encrypted thread is what this device has received or restored.
         """
-        return lift_all(Message, await self._client.history(thread_id, limit, before))
+        return lift_all(Message, await self._client.history(thread_id, _limit(limit), before))
 
     @native_call
     async def stored_history(self, thread_id: str, *, limit: int = 50, before: str | None = None) -> list[Message]:
         """Return messages like `history`, without a request."""
-        return lift_all(Message, await self._client.stored_history(thread_id, limit, before))
+        return lift_all(Message, await self._client.stored_history(thread_id, _limit(limit), before))
 
     @native_call
     async def get_message(self, thread_id: str, message_id: str) -> Message | None:
@@ -186,6 +189,12 @@ class MessageCalls:
         )
         page = lift(SearchPage, await self._client.search(query))
         return dataclasses.replace(page, results=tuple(map(_with_character_offsets, page.results)))
+
+
+def _limit(limit: int) -> int:
+    if not 0 <= limit <= _HISTORY_MAX:
+        raise InvalidRequestError(f"limit must be from 0 to {_HISTORY_MAX}", code="invalid_argument")
+    return limit
 
 
 def _callback(progress: Progress | None) -> ProgressCallback | None:

@@ -162,6 +162,10 @@ class Devices(Event):
     user_id: str | None
     device_id: str | None
     thread_id: str | None
+    unverified: tuple[str, ...]
+    """After `checked`, the ids of the user's unapproved devices."""
+    is_unsigned: bool
+    """After `checked`, whether this device still needs approval."""
 
 
 @dataclass(frozen=True)

@@ -24,6 +24,8 @@ class Options:
     """32 bytes that encrypt the store. By default, the key is a file in the directory."""
     allow_readable: bool = False
     """Whether to use threads that the server can read, which include all channels."""
+    allow_unencrypted: bool = False
+    """Whether to accept unencrypted text in an encrypted thread, with the kind `PLAIN`. The server can forge such a message."""
     trusted_certificates: str | None = field(default=None, repr=False)
     """PEM certificates to trust instead of those of the operating system."""
     request_timeout: float | None = None

@@ -60,6 +60,10 @@ async def test_errors_have_a_class_and_a_code(options, unique):
             ann.typing("not an id")
         with pytest.raises(TypeError, match="list of strings"):
             await ann.create_group("Title", ann.user_id)
+        with pytest.raises(TypeError, match="upload"):
+            await ann.send("thread", "text", files=["report.pdf"])
+        with pytest.raises(sdk.InvalidRequestError, match="limit"):
+            await ann.history("thread", limit=1001)
 
     unreachable = replace(options("ann"), servers=f"http://127.0.0.1:{free_port()}", request_timeout=0.2)
     async with await Messenger.resume(unreachable) as ann:
@@ -99,6 +103,16 @@ def test_the_loop_raises_when_the_key_is_revoked(bot, cluster, options):
         with pytest.raises(sdk.AuthenticationError):
             next(messenger.messages(timeout=PATIENCE))
         assert messenger.state.status is sdk.Status.ENDED
+
+
+def test_an_outage_is_logged_once(options, person, caplog):
+    person("ann").close()
+    server = f"127.0.0.1:{free_port()}"
+    with blocking.Messenger.resume(replace(options("ann"), servers=f"http://{server}")) as ann:
+        for _ in range(2):
+            next_event(ann, events.StateChanged, lambda event: event.state.status is sdk.Status.OFFLINE)
+    (warning,) = [record.getMessage() for record in caplog.records if record.name == "messenger_sdk"]
+    assert server in warning
 
 
 def test_a_message_sent_offline_stays_in_the_outbox(options, person):
