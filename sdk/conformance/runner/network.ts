@@ -14,6 +14,8 @@ import { TokenWatch, type Signer } from "./tokens.js";
 
 const GOING_AWAY = 1001;
 const UNAUTHENTICATED = 4401;
+/** Replaces the page size that the client requests, so that a small gap has several pages. */
+const GAP_PAGE_SIZE = 4;
 
 /** Messages that the client receives as a `gap` frame. */
 interface Gap {
@@ -109,7 +111,7 @@ export class Network {
     this.bodies.push(body);
     const send = async (key?: string): Promise<NodeResponse> => {
       const authorization = this.tokens.passHeader(headers.authorization);
-      const response = await forward(undefined, { ...(authorization && { authorization }), ...(key && { "idempotency-key": key }) });
+      const response = await forward(undefined, { ...(authorization && { authorization }), ...(key && { "idempotency-key": key }) }, query);
       this.#observeRejection(response.body);
       return response;
     };
@@ -120,6 +122,7 @@ export class Network {
     if (path === "/v1/auth/refresh") this.#journal.observe("token_renewal");
     if (isMessages && method === "GET" && this.gap && (query.has("changed_since") || query.has("cursor"))) {
       this.#journal.observe(this.#gapReads ? "gap_read_held" : "gap_read");
+      query.set("page_size", String(GAP_PAGE_SIZE));
       await this.#gapReads?.opened;
     }
     const response = await send();

@@ -2,10 +2,13 @@
  * Owns: a device of the user with whom the client under test talks. It uses the TypeScript SDK, directly on the nodes.
  * Must not know: faults.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import { Messenger, type KeptMessage, type Message } from "messenger-sdk";
 import { openEncryption } from "messenger-sdk/encryption";
 import type { Journal } from "./journal.js";
 import type { Signer } from "./tokens.js";
+
+const KEYS_POLL_MS = 200;
 
 export class Peer {
   readonly messenger: Messenger;
@@ -36,10 +39,12 @@ export class Peer {
     return this.messenger.thread(thread).send(text);
   }
 
-  /** Whether a user has a device with published keys. */
+  /** Whether a user has a device with published keys. It pauses before it returns `false`, because callers poll it. */
   async hasKeys(thread_id: string, user: string): Promise<boolean> {
     const { members } = await this.messenger.api.get("/v1/threads/{thread_id}/devices", { path: { thread_id } });
-    return members.some(({ user_id, devices }) => user_id === user && devices.length > 0);
+    if (members.some(({ user_id, devices }) => user_id === user && devices.length > 0)) return true;
+    await sleep(KEYS_POLL_MS);
+    return false;
   }
 
   /** Returns all messages that the cluster stores in a thread, oldest first. */

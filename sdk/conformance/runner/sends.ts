@@ -113,8 +113,12 @@ export class Sends {
         this.#journal.observe("rate_limited");
         if (isHttp) this.#notBefore = performance.now() + RETRY_AFTER_S * 1000;
         return { ...problem(429, "rate_limited"), headers: { "retry-after": String(RETRY_AFTER_S) } };
-      case "forget_key":
-        return forward(randomUUID());
+      case "forget_key": {
+        const response = await forward(randomUUID());
+        // In response to a frame, the node reports an identical duplicate as replayed instead of rejecting it.
+        if (!isHttp && response.headers?.["idempotent-replayed"] === "true") this.#journal.observe("duplicate_client_seq");
+        return response;
+      }
       case "reuse_key":
         return forward(this.attempts.find(({ code }) => code === undefined)?.key);
       case "lose_response":

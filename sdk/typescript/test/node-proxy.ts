@@ -24,8 +24,8 @@ export interface NodeResponse {
   readonly headers?: IncomingHttpHeaders;
 }
 
-/** Sends a request to the real node, optionally with another body, or with some headers replaced. */
-export type Forward = (body?: unknown, headers?: IncomingHttpHeaders) => Promise<NodeResponse>;
+/** Sends a request to the real node, optionally with another body or query, or with some headers replaced. */
+export type Forward = (body?: unknown, headers?: IncomingHttpHeaders, query?: URLSearchParams) => Promise<NodeResponse>;
 
 /** Answers a request, or throws {@link ConnectionCut}. */
 export type Interceptor = (request: NodeRequest, forward: Forward) => Promise<NodeResponse>;
@@ -104,15 +104,17 @@ export class NodeProxy {
       real.pipe(response.writeHead(real.statusCode ?? 502, real.headers));
       return;
     }
-    const { status, body, headers } = await this.intercept(request, async (changed, replaced) => {
-      const real = await this.#forward(incoming, changed === undefined ? bytes : Buffer.from(JSON.stringify(changed)), replaced);
+    const { status, body, headers } = await this.intercept(request, async (changed, replaced, otherQuery) => {
+      const url = otherQuery ? `${path}?${otherQuery.toString()}` : incoming.url;
+      const real = await this.#forward(incoming, changed === undefined ? bytes : Buffer.from(JSON.stringify(changed)), replaced, url);
       const kept = Object.fromEntries(Object.entries(real.headers).filter(([name]) => RESPONSE_HEADERS.includes(name)));
       return { status: real.statusCode ?? 502, body: jsonOf(real, await buffer(real).catch(cut)), headers: kept };
     });
     response.writeHead(status, { ...headers, "Content-Type": "application/json" }).end(body === undefined ? "" : JSON.stringify(body));
   }
 
-  async #forward({ method, url, headers }: IncomingMessage, body: Buffer, replaced: IncomingHttpHeaders = {}): Promise<IncomingMessage> {
+  async #forward(incoming: IncomingMessage, body: Buffer, replaced: IncomingHttpHeaders = {}, url = incoming.url): Promise<IncomingMessage> {
+    const { method, headers } = incoming;
     const changed = { ...headers, ...replaced, "content-length": String(body.length), "accept-encoding": "identity" };
     const request = httpRequest(new URL(url ?? "/", this.#target), { method, headers: changed, agent: false }).end(body);
     // An error after the response has begun also fails the response's stream.
