@@ -141,7 +141,7 @@ impl ApiError {
         let detail = if challenge.enroll {
             "This account must set up two-factor sign-in. Use a client that supports it."
         } else {
-            "This account uses two-factor sign-in. Use a client that supports it."
+            "A second factor is required. Answer the challenge, or use a client that supports two-factor sign-in."
         };
         Self { two_factor: Some(Box::new(challenge)), ..Self::new(ErrorCode::TwoFactorRequired, detail) }
     }

@@ -3,6 +3,7 @@
 //! Owns: validation of each value, and the schema that describes it.
 //! Must not know: what a request does once it is parsed.
 
+pub(crate) mod body;
 pub(crate) mod count;
 pub(crate) mod cursor;
 pub mod envelopes;

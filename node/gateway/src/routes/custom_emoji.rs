@@ -4,11 +4,12 @@
 //! Must not know: image formats, or how emoji are stored.
 //! Invariants: an image is served with the type that was detected at upload, and with headers that prevent its execution.
 
-use super::admin::values::{PathParams, read_body};
+use super::admin::values::PathParams;
 use super::admin::{ADMIN_WRITE, Admin};
 use super::operation::{DONE, Operation, READ, UNCHANGED, Verb, bare, body, parameter, success};
 use super::respond::{json_tagged, no_content};
 use crate::GatewayState;
+use crate::parse::body::read_body;
 use crate::parse::extract::Caller;
 use crate::parse::read::request;
 use crate::parse::values::Blob;

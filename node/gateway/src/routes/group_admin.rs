@@ -7,10 +7,10 @@ use super::operation::{CURSOR, DONE, Operation, PAGE_SIZE, READ, Verb, WRITE, bo
 use super::respond::{json, no_content};
 use super::threads::answer_done;
 use crate::GatewayState;
+use crate::parse::body::read_body;
 use crate::parse::cursor::{CursorSeal, List, NextCursor, invalid_cursor};
-use crate::parse::extract::{Caller, MemberPath, Params, ThreadPath, json_body};
-use crate::parse::input::Object;
-use crate::parse::read::{Members, request};
+use crate::parse::extract::{Caller, MemberPath, Params, ThreadPath};
+use crate::parse::read::request;
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, Uri};
 use axum::response::Response;
@@ -131,15 +131,6 @@ struct BanPage {
     next_cursor: NextCursor,
 }
 
-/// Reads and validates a JSON body.
-pub(super) async fn parsed<T: Members>(state: &GatewayState, request: Request) -> Result<T, ApiError> {
-    let body = json_body(state, request).await?;
-    let mut object = Object::parse(&body)?;
-    let members = T::take(&mut object);
-    object.finish()?;
-    members.ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"))
-}
-
 /// `PATCH /v1/threads/{id}/participants/{user}`
 async fn set_role(
     State(state): State<GatewayState>,
@@ -147,7 +138,7 @@ async fn set_role(
     MemberPath(thread, user): MemberPath,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let ParticipantChange { role } = parsed(&state, request).await?;
+    let ParticipantChange { role } = read_body(&state, request).await?;
     answer_done(&state, StatusCode::OK, &groups::set_role(state.actor(&who), thread, user, role).await?)
 }
 
@@ -158,7 +149,7 @@ async fn set_rules(
     path: ThreadPath,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let ThreadRulesChange { post, add_members, pin, edit_details, mention_all } = parsed(&state, request).await?;
+    let ThreadRulesChange { post, add_members, pin, edit_details, mention_all } = read_body(&state, request).await?;
     let change = RulesChange { post, add_members, pin, edit_details, mention_all };
     answer_done(&state, StatusCode::OK, &groups::set_rules(state.actor(&who), path.id()?, change).await?)
 }

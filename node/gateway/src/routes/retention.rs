@@ -5,10 +5,11 @@
 //! Invariants: only server admins can see or change a hold. The audit record of a server admin's change has the new value.
 
 use super::admin::Admin;
-use super::group_admin::{OF_ADMINS, parsed};
+use super::group_admin::OF_ADMINS;
 use super::operation::{CURSOR, DONE, OF_THREAD, Operation, PAGE_SIZE, READ, Verb, WRITE, body, success};
 use super::respond::{json, no_content};
 use crate::GatewayState;
+use crate::parse::body::read_body;
 use crate::parse::count::Count;
 use crate::parse::cursor::{CursorSeal, List, NextCursor, invalid_cursor};
 use crate::parse::extract::{Caller, Params, ThreadPath};
@@ -175,7 +176,7 @@ struct LegalHoldPage {
 }
 
 async fn max_age_of(state: &GatewayState, request: Request) -> Result<MaxAge, ApiError> {
-    let NewRetention { max_age_seconds } = parsed(state, request).await?;
+    let NewRetention { max_age_seconds } = read_body(state, request).await?;
     Ok(MaxAge { seconds: max_age_seconds.map(|Count(seconds)| seconds) })
 }
 
@@ -270,7 +271,7 @@ async fn place_hold(
     path: ThreadPath,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let NewLegalHold { reason } = parsed(&state, request).await?;
+    let NewLegalHold { reason } = read_body(&state, request).await?;
     retention::set_hold(state.actor(&staff.who), path.id()?, true, reason.map(|Bounded(reason)| reason)).await?;
     Ok(no_content())
 }

@@ -4,11 +4,12 @@
 //! Must not know: how a code is verified.
 //! Invariants: a code appears only in the response that creates it and in request bodies, never in a URL.
 
-use super::group_admin::{OF_ADMINS, parsed};
+use super::group_admin::OF_ADMINS;
 use super::operation::{DONE, Operation, READ, Verb, WRITE, body, success};
 use super::respond::{json, json_done, no_content};
 use crate::GatewayState;
 use crate::middleware::programs::check_person;
+use crate::parse::body::read_body;
 use crate::parse::count::Count;
 use crate::parse::extract::{Caller, MemberPath, ThreadPath};
 use crate::parse::read::request;
@@ -261,7 +262,7 @@ async fn create(
     if !matches!(who.holder, Holder::Key { .. }) {
         check_person(&who)?;
     }
-    let new: NewThreadInvite = parsed(&state, request).await?;
+    let new: NewThreadInvite = read_body(&state, request).await?;
     let thread = path.id()?;
     let limits = InviteLimits {
         lifetime_s: new.expires_in_seconds.map(|Count(seconds)| seconds),
@@ -302,7 +303,7 @@ async fn preview(
     Caller(who): Caller,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let ThreadInviteCode { code: Bounded(code) } = parsed(&state, request).await?;
+    let ThreadInviteCode { code: Bounded(code) } = read_body(&state, request).await?;
     let preview = thread_invites::preview(state.actor(&who), &code).await?;
     let view = ThreadInvitePreview {
         thread_id: preview.thread,
@@ -325,7 +326,7 @@ async fn accept(
     Caller(who): Caller,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let ThreadInviteCode { code: Bounded(code) } = parsed(&state, request).await?;
+    let ThreadInviteCode { code: Bounded(code) } = read_body(&state, request).await?;
     let (thread_id, thread) = thread_invites::accept(state.actor(&who), &code).await?;
     let status = if thread.is_some() { JoinStatus::Joined } else { JoinStatus::Pending };
     let view = AcceptedThreadInvite { status, thread_id, thread: thread.as_ref().map(ThreadView::of) };

@@ -4,9 +4,11 @@
 //! Must not know: how a code is derived, redeemed or mailed.
 //! Invariants: a code appears only in the response that creates it. An invite that is mailed or that grants a role has one use.
 
-use super::values::{PathParams, Positive, read_body};
+use super::values::PathParams;
 use super::{ADMIN_READ, ADMIN_WRITE, Admin, Paging};
 use crate::GatewayState;
+use crate::parse::body::read_body;
+use crate::parse::count::Count;
 use crate::parse::cursor::NextCursor;
 use crate::parse::extract::{Params, UserPath};
 use crate::parse::read::request;
@@ -80,10 +82,10 @@ request! {
     #[schemars(rename = "NewAccountInvite")]
     struct InviteRequest {
         /// The default is seven days.
-        expires_in_seconds: Option<Positive<SECONDS_MAX>>,
+        expires_in_seconds: Option<Count<SECONDS_MAX>>,
         /// The number of accounts that the invite can create. The default is 1, which is also the limit with `email` or with a
         /// role other than `user`.
-        max_uses: Option<Positive<ACCOUNT_INVITE_USES_MAX>>,
+        max_uses: Option<Count<ACCOUNT_INVITE_USES_MAX>>,
         /// The role of the new accounts. The default is `user`.
         role: Option<ServerRole>,
         /// Sends the link to this address, which becomes the verified address of the account.
@@ -141,7 +143,7 @@ struct InvitePage {
 
 impl InviteRequest {
     fn validate(self) -> Result<NewInvite, ApiError> {
-        let (role, max_uses) = (self.role.unwrap_or_default(), self.max_uses.map_or(1, |Positive(uses)| uses));
+        let (role, max_uses) = (self.role.unwrap_or_default(), self.max_uses.map_or(1, |Count(uses)| uses));
         if max_uses > 1 && (self.email.is_some() || role != ServerRole::User) {
             return Err(ApiError::field("max_uses", "must be 1 if the invite is sent by email or grants a role"));
         }
@@ -154,7 +156,7 @@ impl InviteRequest {
             }
             (None, _) => None,
         };
-        let seconds = self.expires_in_seconds.map_or(SECONDS_DEFAULT, |Positive(seconds)| seconds);
+        let seconds = self.expires_in_seconds.map_or(SECONDS_DEFAULT, |Count(seconds)| seconds);
         Ok(NewInvite { role, seconds: seconds.into(), max_uses, mail })
     }
 }

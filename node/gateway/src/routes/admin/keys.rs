@@ -6,9 +6,10 @@
 //! reserved for operators. A key appears only in the response that creates it.
 
 use super::users::AccountView;
-use super::values::{Positive, read_body};
 use super::{ADMIN_READ, ADMIN_WRITE, Admin, Paging};
 use crate::GatewayState;
+use crate::parse::body::read_body;
+use crate::parse::count::Count;
 use crate::parse::cursor::NextCursor;
 use crate::parse::extract::{DevicePath, Params, UserPath};
 use crate::parse::input::text;
@@ -116,7 +117,7 @@ request! {
         name: Option<Bounded<API_KEY_NAME_MAX>>,
         scopes: List<GrantedScope, 1, 3>,
         /// By default, the key does not expire.
-        expires_in_seconds: Option<Positive<SECONDS_MAX>>,
+        expires_in_seconds: Option<Count<SECONDS_MAX>>,
     }
 }
 
@@ -207,7 +208,7 @@ async fn create(
         name: name.and_then(|Bounded(name)| profiles::tidy(&name)),
         scopes,
         networks: Vec::new(),
-        expires_at: expires_in_seconds.map(|Positive(seconds)| Millis(state.now().0 + u64::from(seconds) * 1_000)),
+        expires_at: expires_in_seconds.map(|Count(seconds)| Millis(state.now().0 + u64::from(seconds) * 1_000)),
     };
     let key = api_keys::create(state.router(), new, state.deadline()).await?;
     let (user, device) = (Some(key.user.clone()), Some(key.device.clone()));

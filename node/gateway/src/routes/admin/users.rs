@@ -5,9 +5,10 @@
 //! Invariants: admins cannot demote, reset or delete themselves here, and an admin must be demoted before being deleted, so these
 //! routes never remove the last admin.
 
-use super::values::{ROLES, read_body};
+use super::values::ROLES;
 use super::{ADMIN_READ, ADMIN_WRITE, Admin, Moderator, Paging, Staff};
 use crate::GatewayState;
+use crate::parse::body::read_body;
 use crate::parse::cursor::NextCursor;
 use crate::parse::extract::{Params, UserPath};
 use crate::parse::input::Complaint;
