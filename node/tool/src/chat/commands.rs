@@ -3,11 +3,11 @@
 //! Owns: what each line does.
 //! Must not know: how anything looks.
 
-use super::conversation::{ChatError, Conversation};
+use super::conversation::Conversation;
 use super::input::Line;
-use super::missing::newest;
 use http::Method;
-use messenger_client::e2e::{E2eError, Record, RecordKind};
+use messenger_client::e2e::{Record, RecordKind};
+use messenger_client::messenger::Result;
 use messenger_client::readable::ThreadList;
 use messenger_client::{Call, ClientError};
 use messenger_proto::ids::UserId;
@@ -38,9 +38,9 @@ const HELP: &str = "  /who           list the participants and who has read your
 const AGAIN: usize = 20;
 
 impl Conversation {
-    pub(super) async fn line(&mut self, line: Line) -> Result<(), ChatError> {
+    pub(super) async fn line(&mut self, line: Line) -> Result<()> {
         match line {
-            Line::Message(text) => self.send(text)?,
+            Line::Message(text) => self.send(&text, Vec::new()).await?,
             Line::Help => self.console.screen.show(HELP),
             Line::Who => {
                 let text = self.who().await;
@@ -50,7 +50,7 @@ impl Conversation {
                 let done = self.verify().await;
                 self.answer(done.map(|()| String::new()));
             }
-            Line::Approve(device) => self.approve_device(&device)?,
+            Line::Approve(device) => self.approve_device(&device).await?,
             Line::Remove(device) => {
                 let done = self.remove_device(device).await;
                 self.answer(done.map(|()| String::new()));
@@ -87,9 +87,9 @@ impl Conversation {
             Line::React(emoji) => self.react(&emoji).await?,
             Line::History(count) => {
                 let count = count.unwrap_or(AGAIN);
-                let messages = newest(&self.rest, self.thread.id, count).await;
+                let messages = self.messenger.newest(self.thread.id, count).await;
                 self.take_missing(&messages)?;
-                let records = self.key_store.history(self.thread.id, count)?;
+                let records = self.messenger.key_store().history(self.thread.id, count)?;
                 self.again(&records)?;
             }
             Line::Threads => {
@@ -108,7 +108,7 @@ impl Conversation {
         Ok(())
     }
 
-    fn answer(&mut self, answer: Result<String, E2eError>) {
+    fn answer(&mut self, answer: Result<String>) {
         match answer {
             Ok(text) if text.is_empty() => {}
             Ok(text) => self.console.screen.show(&text),
@@ -117,52 +117,47 @@ impl Conversation {
     }
 
     /// The newest message on record that fits and still says something.
-    fn last(&self, fits: impl Fn(&Record, &UserId) -> bool) -> Result<Option<Record>, ChatError> {
-        let records = self.key_store.history(self.thread.id, AGAIN)?;
+    fn last(&self, fits: impl Fn(&Record, &UserId) -> bool) -> Result<Option<Record>> {
+        let records = self.messenger.key_store().history(self.thread.id, AGAIN)?;
         let says = |record: &Record| !matches!(record.kind, RecordKind::Deleted | RecordKind::Expired);
-        Ok(records.into_iter().rev().find(|record| says(record) && fits(record, self.key_store.user())))
+        Ok(records.into_iter().rev().find(|record| says(record) && fits(record, self.messenger.user_id())))
     }
 
-    async fn react(&mut self, emoji: &str) -> Result<(), ChatError> {
+    async fn react(&mut self, emoji: &str) -> Result<()> {
         match self.last(|_, _| true)? {
             Some(record) => {
-                let done = self.rest.react(record.id, emoji).await;
-                self.answer(done.map(|_| String::new()).map_err(E2eError::from));
+                let done = self.messenger.react(record.id, emoji).await;
+                self.answer(done.map(|()| String::new()));
             }
             None => self.notice("there are no messages yet"),
         }
         Ok(())
     }
 
-    async fn delete(&mut self) -> Result<(), ChatError> {
+    async fn delete(&mut self) -> Result<()> {
         match self.last(|record, me| record.sender == *me)? {
             Some(record) => {
-                let done = self.rest.delete(record.id).await;
-                self.answer(done.map(|()| String::new()).map_err(E2eError::from));
+                let done = self.messenger.delete(record.id).await;
+                self.answer(done.map(|()| String::new()));
             }
             None => self.notice("you have not sent a message yet"),
         }
         Ok(())
     }
 
-    async fn edit(&mut self, text: &str) -> Result<(), ChatError> {
+    async fn edit(&mut self, text: &str) -> Result<()> {
+        self.show_events().await?;
         let Some(record) = self.last(|record, me| record.sender == *me)? else {
             self.notice("you have not sent a message yet");
             return Ok(());
         };
-        let (thread, reason) = (self.thread.id, self.edit_reason.as_deref());
-        let edited = if self.view.is_readable {
-            self.e2e.edit_readable(thread, record.id, text, reason).await
-        } else {
-            let members = self.members();
-            self.e2e.edit_with_reason(thread, record.id, text, members, reason).await
-        };
-        match edited {
+        match self.messenger.edit(self.thread.id, record.id, text, self.edit_reason.as_deref()).await {
             Ok(()) => {
                 self.edit_reason = None;
-                if let Some(after) = self.key_store.record(self.thread.id, record.id)? {
+                if let Some(after) = self.messenger.key_store().record(self.thread.id, record.id)? {
                     let text = self.view.edited(&record, &after);
                     self.console.screen.show(&text);
+                    self.own_edit = Some((after.id, after.edited_at));
                 }
             }
             Err(error) => self.notice(&error.to_string()),
@@ -170,7 +165,7 @@ impl Conversation {
         Ok(())
     }
 
-    fn again(&mut self, records: &[Record]) -> Result<(), ChatError> {
+    fn again(&mut self, records: &[Record]) -> Result<()> {
         self.notice(&format!("the last {} messages", records.len()));
         for record in records {
             let text = self.text_of(record)?;
@@ -181,10 +176,10 @@ impl Conversation {
     }
 
     /// The conversations, and what strangers opened, which is on a list of its own.
-    async fn threads(&mut self) -> Result<String, E2eError> {
-        let mut threads = self.rest.thread_list(Some(50), None).await?.threads;
+    async fn threads(&mut self) -> Result<String> {
+        let mut threads = self.messenger.rest().thread_list(Some(50), None).await?.threads;
         let requested = Call::new(Method::GET, "/v1/threads?state=requested&page_size=50");
-        let mut requests = match self.rest.call(requested).await {
+        let mut requests = match self.messenger.rest().call(requested).await {
             Ok(answer) => {
                 serde_json::from_slice::<ThreadList>(&answer.body).map_or_else(|_| Vec::new(), |page| page.threads)
             }
@@ -193,21 +188,23 @@ impl Conversation {
             Err(error) => return Err(error.into()),
         };
         for listed in threads.iter_mut().chain(&mut requests) {
-            listed.encryption = self.key_store.pin_encryption(listed.summary.thread.id, listed.encryption)?;
+            listed.encryption =
+                self.messenger.key_store().pin_encryption(listed.summary.thread.id, listed.encryption)?;
         }
         let members = threads.iter().chain(&requests).flat_map(|listed| &listed.summary.thread.participants);
-        self.view.names.learn(&self.rest, members.map(|member| &member.user_id)).await;
+        self.view.names.learn(self.messenger.rest(), members.map(|member| &member.user_id)).await;
         self.elsewhere = 0;
         Ok(self.view.threads(&threads, &requests))
     }
 
-    async fn who(&mut self) -> Result<String, E2eError> {
+    async fn who(&mut self) -> Result<String> {
         if self.thread.is_channel() {
-            return Ok(super::channels::who(&self.rest, &mut self.view, self.thread.id).await?);
+            return Ok(super::channels::who(self.messenger.rest(), &mut self.view, self.thread.id).await?);
         }
-        self.thread = self.rest.thread(self.thread.id).await?;
+        self.thread = self.messenger.rest().thread(self.thread.id).await?;
+        self.messenger.note_thread(&self.thread);
         let recipients = match self.view.last_own() {
-            Some(id) => self.rest.recipients(id).await?,
+            Some(id) => self.messenger.rest().recipients(id).await?,
             None => Vec::new(),
         };
         Ok(self.view.who(&self.thread.participants, &recipients))
@@ -218,24 +215,24 @@ impl Conversation {
     }
 
     /// Shows the safety number with each of the other participants, and whose devices are unsigned.
-    async fn verify(&mut self) -> Result<(), E2eError> {
+    async fn verify(&mut self) -> Result<()> {
         if self.view.is_readable {
             self.notice(
                 "this conversation is not encrypted; safety numbers apply only to your encrypted conversations",
             );
         }
-        let compared = self.e2e.safety_numbers(&self.members()).await?;
+        let compared = self.messenger.safety_numbers(&self.members()).await?;
         // Warnings about the keys that were just fetched belong before the numbers that cover them.
-        self.show_reports().await;
+        self.show_events().await?;
         for with in &compared {
             self.console.screen.show(&self.view.safety(&with.user, with.devices, with.number.as_deref()));
             self.show_unsigned(&with.user)?;
         }
-        self.show_unsigned(&self.key_store.user().clone())
+        self.show_unsigned(&self.messenger.user_id().clone())
     }
 
-    fn show_unsigned(&mut self, user: &UserId) -> Result<(), E2eError> {
-        let count = self.key_store.unsigned_devices(user)?;
+    fn show_unsigned(&mut self, user: &UserId) -> Result<()> {
+        let count = self.messenger.key_store().unsigned_devices(user)?;
         if count > 0 {
             self.console.screen.show(&self.view.unsigned(user, count));
         }
@@ -244,14 +241,10 @@ impl Conversation {
 
     /// Releases the held requests of the participants, and of other users whose requests this chat has reported. The user's own
     /// devices are excluded, because comparing a safety number with someone else does not verify them.
-    fn resend(&mut self) -> Result<(), ChatError> {
-        let mut users = std::mem::take(&mut self.recovery.held);
+    fn resend(&mut self) -> Result<()> {
+        let mut users = std::mem::take(&mut self.held);
         users.extend(self.members());
-        users.remove(self.key_store.user());
-        let mut devices = Vec::new();
-        for user in &users {
-            devices.extend(self.key_store.agree_to_resend_to(Some(user))?);
-        }
+        let devices = self.messenger.resend_to(&Vec::from_iter(users))?;
         let names: Vec<_> = devices
             .iter()
             .map(|whose| format!("{}'s {}", self.view.names.of(&whose.user_id), whose.device_id))
@@ -260,7 +253,6 @@ impl Conversation {
             self.notice("no messages are waiting to be resent to other users");
         } else {
             self.notice(&format!("resent to {}", names.join(", ")));
-            self.recover();
         }
         if !self.own_devices.unverified.is_empty() {
             self.notice("nothing is resent to your own devices until you link or approve them; see /devices");
@@ -268,19 +260,19 @@ impl Conversation {
         Ok(())
     }
 
-    async fn devices(&mut self) -> Result<String, E2eError> {
-        let unverified = self.e2e.unverified_devices().await?;
-        self.show_reports().await;
+    async fn devices(&mut self) -> Result<String> {
+        let unverified = self.messenger.e2e().unverified_devices().await?;
+        self.show_events().await?;
         self.set_unverified(unverified.clone());
         let mut lines = Vec::new();
         for user in self.members() {
-            let devices = self.rest.devices(&user).await.map_err(E2eError::from);
+            let devices = self.messenger.rest().devices(&user).await;
             let devices = match devices {
-                Err(E2eError::Client(ClientError::Refused(problem))) if problem.status == 404 => Vec::new(),
+                Err(ClientError::Refused(problem)) if problem.status == 404 => Vec::new(),
                 other => other?,
             };
-            let known = self.key_store.identities(&user)?;
-            let own = (user == *self.key_store.user()).then(|| self.key_store.device().clone());
+            let known = self.messenger.key_store().identities(&user)?;
+            let own = (user == *self.messenger.user_id()).then(|| self.messenger.device_id().clone());
             let unverified = if own.is_some() { &unverified[..] } else { &[] };
             lines.push(self.view.devices(&user, &devices, &known, own.as_ref(), unverified));
         }

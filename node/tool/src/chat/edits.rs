@@ -2,52 +2,40 @@
 //!
 //! Owns: choosing the message, and the text of its edit history.
 //! Must not know: how versions are stored.
-//! Invariants: in an encrypted conversation every text comes from this device's store, never from the server.
 
 use super::conversation::Conversation;
 use super::view::{INDENT, View, printable, title};
-use messenger_client::e2e::{E2eError, Record, RecordKind};
-use messenger_client::readable::MessageVersion;
+use messenger_client::e2e::{Record, RecordKind};
+use messenger_client::messenger::{Result, Version};
 
 /// The number of recent messages that are searched for edited ones.
 const RECENT: usize = 1_000;
 
 impl View {
-    fn version(&self, version: &MessageVersion, text: Option<&str>) -> String {
+    fn version(&self, version: &Version) -> String {
         let name = if version.version == 0 { "original".into() } else { format!("edit {}", version.version) };
         let reason =
-            version.edit_reason.as_deref().map_or_else(String::new, |reason| format!(" (reason: {})", title(reason)));
+            version.reason.as_deref().map_or_else(String::new, |reason| format!(" (reason: {})", title(reason)));
         let heading = self.style.dim(&format!("{} {name}{reason}:", self.clock.dated(&version.edited_at)));
-        let text = text.map_or_else(|| "(not stored on this device)".into(), printable);
+        let text = version.text.as_deref().map_or_else(|| "(not stored on this device)".into(), printable);
         format!("  {heading} {}", text.trim_end().replace('\n', INDENT))
     }
 }
 
 impl Conversation {
     /// Returns the versions of the `nth` last edited message, starting at 1.
-    pub(super) async fn edits(&mut self, nth: usize) -> Result<String, E2eError> {
+    pub(super) async fn edits(&mut self, nth: usize) -> Result<String> {
         let is_edited = |record: &Record| {
             !record.edited_at.is_empty() && !matches!(record.kind, RecordKind::Deleted | RecordKind::Expired)
         };
-        let recent = self.key_store.history(self.thread.id, RECENT)?;
+        let recent = self.messenger.key_store().history(self.thread.id, RECENT)?;
         let Some(record) = recent.into_iter().rev().filter(is_edited).nth(nth.saturating_sub(1)) else {
             return Ok(self.view.notice("there is no such edited message"));
         };
-        let versions = self.rest.edits(record.id).await?;
+        let versions = self.messenger.edits(record.thread, record.id).await?;
         let (who, at) = (self.view.name_of(&record.sender), self.view.clock.dated(&record.created_at));
         let mut lines = vec![self.view.notice(&format!("versions of the message from {who} at {at}"))];
-        let mut stored = self.key_store.versions(record.thread, record.id)?;
-        stored.extend((record.kind == RecordKind::Encrypted).then_some(record));
-        let is_readable = self.is_still_readable()?;
-        for version in &versions {
-            let text = if is_readable {
-                version.content.as_deref()
-            } else {
-                let edited_at = if version.version == 0 { "" } else { version.edited_at.as_str() };
-                stored.iter().find(|known| known.edited_at == edited_at).map(|known| known.text.as_str())
-            };
-            lines.push(self.view.version(version, text));
-        }
+        lines.extend(versions.iter().map(|version| self.view.version(version)));
         Ok(lines.join("\n"))
     }
 }

@@ -3,12 +3,13 @@
 //! Owns: what they do, what is said of it, and the numbers by which files on screen are called.
 //! Must not know: how a file travels or is encrypted.
 
-use super::conversation::{ChatError, Conversation};
+use super::conversation::Conversation;
 use super::paths;
 use super::transfers::{Step, Transfer, Transferred, bytes};
 use super::view::{View, title};
-use messenger_client::e2e::{KeyStore, Outgoing, Record, RecordKind, StoreError};
+use messenger_client::e2e::{KeyStore, Record, RecordKind, StoreError};
 use messenger_client::files::{FILES_MAX, Files, MessageFile};
+use messenger_client::messenger::Result;
 use std::path::{Path, PathBuf};
 
 /// Files on screen that can be saved by their number; those before have scrolled away.
@@ -20,15 +21,6 @@ pub(super) fn said(text: String, files: &[MessageFile]) -> String {
         return text;
     }
     files.iter().map(|file| title(&file.name)).collect::<Vec<_>>().join(", ")
-}
-
-/// Messages that wait, with something to be said of each.
-pub(super) fn waiting(key_store: &KeyStore, mut all: Vec<Outgoing>) -> Result<Vec<Outgoing>, StoreError> {
-    for waiting in &mut all {
-        let files = key_store.outgoing_files(waiting.number)?;
-        waiting.text = said(std::mem::take(&mut waiting.text), &files);
-    }
-    Ok(all)
 }
 
 fn home() -> Option<PathBuf> {
@@ -79,7 +71,7 @@ impl View {
 impl Conversation {
     /// A message as it comes to stand on screen.
     pub(super) fn text_of(&mut self, record: &Record) -> Result<String, StoreError> {
-        self.view.kept_record(&self.key_store, record)
+        self.view.kept_record(self.messenger.key_store(), record)
     }
 
     pub(super) fn send_files(&mut self, text: &str) {
@@ -133,12 +125,12 @@ impl Conversation {
         }
     }
 
-    pub(super) fn transferred(&mut self, step: Step) -> Result<(), ChatError> {
+    pub(super) async fn transferred(&mut self, step: Step) -> Result<()> {
         match step {
             Step::Progress(text) | Step::Done(Transferred::Failed(text)) => self.notice(&text),
             Step::Done(Transferred::Saved(path)) => self.notice(&format!("saved: {}", path.display())),
             Step::Done(Transferred::Uploaded { files, caption }) => match Files::new(files) {
-                Ok(files) => self.send_with(caption, &files)?,
+                Ok(files) => self.send(&caption, files.to_vec()).await?,
                 Err(error) => self.notice(&format!("not sent: {error}")),
             },
         }

@@ -33,9 +33,9 @@ impl Pending {
         self.0.push_back(Waiting { text, since: now, shown: false });
     }
 
-    /// The oldest one has an answer.
-    pub(super) fn pop(&mut self) -> Option<String> {
-        self.0.pop_front().map(|waiting| waiting.text)
+    /// Removes a message that was sent or has failed; the oldest has index 0.
+    pub(super) fn remove(&mut self, index: usize) -> Option<String> {
+        self.0.remove(index).map(|waiting| waiting.text)
     }
 
     /// When [`Pending::due`] next has something.
@@ -76,7 +76,7 @@ mod tests {
         assert_eq!(pending.next_due(), Some(now + PATIENCE));
         assert_eq!(pending.due(now + PATIENCE, false), ["one"]);
         assert_eq!(pending.next_due(), Some(now + PATIENCE / 2 + PATIENCE));
-        assert_eq!(pending.pop().as_deref(), Some("one"));
+        assert_eq!(pending.remove(0).as_deref(), Some("one"));
         pending.push("three".into(), now);
         assert_eq!(pending.due(now, true), ["two", "three"], "nobody takes them");
         assert!(pending.due(now + PATIENCE * 9, true).is_empty() && pending.next_due().is_none());
@@ -91,7 +91,7 @@ mod tests {
             pending.push(String::new(), Instant::now());
         }
         assert!(!pending.has_room());
-        pending.pop();
+        pending.remove(0);
         assert!(pending.has_room());
     }
 }

@@ -7,7 +7,8 @@
 
 use super::conversation::Conversation;
 use super::view::{Style, title};
-use messenger_client::e2e::{E2eError, Record, RecordKind};
+use messenger_client::e2e::{Record, RecordKind};
+use messenger_client::messenger::Result;
 use messenger_client::readable::SearchQuery;
 use messenger_proto::ids::{ThreadId, UserId};
 use std::ops::Range;
@@ -65,12 +66,12 @@ fn occurrence(text: &str, words: &str) -> Option<Range<usize>> {
 
 impl Conversation {
     /// Whether the conversation is readable. A restored backup or a received ciphertext can mark it as encrypted while it is open.
-    pub(super) fn is_still_readable(&self) -> Result<bool, E2eError> {
-        Ok(self.view.is_readable && !self.key_store.was_encrypted(self.thread.id)?)
+    fn is_still_readable(&self) -> Result<bool> {
+        Ok(self.view.is_readable && !self.messenger.key_store().was_encrypted(self.thread.id)?)
     }
 
     /// Searches this conversation: on the server if it is readable, and otherwise on this device.
-    pub(super) async fn search(&mut self, words: &str) -> Result<String, E2eError> {
+    pub(super) async fn search(&mut self, words: &str) -> Result<String> {
         let thread = Some(self.thread.id);
         if self.is_still_readable()? {
             self.on_server(words, thread).await
@@ -80,18 +81,18 @@ impl Conversation {
     }
 
     /// Searches the encrypted conversations on this device, and the readable ones on the server.
-    pub(super) async fn search_all(&mut self, words: &str) -> Result<String, E2eError> {
+    pub(super) async fn search_all(&mut self, words: &str) -> Result<String> {
         let stored = self.on_device(words, None).await?;
         let readable = self.on_server(words, None).await;
         let failed = |error| self.view.notice(&format!("the server's search failed: {error}"));
         Ok(format!("{stored}\n{}", readable.unwrap_or_else(failed)))
     }
 
-    async fn on_device(&mut self, words: &str, thread: Option<ThreadId>) -> Result<String, E2eError> {
+    async fn on_device(&mut self, words: &str, thread: Option<ThreadId>) -> Result<String> {
         let mut hits = Vec::new();
-        for record in self.key_store.search(words, thread, usize::MAX)? {
+        for record in self.messenger.key_store().search(words, thread, usize::MAX)? {
             // The server searches readable threads.
-            if record.kind == RecordKind::Encrypted || self.key_store.was_encrypted(record.thread)? {
+            if record.kind == RecordKind::Encrypted || self.messenger.key_store().was_encrypted(record.thread)? {
                 hits.push(self.stored_hit(record, words)?);
             }
             if hits.len() > RESULTS_MAX {
@@ -103,9 +104,9 @@ impl Conversation {
         Ok(self.results(&hits, has_more, "on this device").await)
     }
 
-    fn stored_hit(&self, record: Record, words: &str) -> Result<Hit, E2eError> {
+    fn stored_hit(&self, record: Record, words: &str) -> Result<Hit> {
         let mut text = record.text;
-        for file in self.key_store.files(record.thread, record.id)? {
+        for file in self.messenger.key_store().files(record.thread, record.id)? {
             text = format!("{text} [{}]", file.name);
         }
         let mut excerpt = excerpt(self.view.style, &text, occurrence(&text, words).as_slice());
@@ -115,25 +116,19 @@ impl Conversation {
         Ok(Hit { thread: record.thread, sender: record.sender, created_at: record.created_at, excerpt })
     }
 
-    async fn on_server(&mut self, words: &str, thread: Option<ThreadId>) -> Result<String, E2eError> {
+    async fn on_server(&mut self, words: &str, thread: Option<ThreadId>) -> Result<String> {
         let mut query = SearchQuery::new(words);
         (query.thread_id, query.limit) = (thread, u32::try_from(RESULTS_MAX).ok());
-        let page = self.rest.search(&query).await?;
+        let page = self.messenger.search(&query).await?;
         let mut hits = Vec::new();
-        for result in page.results.iter().take(RESULTS_MAX) {
+        for result in page.results.iter().filter(|result| result.message.has_text()).take(RESULTS_MAX) {
             let message = &result.message;
-            let Some(text) = message.content() else { continue };
-            if self.key_store.was_encrypted(message.thread_id)? {
-                continue;
-            }
-            let matches: Vec<_> =
-                result.highlights.iter().take(EXCERPT_MAX).filter_map(|highlight| highlight.bytes_in(text)).collect();
-            let (sender, created_at) = (message.sender_id.clone(), message.created_at.clone());
+            let matches = &result.highlights[..result.highlights.len().min(EXCERPT_MAX)];
             hits.push(Hit {
                 thread: message.thread_id,
-                sender,
-                created_at,
-                excerpt: excerpt(self.view.style, text, &matches),
+                sender: message.sender_id.clone(),
+                created_at: message.created_at.clone(),
+                excerpt: excerpt(self.view.style, &message.text, matches),
             });
         }
         let text = self.results(&hits, page.next_cursor.is_some(), "on the server").await;
@@ -148,7 +143,7 @@ impl Conversation {
 
     async fn results(&mut self, hits: &[Hit], has_more: bool, place: &str) -> String {
         let senders: Vec<&UserId> = hits.iter().map(|hit| &hit.sender).collect();
-        self.view.names.learn(&self.rest, senders.into_iter()).await;
+        self.view.names.learn(self.messenger.rest(), senders.into_iter()).await;
         let view = &self.view;
         let mut lines = vec![view.notice(&match hits.len() {
             count if has_more => format!("the first {count} results {place}; narrow the search to see others"),

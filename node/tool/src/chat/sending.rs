@@ -1,56 +1,51 @@
-//! Send queue of the chat.
+//! Display of the messages that the user sends.
 //!
-//! Owns: which message is sent next and when it is tried again, one at a time; what is shown of those that wait.
-//! Must not know: how a message is encrypted or travels.
-//! Invariants: messages are sent in the order they were typed, each once the one before is in; what waits is kept in the
-//! key store, and there is never more of it under way than [`PENDING_MAX`](super::pending::PENDING_MAX).
+//! Owns: passing typed messages to the client's outbox, and what is shown while they wait or when they fail.
+//! Must not know: how a message is stored, encrypted or retried.
+//! Invariants: the queue mirrors this thread's outbox, in the same order.
 
-use super::conversation::{ChatError, Conversation};
-use super::files::{said, waiting};
+use super::conversation::Conversation;
+use super::files::said;
 use super::pending::Pending;
-use super::retry::Retry;
-use futures_util::future::BoxFuture;
-use messenger_client::Message;
-use messenger_client::e2e::{E2eError, KeyStore, SealError, StoreError};
-use messenger_client::files::Files;
-use messenger_proto::ids::{ClientSeq, ThreadId, UserId};
+use messenger_client::files::MessageFile;
+use messenger_client::messenger::{Error, Messenger, Result, SendOptions};
+use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, timeout_at};
 
 /// How long a command that is about the last message waits for it to be sent.
 const ABOUT_TO: Duration = Duration::from_secs(2);
 
-pub(super) type Done = (ClientSeq, Result<Option<Message>, E2eError>);
-
-/// Messages that wait for their turn, and the one whose turn it is.
+/// The messages of this conversation that are in the outbox.
 #[derive(Default)]
 pub(super) struct Queue {
     numbers: VecDeque<ClientSeq>,
     pending: Pending,
-    under_way: Option<BoxFuture<'static, Done>>,
-    retry: Retry,
-    /// Nobody else has a device: it may take days.
-    pub(super) nobody: bool,
-    /// Who was said to have no device.
+    /// The first message that this chat has queued or resumed. Later ones have higher numbers.
+    first: Option<ClientSeq>,
+    /// No other participant has a device, which can take days to change.
+    nobody: bool,
+    /// The users who were reported to have no device.
     without: BTreeSet<UserId>,
 }
 
 impl Queue {
-    /// Returns the queue of a thread from the key store, and the number of messages that wait for other threads.
-    pub(super) fn stored(
-        key_store: &KeyStore,
-        thread: ThreadId,
-        is_readable: bool,
-    ) -> Result<(Self, usize), StoreError> {
-        let (encrypted, readable) = (waiting(key_store, key_store.waiting()?)?, key_store.waiting_readable()?);
-        let elsewhere = encrypted.iter().chain(&readable).filter(|waiting| waiting.thread != thread).count();
-        let mut queue = Self::default();
-        for waiting in if is_readable { readable } else { encrypted } {
-            if waiting.thread == thread {
-                queue.push(waiting.number, waiting.text);
+    /// Starts sending a thread's stored messages. Returns their queue, and the number of messages that wait for other threads.
+    pub(super) async fn resume(messenger: &Messenger, thread: ThreadId) -> Result<(Self, usize)> {
+        let (mut queue, mut elsewhere) = (Self::default(), 0);
+        for waiting in messenger.waiting().await? {
+            if waiting.thread_id != thread {
+                elsewhere += 1;
+                continue;
             }
+            // An earlier chat exited before it reported the failure.
+            if waiting.failure.is_some() {
+                messenger.retry(waiting.client_seq).await?;
+            }
+            queue.push(waiting.client_seq, said(waiting.text, &waiting.files));
         }
+        messenger.send_waiting(thread);
         Ok((queue, elsewhere))
     }
 
@@ -59,157 +54,82 @@ impl Queue {
     }
 
     fn push(&mut self, number: ClientSeq, text: String) {
+        self.first.get_or_insert(number);
         self.numbers.push_back(number);
         self.pending.push(text, Instant::now());
     }
 
-    /// Whether waiting a little may get something sent.
-    pub(super) fn is_moving(&self) -> bool {
-        !self.numbers.is_empty() && !self.nobody
+    /// Removes a message and returns its text, if it is in the queue.
+    fn remove(&mut self, number: ClientSeq) -> Option<String> {
+        let index = self.numbers.iter().position(|waiting| *waiting == number)?;
+        self.numbers.remove(index);
+        self.pending.remove(index)
     }
 
-    /// What has failed is tried at once.
-    pub(super) fn hurry(&mut self) {
-        self.retry.hurry();
+    /// Whether a message of this device is or was in the queue.
+    pub(super) fn includes(&self, number: ClientSeq) -> bool {
+        self.first.is_some_and(|first| first.0 <= number.0)
+    }
+
+    /// Whether a message is likely to be sent soon.
+    pub(super) fn is_moving(&self) -> bool {
+        !self.numbers.is_empty() && !self.nobody
     }
 
     pub(super) fn next_due(&self) -> Option<Instant> {
         self.pending.next_due()
     }
-
-    /// Comes back when the message under way has its answer, or when it is time to try again; may be cancelled.
-    pub(super) async fn done(&mut self) -> Option<Done> {
-        if let Some(sending) = &mut self.under_way {
-            let done = sending.await;
-            self.under_way = None;
-            return Some(done);
-        }
-        match self.retry.at() {
-            Some(at) => {
-                sleep_until(at).await;
-                self.retry.begin();
-                None
-            }
-            None => std::future::pending().await,
-        }
-    }
 }
 
 impl Conversation {
-    /// Begins to send the next message, if it is time.
-    pub(super) fn send_next(&mut self) {
-        let due = self.queue.retry.at().is_none_or(|at| at <= Instant::now());
-        let Some(number) = self.queue.numbers.front().copied().filter(|_| due && self.queue.under_way.is_none()) else {
-            return;
-        };
-        self.queue.retry.begin();
-        let members = self.thread.participants.iter().map(|member| member.user_id.clone()).collect::<Vec<_>>();
-        let (e2e, sender, thread) = (self.e2e.clone(), self.live.sender(), self.thread.id);
-        self.queue.under_way = Some(if self.view.is_readable {
-            Box::pin(async move { (number, e2e.deliver_readable(number).await) })
-        } else {
-            Box::pin(async move { (number, e2e.deliver(&sender, thread, number, members).await) })
-        });
-    }
-
-    /// Whether all that was typed is sent; what is about to be is waited for.
-    pub(super) async fn all_sent(&mut self) -> Result<bool, ChatError> {
+    /// Waits briefly for the queued messages, and returns whether all were sent.
+    pub(super) async fn all_sent(&mut self) -> Result<bool> {
         let until = Instant::now() + ABOUT_TO;
         while !self.queue.numbers.is_empty() {
-            self.send_next();
-            match timeout_at(until, self.queue.done()).await {
-                Ok(Some((number, done))) => self.delivered(number, done)?,
-                Ok(None) => {}
-                Err(_) => return Ok(false),
+            match timeout_at(until, self.messenger.next_event()).await {
+                Ok(Some(event)) => self.event(event).await?,
+                Ok(None) | Err(_) => return Ok(false),
             }
         }
         Ok(true)
     }
 
-    pub(super) fn send(&mut self, text: String) -> Result<(), ChatError> {
-        self.send_with(text, &Files::default())
-    }
-
-    /// The same with files, which are uploaded.
-    pub(super) fn send_with(&mut self, text: String, files: &Files) -> Result<(), ChatError> {
-        let queued = if self.view.is_readable {
-            self.key_store.queue_readable(self.thread.id, &text, None, files)
-        } else {
-            self.key_store.queue_files(self.thread.id, &text, None, files).map_err(E2eError::from)
-        };
-        let text = said(text, files);
-        match queued {
+    /// Queues a message. Its files must already be uploaded.
+    pub(super) async fn send(&mut self, text: &str, files: Vec<MessageFile>) -> Result<()> {
+        let shown = said(text.to_owned(), &files);
+        let mut options = SendOptions::default();
+        options.files = files;
+        match self.messenger.queue(self.thread.id, text, options).await {
             Ok(number) => {
-                self.queue.push(number, text);
+                self.queue.push(number, shown);
                 if self.broken || self.queue.nobody {
                     self.show_waiting(true);
                 }
             }
-            Err(E2eError::Seal(SealError::Store(error))) => return Err(error.into()),
-            Err(error) => self.unsent(&text, false, &error.to_string()),
+            Err(error) if error.store_error().is_some() => return Err(error),
+            Err(error) => self.unsent(&shown, false, &error.to_string()),
         }
         Ok(())
     }
 
-    pub(super) fn delivered(
-        &mut self,
-        number: ClientSeq,
-        done: Result<Option<Message>, E2eError>,
-    ) -> Result<(), ChatError> {
-        let error = match done {
-            Ok(message) => {
-                self.queue.numbers.retain(|waiting| *waiting != number);
-                self.queue.pending.pop();
-                self.queue.hurry();
-                self.queue.nobody = false;
-                if !self.view.is_readable {
-                    self.tell_who_cannot_read();
-                }
-                // The thread shows it, after what came before it; it may have already.
-                // Its frame can also be waiting in the backlog, if it arrived before the response.
-                let is_waiting =
-                    |id| self.backlog.iter().flat_map(|backlog| &backlog.records).any(|known| known.id == id);
-                if let Some(message) =
-                    message.filter(|message| Some(message.id) > self.shown_to && !is_waiting(message.id))
-                {
-                    self.unshown.insert(message.id);
-                }
-                return Ok(());
-            }
-            Err(E2eError::Seal(SealError::Store(error))) => return Err(error.into()),
-            Err(error) => error,
-        };
-        if error.passes() {
-            self.wait_after(&error);
-            return Ok(());
+    /// Handles a message that has left the outbox. It is shown when it arrives in the thread's order, which can be before or after this.
+    pub(super) fn sent(&mut self, number: ClientSeq, id: Option<MessageId>) {
+        if self.queue.remove(number).is_none() {
+            return;
         }
-        self.queue.numbers.retain(|waiting| *waiting != number);
-        let text = self.queue.pending.pop().unwrap_or_default();
-        if self.view.is_readable {
-            self.key_store.give_up_readable(number)?;
-        } else {
-            self.key_store.give_up(number)?;
+        self.queue.nobody = false;
+        if !self.view.is_readable {
+            self.tell_who_cannot_read();
         }
-        self.unsent(&text, error.may_have_had_effects(), &error.to_string());
-        Ok(())
-    }
-
-    /// Of a group's members, those who have no device get nothing, and it is said once.
-    fn tell_who_cannot_read(&mut self) {
-        let members: Vec<UserId> = self.thread.participants.iter().map(|member| member.user_id.clone()).collect();
-        for user in self.e2e.without_devices(&members) {
-            // This device may not have published its keys yet.
-            if user != *self.key_store.user() && self.queue.without.insert(user.clone()) {
-                let user = self.view.names.of(&user);
-                let text = format!("{user} has no device yet and cannot read messages sent before they add one");
-                self.notice(&text);
-            }
+        let has_arrived =
+            |id| Some(id) <= self.shown_to || self.backlog.as_ref().is_some_and(|backlog| backlog.contains(id));
+        if let Some(id) = id.filter(|id| !has_arrived(*id)) {
+            self.unshown.insert(id);
         }
     }
 
-    fn wait_after(&mut self, error: &E2eError) {
-        self.queue.retry.failed(Instant::now());
-        let nobody = matches!(error, E2eError::Nobody);
+    pub(super) fn delayed(&mut self, error: &Error) {
+        let nobody = error.code() == "no_recipients";
         if nobody && !self.queue.nobody {
             self.notice(
                 "no other participant has a device yet; your messages will be encrypted and sent when one does",
@@ -217,6 +137,39 @@ impl Conversation {
             self.show_waiting(true);
         }
         self.queue.nobody = nobody;
+    }
+
+    /// Reports a rejected message, and removes it from the outbox.
+    pub(super) async fn failed(&mut self, number: ClientSeq, error: &Error) -> Result<()> {
+        let Some(text) = self.queue.remove(number) else { return Ok(()) };
+        self.unsent(&text, error.may_have_had_effects(), &error.to_string());
+        self.messenger.discard(number).await
+    }
+
+    /// Compares the queue with the outbox, after events may have been lost.
+    pub(super) async fn reconcile_queue(&mut self) -> Result<()> {
+        let outbox = self.messenger.waiting().await?;
+        for number in self.queue.numbers.clone() {
+            match outbox.iter().find(|waiting| waiting.client_seq == number).map(|waiting| &waiting.failure) {
+                None => self.sent(number, None),
+                Some(Some(code)) => self.failed(number, &Error::invalid(code.clone())).await?,
+                Some(None) => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Reports once each member who has no device and therefore receives nothing.
+    fn tell_who_cannot_read(&mut self) {
+        let members: Vec<UserId> = self.thread.participants.iter().map(|member| member.user_id.clone()).collect();
+        for user in self.messenger.e2e().without_devices(&members) {
+            // This device may not have published its keys yet.
+            if user != *self.messenger.user_id() && self.queue.without.insert(user.clone()) {
+                let user = self.view.names.of(&user);
+                let text = format!("{user} has no device yet and cannot read messages sent before they add one");
+                self.notice(&text);
+            }
+        }
     }
 
     /// Shows what has waited for long, or all that waits.
@@ -232,7 +185,7 @@ impl Conversation {
         self.console.screen.show(&shown);
     }
 
-    /// What is left at the end stays in the key store.
+    /// Lists the messages that remain in the outbox.
     pub(super) fn show_left(&mut self) {
         for text in std::mem::take(&mut self.queue.pending).into_texts() {
             let shown = self.view.kept(&text);

@@ -1,23 +1,18 @@
 //! Files that the chat sends and saves.
 //!
-//! Owns: reading what is to be known of a file, uploading and downloading, one file after the other; how far each is.
-//! Must not know: how anything looks, and what a message is.
-//! Invariants: a file that was there is never overwritten; one that is saved has its name only once it is whole; of several messages
-//! with files, the first typed is the first sent.
+//! Owns: running the transfers one at a time, progress reports, the dimensions of pictures, and choosing a free file name.
+//! Must not know: how a file travels or is encrypted, and what a message is.
+//! Invariants: messages with files are sent in the order in which they were typed.
 
 use super::paths::{name_here, numbered, unnamed};
 use futures_util::future::BoxFuture;
 use image::metadata::Orientation;
 use image::{ImageDecoder, ImageReader};
-use messenger_client::Rest;
-use messenger_client::e2e::KeyStore;
-use messenger_client::files::{MessageFile, TransferError};
+use messenger_client::files::MessageFile;
+use messenger_client::messenger::{Error, Messenger, Result};
 use messenger_proto::ids::ThreadId;
 use std::collections::VecDeque;
-use std::fs::File;
-use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
@@ -51,14 +46,10 @@ pub(super) enum Transferred {
     Failed(String),
 }
 
-/// A readable thread, and the store that decides whether it may still receive unencrypted files.
-pub(super) type ReadableThread = (Arc<KeyStore>, ThreadId);
-
 /// Transfers, one at a time.
 pub(super) struct Transfers {
-    rest: Rest,
-    /// `None` if files are encrypted.
-    readable: Option<ReadableThread>,
+    messenger: Messenger,
+    thread: ThreadId,
     waiting: VecDeque<Transfer>,
     under_way: Option<BoxFuture<'static, Transferred>>,
     /// What is said of the one under way.
@@ -73,9 +64,16 @@ pub(super) enum Step {
 }
 
 impl Transfers {
-    pub(super) fn of(rest: Rest, readable: Option<ReadableThread>) -> Self {
+    pub(super) fn of(messenger: Messenger, thread: ThreadId) -> Self {
         let (waiting, under_way) = (VecDeque::new(), None);
-        Self { rest, readable, waiting, under_way, progress: mpsc::channel(4), moved_at: tokio::time::Instant::now() }
+        Self {
+            messenger,
+            thread,
+            waiting,
+            under_way,
+            progress: mpsc::channel(4),
+            moved_at: tokio::time::Instant::now(),
+        }
     }
 
     /// Whether there was room for it.
@@ -101,7 +99,7 @@ impl Transfers {
         if self.under_way.is_none() {
             let Some(transfer) = self.waiting.pop_front() else { return std::future::pending().await };
             let progress = Progress { tell: self.progress.0.clone(), said_at: Instant::now() };
-            self.under_way = Some(Box::pin(carry_out(self.rest.clone(), self.readable.clone(), transfer, progress)));
+            self.under_way = Some(Box::pin(carry_out(self.messenger.clone(), self.thread, transfer, progress)));
             self.moved_at = tokio::time::Instant::now();
         }
         let Some(transfer) = &mut self.under_way else { return std::future::pending().await };
@@ -151,21 +149,12 @@ pub(super) fn bytes(count: u64) -> String {
     format!("{} {unit}", (u128::from(count) + u128::from(step) / 2) / u128::from(step))
 }
 
-async fn carry_out(
-    rest: Rest,
-    readable: Option<ReadableThread>,
-    transfer: Transfer,
-    mut progress: Progress,
-) -> Transferred {
+async fn carry_out(messenger: Messenger, thread: ThreadId, transfer: Transfer, mut progress: Progress) -> Transferred {
     match transfer {
         Transfer::Send { files: paths, caption } => {
             let mut files = Vec::new();
             for path in paths {
-                let name = path.file_name().map_or_else(String::new, |name| name.to_string_lossy().into_owned());
-                if let Some(Err(error)) = readable.as_ref().map(|(store, thread)| store.require_readable(*thread)) {
-                    return Transferred::Failed(format!("not sent: {}: {error}", path.display()));
-                }
-                match send(&rest, &path, &name, readable.is_some(), &mut progress).await {
+                match send(&messenger, thread, &path, &mut progress).await {
                     Ok(file) => files.push(file),
                     Err(error) => return Transferred::Failed(format!("not sent: {}: {error}", path.display())),
                 }
@@ -174,7 +163,7 @@ async fn carry_out(
         }
         Transfer::Save { file, folder, name } => {
             let shown = shown_name(&file);
-            match save(&rest, &file, &folder, name.as_deref(), &mut progress).await {
+            match save(&messenger, &file, &folder, name.as_deref(), &mut progress).await {
                 Ok(path) => Transferred::Saved(path),
                 Err(error) => Transferred::Failed(format!("not saved: {shown}: {error}")),
             }
@@ -182,51 +171,14 @@ async fn carry_out(
     }
 }
 
-async fn send(
-    rest: &Rest,
-    path: &Path,
-    name: &str,
-    is_readable: bool,
-    progress: &mut Progress,
-) -> Result<MessageFile, TransferError> {
-    let path = path.to_owned();
-    let looked = spawn_blocking(move || look(&path));
-    let Looked { file, file_type, dimensions } = looked.await.map_err(io::Error::other)??;
-    let size = file.metadata()?.len();
-    let told = |done| progress.of(name, done, size);
-    let mut sent = if is_readable {
-        rest.upload_readable_file(file, name, told).await?
-    } else {
-        rest.upload_file(file, told).await?
-    };
-    (sent.name, sent.file_type) = (messenger_proto::file_name::clean(name), file_type.to_owned());
-    (sent.width, sent.height) = dimensions.unwrap_or_default();
+async fn send(messenger: &Messenger, thread: ThreadId, path: &Path, progress: &mut Progress) -> Result<MessageFile> {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let mut sent = messenger.upload(thread, path, |done, size| progress.of(&name, done, size)).await?;
+    if sent.file_type.starts_with("image/") && sent.size <= LOOKED_INTO_MAX {
+        let path = path.to_owned();
+        (sent.width, sent.height) = spawn_blocking(move || dimensions(&path)).await.ok().flatten().unwrap_or_default();
+    }
     Ok(sent)
-}
-
-/// A file before it is sent.
-struct Looked {
-    file: File,
-    file_type: &'static str,
-    /// Of a picture: its width and height.
-    dimensions: Option<(u64, u64)>,
-}
-
-fn look(path: &Path) -> io::Result<Looked> {
-    let about = path.metadata()?;
-    if about.is_dir() {
-        return Err(io::Error::other("it is a folder; archive it into one file first"));
-    }
-    // Of a pipe the reading may never end.
-    if !about.is_file() {
-        return Err(io::Error::other("it is not a regular file"));
-    }
-    let file = File::open(path)?;
-    let mut beginning = Vec::new();
-    (&file).take(8_192).read_to_end(&mut beginning)?;
-    let file_type = infer::get(&beginning).map_or("application/octet-stream", |kind| kind.mime_type());
-    let dimensions = (file_type.starts_with("image/") && about.len() <= LOOKED_INTO_MAX).then(|| dimensions(path));
-    Ok(Looked { file, file_type, dimensions: dimensions.flatten() })
 }
 
 /// As the picture is shown: cameras note how it is to be turned.
@@ -240,50 +192,30 @@ fn dimensions(path: &Path) -> Option<(u64, u64)> {
     Some(if is_turned { (height.into(), width.into()) } else { (width.into(), height.into()) })
 }
 
-/// A file that is not whole, and goes if it does not become so.
-struct Partial(PathBuf);
-
-impl Drop for Partial {
-    fn drop(&mut self) {
-        // Once it has its name there is none.
-        let _ = std::fs::remove_file(&self.0);
-    }
-}
-
 async fn save(
-    rest: &Rest,
+    messenger: &Messenger,
     file: &MessageFile,
     folder: &Path,
     name: Option<&str>,
     progress: &mut Progress,
-) -> Result<PathBuf, TransferError> {
-    if let Some(name) = name.filter(|name| folder.join(name).symlink_metadata().is_ok()) {
-        return Err(io::Error::new(ErrorKind::AlreadyExists, format!("{name} already exists")).into());
-    }
-    let mut file = file.clone();
-    if file.key.is_empty() {
-        file.size = rest.stored_size(file.id).await?;
-    }
-    let partial = Partial(folder.join(format!(".messenger-{:016x}.part", rand::random::<u64>())));
-    let into = File::create_new(&partial.0)?;
-    let shown = shown_name(&file);
-    rest.download_file(&file, into, |done| progress.of(&shown, done, file.size)).await?;
+) -> Result<PathBuf> {
+    let shown = shown_name(file);
     for number in 1..=NAMES_MAX {
         let path = folder.join(name.map_or_else(|| numbered(&shown, number), str::to_owned));
-        // Whoever makes a file first has the name.
-        match File::create_new(&path) {
-            Ok(_) => {
-                if let Err(error) = std::fs::rename(&partial.0, &path) {
-                    drop(std::fs::remove_file(&path));
-                    return Err(error.into());
-                }
-                return Ok(path);
+        let is_taken = || path.symlink_metadata().is_ok();
+        if !is_taken() {
+            match messenger.download(file, &path, |done, size| progress.of(&shown, done, size)).await {
+                Ok(()) => return Ok(path),
+                // Another program took the name during the download.
+                Err(error) if error.code() == "io" && is_taken() => {}
+                Err(error) => return Err(error),
             }
-            Err(error) if error.kind() == ErrorKind::AlreadyExists && name.is_none() => {}
-            Err(error) => return Err(error.into()),
+        }
+        if let Some(name) = name {
+            return Err(Error::invalid(format!("{name} already exists")));
         }
     }
-    Err(io::Error::new(ErrorKind::AlreadyExists, "too many files have this name").into())
+    Err(Error::invalid("too many files have this name"))
 }
 
 /// What a file that somebody sent is called here.
@@ -294,6 +226,9 @@ fn shown_name(file: &MessageFile) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use messenger_client::messenger::Options;
+    use messenger_client::testing::{FakeCluster, THREAD, minted};
+    use messenger_proto::ids::{DeviceId, UserId};
 
     #[test]
     fn sizes_are_short() {
@@ -309,16 +244,21 @@ mod tests {
         }
     }
 
-    #[test]
-    fn a_pictures_type_and_size_are_found_and_a_folder_is_refused() {
-        let folder = tempfile::tempdir().unwrap();
+    #[tokio::test]
+    async fn a_pictures_type_and_size_are_found_and_a_folder_is_refused() {
+        let (cluster, folder) = (FakeCluster::start(1).await, tempfile::tempdir().unwrap());
+        let options = Options::new(cluster.servers(), folder.path().join("store"));
+        let (user, device) = (UserId::new("alice").unwrap(), DeviceId::new("phone").unwrap());
+        let messenger = Messenger::open(options, minted("alice"), user, device).await.unwrap();
+        let mut progress = Progress { tell: mpsc::channel(1).0, said_at: Instant::now() };
+        let mut upload = async |path: &Path| send(&messenger, THREAD.parse().unwrap(), path, &mut progress).await;
         let path = folder.path().join("a");
         let picture = image::RgbImage::new(3, 2);
         picture.save_with_format(&path, image::ImageFormat::Png).unwrap();
-        let looked = look(&path).unwrap();
-        assert_eq!((looked.file_type, looked.dimensions), ("image/png", Some((3, 2))));
+        let sent = upload(&path).await.unwrap();
+        assert_eq!((sent.file_type.as_str(), sent.width, sent.height), ("image/png", 3, 2));
         std::fs::write(&path, "hello").unwrap();
-        assert_eq!(look(&path).unwrap().file_type, "application/octet-stream");
-        assert!(look(folder.path()).err().unwrap().to_string().contains("folder"));
+        assert_eq!(upload(&path).await.unwrap().file_type, "application/octet-stream");
+        assert!(upload(folder.path()).await.err().unwrap().to_string().contains("folder"));
     }
 }

@@ -114,6 +114,14 @@ impl ChatArgs {
     }
 }
 
+fn store_failure(error: &StoreError) -> CliError {
+    match error {
+        StoreError::InUse(_) => CliError::WrongData(error.to_string()),
+        StoreError::Key(_) | StoreError::Damaged(_) => CliError::CorruptData(error.to_string()),
+        StoreError::Io { .. } | StoreError::Database(_) => CliError::Storage(error.to_string()),
+    }
+}
+
 impl From<ChatError> for CliError {
     fn from(error: ChatError) -> Self {
         match error {
@@ -123,9 +131,11 @@ impl From<ChatError> for CliError {
             | ChatError::AmbiguousChannel(_)
             | ChatError::IsReadable
             | ChatError::IsEncrypted => Self::Usage(error.to_string()),
-            ChatError::Store(StoreError::InUse(_)) => Self::WrongData(error.to_string()),
-            ChatError::Store(StoreError::Key(_) | StoreError::Damaged(_)) => Self::CorruptData(error.to_string()),
-            ChatError::Store(StoreError::Io { .. } | StoreError::Database(_)) => Self::Storage(error.to_string()),
+            ChatError::Store(error) => store_failure(&error),
+            ChatError::Messenger(error) => match error.store_error() {
+                Some(cause) => store_failure(cause),
+                None => Self::Failed(error.to_string()),
+            },
             ChatError::Deleted(_) | ChatError::Ended(messenger_client::EndReason::Unauthenticated(_)) => {
                 Self::Token(error.to_string())
             }

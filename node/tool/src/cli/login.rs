@@ -10,9 +10,7 @@ use super::{CliError, DataArgs, ServerArgs};
 use clap::Args;
 use http::Method;
 use messenger_base::config::is_provider_id;
-use messenger_client::accounts::{
-    Accounts, Credentials, ProviderCode, Registration, SignedIn, User,
-};
+use messenger_client::accounts::{Accounts, Credentials, ProviderCode, Registration, SignedIn, User};
 use messenger_client::{Call, ClientError, Rest, RestConfig, TokenSource};
 use messenger_proto::ids::DeviceId;
 use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};

@@ -2,6 +2,7 @@
 
 use super::fixture::Place;
 use messenger_client::e2e::{E2eClient, KeyStore};
+use messenger_client::messenger::{Messenger, Options};
 use messenger_client::testing::{Fault, THREAD, Who, minted_for};
 use messenger_client::{Live, LiveConfig, LiveEvent, Rest, RestConfig, ServerFrame};
 use messenger_proto::ids::{DeviceId, ThreadId, UserId};
@@ -91,4 +92,25 @@ async fn what_another_program_acknowledged_for_the_device_is_there_all_the_same(
     alice.types("/history").await;
     alice.sees("the last 3 messages").await;
     alice.sees("bob: hello (not encrypted)").await;
+}
+
+#[tokio::test]
+async fn messages_that_an_earlier_chat_stored_but_did_not_show_are_counted() {
+    let place = Place::new(1).await;
+    for text in ["one", "two", "three", "four", "five"] {
+        place.cluster.say("bob", text);
+    }
+    // Like a chat that is killed before it shows anything, this client reads no events.
+    let who = (UserId::new("alice").unwrap(), DeviceId::new("phone").unwrap());
+    let mut options = Options::new(place.cluster.servers(), place.disks.path().join("alice/phone"));
+    options.allow_unencrypted = true;
+    let earlier = Messenger::open(options, minted_for(who.clone()), who.0, who.1).await.unwrap();
+    earlier.ready().await.unwrap();
+    earlier.close().await;
+    let mut alice = place.sit_down("alice", "phone");
+    for text in ["bob: four", "bob: five", "-- 3 more messages arrived"] {
+        alice.sees(text).await;
+    }
+    alice.leaves().await;
+    assert!(!alice.seen().concat().contains("bob: "));
 }

@@ -1,9 +1,9 @@
 //! Fixture: scripted terminals, and the fake nodes they chat through.
 
-use super::super::conversation::{ChatConfig, ChatError, converse};
+use super::super::conversation::{ChatConfig, converse};
 use super::super::input::{Console, Line};
-use super::super::open::Target;
 use super::super::screen::Screen;
+use super::super::{ChatError, Target};
 use messenger_client::testing::{FakeCluster, Who, minted_for};
 use messenger_proto::ids::{DeviceId, UserId};
 use std::io::Write;

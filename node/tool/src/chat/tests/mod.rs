@@ -4,6 +4,7 @@ mod absence;
 mod ending;
 mod files;
 mod fixture;
+mod outbox;
 mod people;
 mod recovery;
 mod trust;
