@@ -1,4 +1,7 @@
 //! An echo bot. Set `MESSENGER_URL` to a node's address and `MESSENGER_TOKEN` to an API key.
+//!
+//! Owns: what the bot replies.
+//! Must not know: encryption, retries and reconnects.
 
 use messenger_client::messenger::{ErrorKind, Event, Messenger, Options, State};
 use std::env;

@@ -43,6 +43,7 @@ mod graphql;
 mod group_callers;
 mod group_keys;
 mod grow;
+mod high_level;
 mod idempotency;
 mod import;
 mod init;

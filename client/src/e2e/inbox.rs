@@ -152,7 +152,7 @@ impl KeyStore {
             tx.delete(OUTBOX, &outgoing_key(number))?;
         }
         // The server exempts control messages from a group's rule on posting, so their text is never shown.
-        let is_control = message.envelope_type.as_ref().is_some_and(|kind| *kind == messenger_proto::envelope::CONTROL);
+        let is_control = message.content_type == messenger_proto::envelope::CONTROL;
         if is_control && matches!(read.kind, RecordKind::Plain | RecordKind::Encrypted) {
             read.control.get_or_insert_default();
         }

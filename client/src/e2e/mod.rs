@@ -65,10 +65,10 @@ pub use payload::{TEXT_MAX, is_encrypted};
 pub use recovery::ControlReceived;
 pub use recovery_key::{InvalidRecoveryKey, RecoveryKey};
 pub use rows::{Record, RecordKind, RecordReaction};
+pub use safety::{Compared, safety_number};
+pub use waiting::{Opened, WaitingReader};
 #[cfg(feature = "os")]
 pub(crate) use {
     rows::ALL as TABLES,
     sends::{NewSend, SendRow, StoredSend},
 };
-pub use safety::{Compared, safety_number};
-pub use waiting::{Opened, WaitingReader};

@@ -71,8 +71,8 @@ impl DeviceStore {
     /// Returns the device's keys, and creates them if the store is new.
     pub(super) fn key_store(&self, user: UserId, device: DeviceId) -> Result<KeyStore> {
         match self.owner()? {
-            Some((owner, owned)) if (&owner, &owned) != (&user, &device) => {
-                let text = format!("the store belongs to device {owned} of user {owner}; use a separate directory");
+            Some((owner, stored)) if (&owner, &stored) != (&user, &device) => {
+                let text = format!("the store belongs to device {stored} of user {owner}; use a separate directory");
                 return Err(Error::new(ErrorKind::Storage, "store_mismatch", text));
             }
             Some(_) => {}

@@ -233,12 +233,12 @@ impl Inner {
         let _permit = self.outbox.in_flight.acquire().await;
         let caller = WithFields::new(self.rest.clone(), &send);
         let (e2e, members) = (self.e2e.with_caller(caller.clone()), self.members.of(send.thread));
-        let sent = match self.socket_sender().filter(|_| caller.fields.is_empty()) {
+        let outcome = match self.socket_sender().filter(|_| caller.fields.is_empty()) {
             _ if send.is_readable => e2e.deliver_readable(number).await,
             Some(sender) => e2e.deliver(&sender, send.thread, number, members).await,
             None => e2e.deliver(&caller, send.thread, number, members).await,
         };
-        match sent {
+        match outcome {
             Ok(Some(message)) if send.is_readable && message.edited_at.is_some() => {
                 // An earlier attempt was committed and has been edited since, so the queued text was not stored.
                 if let Ok(current) = self.rest.full_message(message.id).await {
