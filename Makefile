@@ -23,7 +23,7 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 # Names this clone, because the binary may have been built in another one that no longer exists.
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
-.PHONY: help setup web build run check test test-clients lint format wasm generate chaos chaos-long prove release release-pgo deb \
+.PHONY: help setup web build run check test test-clients test-sdks lint format wasm generate chaos chaos-long prove release release-pgo deb \
   bench bench-grow screenshots conformance fuzz
 
 help: ## list the targets
@@ -57,13 +57,19 @@ test-clients: build ## test the TypeScript SDK and the web client, in Node.js, C
 	@.ci/tools
 	@MESSENGER_BIN="$(MESSENGER)" .ci/clients
 
+test-sdks: build ## test the Python and Kotlin SDKs, and run the conformance suite for all four SDKs
+	@.ci/tools
+	@MESSENGER_BIN="$(MESSENGER)" .ci/sdks python kotlin conformance installs
+
 lint: setup web ## check formatting, lints, types and links; with cargo-deny also licences and advisories
 	@.ci/lint
-	@if cargo deny --version >/dev/null 2>&1; then cargo deny --locked check; \
+	@if cargo deny --version >/dev/null 2>&1; then cargo deny --locked check && \
+	  cargo deny --locked --manifest-path sdk/Cargo.toml check --config deny.toml; \
 	else . .ci/lib; skip "licences and advisories" "cargo-deny is not installed (cargo install cargo-deny --locked)"; fi
 
 format: ## format the Rust sources
 	@cargo fmt --all
+	@cargo fmt --all --manifest-path sdk/Cargo.toml
 
 wasm: ## rebuild the committed WebAssembly module after a change to client/ or proto/
 	@client/wasm/build
@@ -114,7 +120,7 @@ screenshots: release ## capture the console under load, including docs/console.p
 	  .ci/rust-tests tests -- console::an_operator_signs_in --nocapture
 	@cp "$(CARGO_TARGET_DIR)/screenshots/console.png" docs/console.png
 
-conformance: build ## test generated clients, and every route against its description (installs tools from npm and PyPI)
+conformance: build ## test generated clients, and every route against its description (needs Go; installs its other tools)
 	@exec node/scripts/conformance.sh "$(MESSENGER)"
 
 fuzz: setup ## fuzz the parsers of peer messages, client frames and uploaded files for ten minutes
