@@ -55,8 +55,18 @@ sealed interface Event {
     /** A user's presence changed. */
     data class Presence(val userId: String, val status: String, val lastSeen: String?) : Event
 
-    /** A device or its keys changed. [name] identifies the change, such as `new_device` or `new_keys`. */
-    data class Devices(val name: String, val userId: String?, val deviceId: String?, val threadId: String?) : Event
+    /**
+     * A device or its keys changed. [name] identifies the change, such as `new_device` or `new_keys`. With `checked`, [unverified] lists
+     * this user's unapproved devices, and [isUnsigned] is whether this device still needs approval.
+     */
+    data class Devices(
+        val name: String,
+        val userId: String?,
+        val deviceId: String?,
+        val threadId: String?,
+        val unverified: List<String>,
+        val isUnsigned: Boolean,
+    ) : Event
 
     /** All missed events have been received. */
     data object CaughtUp : Event
@@ -92,7 +102,7 @@ internal fun NativeEvent.toEvent(): Event = when (this) {
     is NativeEvent.Read -> Event.Read(threadId, upTo, userId, at)
     is NativeEvent.Typing -> Event.Typing(threadId, userId, ttlSeconds.seconds)
     is NativeEvent.Presence -> Event.Presence(userId, status, lastSeen)
-    is NativeEvent.Devices -> Event.Devices(name, userId, deviceId, threadId)
+    is NativeEvent.Devices -> Event.Devices(name, userId, deviceId, threadId, unverified, isUnsigned)
     is NativeEvent.CaughtUp -> Event.CaughtUp
     is NativeEvent.StateChanged -> Event.StateChanged(state.toState())
     is NativeEvent.Other -> Event.Other(json)

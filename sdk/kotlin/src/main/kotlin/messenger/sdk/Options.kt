@@ -14,6 +14,7 @@ import messenger.sdk.ffi.Options as NativeOptions
  * @property trustedCertificates PEM certificates to trust instead of those of the operating system.
  * @property requestTimeout The limit for one request, including its retries. The default is 15 seconds.
  * @property heartbeat The time without traffic after which the connection is probed. The default is 40 seconds.
+ * @property allowUnencrypted Whether to accept plain text in an encrypted thread. The server can forge such a message, so label it.
  */
 class Options(
     val servers: List<String>,
@@ -23,6 +24,7 @@ class Options(
     val trustedCertificates: String? = null,
     val requestTimeout: Duration? = null,
     val heartbeat: Duration? = null,
+    val allowUnencrypted: Boolean = false,
 ) {
     internal fun toNative(): NativeOptions = NativeOptions(
         servers = servers,
@@ -32,5 +34,6 @@ class Options(
         trustedCertificates = trustedCertificates,
         requestTimeoutMs = requestTimeout?.inWholeMilliseconds,
         heartbeatMs = heartbeat?.inWholeMilliseconds,
+        allowUnencrypted = allowUnencrypted,
     )
 }

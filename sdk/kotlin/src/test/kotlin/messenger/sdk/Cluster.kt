@@ -18,9 +18,13 @@ import java.util.concurrent.atomic.AtomicInteger
 import kotlin.concurrent.thread
 import kotlin.random.Random
 import kotlin.time.Duration.Companion.minutes
+import kotlin.time.Duration.Companion.seconds
 import kotlin.time.TimeSource
 
 const val PASSWORD = "correct horse battery"
+
+/** `messenger dev` prints this after it has activated the newest cluster version. */
+private val READY = Regex("nodes? (is|are) ready")
 
 /** One node is enough here. The conformance suite covers failover. */
 object Cluster {
@@ -45,7 +49,7 @@ object Cluster {
             },
         )
         val deadline = TimeSource.Monotonic.markNow() + 2.minutes
-        while (!acceptsUsers()) {
+        while (!READY.containsMatchIn(log.readText()) || !acceptsUsers()) {
             check(!process.waitFor(100, TimeUnit.MILLISECONDS) && deadline.hasNotPassedNow()) { "no cluster: ${log.readText()}" }
         }
     }
@@ -83,7 +87,8 @@ data class Conversation(val ann: Account, val ben: Account, val thread: String)
 class Scenario(scope: CoroutineScope, private val clients: MutableList<Messenger>) : CoroutineScope by scope {
     fun keep(client: Messenger?): Messenger = checkNotNull(client) { "the store has no session" }.also(clients::add)
 
-    fun options(allowReadable: Boolean = false) = Options(listOf(Cluster.url), Cluster.directory(), allowReadable = allowReadable)
+    fun options(allowReadable: Boolean = false) =
+        Options(listOf(Cluster.url), Cluster.directory(), allowReadable = allowReadable, requestTimeout = 45.seconds)
 
     suspend fun account(allowReadable: Boolean = false): Account {
         val name = Cluster.name()
