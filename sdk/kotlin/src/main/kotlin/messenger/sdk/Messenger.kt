@@ -63,7 +63,7 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
     fun setPresence(isAway: Boolean): Unit = client.setPresence(isAway)
 
     /** Reports that the user is typing or has stopped. It is throttled, so you can call it on every keystroke. */
-    fun typing(threadId: String, isTyping: Boolean = true): Unit = native { client.typing(threadId, stop = !isTyping) }
+    fun typing(threadId: String, isTyping: Boolean = true): Unit = nativeSync { client.typing(threadId, stop = !isTyping) }
 
     /**
      * Connects and emits all events. The flow completes when the client is closed or the connection has ended permanently.

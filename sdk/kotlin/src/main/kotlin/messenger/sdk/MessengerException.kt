@@ -1,10 +1,14 @@
 package messenger.sdk
 
+import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.withContext
 import messenger.sdk.ffi.ErrorInfo
 import messenger.sdk.ffi.ErrorKind
 import messenger.sdk.ffi.InternalException
 import messenger.sdk.ffi.SdkException
 import java.nio.charset.CharacterCodingException
+import kotlin.coroutines.ContinuationInterceptor
 import kotlin.time.Duration
 import kotlin.time.Duration.Companion.milliseconds
 
@@ -87,8 +91,17 @@ internal fun ErrorInfo.toException(): MessengerException = when (kind) {
     ErrorKind.INTERNAL -> MessengerException.Internal(this)
 }
 
+/**
+ * Makes a suspending call of the native library. A caller without a dispatcher, such as `suspend fun main`, would continue on the
+ * library's thread that completed the call, where blocking stalls the connection. Such a call is moved to [Dispatchers.IO].
+ */
+internal suspend fun <T> native(call: suspend () -> T): T = nativeSync {
+    val dispatcher = currentCoroutineContext()[ContinuationInterceptor]
+    if (dispatcher == null || dispatcher == Dispatchers.Unconfined) withContext(Dispatchers.IO) { call() } else call()
+}
+
 /** Calls the native library and converts its errors. */
-internal inline fun <T> native(call: () -> T): T = try {
+internal inline fun <T> nativeSync(call: () -> T): T = try {
     call()
 } catch (error: Exception) {
     throw convert(error)

@@ -21,4 +21,4 @@ class Users internal constructor(private val client: Client) {
 }
 
 /** The text that mentions a user in a message that is sent with `parseMentions`. */
-fun mention(userId: String, name: String): String = native { messenger.sdk.ffi.mention(userId, name) }
+fun mention(userId: String, name: String): String = nativeSync { messenger.sdk.ffi.mention(userId, name) }

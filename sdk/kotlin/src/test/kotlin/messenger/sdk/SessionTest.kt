@@ -37,6 +37,17 @@ class SessionTest {
     }
 
     @Test
+    fun `a caller without a dispatcher never continues on a thread of the native library`() = scenario {
+        val client = account().client
+        withContext(Dispatchers.Unconfined) {
+            repeat(5) {
+                client.users.me()
+                assertEquals(emptyList(), Throwable().stackTrace.filter { it.className.startsWith("messenger.sdk.ffi.") })
+            }
+        }
+    }
+
+    @Test
     fun `errors have a class, a code and a status`() = scenario {
         val (ann, _, thread) = conversation()
         val denied = assertFailsWith<MessengerException.Authentication> { Messenger.signIn(options(), ann.name, "wrong password") }
