@@ -131,7 +131,7 @@ impl EventQueue {
         Ok(queue.volatile.pop_front().map(|(_, event)| (None, event)))
     }
 
-    /// Returns the event in hand, or else takes the next one.
+    /// Returns the unacknowledged event, or else the next one.
     fn poll(&self) -> Polled {
         let mut queue = self.lock();
         if queue.is_finished {
@@ -155,13 +155,13 @@ impl EventQueue {
             (*position, if let Event::Message(message) = event { Some((message.thread_id, message.id)) } else { None })
         };
         let key_store = Arc::clone(&self.key_store);
-        // If the caller is cancelled here, the event stays in hand, and the next call repeats the write.
+        // If the caller is cancelled here, the event stays unacknowledged, and the next call repeats the write.
         blocking(move || Ok(key_store.mark_handled(position, delivered)?)).await?;
         self.lock().in_hand.take_if(|(held, _)| *held == Some(position));
         Ok(())
     }
 
-    /// Replaces the event in hand with the end of the client, because its acknowledgement cannot be stored.
+    /// Replaces the current event with the end of the client, because its acknowledgement cannot be stored.
     fn fail(&self, error: super::Error) {
         self.lock().in_hand = Some((None, Event::State(State::Ended { error, reason: None })));
     }
