@@ -77,6 +77,13 @@ impl Problem {
         }
     }
 
+    /// How long background work waits before it retries: `retry_after`, up to five minutes. Without the limit, one response from a
+    /// misconfigured proxy could stop a client until it is restarted.
+    #[cfg(feature = "os")]
+    pub(crate) fn required_pause(&self) -> Duration {
+        self.retry_after.unwrap_or_default().min(Duration::from_mins(5))
+    }
+
     /// An error that did not arrive as a problem document.
     pub(crate) fn local(status: u16, code: &str, title: &str) -> Self {
         Self { code: code.to_owned(), title: title.to_owned(), ..Self::from_answer(status, None, &Bytes::new()) }

@@ -38,6 +38,8 @@ mod live;
 #[cfg(feature = "os")]
 mod live_task;
 #[cfg(feature = "os")]
+mod marks;
+#[cfg(feature = "os")]
 pub mod messenger;
 mod model;
 #[cfg(feature = "os")]

@@ -1,5 +1,7 @@
 //! The Rust client's `Messenger`, through real nodes.
 
+mod messaging;
+
 use messenger_client::Draft;
 use messenger_client::accounts::{Accounts, Registration};
 use messenger_client::e2e::BackupState;

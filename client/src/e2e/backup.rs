@@ -57,7 +57,7 @@ pub(super) fn put_record(tx: &mut Tx<'_>, record: &Record) -> Result<(), StoreEr
     mark(tx, &key)
 }
 
-/// Deletes a message that turned out to be none.
+/// Deletes a message from the history and the backup.
 pub(super) fn delete_record(tx: &mut Tx<'_>, key: &[u8]) -> Result<(), StoreError> {
     tx.delete(HISTORY, key)?;
     mark(tx, key)
@@ -208,6 +208,11 @@ impl KeyStore {
                 let key = message_key(record.thread, record.id);
                 let lacks = |known: &Record| matches!(known.kind, RecordKind::Unreadable | RecordKind::Absent);
                 if name_of(&key).as_ref() != Some(&entry.name) {
+                    continue;
+                }
+                #[cfg(feature = "os")]
+                if super::deleted_for_me::deletion_of(tx, &key)?.is_some() {
+                    mark(tx, &key)?;
                     continue;
                 }
                 if let Some(known) = tx.get::<Record>(HISTORY, &key)?.filter(|known| !lacks(known)) {

@@ -6,7 +6,7 @@
 //! does not depend on whether it was stored before, so a crash between the two writes loses nothing.
 
 use super::key_store::KeyStore;
-use super::rows::{HISTORY, ONLY, Record, message_key};
+use super::rows::{HISTORY, ONLY, Record, RecordKind, message_key};
 use crate::store::{StoreError, Table, Tx};
 use messenger_proto::ids::{MessageId, ThreadId};
 
@@ -61,6 +61,16 @@ pub(super) fn announce_again(tx: &mut Tx<'_>, thread: ThreadId, id: MessageId) -
     Ok(())
 }
 
+/// Enters a message again if an edit makes it readable. This is part of the edit's write, because a replayed edit changes nothing.
+pub(super) fn announce_if_recovered(tx: &mut Tx<'_>, before: &Record, after: RecordKind) -> Result<(), StoreError> {
+    // A message that waits for the end of the replay has not been reported as unreadable.
+    let was_missing = matches!(before.kind, RecordKind::Unreadable | RecordKind::Absent) && !before.waits();
+    if was_missing && matches!(after, RecordKind::Encrypted | RecordKind::Plain) {
+        announce_again(tx, before.thread, before.id)?;
+    }
+    Ok(())
+}
+
 impl KeyStore {
     /// Enters the messages that were never entered, in the given order. Returns the last position that it assigned.
     pub(crate) fn announce(&self, thread: ThreadId, ids: &[MessageId]) -> Result<Option<u64>, StoreError> {
@@ -73,11 +83,6 @@ impl KeyStore {
             }
             Ok(last)
         })
-    }
-
-    /// See [`announce_again`].
-    pub(crate) fn announce_again(&self, thread: ThreadId, id: MessageId) -> Result<(), StoreError> {
-        self.store.write(|tx| announce_again(tx, thread, id))
     }
 
     pub(crate) fn is_announced(&self, thread: ThreadId, id: MessageId) -> Result<bool, StoreError> {

@@ -66,6 +66,29 @@ impl KeyStore {
         Ok(rows.into_iter().rev().map(|(_, record)| record).collect())
     }
 
+    /// Returns up to `count` messages strictly between two ids, starting with the oldest or the newest one.
+    #[cfg(feature = "os")]
+    pub(crate) fn history_between(
+        &self,
+        thread: ThreadId,
+        (after, before): (MessageId, MessageId),
+        is_oldest_first: bool,
+        count: usize,
+    ) -> Result<Vec<Record>, StoreError> {
+        if after >= before {
+            return Ok(Vec::new());
+        }
+        let (first, end) = (message_key(thread, MessageId(after.0 + 1)), message_key(thread, before));
+        let rows = self.store.read(|view| {
+            if is_oldest_first {
+                view.first_between(HISTORY, &first, &end, count)
+            } else {
+                view.last_between(HISTORY, &first, &end, count)
+            }
+        })?;
+        Ok(rows.into_iter().map(|(_, record)| record).collect())
+    }
+
     /// The newest message of each thread.
     ///
     /// # Errors

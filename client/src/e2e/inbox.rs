@@ -78,6 +78,14 @@ impl KeyStore {
             if tx.get::<AtRow>(CONTROL, &key)?.is_some() {
                 return Ok(Arrival::Control(ControlReceived::default()));
             }
+            #[cfg(feature = "os")]
+            if let Some(deletion) = super::deleted_for_me::deletion_of(tx, &key)? {
+                if deletion.has_arrived {
+                    return Ok(Arrival::Control(ControlReceived::default()));
+                }
+                let arrival = self.first_seen(tx, message, files)?;
+                return self.erase_arrival(tx, arrival);
+            }
             self.first_seen(tx, message, files)
         })
     }
@@ -218,6 +226,8 @@ impl KeyStore {
         if record.kind == RecordKind::Plain && read.kind != RecordKind::Plain {
             tx.delete(FILES, &message_key(record.thread, record.id))?;
         }
+        #[cfg(feature = "os")]
+        super::event_log::announce_if_recovered(tx, &record, read.kind)?;
         keep_version(tx, &record, edited_at)?;
         (record.kind, record.text, record.hash) = (read.kind, read.text, hash);
         edited_at.clone_into(&mut record.edited_at);
@@ -271,6 +281,8 @@ impl KeyStore {
         if record.kind == RecordKind::Encrypted {
             pin_encrypted(tx, record.thread)?;
         }
+        #[cfg(feature = "os")]
+        super::readable::erase_extras(tx, &record)?;
         let record = Record { kind, text: String::new(), reactions: Vec::new(), hash: Bytes::new(), ..record };
         self.note_missing(tx, &record)?;
         trim_versions(tx, &record, 0)?;

@@ -12,6 +12,8 @@ mod backup;
 mod client;
 mod consent;
 mod decrypt;
+#[cfg(feature = "os")]
+mod deleted_for_me;
 mod directory;
 #[cfg(feature = "os")]
 mod event_log;
@@ -69,6 +71,7 @@ pub use safety::{Compared, safety_number};
 pub use waiting::{Opened, WaitingReader};
 #[cfg(feature = "os")]
 pub(crate) use {
+    readable::readable_record,
     rows::ALL as TABLES,
     sends::{NewSend, SendRow, StoredSend},
 };

@@ -6,26 +6,29 @@
 //! encrypted outbox, so text that was queued for encryption is never sent as plain text.
 
 use super::client::{E2e, E2eError};
-use super::history::keep_beside;
+use super::deleted_for_me::deletion_of;
+use super::history::{beside, keep_beside};
 use super::inbox::{Received, record_of};
 use super::key_store::KeyStore;
 use super::outbox::{Outgoing, next_number};
 use super::reading::Read;
 use super::rows::{
-    HISTORY, MISSING, OutgoingRow, READABLE_OUTBOX, READABLE_THREADS, Record, RecordKind, message_key, outgoing_key,
+    HISTORY, MISSING, OutgoingRow, READABLE_OUTBOX, READABLE_THREADS, REPLIES, Record, RecordKind, message_key,
+    outgoing_key,
 };
 use super::thread_kinds::is_readable;
 use crate::call::{Call, Caller, from_json};
 use crate::error::{ClientError, Problem};
 use crate::files::Files;
 use crate::frames::EditFrame;
+use crate::marks::root_of;
 use crate::model::Message;
 use crate::readable::{CONTENT_MAX, Extras, FullMessage, Readable, TextDraft};
 use crate::rest::Rest;
 use crate::store::{StoreError, Table, Tx};
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId};
 
-/// By thread and message: the [`Extras`] of readable messages that have any.
+/// By thread and message: the [`Extras`] of readable messages that have any, and the roots of deleted replies.
 const EXTRAS: Table = Table::new("extras");
 
 fn rejected(status: u16, code: &str, title: &str) -> E2eError {
@@ -38,6 +41,26 @@ fn is_gone(record: &Record) -> bool {
 
 fn encrypted_thread() -> E2eError {
     rejected(409, "encrypted_thread", "This device does not send plain text to an encrypted conversation")
+}
+
+pub(crate) fn readable_record(message: &Message, readable: &Readable) -> Record {
+    let text = readable.content.as_deref().filter(|_| !message.deleted);
+    record_of(message, text.map_or_else(|| Read::of(RecordKind::Deleted, ""), |text| Read::of(RecordKind::Plain, text)))
+}
+
+/// Erases the mentions and the metadata of a message that is being deleted. It stays in its reply thread.
+pub(super) fn erase_extras(tx: &mut Tx<'_>, record: &Record) -> Result<(), StoreError> {
+    let key = message_key(record.thread, record.id);
+    let root_id = match tx.get::<Extras>(EXTRAS, &key)? {
+        Some(extras) => extras.root_id,
+        None if record.kind == RecordKind::Encrypted => {
+            let Some(root) = root_of(&record.text, beside(tx, &key)?.0) else { return Ok(()) };
+            tx.delete(REPLIES, &key)?;
+            Some(root)
+        }
+        None => return Ok(()),
+    };
+    tx.put(EXTRAS, &key, &Extras { root_id, ..Extras::default() })
 }
 
 /// See [`KeyStore::queue_readable`].
@@ -86,33 +109,31 @@ impl KeyStore {
         Err(encrypted_thread())
     }
 
-    /// Stores a readable message, or applies its newer state. Returns `None`, and stores nothing, unless its thread is pinned as
-    /// readable.
+    /// Stores a readable message, or applies its newer state. Returns `None`, and stores nothing, if its thread is not pinned as
+    /// readable or the user deleted the message for themselves.
     ///
     /// # Errors
     /// [`StoreError`].
     pub fn receive_readable(&self, message: &Message, readable: &Readable) -> Result<Option<Received>, StoreError> {
         self.store.write(|tx| {
-            if !is_readable(tx, message.thread_id)? {
+            let key = message_key(message.thread_id, message.id);
+            if !is_readable(tx, message.thread_id)? || deletion_of(tx, &key)?.is_some() {
                 return Ok(None);
             }
-            let key = message_key(message.thread_id, message.id);
             // An earlier release stores a readable message as absent.
             let known = tx.get::<Record>(HISTORY, &key)?.filter(|known| known.kind != RecordKind::Absent);
-            let text = readable.content.as_deref().filter(|_| !message.deleted);
-            let read = text.map_or_else(|| Read::of(RecordKind::Deleted, ""), |text| Read::of(RecordKind::Plain, text));
-            let record = record_of(message, read);
+            let record = readable_record(message, readable);
             let is_new = known.is_none();
             match known {
                 Some(known) if is_gone(&known) => {
                     return Ok(Some(Received { record: known, is_new, news: Vec::new() }));
                 }
-                Some(known) if text.is_none() => return self.put_gone(tx, known, RecordKind::Deleted).map(Some),
+                Some(known) if is_gone(&record) => return self.put_gone(tx, known, RecordKind::Deleted).map(Some),
                 // History is read while frames arrive, so either can be the older one.
                 Some(known) if known.edited_at > record.edited_at => {
                     return Ok(Some(Received { record: known, is_new, news: Vec::new() }));
                 }
-                None if text.is_some() => keep_beside(tx, &key, message.reply_to_msg_id, readable.files.clone())?,
+                None if !is_gone(&record) => keep_beside(tx, &key, message.reply_to_msg_id, readable.files.clone())?,
                 Some(_) | None => {}
             }
             tx.put(HISTORY, &key, &record)?;

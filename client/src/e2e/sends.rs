@@ -36,6 +36,9 @@ messenger_proto::wire_struct! {
         /// The code of the error that rejected the message; empty if it is still to be sent.
         3 => failure_code: String,
         4 => failure_text: String,
+        5 => is_forwarded: bool,
+        /// A JSON object, or empty.
+        6 => metadata: String,
     }
 }
 

@@ -124,6 +124,8 @@ impl KeyStore {
             let now = Arrival::Control(self.take_control(tx, &before, control, read.news)?);
             return Ok(Some(Opened { before, now }));
         }
+        #[cfg(feature = "os")]
+        super::event_log::announce_if_recovered(tx, &before, read.kind)?;
         let record = Record { kind: read.kind, text: read.text, ..before.clone() };
         put_record(tx, &record)?;
         keep_beside(tx, &message_key(thread, id), read.reply_to, read.files)?;

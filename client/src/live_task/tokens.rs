@@ -101,7 +101,7 @@ impl Task {
             self.refused_tokens = 0;
         }
         let limit = error.problem().filter(|problem| problem.status == 429 && self.supervision.is_some());
-        self.not_before = limit.and_then(|problem| Instant::now().checked_add(problem.retry_after?));
+        self.not_before = limit.map(|problem| Instant::now() + problem.required_pause());
         Over::Broken(error.to_string())
     }
 

@@ -10,6 +10,7 @@ use crate::integrations::{SlashCommand, ThreadCommand};
 use http::Method;
 use http::uri::PathAndQuery;
 use messenger_proto::ids::ThreadId;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 /// The start of the device id of an API key.
@@ -97,6 +98,16 @@ impl Messenger {
         self.ensure_open()?;
         let response = self.rest().call(call(method, path, body)?).await?;
         if response.body.is_empty() { Ok(Value::Null) } else { Ok(from_json(&response)?) }
+    }
+
+    pub(super) async fn request_as<T: DeserializeOwned>(
+        &self,
+        method: &str,
+        path: &str,
+        body: Option<&Value>,
+    ) -> Result<T> {
+        self.ensure_open()?;
+        Ok(from_json(&self.rest().call(call(method, path, body)?).await?)?)
     }
 }
 

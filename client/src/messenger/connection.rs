@@ -5,7 +5,8 @@
 //! Invariants: a frame is acknowledged only after its effects are stored. A gap is acknowledged only after it was read completely,
 //! or after the server has rejected the request for it with a 4xx status.
 
-use super::{Activity, Error, Event, Inner, Result, State, Task, blocking};
+use super::outbox::AuthFailures;
+use super::{Activity, Error, Event, Inner, Result, State, Task, blocking, deletions};
 use crate::socket::FrameDetail;
 use crate::{Backoff, Gap, GapReader, Live, LiveEvent, ServerFrame};
 use messenger_proto::ids::{MessageId, ThreadId};
@@ -21,6 +22,44 @@ const GAPS_MAX: usize = 1_024;
 
 /// The last gap that was read in each thread. If the connection broke meanwhile, the server repeats the gap, and only its end is read.
 type ReadGaps = HashMap<ThreadId, GapReader>;
+
+/// The retry policy of the requests that must end before a frame is acknowledged.
+pub(super) struct FrameRetries<'a> {
+    inner: &'a Inner,
+    backoff: Backoff,
+    failures: AuthFailures,
+}
+
+impl<'a> FrameRetries<'a> {
+    pub(super) fn new(inner: &'a Inner) -> Self {
+        Self {
+            inner,
+            backoff: Backoff::new(inner.options.timeouts.task_backoff(), 1),
+            failures: AuthFailures::default(),
+        }
+    }
+
+    pub(super) fn reset(&mut self) {
+        self.backoff.reset();
+        self.failures.reset();
+    }
+
+    /// Waits and returns true if the request must be repeated, and returns false if the server rejected it. Fails if the error must
+    /// end the client.
+    pub(super) async fn wait(&mut self, error: Error) -> Result<bool> {
+        if self.failures.allows_retry(&error)? {
+            tokio::time::sleep(self.backoff.next_random().max(error.required_pause())).await;
+            return Ok(true);
+        }
+        match error.status() {
+            // The user is no longer a member, or the thread was deleted.
+            Some(403 | 404) => {}
+            Some(400..=499) => self.inner.events.emit(Event::Error { task: Task::Connection, error }),
+            _ => return Err(error),
+        }
+        Ok(false)
+    }
+}
 
 pub(super) async fn run(inner: Arc<Inner>, mut live: Live) {
     let (mut was_online, mut gaps) = (false, ReadGaps::new());
@@ -84,12 +123,7 @@ impl Inner {
             ServerFrame::Reaction(reaction) => self.write(move |it| it.take_reaction(*reaction)).await?,
             ServerFrame::Thread(frame) => self.write(move |it| it.take_thread(*frame)).await?,
             ServerFrame::CaughtUp => self.write(|it| it.take_caught_up()).await?,
-            ServerFrame::Gap(gap) => {
-                self.stopped
-                    .run_until_cancelled(self.fill(&gap, gaps))
-                    .await
-                    .unwrap_or_else(|| Err(Error::closed()))?;
-            }
+            ServerFrame::Gap(gap) => self.unless_stopped(self.fill(&gap, gaps)).await?,
             ServerFrame::Receipt(receipt) => self.events.emit(match receipt.kind {
                 ReceiptKind::Delivered => Event::Delivered(*receipt),
                 ReceiptKind::Read => Event::Read(*receipt),
@@ -111,37 +145,40 @@ impl Inner {
                 let error = crate::ClientError::Refused(problem).into();
                 self.events.emit(Event::Error { task: Task::Connection, error });
             }
-            _ => json.into_iter().for_each(|json| self.events.emit(Event::Other(*json))),
+            _ => {
+                let Some(json) = json else { return Ok(()) };
+                if let Some((thread, count)) = deletions::counted_in(&json) {
+                    self.unless_stopped(self.sync_deletions(thread, count)).await?;
+                }
+                self.events.emit(Event::Other(*json));
+            }
         }
         Ok(())
+    }
+
+    async fn unless_stopped(&self, work: impl Future<Output = Result<()>>) -> Result<()> {
+        self.stopped.run_until_cancelled(Box::pin(work)).await.unwrap_or_else(|| Err(Error::closed()))
     }
 
     /// Fetches what the replay left out, including changes to stored messages.
     async fn fill(self: &Arc<Self>, gap: &Gap, gaps: &mut ReadGaps) -> Result<()> {
         let (thread, after) = (gap.thread_id, gap.after_id.as_deref().and_then(|id| id.parse::<MessageId>().ok()));
         let (mut reader, mut new) = (GapReader::resume(gaps.remove(&thread), gap), Vec::new());
-        let mut backoff = Backoff::new(self.options.timeouts.task_backoff(), 1);
-        let mut failures = super::outbox::AuthFailures::default();
+        let mut retries = FrameRetries::new(self);
         loop {
             match reader.next_full(&self.rest).await.map_err(Error::from) {
                 Ok(Some(mut page)) => {
-                    backoff.reset();
-                    failures.reset();
+                    retries.reset();
                     page.retain(|message| message.thread_id == thread);
                     let stored = self.write(move |it| it.take_page(&page)).await?;
                     new.extend(stored.into_iter().filter(|id| Some(*id) > after));
                     self.report(Activity::GapPage);
                 }
                 Ok(None) => break,
-                Err(error) if failures.allows_retry(&error)? => {
-                    tokio::time::sleep(backoff.next_random().max(error.retry_after().unwrap_or_default())).await;
-                }
-                Err(error) if !matches!(error.status(), Some(400..=499)) => return Err(error),
-                // The user is no longer a member, or the thread was deleted.
-                Err(error) if matches!(error.status(), Some(403 | 404)) => break,
                 Err(error) => {
-                    self.events.emit(Event::Error { task: Task::Connection, error });
-                    break;
+                    if !retries.wait(error).await? {
+                        break;
+                    }
                 }
             }
             if new.len() >= SORTED_MAX {

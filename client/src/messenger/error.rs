@@ -157,6 +157,17 @@ impl Error {
         self.problem()?.retry_after
     }
 
+    /// See [`Problem::required_pause`].
+    pub(super) fn required_pause(&self) -> Duration {
+        self.problem().map(Problem::required_pause).unwrap_or_default()
+    }
+
+    /// Prefixes the message with the file that it concerns.
+    pub(super) fn about(mut self, path: &std::path::Path) -> Self {
+        self.0.message = format!("{}: {}", path.display(), self.0.message);
+        self
+    }
+
     /// Whether the server may have executed the request despite the error.
     #[must_use]
     pub fn may_have_had_effects(&self) -> bool {

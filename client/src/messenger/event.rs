@@ -22,7 +22,7 @@ pub enum Event {
     Changed { before: Box<Message>, message: Message, change: Change },
     /// Stored messages became readable.
     Recovered(Vec<Message>),
-    /// A stored placeholder turned out to be a control message between devices.
+    /// A message must no longer be shown: the user deleted it for themselves, or it was the placeholder of a control message.
     Removed { thread_id: ThreadId, id: MessageId },
     /// A plain-text message was not accepted, because its thread is known as encrypted or readable threads are not allowed.
     Ignored { thread_id: ThreadId, id: MessageId, sender_id: UserId, was_encrypted: bool },

@@ -5,7 +5,7 @@
 //! Invariants: producers never wait, and memory is bounded. A durable event is deleted only after the application has acknowledged
 //! it. Events keep their order, except that those in memory pass a message that waits for the end of a replay.
 
-use super::{DeviceEvent, Event, Message, Messenger, Result, State, blocking};
+use super::{DeviceEvent, Event, Message, MessageId, Messenger, Result, State, blocking};
 use crate::e2e::{KeyStore, News};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -95,6 +95,13 @@ impl EventQueue {
     pub(super) fn refresh(&self) -> Result<()> {
         self.logged(self.key_store.event_bounds()?.1, None);
         Ok(())
+    }
+
+    /// Drops the unread events that would show a message which was erased from the store.
+    pub(super) fn forget(&self, id: MessageId) {
+        let mut queue = self.lock();
+        queue.snapshots.retain(|_, message| message.id != id);
+        queue.volatile.retain(|(_, event)| !matches!(event, Event::Changed { message, .. } if message.id == id));
     }
 
     pub(super) fn close(&self) {
@@ -210,21 +217,6 @@ impl Messenger {
     /// The store failed or was closed, so the event is returned again by the next run.
     pub async fn acknowledge(&self) -> Result<()> {
         self.inner.events.acknowledge().await
-    }
-
-    /// Acknowledges all stored events without returning them. It suits a program that shows messages from the history instead.
-    ///
-    /// # Errors
-    /// The store failed or was closed.
-    pub async fn skip_events(&self) -> Result<()> {
-        let events = &self.inner.events;
-        let last = events.lock().last;
-        self.with_store(move |store| Ok(store.mark_handled(last, None)?)).await?;
-        let mut queue = events.lock();
-        queue.cursor = queue.cursor.max(last);
-        queue.snapshots.retain(|position, _| *position > last);
-        queue.in_hand.take_if(|(position, _)| position.is_some_and(|position| position <= last));
-        Ok(())
     }
 
     async fn advance(&self) {

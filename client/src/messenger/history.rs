@@ -4,18 +4,16 @@
 //! Must not know: events.
 //! Invariants: an encrypted thread is read only from the store, because its messages must be decrypted in the order of delivery.
 
-use super::{Error, Message, Messenger, Result};
-use crate::e2e::{KeyStore, Record, RecordKind, RecordReaction, StoreError};
+use super::{Error, Message, MessageQuery, Messenger, Result};
+use crate::ClientError;
+use crate::e2e::{Record, StoreError, readable_record};
 use crate::readable::{Encryption, FullMessage};
-use crate::{ClientError, HistoryQuery, Rest};
-use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
+use messenger_proto::ids::{MessageId, ThreadId, UserId};
 use std::time::Duration;
 use tokio::time::timeout;
 
 /// The maximum `count` of a call.
 const COUNT_MAX: usize = 1_000;
-/// The maximum number of messages in a request.
-const PAGE_MAX: usize = 100;
 /// How long [`Messenger::newest`] waits for the cluster.
 const SOON: Duration = Duration::from_secs(2);
 
@@ -29,60 +27,11 @@ pub(super) fn check_count(count: usize) -> Result<()> {
 /// Converts a readable message without storing it. Returns `None` for an encrypted one.
 pub(super) fn unstored(message: &FullMessage, me: &UserId) -> Option<Message> {
     let readable = message.readable.as_ref()?;
-    let text = readable.content.clone().filter(|_| !message.deleted);
-    let reactions = message.reactions.iter().flat_map(|reaction| {
-        let users = reaction.by.iter().filter_map(|user| UserId::new(user).ok());
-        users.map(|by| RecordReaction { emoji: reaction.emoji.clone(), by })
-    });
-    let record = Record {
-        id: message.id,
-        thread: message.thread_id,
-        seq: message.seq,
-        sender: message.sender_id.clone(),
-        sender_device: message.sender_device_id.clone(),
-        number: ClientSeq(message.client_seq),
-        created_at: message.created_at.clone(),
-        kind: if text.is_some() { RecordKind::Plain } else { RecordKind::Deleted },
-        text: text.unwrap_or_default(),
-        edited_at: message.edited_at.clone().unwrap_or_default(),
-        reactions: reactions.collect(),
-        hash: bytes::Bytes::new(),
-    };
+    let record = readable_record(message, readable);
     Some(
         Message::of_record(record, me, message.reply_to_msg_id, readable.files.clone())
             .with_extras(readable.extras.clone()),
     )
-}
-
-/// Fetches the last messages of a thread, newest first.
-async fn fetch(
-    rest: &Rest,
-    thread: ThreadId,
-    count: usize,
-    mut before: Option<MessageId>,
-) -> Result<Vec<FullMessage>, ClientError> {
-    let (mut found, mut cursor) = (Vec::new(), None);
-    // Pages can be short, but the bound ends a server that returns empty ones forever.
-    for _ in 0..count.min(COUNT_MAX) {
-        let page_size = u32::try_from(PAGE_MAX.min(count - found.len())).ok();
-        let query = HistoryQuery { page_size, cursor, before: before.take(), ..HistoryQuery::default() };
-        let page = rest.full_messages(thread, &query, None).await?;
-        found.extend(page.messages.into_iter().filter(|message| message.thread_id == thread));
-        cursor = page.next_cursor;
-        if cursor.is_none() || found.len() >= count {
-            break;
-        }
-    }
-    found.truncate(count);
-    Ok(found)
-}
-
-fn stored(key_store: &KeyStore, thread: ThreadId, count: usize, before: Option<MessageId>) -> Result<Vec<Message>> {
-    let records = match before {
-        Some(before) => key_store.history_before(thread, before, count)?,
-        None => key_store.history(thread, count)?,
-    };
-    records.into_iter().map(|record| Message::load(key_store, record)).collect()
 }
 
 impl Messenger {
@@ -93,14 +42,20 @@ impl Messenger {
     /// # Errors
     /// `invalid_argument` if `count` exceeds 1,000; `readable_not_allowed`; a request or the store failed.
     pub async fn history(&self, thread: ThreadId, count: usize, before: Option<MessageId>) -> Result<Vec<Message>> {
-        check_count(count)?;
+        self.messages(thread, MessageQuery::before(count, before)).await
+    }
+
+    /// Like [`Messenger::history`], for a range or a subset of the thread, such as the replies under a message.
+    ///
+    /// # Errors
+    /// As [`Messenger::history`].
+    pub async fn messages(&self, thread: ThreadId, query: MessageQuery) -> Result<Vec<Message>> {
+        check_count(query.count)?;
         self.ensure_open()?;
         if self.kind_of(thread).await? == Encryption::E2e {
-            return self.with_store(move |key_store| stored(key_store, thread, count, before)).await;
+            return self.with_store(move |key_store| query.read(key_store, thread)).await;
         }
-        let mut messages = fetch(self.rest(), thread, count, before).await?;
-        messages.reverse();
-        self.store_readable(thread, messages).await
+        self.store_readable(thread, query.fetch(self.rest(), thread).await?).await
     }
 
     /// Stores fetched messages of a readable thread, and returns them as stored.
@@ -121,7 +76,7 @@ impl Messenger {
     pub fn stored_history(&self, thread: ThreadId, count: usize, before: Option<MessageId>) -> Result<Vec<Message>> {
         check_count(count)?;
         self.ensure_open()?;
-        stored(self.key_store(), thread, count, before)
+        MessageQuery::before(count, before).read(self.key_store(), thread)
     }
 
     /// Returns one message, from the same source as [`Messenger::history`]. Returns `None` if it is not there.
@@ -146,7 +101,8 @@ impl Messenger {
     /// Fetches the newest messages of a thread, newest first. Returns none if the cluster does not respond within two seconds.
     #[doc(hidden)]
     pub async fn newest(&self, thread: ThreadId, count: usize) -> Vec<FullMessage> {
-        timeout(SOON, fetch(self.rest(), thread, count, None)).await.ok().and_then(Result::ok).unwrap_or_default()
+        let fetched = timeout(SOON, MessageQuery::new(count).fetch(self.rest(), thread)).await;
+        fetched.ok().and_then(Result::ok).unwrap_or_default().into_iter().rev().collect()
     }
 
     /// Stores a message from [`Messenger::newest`] unless it is encrypted. Returns it if this device lacked it.

@@ -9,6 +9,7 @@ use crate::e2e::{KeyStore, Record, RecordReaction, StoredSend};
 use crate::files::MessageFile;
 use crate::readable::Extras;
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, ThreadId, UserId};
+use serde_json::{Map, Value};
 
 /// What this device knows of a message's content.
 pub use crate::e2e::RecordKind as MessageKind;
@@ -50,6 +51,8 @@ pub struct Message {
     pub mention_all: bool,
     /// Whether it is a forwarded copy.
     pub forwarded: bool,
+    /// The sending application's data. It is empty in an encrypted thread.
+    pub metadata: Map<String, Value>,
     /// Its attachments.
     pub files: Vec<MessageFile>,
     /// Its reactions.
@@ -97,10 +100,10 @@ impl Message {
         let (thread, id) = (record.thread, record.id);
         let (reply_to, files) = (key_store.reply_to(thread, id)?, key_store.files(thread, id)?);
         let message = Self::of_record(record, key_store.user(), reply_to, files);
-        Ok(if message.kind == MessageKind::Plain {
-            message.with_extras(key_store.extras(thread, id)?)
-        } else {
+        Ok(if message.kind == MessageKind::Encrypted {
             message
+        } else {
+            message.with_extras(key_store.extras(thread, id)?)
         })
     }
 
@@ -126,6 +129,7 @@ impl Message {
             mentions: extras.mentions,
             mention_all: extras.mention_all,
             forwarded: extras.forwarded,
+            metadata: Map::new(),
             files,
             reactions: record.reactions.clone(),
             is_own: record.sender == *me,
@@ -134,8 +138,9 @@ impl Message {
         }
     }
 
-    pub(crate) fn with_extras(self, Extras { root_id, mentions, mention_all, forwarded }: Extras) -> Self {
-        Self { root_id, mentions, mention_all, forwarded, ..self }
+    pub(crate) fn with_extras(self, Extras { root_id, mentions, mention_all, forwarded, metadata }: Extras) -> Self {
+        let metadata = serde_json::from_str(&metadata).unwrap_or_default();
+        Self { root_id, mentions, mention_all, forwarded, metadata, ..self }
     }
 
     /// The message as it is stored. The text of an unreadable one is the reason.
@@ -172,6 +177,9 @@ pub struct SendOptions {
     /// A deduplication key of up to 256 bytes. For 30 days, another call with the same thread and key queues nothing and refers to
     /// the first message, even after a restart.
     pub key: Option<String>,
+    /// The application's data: up to 32 keys and 4,096 bytes. Readable threads only.
+    pub metadata: Map<String, Value>,
+    pub(super) is_forwarded: bool,
 }
 
 /// A message in the outbox.

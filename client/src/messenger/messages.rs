@@ -7,7 +7,7 @@
 use super::{Error, ErrorKind, Message, Messenger, Result, marks, unblocked};
 use crate::e2e::{KeyStore, RecordKind};
 use crate::readable::{Encryption, MessageVersion};
-use messenger_proto::ids::{MessageId, ThreadId};
+use messenger_proto::ids::{MessageId, ThreadId, UserId};
 
 /// One version of a message.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,6 +21,18 @@ pub struct Version {
     pub reason: Option<String>,
     /// `None` if the version is encrypted and this device has not stored it.
     pub text: Option<String>,
+}
+
+/// A reaction and its time.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct TimedReaction {
+    /// The emoji.
+    pub emoji: String,
+    /// The user who added it.
+    pub by: UserId,
+    /// When it was added, in RFC 3339. `None` if that was before cluster version 8.
+    pub at: Option<String>,
 }
 
 fn version_of(version: MessageVersion, text: Option<String>) -> Version {
@@ -107,6 +119,23 @@ impl Messenger {
     pub async fn unreact(&self, id: MessageId, emoji: &str) -> Result<()> {
         self.ensure_open()?;
         Ok(self.rest().unreact(id, emoji).await?)
+    }
+
+    /// Fetches the reactions to a message, with the time of each.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub async fn reactions(&self, id: MessageId) -> Result<Vec<TimedReaction>> {
+        self.ensure_open()?;
+        let message = self.rest().full_message(id).await?;
+        let mut found = Vec::new();
+        for reaction in &message.reactions {
+            for by in reaction.by.iter().filter_map(|user| UserId::new(user).ok()) {
+                let at = message.reacted_at(&reaction.emoji, &by).map(str::to_owned);
+                found.push(TimedReaction { emoji: reaction.emoji.clone(), by, at });
+            }
+        }
+        Ok(found)
     }
 
     /// Marks a thread as read up to a message. The position stops before a message that this device could not decrypt and may still

@@ -133,7 +133,7 @@ impl AuthFailures {
     }
 }
 
-/// Adds the root and the mentions to the request that sends one message. They follow from the stored message, so every attempt has
+/// Adds the optional fields to the request that sends one message. They follow from the stored message, so every attempt has
 /// the same body.
 #[derive(Clone)]
 struct WithFields {
@@ -154,6 +154,12 @@ impl WithFields {
         }
         if extras.mention_all {
             fields.insert("mention_all".into(), true.into());
+        }
+        if send.details.is_forwarded {
+            fields.insert("forwarded".into(), true.into());
+        }
+        if let Ok(metadata) = serde_json::from_str(&send.details.metadata) {
+            fields.insert("metadata".into(), metadata);
         }
         Self { rest, number: send.number, fields }
     }
@@ -203,7 +209,7 @@ impl Inner {
             match self.attempt(number).await {
                 Ok(()) => self.committed(thread, number)?,
                 Err(error) if failures.allows_retry(&error)? => {
-                    let (started, required) = (Instant::now(), error.retry_after().unwrap_or_default());
+                    let (started, required) = (Instant::now(), error.required_pause());
                     let cause = Some((number, error.code().to_owned()));
                     if reported != cause {
                         reported = cause;

@@ -53,6 +53,7 @@ impl Inner {
         let (thread_id, id) = (message.thread_id, message.id);
         let before = self.stored(thread_id, id)?;
         let arrival = match readable {
+            Some(_) if self.key_store.is_deleted_for_me(thread_id, id)? => return Ok(None),
             Some(_) if !self.admits_plain(thread_id)? => None,
             Some(readable) => self.key_store.receive_readable(message, readable)?.map(Arrival::Message),
             None => Some(self.key_store.receive(message)?),
@@ -90,9 +91,7 @@ impl Inner {
             && !self.options.allow_unencrypted
             && !self.key_store.is_readable(record.thread)?;
         if let Some(before) = before.filter(has_changed).filter(|_| !is_ignored) {
-            // A message that waits for the end of the replay has not been reported as unreadable.
-            if is_missing(before.record()) && !before.record().waits() && has_text(&record) {
-                self.key_store.announce_again(record.thread, record.id)?;
+            if is_missing(before.record()) && has_text(&record) {
                 self.events.refresh()?;
             }
             let is_gone = matches!(record.kind, MessageKind::Deleted | MessageKind::Expired);

@@ -9,6 +9,7 @@ use crate::e2e::{NewSend, SendRow};
 use crate::files::Files;
 use crate::readable::Encryption;
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId};
+use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,6 +18,8 @@ use tokio::time::timeout;
 /// The number of messages that can wait to be sent.
 const OUTBOX_MAX: usize = 10_000;
 const KEY_MAX: usize = 256;
+/// The bytes of all keys and values.
+const METADATA_MAX: usize = 4_096;
 /// A client that only encrypts waits this long for the kind of an unknown thread, and then assumes that it is encrypted.
 const KIND_WAIT: Duration = Duration::from_secs(2);
 
@@ -29,6 +32,9 @@ fn check(text: &str, options: &SendOptions) -> Result<()> {
     }
     if options.key.as_ref().is_some_and(|key| key.is_empty() || key.len() > KEY_MAX) {
         return Err(Error::invalid(format!("a key must be 1 to {KEY_MAX} bytes long")));
+    }
+    if options.metadata.iter().map(|(key, value)| key.len() + value.to_string().len()).sum::<usize>() > METADATA_MAX {
+        return Err(Error::invalid(format!("metadata must not exceed {METADATA_MAX} bytes")));
     }
     Ok(())
 }
@@ -72,22 +78,27 @@ impl Messenger {
     pub async fn queue(&self, thread: ThreadId, text: &str, options: SendOptions) -> Result<ClientSeq> {
         self.ensure_running()?;
         check(text, &options)?;
-        let SendOptions { reply_to, root_id, parse_mentions, files, key } = options;
+        let SendOptions { reply_to, root_id, parse_mentions, files, key, metadata, is_forwarded } = options;
         let files = Files::new(files)?;
-        if let Some(key) = key.clone() {
-            let known = self.inner.change_outbox(move |inner| Ok(inner.key_store.keyed_send(thread, &key)?)).await?;
-            if let Some(number) = known {
-                self.send_waiting(thread);
-                return Ok(number);
-            }
+        if let Some(number) = self.queued_with(thread, key.clone()).await? {
+            self.send_waiting(thread);
+            return Ok(number);
         }
         let is_readable = self.kind_for_send(thread).await? == Encryption::Server;
         let (text, reply_to, details) = if is_readable {
-            (
-                text.to_owned(),
-                reply_to,
-                SendRow { root: root_id, parses_mentions: parse_mentions, ..SendRow::default() },
-            )
+            let metadata = if metadata.is_empty() { String::new() } else { Value::Object(metadata).to_string() };
+            let details = SendRow {
+                root: root_id,
+                parses_mentions: parse_mentions,
+                is_forwarded,
+                metadata,
+                ..SendRow::default()
+            };
+            (text.to_owned(), reply_to, details)
+        } else if !metadata.is_empty() {
+            return Err(Error::invalid("an encrypted message cannot have metadata, because the server could read it"));
+        } else if is_forwarded {
+            (marks::forwarded(text, root_id.is_some()), root_id, SendRow::default())
         } else {
             (marks::marked(text, root_id.is_some(), parse_mentions), root_id.or(reply_to), SendRow::default())
         };
@@ -95,6 +106,12 @@ impl Messenger {
         // A message ends the typing indicator.
         self.inner.typing().remove(&thread);
         self.inner.change_outbox(move |inner| inner.enqueue(&send)).await
+    }
+
+    /// Returns the message that an earlier call queued with a deduplication key.
+    pub(super) async fn queued_with(&self, thread: ThreadId, key: Option<String>) -> Result<Option<ClientSeq>> {
+        let Some(key) = key else { return Ok(None) };
+        self.inner.change_outbox(move |inner| Ok(inner.key_store.keyed_send(thread, &key)?)).await
     }
 
     async fn kind_for_send(&self, thread: ThreadId) -> Result<Encryption> {

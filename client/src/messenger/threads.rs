@@ -8,11 +8,12 @@
 use super::open::kind_of;
 use super::{Message, Messenger, OpenError, Result, Target};
 use crate::e2e::KeyStore;
-use crate::readable::{Encryption, FullMessage, MemberPage, ThreadInfo, Unread};
+use crate::readable::{Capabilities, Encryption, FullMessage, MemberPage, ThreadInfo, Unread};
 use crate::text::shown_option;
 use crate::{ClientError, NewThread, Thread, endpoints, fresh_key};
 use messenger_proto::ids::{MessageId, ThreadId, UserId};
 use serde::Deserialize;
+use serde_json::{Value, json};
 
 const MEMBERS_PAGE: u32 = 100;
 
@@ -52,6 +53,12 @@ pub struct ThreadEntry {
     pub last_read: Option<MessageId>,
     /// The number of other users' messages after that position, up to 999.
     pub unread_count: u32,
+    /// The number of unread messages that mention the user.
+    pub unread_mentions: u32,
+    /// The number of unread replies in the reply threads that the user follows.
+    pub unread_replies: u32,
+    /// Whether the user [marked it as unread](Messenger::mark_unread).
+    pub marked_unread: bool,
 }
 
 #[derive(Deserialize)]
@@ -64,6 +71,12 @@ struct Listed {
     last_read_msg_id: Option<MessageId>,
     #[serde(default)]
     unread_count: u32,
+    #[serde(default)]
+    unread_mentions: u32,
+    #[serde(default)]
+    unread_replies: u32,
+    #[serde(default)]
+    me: Value,
 }
 
 #[derive(Deserialize)]
@@ -99,6 +112,9 @@ fn entry(key_store: &KeyStore, listed: Listed, allow_readable: bool) -> Result<T
         last_message,
         last_read: listed.last_read_msg_id,
         unread_count: listed.unread_count,
+        unread_mentions: listed.unread_mentions,
+        unread_replies: listed.unread_replies,
+        marked_unread: listed.me["marked_unread"] == true,
     })
 }
 
@@ -211,6 +227,25 @@ impl Messenger {
     /// The request failed.
     pub async fn leave(&self, thread: ThreadId) -> Result<()> {
         self.remove_member(thread, self.user_id()).await
+    }
+
+    /// Sets or clears a thread's unread marker on all of the user's devices. Reading does not clear it, so clear it when the user
+    /// opens the thread.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub async fn mark_unread(&self, thread: ThreadId, is_marked: bool) -> Result<()> {
+        let change = json!({"marked_unread": is_marked});
+        self.request("PATCH", &format!("/v1/threads/{thread}/me"), Some(&change)).await.map(drop)
+    }
+
+    /// Fetches the kinds of thread that can be created on the cluster.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub async fn capabilities(&self) -> Result<Capabilities> {
+        self.ensure_open()?;
+        Ok(self.rest().capabilities().await?)
     }
 
     /// Fetches the unread counts, in total and for each thread.

@@ -97,9 +97,9 @@ impl Messenger {
         mut progress: impl FnMut(u64, u64) + Send,
     ) -> Result<MessageFile> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let path = path.to_owned();
-        let (file, size, file_type) = blocking(move || Ok(inspect(&path)?)).await?;
-        self.upload_data(thread, Data::File(file), (&name, file_type), |done| progress(done, size)).await
+        let (owned, named) = (path.to_owned(), |error: Error| error.about(path));
+        let (file, size, file_type) = blocking(move || Ok(inspect(&owned)?)).await.map_err(named)?;
+        self.upload_data(thread, Data::File(file), (&name, file_type), |done| progress(done, size)).await.map_err(named)
     }
 
     /// Like [`Messenger::upload`], for data in memory.
@@ -111,7 +111,7 @@ impl Messenger {
         self.upload_data(thread, Data::Memory(data), (name, file_type), drop).await
     }
 
-    async fn upload_data(
+    pub(super) async fn upload_data(
         &self,
         thread: ThreadId,
         data: Data,

@@ -158,9 +158,7 @@ impl Inner {
                     backoff.reset();
                     again
                 }
-                Err(error) if error.retryable() => {
-                    Some(backoff.next_random().max(error.retry_after().unwrap_or_default()))
-                }
+                Err(error) if error.retryable() => Some(backoff.next_random().max(error.required_pause())),
                 Err(error) => {
                     self.task_failed(task, error);
                     None

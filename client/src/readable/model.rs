@@ -61,13 +61,15 @@ pub struct Readable {
 }
 
 messenger_proto::wire_struct! {
-    /// The reply thread of a message, the users that it mentions, and whether it was forwarded.
+    /// The reply thread of a message, the users that it mentions, whether it was forwarded, and its metadata.
     #[derive(Default)]
     pub(crate) struct Extras {
         1 => root_id: Option<MessageId>,
         2 => mentions: Vec<UserId>,
         3 => mention_all: bool,
         4 => forwarded: bool,
+        /// A JSON object, or empty.
+        5 => metadata: String,
     }
 }
 
@@ -79,6 +81,7 @@ impl Extras {
             mentions: mentions.filter_map(|user| UserId::new(user.as_str()?).ok()).collect(),
             mention_all: message["mention_all"] == true,
             forwarded: message["forwarded"] == true,
+            metadata: message.get("metadata").filter(|it| it.is_object()).map(Value::to_string).unwrap_or_default(),
         }
     }
 }
@@ -275,6 +278,12 @@ pub struct Unread {
     pub unread_threads: u64,
     /// The number of message requests with unread messages.
     pub unread_requests: u64,
+    /// The number of unread messages that mention the user, including those in muted and archived threads.
+    #[serde(default)]
+    pub unread_mentions: u64,
+    /// The number of unread replies in the reply threads that the user follows.
+    #[serde(default)]
+    pub unread_replies: u64,
     /// The threads with unread messages, latest activity first.
     pub threads: Vec<UnreadThread>,
     /// Whether `threads` was truncated.
@@ -292,6 +301,15 @@ pub struct UnreadThread {
     pub thread_id: ThreadId,
     /// The number of unread messages.
     pub unread_count: u64,
+    /// The number of unread messages that mention the user.
+    #[serde(default)]
+    pub unread_mentions: u64,
+    /// The number of unread replies in the reply threads that the user follows.
+    #[serde(default)]
+    pub unread_replies: u64,
+    /// Whether the user marked it as unread.
+    #[serde(default)]
+    pub marked_unread: bool,
     /// Whether the user muted it.
     pub muted: bool,
     /// Whether the user archived it.

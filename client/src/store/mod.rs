@@ -302,6 +302,18 @@ impl View<'_> {
         })
     }
 
+    /// Returns the first rows from `first` up to but excluding `end`, in order.
+    #[cfg(feature = "os")]
+    pub(crate) fn first_between<T: Wire>(
+        &self,
+        table: Table,
+        first: &[u8],
+        end: &[u8],
+        count: usize,
+    ) -> Result<Vec<(Vec<u8>, T)>, StoreError> {
+        decoded(self.rows().range(table, (first, end), Order::FirstFirst, count)?)
+    }
+
     /// The last rows between two keys, the second not among them; the very last first.
     pub(crate) fn last_between<T: Wire>(
         &self,

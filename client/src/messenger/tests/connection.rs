@@ -156,3 +156,25 @@ async fn a_task_that_panics_ends_the_client() {
     client.inner.spawn(async { panic!("on purpose") });
     assert!(matches!(next_state(&client).await, State::Ended { reason: None, .. }));
 }
+
+#[tokio::test]
+async fn a_request_survives_two_expired_tokens_in_a_row() {
+    let cluster = FakeCluster::start(1).await;
+    let device = Device::new(&cluster, "alice");
+    let client = device.open().await;
+    for _ in 0..2 {
+        cluster.fault(Fault::Refuse(401, "token_expired"));
+    }
+    assert_eq!(client.request("POST", "/v1/threads", Some(&json!({}))).await.unwrap()["id"], THREAD);
+    assert!(cluster.memory().faults.is_empty());
+}
+
+#[test]
+fn background_work_waits_for_retry_after_up_to_five_minutes() {
+    for (requested, waited) in [(7, 7), (86_400, 300), (u64::MAX, 300)] {
+        let requested = Some(Duration::from_secs(requested));
+        let problem = crate::Problem::from_answer(429, requested, &bytes::Bytes::new());
+        let error = Error::from(ClientError::Refused(Box::new(problem)));
+        assert_eq!((error.retry_after(), error.required_pause().as_secs()), (requested, waited));
+    }
+}

@@ -43,7 +43,7 @@ async fn only_the_event_in_hand_and_later_ones_come_again_after_a_crash() {
 }
 
 #[tokio::test]
-async fn peeking_and_closing_acknowledge_nothing_and_skipping_everything() {
+async fn peeking_and_closing_acknowledge_nothing() {
     let cluster = FakeCluster::start(1).await;
     cluster.say("bob", "one");
     cluster.say("bob", "two");
@@ -56,7 +56,7 @@ async fn peeking_and_closing_acknowledge_nothing_and_skipping_everything() {
     client.close().await;
     let client = device.open().await;
     assert_eq!(client.next_event().await, first);
-    client.skip_events().await.unwrap();
+    assert_eq!(next_texts(&client, 1).await, ["two"]);
     assert_eq!(client.try_next_event().await, None);
     client.close().await;
     assert_eq!(device.open().await.try_next_event().await, None);
@@ -207,4 +207,44 @@ async fn a_handled_message_is_not_repeated_when_an_unreadable_edit_becomes_reada
     cluster.say("alice", "two");
     assert_eq!(next_texts(&bob, 1).await, ["two"]);
     assert_eq!(bob.stored_message(thread(), id).unwrap().unwrap().text, "uno");
+}
+
+#[tokio::test]
+async fn a_message_that_an_edit_makes_readable_is_reported_after_a_crash() {
+    let cluster = FakeCluster::start(1).await;
+    let (alice, bob) = (Device::new(&cluster, "alice"), Device::new(&cluster, "bob"));
+    let alice = alice.ready().await;
+    bob.ready().await.close().await;
+    let id = send(&alice, "one").await.id;
+    let client = bob.open().await;
+    let fetch =
+        async || client.rest().messages(thread(), &crate::HistoryQuery::default()).await.unwrap().messages.remove(0);
+    client.inner.take_message(&crate::Message { ciphertext: None, ..fetch().await }, None).unwrap();
+    assert!(matches!(client.try_next_event().await, Some(Event::Unreadable(_))));
+    client.acknowledge().await.unwrap();
+    alice.edit(thread(), id, "uno", None).await.unwrap();
+    // The process dies after the write that applies the edit.
+    client.key_store().receive(&fetch().await).unwrap();
+    client.close().await;
+    let event = bob.open().await.try_next_event().await;
+    assert!(matches!(&event, Some(Event::Message(late)) if late.text == "uno" && late.was_unreadable), "{event:?}");
+}
+
+#[tokio::test]
+async fn a_message_that_the_user_deleted_is_not_stored_when_it_arrives_or_is_replayed() {
+    let cluster = FakeCluster::start(1).await;
+    let (alice, bob) = (Device::new(&cluster, "alice"), Device::new(&cluster, "bob"));
+    let alice = alice.ready().await;
+    bob.ready().await.close().await;
+    let id = send(&alice, "deleted").await.id;
+    let client = bob.open().await;
+    client.key_store().delete_for_me(thread(), &[id], None).unwrap();
+    let page = client.rest().full_messages(thread(), &crate::HistoryQuery::default(), None).await.unwrap();
+    client.take_fetched(page.messages).await.unwrap();
+    client.ready().await.unwrap();
+    let kept = send(&alice, "kept").await.id;
+    assert_eq!(next_texts(&client, 1).await, ["kept"]);
+    let stored = client.stored_history(thread(), 9, None).unwrap();
+    assert_eq!(stored.iter().map(|message| message.id).collect::<Vec<_>>(), [kept]);
+    assert!(client.key_store().awaited(thread()).unwrap().is_empty());
 }

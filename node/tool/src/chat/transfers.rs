@@ -156,7 +156,7 @@ async fn carry_out(messenger: Messenger, thread: ThreadId, transfer: Transfer, m
             for path in paths {
                 match send(&messenger, thread, &path, &mut progress).await {
                     Ok(file) => files.push(file),
-                    Err(error) => return Transferred::Failed(format!("not sent: {}: {error}", path.display())),
+                    Err(error) => return Transferred::Failed(format!("not sent: {error}")),
                 }
             }
             Transferred::Uploaded { files, caption }

@@ -19,7 +19,7 @@ const NAME_MAX: usize = 128;
 const ID_MAX: usize = 64;
 
 /// Returns the text that mentions a user in a message that is sent with
-/// [`parse_mentions`](super::SendOptions::parse_mentions).
+/// [`parse_mentions`](crate::messenger::SendOptions::parse_mentions).
 #[must_use]
 pub fn mention(user: &UserId, name: &str) -> String {
     let name: String = name.chars().filter(|c| !matches!(c, '[' | ']' | '`' | '\n')).take(NAME_MAX / 2).collect();
@@ -65,7 +65,7 @@ fn mentions_everyone(text: &str) -> bool {
 }
 
 /// Returns the first 50 users that a text mentions outside code, and whether it contains `@all`.
-pub(super) fn mentions_of(text: &str) -> Extras {
+pub(crate) fn mentions_of(text: &str) -> Extras {
     let prose = prose(text);
     let (mut mentions, mut rest, mut end) = (Vec::new(), String::new(), 0);
     for (start, _) in prose.match_indices("@[") {
@@ -100,8 +100,18 @@ fn compose(given: &str, has_root: bool, is_forwarded: bool, parses_mentions: boo
 }
 
 /// Returns the text to encrypt. Marks in the given text are removed, so that a copied text cannot set them.
-pub(super) fn marked(text: &str, has_root: bool, parses_mentions: bool) -> String {
+pub(crate) fn marked(text: &str, has_root: bool, parses_mentions: bool) -> String {
     compose(text, has_root, false, parses_mentions)
+}
+
+/// Returns the text to encrypt for a forwarded message.
+pub(crate) fn forwarded(text: &str, has_root: bool) -> String {
+    compose(text, has_root, true, false)
+}
+
+/// Returns the root of a decrypted message, if it is in a reply thread.
+pub(crate) fn root_of(whole: &str, reply_to: Option<MessageId>) -> Option<MessageId> {
+    reply_to.filter(|_| split(whole).1(REPLY))
 }
 
 /// Returns the text to encrypt for an edit, with the marks of the stored text.
@@ -111,7 +121,7 @@ pub(crate) fn edited(stored: &str, text: &str) -> String {
 }
 
 /// Returns a decrypted text without its marks, the message that it quotes, and what the marks stand for.
-pub(super) fn unmarked(whole: &str, reply_to: Option<MessageId>) -> (&str, Option<MessageId>, Extras) {
+pub(crate) fn unmarked(whole: &str, reply_to: Option<MessageId>) -> (&str, Option<MessageId>, Extras) {
     let (text, has) = split(whole);
     let forwarded = has(FORWARDED);
     let mentions = if has(MENTIONING) && !forwarded { mentions_of(text) } else { Extras::default() };

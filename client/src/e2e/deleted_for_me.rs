@@ -1,0 +1,86 @@
+//! Messages that the user deleted for themselves.
+//!
+//! Owns: erasing them from the store and the backup, and how many of a thread's deletions this device has applied.
+//! Must not know: how deletions are requested or reported.
+//! Invariants: no replay, fetch or restore stores such a message again. The count advances in the write that erases its messages.
+
+use super::backup::delete_record;
+use super::inbox::Arrival;
+use super::key_store::KeyStore;
+use super::recovery::ControlReceived;
+use super::rows::{HISTORY, REPLIES, RecordKind, message_key};
+use crate::store::{StoreError, Table, Tx};
+use messenger_proto::ids::{MessageId, ThreadId};
+
+/// By thread and message.
+const DELETED: Table = Table::new("deleted_for_me");
+/// By thread: the number of the server's deletions that were applied.
+const APPLIED: Table = Table::new("deleted_for_me_counts");
+
+messenger_proto::wire_struct! {
+    /// See [`DELETED`].
+    pub(super) struct DeletedRow {
+        /// Whether the message has arrived. If not, it is still decrypted once, because it may start a session.
+        1 => has_arrived: bool,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// See [`APPLIED`].
+    struct CountRow { 1 => count: u64 }
+}
+
+pub(super) fn deletion_of(tx: &Tx<'_>, key: &[u8]) -> Result<Option<DeletedRow>, StoreError> {
+    tx.get(DELETED, key)
+}
+
+impl KeyStore {
+    fn erase(&self, tx: &mut Tx<'_>, key: &[u8]) -> Result<(), StoreError> {
+        let record = tx.get(HISTORY, key)?;
+        tx.put(DELETED, key, &DeletedRow { has_arrived: record.is_some() })?;
+        if let Some(record) = record {
+            self.put_gone(tx, record, RecordKind::Deleted)?;
+            tx.delete(REPLIES, key)?;
+        }
+        // The backup can have a copy from another device even if this one has none.
+        delete_record(tx, key)
+    }
+
+    /// Erases a message that arrived after its deletion.
+    pub(super) fn erase_arrival(&self, tx: &mut Tx<'_>, arrival: Arrival) -> Result<Arrival, StoreError> {
+        let Arrival::Message(received) = arrival else { return Ok(arrival) };
+        self.erase(tx, &message_key(received.record.thread, received.record.id))?;
+        Ok(Arrival::Control(ControlReceived { news: received.news, ..ControlReceived::default() }))
+    }
+
+    /// Erases messages, and returns those that were not deleted before. `applied` is the thread's new count, if it is known.
+    pub(crate) fn delete_for_me(
+        &self,
+        thread: ThreadId,
+        ids: &[MessageId],
+        applied: Option<u64>,
+    ) -> Result<Vec<MessageId>, StoreError> {
+        self.store.write(|tx| {
+            let mut erased = Vec::new();
+            for &id in ids {
+                let key = message_key(thread, id);
+                if deletion_of(tx, &key)?.is_none() {
+                    self.erase(tx, &key)?;
+                    erased.push(id);
+                }
+            }
+            if let Some(count) = applied {
+                tx.put(APPLIED, &thread.0, &CountRow { count })?;
+            }
+            Ok(erased)
+        })
+    }
+
+    pub(crate) fn is_deleted_for_me(&self, thread: ThreadId, id: MessageId) -> Result<bool, StoreError> {
+        Ok(self.store.read(|view| view.get::<DeletedRow>(DELETED, &message_key(thread, id)))?.is_some())
+    }
+
+    pub(crate) fn applied_deletions(&self, thread: ThreadId) -> Result<u64, StoreError> {
+        Ok(self.store.read(|view| view.get::<CountRow>(APPLIED, &thread.0))?.map_or(0, |row| row.count))
+    }
+}
