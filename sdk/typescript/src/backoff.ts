@@ -10,6 +10,14 @@ export interface Pause {
 
 export const USUAL_PAUSE: Pause = { first: 50, ceiling: 3_000 };
 
+/** Without this limit, one response from a misconfigured proxy could stop a client until it is restarted. */
+const RETRY_AFTER_MAX_SECONDS = 300;
+
+/** Returns how many milliseconds background work waits for a `Retry-After` header. */
+export function requiredPause(retryAfterSeconds = 0): number {
+  return Math.min(retryAfterSeconds, RETRY_AFTER_MAX_SECONDS) * 1000;
+}
+
 /** Counts failures and names the pause after each. */
 export class Backoff {
   readonly #pause: Pause;

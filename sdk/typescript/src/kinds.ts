@@ -5,7 +5,7 @@
  * without `allowReadable`, which requires an encryption that has `pinEncryption`.
  */
 import type { Api } from "./api.js";
-import { Backoff, sleep, type Pause } from "./backoff.js";
+import { Backoff, requiredPause, sleep, type Pause } from "./backoff.js";
 import type { Encryption, ThreadEncryption } from "./encryption/types.js";
 import { MessengerError } from "./errors.js";
 import type { Message, Thread } from "./generated/schema.js";
@@ -151,7 +151,7 @@ export class Kinds {
         return await this.of(threadId, signal);
       } catch (error) {
         if (!(error instanceof MessengerError && error.retryable)) throw error;
-        await sleep(Math.max(backoff.next(), (error.retryAfter ?? 0) * 1000), signal);
+        await sleep(Math.max(backoff.next(), requiredPause(error.retryAfter)), signal);
       }
     }
   }

@@ -1,6 +1,6 @@
 /** A device's realtime connection, which survives reconnects. */
 import { openSocket } from "#websocket";
-import { Backoff, USUAL_PAUSE, type Pause } from "./backoff.js";
+import { Backoff, requiredPause, USUAL_PAUSE, type Pause } from "./backoff.js";
 import { Connection, type Over } from "./connection.js";
 import { MessengerError } from "./errors.js";
 import type { AuthenticatedFrame, HelloFrame, MsgFrame, PingFrame, ServerFrame } from "./generated/schema.js";
@@ -155,7 +155,7 @@ export class Live {
         return;
       }
       this.#servers.moveOn(at);
-      const retryIn = Math.max(this.#backoff.next(), (over.problem?.retryAfter ?? 0) * 1000);
+      const retryIn = Math.max(this.#backoff.next(), requiredPause(over.problem?.retryAfter));
       this.#tell({ state: "offline", reason: over.reason, retryIn });
       await this.#pause(retryIn);
     }

@@ -1,5 +1,5 @@
 /** Sends what waits: in order, one at a time for each thread, again until it is committed or refused for good. */
-import { Backoff, type Pause } from "./backoff.js";
+import { Backoff, requiredPause, type Pause } from "./backoff.js";
 import type { KeptMessage, QueuedMessage } from "./encryption/types.js";
 
 /** Between tries of a message, in milliseconds; one is also made whenever the connection comes back. */
@@ -102,7 +102,7 @@ export class Outbox {
           });
           return;
         }
-        await this.#pause(Math.max(backoff.next(), secondsOf(error) * 1000));
+        await this.#pause(Math.max(backoff.next(), requiredPause(secondsOf(error))));
       }
     }
   }

@@ -115,3 +115,22 @@ void test("pauses double after each server had its turn, and are spread", () => 
   backoff.reset();
   assert.equal(backoff.next(0), 50);
 });
+
+void test("the outbox waits for Retry-After up to five minutes", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  let attempts = 0;
+  const limited = new MessengerError("", { code: "rate_limited", retryable: true, retryAfter: 86_400 });
+  const outbox = new Outbox({
+    deliver: ({ text }) => (++attempts === 1 ? Promise.reject(limited) : Promise.resolve(sentAs(text))),
+    onSent: () => undefined,
+    onFailed: () => undefined,
+  });
+  outbox.add({ clientSeq: 1, threadId: "one", text: "a" });
+  const counts = [];
+  for (const milliseconds of [0, 299_999, 1]) {
+    t.mock.timers.tick(milliseconds);
+    await new Promise(setImmediate);
+    counts.push(attempts);
+  }
+  assert.deepEqual(counts, [1, 1, 2]);
+});
