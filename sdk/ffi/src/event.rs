@@ -79,7 +79,7 @@ pub enum Event {
     Recovered {
         messages: Vec<Message>,
     },
-    /// A stored placeholder was not a visible message.
+    /// A message must no longer be shown: the user deleted it for themselves, or it was the placeholder of a control message.
     Removed {
         thread_id: String,
         id: String,

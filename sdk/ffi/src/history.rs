@@ -4,10 +4,11 @@
 //! Must not know: whether a thread is encrypted.
 
 use crate::client::Client;
-use crate::convert::{convert_all, parse, parse_optional, signed, unsigned};
+use crate::convert::{convert_all, parse, parse_all, parse_optional, signed, unsigned};
 use crate::error::Result;
 use crate::message::Message;
 use messenger_client::messenger as rust;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// One version of an edited message.
 #[derive(uniffi::Record)]
@@ -25,13 +26,77 @@ impl From<rust::Version> for MessageVersion {
     }
 }
 
+/// A reaction and its time.
+#[derive(uniffi::Record)]
+pub struct TimedReaction {
+    pub emoji: String,
+    pub user_id: String,
+    /// Absent if the reaction was added before cluster version 8.
+    pub reacted_at: Option<String>,
+}
+
+impl From<rust::TimedReaction> for TimedReaction {
+    fn from(it: rust::TimedReaction) -> Self {
+        Self { emoji: it.emoji, user_id: it.by.to_string(), reacted_at: it.at }
+    }
+}
+
+/// An exclusive end of a range of messages.
+#[derive(uniffi::Enum)]
+pub enum HistoryBound {
+    Id { id: String },
+    Time { unix_ms: i64 },
+}
+
+impl HistoryBound {
+    fn parse(self) -> Result<rust::Bound> {
+        Ok(match self {
+            Self::Id { id } => rust::Bound::Message(parse(&id)?),
+            Self::Time { unix_ms } => {
+                rust::Bound::Time(UNIX_EPOCH + Duration::from_millis(unix_ms.try_into().unwrap_or(0)))
+            }
+        })
+    }
+}
+
+/// A subset of a thread's messages.
+#[derive(uniffi::Enum)]
+pub enum HistoryFilter {
+    /// The replies under a root message.
+    Replies {
+        root_id: String,
+    },
+    WithoutReplies,
+    /// The messages that have files.
+    Media,
+}
+
+impl HistoryFilter {
+    fn parse(self) -> Result<rust::Filter> {
+        Ok(match self {
+            Self::Replies { root_id } => rust::Filter::Replies(parse(&root_id)?),
+            Self::WithoutReplies => rust::Filter::WithoutReplies,
+            Self::Media => rust::Filter::Media,
+        })
+    }
+}
+
 #[uniffi::export]
 impl Client {
-    /// Returns the last `count` messages (up to 1,000) before the message `before`, oldest first.
-    pub async fn history(&self, thread: String, count: i32, before: Option<String>) -> Result<Vec<Message>> {
-        let (thread, count, before) = (parse(&thread)?, unsigned("count", count)?, parse_optional(before.as_deref())?);
-        self.call(move |messenger| async move { Ok(convert_all(messenger.history(thread, count, before).await?)) })
-            .await
+    /// Returns `count` messages (up to 1,000), oldest first: the first ones if `after` is set, and otherwise the last ones.
+    pub async fn history(
+        &self,
+        thread: String,
+        count: i32,
+        before: Option<HistoryBound>,
+        after: Option<HistoryBound>,
+        filter: Option<HistoryFilter>,
+    ) -> Result<Vec<Message>> {
+        let (thread, mut query) = (parse(&thread)?, rust::MessageQuery::new(unsigned("count", count)?));
+        query.until = before.map(HistoryBound::parse).transpose()?;
+        query.since = after.map(HistoryBound::parse).transpose()?;
+        query.filter = filter.map(HistoryFilter::parse).transpose()?;
+        self.call(move |messenger| async move { Ok(convert_all(messenger.messages(thread, query).await?)) }).await
     }
 
     /// Returns history from this device's store, without a request.
@@ -63,6 +128,17 @@ impl Client {
         self.call(|messenger| async move { Ok(messenger.delete(parse(&id)?).await?) }).await
     }
 
+    /// Permanently deletes messages from all of the user's devices. The other members still see them.
+    pub async fn delete_for_me(&self, thread: String, ids: Vec<String>) -> Result<()> {
+        let (thread, ids) = (parse(&thread)?, parse_all(&ids)?);
+        self.call(move |messenger| async move { Ok(messenger.delete_for_me(thread, &ids).await?) }).await
+    }
+
+    /// Returns the reactions to a message, with the time of each.
+    pub async fn reactions(&self, id: String) -> Result<Vec<TimedReaction>> {
+        self.call(|messenger| async move { Ok(convert_all(messenger.reactions(parse(&id)?).await?)) }).await
+    }
+
     /// Adds a reaction.
     pub async fn react(&self, id: String, emoji: String) -> Result<()> {
         self.call(|messenger| async move { Ok(messenger.react(parse(&id)?, &emoji).await?) }).await
@@ -71,6 +147,11 @@ impl Client {
     /// Removes a reaction.
     pub async fn unreact(&self, id: String, emoji: String) -> Result<()> {
         self.call(|messenger| async move { Ok(messenger.unreact(parse(&id)?, &emoji).await?) }).await
+    }
+
+    /// Sets or clears a thread's unread marker on all of the user's devices. Reading does not clear it.
+    pub async fn mark_unread(&self, thread: String, is_marked: bool) -> Result<()> {
+        self.call(move |messenger| async move { Ok(messenger.mark_unread(parse(&thread)?, is_marked).await?) }).await
     }
 
     /// Marks a thread as read up to and including a message.

@@ -19,6 +19,8 @@ mod history;
 mod inbox;
 mod message;
 mod outbox;
+mod privacy;
+mod reply_threads;
 mod runtime;
 mod search;
 mod session;

@@ -51,6 +51,8 @@ pub struct Message {
     pub mentions: Vec<String>,
     pub mention_all: bool,
     pub forwarded: bool,
+    /// The sending application's data, as a JSON object.
+    pub metadata_json: Option<String>,
     pub files: Vec<FileInfo>,
     pub reactions: Vec<Reaction>,
     /// Whether this user sent it, from any device.
@@ -88,6 +90,8 @@ impl From<rust::Message> for Message {
             mentions: message.mentions.iter().map(ToString::to_string).collect(),
             mention_all: message.mention_all,
             forwarded: message.forwarded,
+            metadata_json: (!message.metadata.is_empty())
+                .then(|| serde_json::Value::Object(message.metadata).to_string()),
             files: convert_all(message.files),
             reactions: reactions.map(|it| Reaction { emoji: it.emoji, user_id: it.by.to_string() }).collect(),
             is_own: message.is_own,

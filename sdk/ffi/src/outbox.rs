@@ -5,7 +5,7 @@
 
 use crate::client::Client;
 use crate::convert::{convert_all, optional_id, parse, parse_optional, signed, unsigned};
-use crate::error::Result;
+use crate::error::{Result, SdkError};
 use crate::files::FileInfo;
 use crate::message::Message;
 use messenger_client::messenger as rust;
@@ -28,6 +28,9 @@ pub struct SendOptions {
     /// An idempotency key. A repeated call with the same thread and key queues nothing, even after a restart.
     #[uniffi(default = None)]
     pub key: Option<String>,
+    /// The application's data, as a JSON object of up to 32 keys and 4,096 bytes. Readable threads only.
+    #[uniffi(default = None)]
+    pub metadata_json: Option<String>,
 }
 
 impl SendOptions {
@@ -38,6 +41,8 @@ impl SendOptions {
         options.parse_mentions = self.parse_mentions;
         options.files = self.files.into_iter().map(FileInfo::parse).collect::<Result<_>>()?;
         options.key = self.key;
+        options.metadata = serde_json::from_str(self.metadata_json.as_deref().unwrap_or("{}"))
+            .map_err(|_| SdkError::invalid("metadata must be a JSON object"))?;
         Ok(options)
     }
 }
@@ -85,6 +90,21 @@ impl Client {
     pub async fn send(&self, thread: String, text: String, options: SendOptions) -> Result<Message> {
         let (thread, options) = (parse(&thread)?, options.parse()?);
         self.call(move |messenger| async move { Ok(messenger.send(thread, &text, options).await?.into()) }).await
+    }
+
+    /// Sends a copy of a message and its files to the thread `to`, and waits until it is committed.
+    pub async fn forward(
+        &self,
+        thread: String,
+        id: String,
+        to: String,
+        root_id: Option<String>,
+        key: Option<String>,
+    ) -> Result<Message> {
+        let (thread, id, to) = (parse(&thread)?, parse(&id)?, parse(&to)?);
+        let mut options = rust::ForwardOptions::default();
+        (options.root_id, options.key) = (parse_optional(root_id.as_deref())?, key);
+        self.call(move |messenger| async move { Ok(messenger.forward(thread, id, to, options).await?.into()) }).await
     }
 
     /// Waits until a queued message is committed.

@@ -92,6 +92,9 @@ pub struct ThreadEntry {
     /// The id of the last message that the user has read.
     pub last_read: Option<String>,
     pub unread_count: i64,
+    pub unread_mentions: i64,
+    pub unread_replies: i64,
+    pub marked_unread: bool,
 }
 
 impl From<rust::ThreadEntry> for ThreadEntry {
@@ -101,6 +104,9 @@ impl From<rust::ThreadEntry> for ThreadEntry {
             last_message: entry.last_message.map(Message::from),
             last_read: optional_id(entry.last_read),
             unread_count: entry.unread_count.into(),
+            unread_mentions: entry.unread_mentions.into(),
+            unread_replies: entry.unread_replies.into(),
+            marked_unread: entry.marked_unread,
         }
     }
 }
@@ -117,6 +123,9 @@ pub struct ThreadPage {
 pub struct UnreadThread {
     pub thread_id: String,
     pub unread_count: i64,
+    pub unread_mentions: i64,
+    pub unread_replies: i64,
+    pub marked_unread: bool,
     pub muted: bool,
     pub archived: bool,
 }
@@ -128,6 +137,8 @@ pub struct Unread {
     pub unread_count: i64,
     pub unread_threads: i64,
     pub unread_requests: i64,
+    pub unread_mentions: i64,
+    pub unread_replies: i64,
     pub threads: Vec<UnreadThread>,
     /// Whether `threads` was truncated.
     pub has_more: bool,
@@ -140,6 +151,9 @@ impl From<readable::Unread> for Unread {
         let threads = unread.threads.into_iter().map(|it| UnreadThread {
             thread_id: it.thread_id.to_string(),
             unread_count: signed(it.unread_count),
+            unread_mentions: signed(it.unread_mentions),
+            unread_replies: signed(it.unread_replies),
+            marked_unread: it.marked_unread,
             muted: it.muted,
             archived: it.archived,
         });
@@ -147,6 +161,8 @@ impl From<readable::Unread> for Unread {
             unread_count: signed(unread.unread_count),
             unread_threads: signed(unread.unread_threads),
             unread_requests: signed(unread.unread_requests),
+            unread_mentions: signed(unread.unread_mentions),
+            unread_replies: signed(unread.unread_replies),
             threads: threads.collect(),
             has_more: unread.has_more,
             partial: unread.partial,
@@ -196,8 +212,24 @@ fn encryption(readable: bool) -> Encryption {
     if readable { Encryption::Server } else { Encryption::E2e }
 }
 
+/// The kinds of thread that can be created on the cluster.
+#[derive(uniffi::Record)]
+pub struct Capabilities {
+    pub encrypted_threads: bool,
+    pub readable_threads: bool,
+}
+
 #[uniffi::export]
 impl Client {
+    /// Returns the kinds of thread that can be created on the cluster.
+    pub async fn capabilities(&self) -> Result<Capabilities> {
+        let allowed = self.call(|messenger| async move { Ok(messenger.capabilities().await?) }).await?;
+        Ok(Capabilities {
+            encrypted_threads: allowed.allows(Encryption::E2e),
+            readable_threads: allowed.allows(Encryption::Server),
+        })
+    }
+
     /// Lists the user's threads, or with `requests` the message requests.
     pub async fn threads(&self, cursor: Option<String>, limit: Option<i32>, requests: bool) -> Result<ThreadPage> {
         let mut query = rust::ThreadQuery::default();
