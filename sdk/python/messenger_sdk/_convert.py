@@ -13,14 +13,14 @@ import os
 import re
 import types
 import typing
-from collections.abc import Callable, Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from typing import Any, TypeVar
 
 from . import _native, errors
 from .errors import MessengerError
-from .models import FileInfo, Options
+from .models import Audience, FileInfo, Options
 
 T = TypeVar("T")
 
@@ -40,7 +40,7 @@ ERROR_CLASSES: dict[str, type[MessengerError]] = {
     "INTERNAL": errors.InternalError,
 }
 # The generated names of the fields that contain JSON text.
-JSON_FIELDS = {"details": "details_json", "frame": "json"}
+JSON_FIELDS = {"details": "details_json", "frame": "json", "metadata": "metadata_json"}
 # The generator attaches this class at run time, where a type checker cannot see it.
 Failure: Any = getattr(_native.SdkError, "Failure")  # noqa: B009
 
@@ -79,6 +79,8 @@ def _converter(target: Any) -> Callable[[Any], Any]:
     if typing.get_origin(target) is tuple:
         item = _converter(typing.get_args(target)[0])
         return lambda values: tuple(map(item, values))
+    if typing.get_origin(target) is Mapping:
+        return lambda text: {} if text is None else json.loads(text)
     if typing.get_origin(target) in (types.UnionType, typing.Union):
         present = _converter(typing.get_args(target)[0])
         return lambda value: None if value is None else present(value)
@@ -156,3 +158,61 @@ def lower_file(file: FileInfo) -> _native.FileInfo:
     fields = dataclasses.asdict(file)
     thumbnail = fields.pop("thumbnail")
     return _native.FileInfo(**fields, thumbnail=thumbnail and _native.Thumbnail(**thumbnail))
+
+
+def lower_metadata(metadata: Mapping[str, Any] | None) -> str | None:
+    if metadata is None:
+        return None
+    if not isinstance(metadata, Mapping):
+        raise TypeError(f"metadata must be a mapping, not {type(metadata).__name__}")
+    try:
+        return json.dumps(metadata, allow_nan=False, default=_json_object)
+    except ValueError as error:
+        raise invalid_argument(f"metadata is not valid JSON: {error}") from None
+
+
+def _json_object(value: object) -> dict[Any, Any]:
+    if not isinstance(value, Mapping):
+        raise TypeError(f"metadata can contain only JSON values, not {type(value).__name__}")
+    return dict(value)
+
+
+def lower_audience(audience: Audience | None) -> _native.Audience | None:
+    if audience is None:
+        return None
+    if not isinstance(audience, Audience):
+        raise TypeError(f"expected an Audience, not {type(audience).__name__}")
+    return _native.Audience[audience.name]
+
+
+# This function and the next return `Any` because a variant becomes a subclass of its generated enum only at run time.
+def lower_bound(name: str, bound: datetime | str | None) -> Any:
+    if bound is None:
+        return None
+    if isinstance(bound, str):
+        return _native.HistoryBound.ID(bound)
+    if not isinstance(bound, datetime):
+        raise TypeError(f"{name} must be a message id or a datetime, not {type(bound).__name__}")
+    return _native.HistoryBound.TIME((aware(name, bound) - _EPOCH) // timedelta(milliseconds=1))
+
+
+def lower_filter(*, root_id: str | None, replies: bool, media: bool) -> Any:
+    if sum((root_id is not None, not replies, media)) > 1:
+        raise invalid_argument("root_id, replies=False and media=True cannot be combined")
+    filters: Any = _native.HistoryFilter
+    if root_id is not None:
+        return filters.REPLIES(root_id)
+    if media:
+        return filters.MEDIA()
+    return None if replies else filters.WITHOUT_REPLIES()
+
+
+def aware(name: str, time: datetime) -> datetime:
+    """Reject a naive time, which could be local or UTC."""
+    if time.utcoffset() is None:
+        raise invalid_argument(f"{name} must have a time zone, as in datetime.now(timezone.utc)")
+    return time
+
+
+def invalid_argument(detail: str) -> errors.InvalidRequestError:
+    return errors.InvalidRequestError(detail, code="invalid_argument")

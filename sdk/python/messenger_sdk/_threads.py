@@ -5,9 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from . import _native
-from ._convert import lift, lift_all, lift_optional, strings
+from ._convert import lift, lift_all, lift_optional, lower_audience, strings
 from ._runtime import native_call
-from .models import ChannelPage, Command, MemberPage, Message, SlashCommand, ThreadCommand, ThreadInfo, ThreadPage, Unread, User, UserPage
+from .models import (
+    Audience,
+    Capabilities,
+    ChannelPage,
+    Command,
+    MemberPage,
+    Message,
+    Privacy,
+    SlashCommand,
+    ThreadCommand,
+    ThreadInfo,
+    ThreadPage,
+    Unread,
+    User,
+    UserPage,
+)
 
 
 class ThreadCalls:
@@ -59,6 +74,16 @@ class ThreadCalls:
         return lift(Unread, await self._client.unread())
 
     @native_call
+    async def mark_unread(self, thread_id: str, *, marked: bool = True) -> None:
+        """Set or clear a thread's unread marker on all of the user's devices. Reading does not clear it."""
+        await self._client.mark_unread(thread_id, marked)
+
+    @native_call
+    async def capabilities(self) -> Capabilities:
+        """Return the kinds of thread that can be created on the cluster."""
+        return lift(Capabilities, await self._client.capabilities())
+
+    @native_call
     async def channels(self, words: str | None = None, *, archived: bool = False, cursor: str | None = None) -> ChannelPage:
         """List or search the channel directory."""
         return lift(ChannelPage, await self._client.channels(words, archived, cursor))
@@ -102,6 +127,23 @@ class ThreadCalls:
     async def unblock(self, user_id: str) -> None:
         """Remove a block."""
         await self._client.set_blocked(user_id, is_blocked=False)
+
+    @native_call
+    async def privacy(self) -> Privacy:
+        """Return the user's privacy settings."""
+        return lift(Privacy, await self._client.privacy())
+
+    @native_call
+    async def set_privacy(
+        self,
+        *,
+        last_seen: Audience | None = None,
+        online_status: Audience | None = None,
+        read_receipts: Audience | None = None,
+        search: Audience | None = None,
+    ) -> Privacy:
+        """Change the given privacy settings, and return all of them."""
+        return lift(Privacy, await self._client.set_privacy(*map(lower_audience, (last_seen, online_status, read_receipts, search))))
 
     @native_call
     async def set_commands(self, commands: Iterable[SlashCommand]) -> None:

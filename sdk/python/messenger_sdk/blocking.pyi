@@ -9,7 +9,9 @@ from ._callbacks import Progress, TokenProvider
 from .events import Event
 from .linking import Confirmation, LinkStep
 from .models import (
+    Audience,
     BackupState,
+    Capabilities,
     ChannelPage,
     Command,
     ConnectionState,
@@ -19,12 +21,16 @@ from .models import (
     Message,
     MessageVersion,
     Options,
+    Privacy,
     QueuedMessage,
+    ReplyThread,
+    ReplyThreadPage,
     SearchPage,
     SlashCommand,
     ThreadCommand,
     ThreadInfo,
     ThreadPage,
+    TimedReaction,
     Unread,
     User,
     UserPage,
@@ -90,13 +96,14 @@ class Messenger:
         """Delete this device on the server, remove the stored session and close."""
     def close(self) -> None:
         """Close the connection and the store. Messages in the outbox are sent after the next start; see `flush`."""
-    def queue(self, thread_id: str, text: str, *, reply_to: str | None = None, root_id: str | None = None, files: Iterable[FileInfo] = (), parse_mentions: bool = False, key: str | None = None) -> int:
+    def queue(self, thread_id: str, text: str, *, reply_to: str | None = None, root_id: str | None = None, files: Iterable[FileInfo] = (), parse_mentions: bool = False, key: str | None = None, metadata: Mapping[str, Any] | None = None) -> int:
         """Store a message in the outbox and return its `client_seq`. It is sent in the background, also after a restart.
 
         `reply_to` quotes a message, and `root_id` replies in a message's reply thread. `parse_mentions` enables the markup that
         `mention` returns. A repeated call with the same `key` in the same thread queues nothing, for 30 days.
+        `metadata` is your JSON data, of up to 32 keys and 4,096 bytes. It requires a readable thread.
         """
-    def send(self, thread_id: str, text: str, *, reply_to: str | None = None, root_id: str | None = None, files: Iterable[FileInfo] = (), parse_mentions: bool = False, key: str | None = None, timeout: float | None = None) -> Message:
+    def send(self, thread_id: str, text: str, *, reply_to: str | None = None, root_id: str | None = None, files: Iterable[FileInfo] = (), parse_mentions: bool = False, key: str | None = None, metadata: Mapping[str, Any] | None = None, timeout: float | None = None) -> Message:
         """Queue a message like `queue`, and wait until the server has committed it.
 
         It waits through outages, for up to `timeout` seconds. After a `TimeoutError`, the message is still in the outbox.
@@ -105,6 +112,12 @@ class Messenger:
         """Wait until the server has committed a queued message."""
     def reply(self, message: Message, text: str) -> int:
         """Queue a reply and return its `client_seq`. The same text is queued only once for a message, even after a restart."""
+    def forward(self, message: Message, thread_id: str, *, root_id: str | None = None, key: str | None = None, timeout: float | None = None) -> Message:
+        """Send a copy of a message and its files to a thread, and wait until the server has committed it.
+
+        The server can read a copy in a readable thread, even if the original is encrypted. After a `TimeoutError`, the copy may be
+        in the outbox, so pass a `key` if you repeat the call.
+        """
     def flush(self, *, timeout: float | None = None) -> None:
         """Wait until every message in the outbox is committed or rejected."""
     def waiting(self) -> list[QueuedMessage]:
@@ -113,13 +126,16 @@ class Messenger:
         """Send a rejected message again."""
     def discard(self, client_seq: int) -> None:
         """Remove a message from the outbox."""
-    def history(self, thread_id: str, *, limit: int = 50, before: str | None = None) -> list[Message]:
-        """Return the latest messages, or those before a message id, oldest first. `limit` is up to 1,000.
+    def history(self, thread_id: str, *, limit: int = 50, before: datetime | str | None = None, after: datetime | str | None = None, root_id: str | None = None, replies: bool = True, media: bool = False) -> list[Message]:
+        """Return `limit` messages (up to 1,000), oldest first: the first ones if `after` is set, and otherwise the last ones.
+
+        `before` and `after` are exclusive. Each is a message id or a time with a time zone. You can add one filter: `root_id` selects
+        the replies under a message, `replies=False` omits reply threads, and `media=True` selects the messages that have files.
 
         The history of an encrypted thread is what this device has received or restored.
         """
     def stored_history(self, thread_id: str, *, limit: int = 50, before: str | None = None) -> list[Message]:
-        """Return messages like `history`, without a request."""
+        """Return the latest messages on this device, or those before a message id, oldest first. It works offline."""
     def get_message(self, thread_id: str, message_id: str) -> Message | None:
         """Return one message."""
     def edit(self, message: Message, text: str, *, reason: str | None = None) -> None:
@@ -128,14 +144,30 @@ class Messenger:
         """Return the edit history of a message."""
     def delete(self, message: Message) -> None:
         """Delete a message for all participants."""
+    def delete_for_me(self, *messages: Message) -> None:
+        """Permanently delete messages from all of the user's devices, which report `events.Removed`. Other members still see them."""
     def react(self, message: Message, emoji: str) -> None:
         """Add a reaction."""
     def unreact(self, message: Message, emoji: str) -> None:
         """Remove a reaction."""
+    def reactions(self, message: Message) -> list[TimedReaction]:
+        """Return the current reactions to a message, with the time of each."""
     def mark_read(self, message: Message) -> None:
         """Mark a thread as read up to and including this message."""
     def typing(self, thread_id: str, *, stop: bool = False) -> None:
         """Report that the user is typing, or has stopped. It is throttled, so you can call it on every keystroke."""
+    def reply_thread(self, root_id: str) -> ReplyThread:
+        """Return the state of the reply thread under a message. `history` with `root_id` returns the replies."""
+    def reply_threads(self, thread_id: str, *, cursor: str | None = None) -> ReplyThreadPage:
+        """Return a page of a thread's reply threads, newest root first."""
+    def followed(self, *, cursor: str | None = None) -> ReplyThreadPage:
+        """Return a page of the reply threads that the user follows, latest reply first."""
+    def follow(self, root_id: str) -> ReplyThread:
+        """Start notifications and the unread count for the replies under a message."""
+    def unfollow(self, root_id: str) -> ReplyThread:
+        """Stop notifications and the unread count for the replies under a message."""
+    def mark_replies_read(self, root_id: str, up_to: str) -> ReplyThread:
+        """Mark the replies under a message as read, up to and including the one with the id `up_to`."""
     def upload(self, thread_id: str, path: str | os.PathLike[str], *, progress: Progress | None = None) -> FileInfo:
         """Upload a file, encrypted unless the thread is readable. Pass the result to `send` in `files`."""
     def upload_bytes(self, thread_id: str, name: str, data: bytes) -> FileInfo:
@@ -147,7 +179,7 @@ class Messenger:
     def search_stored(self, text: str, *, thread_id: str | None = None, limit: int = 50) -> list[Message]:
         """Search the messages on this device, including encrypted ones. The newest match is first."""
     def search(self, text: str, *, thread_id: str | None = None, sender_id: str | None = None, since: datetime | str | None = None, until: datetime | str | None = None, has: str | None = None, limit: int | None = None, cursor: str | None = None) -> SearchPage:
-        """Search readable threads on the server. `since` and `until` are times or message ids. `has` is `attachment` or `link`."""
+        """Search readable threads on the server. `since` and `until` are aware times or message ids. `has` is `attachment` or `link`."""
     def threads(self, *, cursor: str | None = None, limit: int | None = None, requests: bool = False) -> ThreadPage:
         """Return a page of the user's threads, or of the message requests."""
     def thread(self, thread_id: str) -> ThreadInfo:
@@ -166,6 +198,10 @@ class Messenger:
         """Leave a group or channel."""
     def unread(self) -> Unread:
         """Return the unread counts."""
+    def mark_unread(self, thread_id: str, *, marked: bool = True) -> None:
+        """Set or clear a thread's unread marker on all of the user's devices. Reading does not clear it."""
+    def capabilities(self) -> Capabilities:
+        """Return the kinds of thread that can be created on the cluster."""
     def channels(self, words: str | None = None, *, archived: bool = False, cursor: str | None = None) -> ChannelPage:
         """List or search the channel directory."""
     def create_channel(self, title: str, *, public: bool = True, description: str | None = None, user_ids: Iterable[str] = ()) -> ThreadInfo:
@@ -184,6 +220,10 @@ class Messenger:
         """Block a user."""
     def unblock(self, user_id: str) -> None:
         """Remove a block."""
+    def privacy(self) -> Privacy:
+        """Return the user's privacy settings."""
+    def set_privacy(self, *, last_seen: Audience | None = None, online_status: Audience | None = None, read_receipts: Audience | None = None, search: Audience | None = None) -> Privacy:
+        """Change the given privacy settings, and return all of them."""
     def set_commands(self, commands: Iterable[SlashCommand]) -> None:
         """Replace the slash commands that this user offers."""
     def thread_commands(self, thread_id: str) -> list[ThreadCommand]:

@@ -58,7 +58,7 @@ class Recovered(Event):
 
 @dataclass(frozen=True)
 class Removed(Event):
-    """A stored placeholder was not a visible message."""
+    """A message must no longer be shown: the user deleted it for themselves, or it was the placeholder of a control message."""
 
     thread_id: str
     id: str

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import enum
 import os
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import datetime
+from typing import Any
 
 from .errors import MessengerError
 
@@ -109,6 +110,16 @@ class Reaction:
 
 
 @dataclass(frozen=True, kw_only=True)
+class TimedReaction:
+    """A reaction and its time."""
+
+    emoji: str
+    user_id: str
+    reacted_at: datetime | None
+    """`None` if the reaction was added before cluster version 8."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class Command:
     """A slash command in a message: `/name@bot arguments`."""
 
@@ -139,6 +150,8 @@ class Message:
     mentions: tuple[str, ...]
     mention_all: bool
     forwarded: bool
+    metadata: Mapping[str, Any] = field(hash=False)
+    """The sending application's data. Empty in an encrypted thread."""
     files: tuple[FileInfo, ...]
     reactions: tuple[Reaction, ...]
     is_own: bool
@@ -171,6 +184,41 @@ class MessageVersion:
     edited_at: datetime
     reason: str | None
     text: str | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class ReplyThread:
+    """The replies under a root message, and the user's state in them."""
+
+    thread_id: str
+    root_id: str
+    root: Message | None
+    """`None` in the result of a change, and if this device does not have the message."""
+    reply_count: int
+    """Includes deleted replies."""
+    last_reply_id: str | None
+    last_reply_at: datetime | None
+    following: bool
+    last_read_id: str | None
+    unread_count: int
+    """Up to 100. It is 0 unless the user follows the reply thread."""
+    unread_mentions: int
+
+
+@dataclass(frozen=True, kw_only=True)
+class ReplyThreadPage:
+    """A page of reply threads. Pass `next_cursor` as `cursor` to get the next one."""
+
+    reply_threads: tuple[ReplyThread, ...]
+    next_cursor: str | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class Capabilities:
+    """The kinds of thread that can be created on the cluster."""
+
+    encrypted_threads: bool
+    readable_threads: bool
 
 
 class ThreadKind(enum.Enum):
@@ -222,6 +270,9 @@ class ThreadEntry:
     last_message: Message | None
     last_read: str | None
     unread_count: int
+    unread_mentions: int
+    unread_replies: int
+    marked_unread: bool
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -238,6 +289,9 @@ class UnreadThread:
 
     thread_id: str
     unread_count: int
+    unread_mentions: int
+    unread_replies: int
+    marked_unread: bool
     muted: bool
     archived: bool
 
@@ -249,6 +303,8 @@ class Unread:
     unread_count: int
     unread_threads: int
     unread_requests: int
+    unread_mentions: int
+    unread_replies: int
     threads: tuple[UnreadThread, ...]
     has_more: bool
     partial: bool
@@ -291,6 +347,24 @@ class UserPage:
 
     users: tuple[User, ...]
     next_cursor: str | None
+
+
+class Audience(enum.Enum):
+    """Who can see something about the user."""
+
+    EVERYONE = "everyone"
+    NOBODY = "nobody"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Privacy:
+    """The user's privacy settings."""
+
+    last_seen: Audience
+    online_status: Audience
+    read_receipts: Audience
+    search: Audience
+    """Who can find the user by name."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -9,6 +9,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from datetime import datetime, timedelta, timezone
+from types import MappingProxyType
 
 import pytest
 from harness import PASSWORD, PATIENCE, eventually, free_port
@@ -196,6 +197,69 @@ def test_groups_channels_and_users(person, unique):
     assert [each.id for each in eventually(lambda: ben.channels(name).channels)] == [channel.id]
     assert ben.join_channel(name).kind is sdk.ThreadKind.CHANNEL
     assert [message.text for message in ben.history(channel.id, limit=1, before=last.id)] == ["two"]
+
+
+def test_history_is_filtered_and_reply_threads_are_followed(person):
+    ann, ben = person("ann"), person("ben")
+    thread = ann.open_direct(ben.user_id, readable=True).id
+    root = ann.send(thread, "a", timeout=PATIENCE)
+    reply = ann.send(thread, "b", root_id=root.id, timeout=PATIENCE)
+    last = ann.send(thread, "c", files=[ann.upload_bytes(thread, "a.txt", b"note")], timeout=PATIENCE)
+
+    def texts(**query):
+        return "".join(message.text for message in ben.history(thread, **query))
+
+    assert texts(after=root.id, limit=1) == "b"
+    assert texts(after=root.created_at.astimezone(timezone(timedelta(hours=5))), before=last.created_at) == "b"
+    assert [texts(root_id=root.id), texts(replies=False), texts(media=True)] == ["b", "ac", "c"]
+    with pytest.raises(sdk.InvalidRequestError, match="cannot be combined"):
+        texts(replies=False, media=True)
+    naive = root.created_at.replace(tzinfo=None)
+    with pytest.raises(sdk.InvalidRequestError, match="after must have a time zone"):
+        texts(after=naive)
+    with pytest.raises(sdk.InvalidRequestError, match="since must have a time zone"):
+        ben.search("a", since=naive)
+
+    state = ben.reply_thread(root.id)
+    assert (state.root.text, state.unread_count, state.last_reply_at) == ("a", 1, reply.created_at)
+    assert ben.reply_threads(thread).reply_threads == ben.followed().reply_threads == (state,)
+    assert (ben.unread().unread_replies, ben.unread().unread_mentions) == (1, 0)
+    assert ben.mark_replies_read(root.id, reply.id).unread_count == 0
+    assert [ben.unfollow(root.id).following, ben.follow(root.id).following] == [False, True]
+
+
+def test_a_message_with_metadata_is_forwarded_and_deleted_for_me(person):
+    ann, ben = person("ann"), person("ben")
+    readable, encrypted = (ann.open_direct(ben.user_id, readable=each).id for each in (True, False))
+    metadata = {"order": MappingProxyType({"id": 42})}
+    sent = ann.send(readable, "shipped", metadata=metadata, timeout=PATIENCE)
+    assert next_event(ben, events.Received).message.metadata == {"order": {"id": 42}}
+    assert sent in {sent}
+    for thread, invalid in ((encrypted, metadata), (readable, {"total": float("nan")})):
+        with pytest.raises(sdk.InvalidRequestError, match="metadata"):
+            ann.queue(thread, "shipped", metadata=invalid)
+    ben.react(sent, "👍")
+    assert [(each.user_id, each.reacted_at >= sent.created_at) for each in ann.reactions(sent)] == [(ben.user_id, True)]
+
+    copy, repeated = (ann.forward(sent, encrypted, key="once", timeout=PATIENCE) for _ in range(2))
+    assert (copy.id, copy.thread_id, copy.text, copy.forwarded, copy.metadata) == (repeated.id, encrypted, "shipped", True, {})
+    ann.delete_for_me(sent, copy)
+    assert ann.history(readable) == ann.history(encrypted) == []
+    assert {next_event(ann, events.Removed).id for _ in range(2)} == {sent.id, copy.id}
+    assert [message.text for message in ben.history(readable)] == ["shipped"]
+
+
+async def test_the_unread_marker_and_privacy_settings_are_changed(options, unique):
+    async with Messenger.register(options("ann"), unique("ann"), PASSWORD) as ann:
+        assert await ann.capabilities() == sdk.Capabilities(encrypted_threads=True, readable_threads=True)
+        channel = await ann.create_channel(unique("notes"))
+        for marked in (True, False):
+            await ann.mark_unread(channel.id, marked=marked)
+            assert (await ann.threads()).threads[0].marked_unread is marked
+        expected = await ann.privacy()
+        for name in ("last_seen", "online_status", "read_receipts", "search"):
+            expected = replace(expected, **{name: sdk.Audience.NOBODY})
+            assert await ann.set_privacy(**{name: sdk.Audience.NOBODY}) == expected
 
 
 def test_search_highlights_are_string_indexes(person):
