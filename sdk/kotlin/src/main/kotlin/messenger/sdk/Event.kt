@@ -22,7 +22,7 @@ sealed interface Event {
     /** Stored messages became readable. */
     data class Recovered(val messages: List<Message>) : Event
 
-    /** A message should no longer be displayed. */
+    /** A message must no longer be shown: the user deleted it for themselves, or it was the placeholder of a control message. */
     data class Removed(val threadId: String, val id: String) : Event
 
     /** Plain text was rejected, because the thread is encrypted or [Options.allowReadable] is off. */

@@ -8,6 +8,7 @@ import kotlinx.coroutines.withContext
 import messenger.sdk.ffi.Client
 import messenger.sdk.ffi.Registration
 import messenger.sdk.ffi.SendOptions
+import java.time.Instant
 import messenger.sdk.ffi.adopt as nativeAdopt
 import messenger.sdk.ffi.register as nativeRegister
 import messenger.sdk.ffi.resume as nativeResume
@@ -37,6 +38,9 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
 
     /** Direct threads, groups and channels. */
     val threads: Threads = Threads(client)
+
+    /** Reply threads, and the user's state in them. */
+    val replyThreads: ReplyThreads = ReplyThreads(client)
 
     /** The user directory. */
     val users: Users = Users(client)
@@ -92,6 +96,7 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
      * @param rootId The id of the message to reply under. It cannot be combined with [replyTo].
      * @param parseMentions Whether [mention]s and `@all` in the text notify users. Leave it off for text that other people wrote.
      * @param key Makes the call idempotent: for 30 days, another call with the same key and thread queues nothing.
+     * @param metadataJson Your data, as a JSON object of up to 32 keys and 4,096 bytes. It requires a readable thread.
      */
     suspend fun queue(
         threadId: String,
@@ -101,7 +106,8 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
         parseMentions: Boolean = false,
         files: List<FileInfo> = emptyList(),
         key: String? = null,
-    ): Long = native { client.queue(threadId, text, SendOptions(replyTo, rootId, parseMentions, files, key)) }
+        metadataJson: String? = null,
+    ): Long = native { client.queue(threadId, text, SendOptions(replyTo, rootId, parseMentions, files, key, metadataJson)) }
 
     /** Does the same as [queue], then waits for the commit, also through an outage. Canceling the wait leaves the message queued. */
     suspend fun send(
@@ -112,13 +118,21 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
         parseMentions: Boolean = false,
         files: List<FileInfo> = emptyList(),
         key: String? = null,
-    ): Message = native { client.send(threadId, text, SendOptions(replyTo, rootId, parseMentions, files, key)) }
+        metadataJson: String? = null,
+    ): Message = native { client.send(threadId, text, SendOptions(replyTo, rootId, parseMentions, files, key, metadataJson)) }
 
     /** Waits until a queued message is committed. */
     suspend fun awaitSent(threadId: String, clientSeq: Long): Message = native { client.sent(threadId, clientSeq) }
 
     /** Queues a reply. The same reply to the same message is queued only once, so it is safe to handle a message again after a crash. */
     suspend fun reply(to: Message, text: String): Long = native { client.reply(to.threadId, to.id, text) }
+
+    /**
+     * Sends a copy of a message and its files to a thread, and waits for the commit. The server can read a copy in a readable thread,
+     * even if the original is encrypted. See [queue] for [rootId] and [key].
+     */
+    suspend fun forward(message: Message, threadId: String, rootId: String? = null, key: String? = null): Message =
+        native { client.forward(message.threadId, message.id, threadId, rootId, key) }
 
     /** Waits until the outbox contains only rejected messages. It has no timeout. */
     suspend fun flush(): Unit = native { client.flush() }
@@ -132,9 +146,25 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
     /** Removes a message from the outbox. */
     suspend fun discard(clientSeq: Long): Unit = native { client.discard(clientSeq) }
 
-    /** The latest [count] messages (up to 1,000), oldest first. For the previous page, pass the first id as [before]. */
-    suspend fun history(threadId: String, count: Int = 50, before: String? = null): List<Message> =
-        native { client.history(threadId, count, before) }
+    /**
+     * Returns [count] messages (up to 1,000), oldest first: the first ones if [after] or [afterTime] is set, and otherwise the last ones.
+     * All bounds are exclusive. For the previous page, pass the first id as [before].
+     *
+     * @throws IllegalArgumentException If one end of the range has both a message id and a time.
+     */
+    suspend fun history(
+        threadId: String,
+        count: Int = 50,
+        before: String? = null,
+        after: String? = null,
+        beforeTime: Instant? = null,
+        afterTime: Instant? = null,
+        filter: HistoryFilter? = null,
+    ): List<Message> {
+        val end = historyBound("before", before, beforeTime)
+        val start = historyBound("after", after, afterTime)
+        return native { client.history(threadId, count, end, start, filter?.toNative()) }
+    }
 
     /** The part of [history] that is stored on this device. It works offline. */
     suspend fun storedHistory(threadId: String, count: Int = 50, before: String? = null): List<Message> =
@@ -153,11 +183,22 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
     /** Deletes a message for all members. */
     suspend fun delete(message: Message): Unit = native { client.delete(message.id) }
 
+    /** Permanently deletes a message from all of the user's devices, which report [Event.Removed]. Other members still see it. */
+    suspend fun deleteForMe(message: Message): Unit = deleteForMe(listOf(message))
+
+    /** Deletes several messages for this user only. It is safe to repeat the call after a failure. */
+    suspend fun deleteForMe(messages: List<Message>) {
+        for ((threadId, ids) in messages.groupBy({ it.threadId }, { it.id })) native { client.deleteForMe(threadId, ids) }
+    }
+
     /** Adds a reaction. */
     suspend fun react(message: Message, emoji: String): Unit = native { client.react(message.id, emoji) }
 
     /** Removes a reaction. */
     suspend fun unreact(message: Message, emoji: String): Unit = native { client.unreact(message.id, emoji) }
+
+    /** The current reactions to a message, with the time of each. */
+    suspend fun reactions(message: Message): List<TimedReaction> = native { client.reactions(message.id) }
 
     /** Marks a thread as read up to and including a message. */
     suspend fun markRead(upTo: Message): Unit = native { client.markRead(upTo.threadId, upTo.id) }

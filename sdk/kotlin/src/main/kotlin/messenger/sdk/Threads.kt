@@ -33,6 +33,12 @@ class Threads internal constructor(private val client: Client) {
     /** The numbers of unread messages. */
     suspend fun unread(): Unread = native { client.unread() }
 
+    /** Sets or clears a thread's unread marker on all of the user's devices. Reading does not clear it. */
+    suspend fun markUnread(threadId: String, isMarked: Boolean = true): Unit = native { client.markUnread(threadId, isMarked) }
+
+    /** The kinds of thread that can be created on the cluster. */
+    suspend fun capabilities(): Capabilities = native { client.capabilities() }
+
     /** A page of the channel directory, optionally filtered by [words]. */
     suspend fun channels(words: String? = null, archived: Boolean = false, cursor: String? = null): ChannelPage =
         native { client.channels(words, archived, cursor) }

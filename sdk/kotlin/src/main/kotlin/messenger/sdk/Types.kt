@@ -1,7 +1,11 @@
 // The plain data types of the API. They are generated, with their documentation, from the interface definition in sdk/ffi.
 package messenger.sdk
 
+typealias Audience = messenger.sdk.ffi.Audience
+
 typealias BackupStatus = messenger.sdk.ffi.BackupStatus
+
+typealias Capabilities = messenger.sdk.ffi.Capabilities
 
 typealias Change = messenger.sdk.ffi.Change
 
@@ -31,9 +35,15 @@ typealias MessageKind = messenger.sdk.ffi.MessageKind
 
 typealias MessageVersion = messenger.sdk.ffi.MessageVersion
 
+typealias Privacy = messenger.sdk.ffi.Privacy
+
 typealias QueuedMessage = messenger.sdk.ffi.QueuedMessage
 
 typealias Reaction = messenger.sdk.ffi.Reaction
+
+typealias ReplyThread = messenger.sdk.ffi.ReplyThread
+
+typealias ReplyThreadPage = messenger.sdk.ffi.ReplyThreadPage
 
 typealias SearchPage = messenger.sdk.ffi.SearchPage
 
@@ -56,6 +66,8 @@ typealias ThreadKind = messenger.sdk.ffi.ThreadKind
 typealias ThreadPage = messenger.sdk.ffi.ThreadPage
 
 typealias Thumbnail = messenger.sdk.ffi.Thumbnail
+
+typealias TimedReaction = messenger.sdk.ffi.TimedReaction
 
 typealias Unread = messenger.sdk.ffi.Unread
 

@@ -18,6 +18,17 @@ class Users internal constructor(private val client: Client) {
 
     /** Blocks or unblocks a user. */
     suspend fun setBlocked(userId: String, isBlocked: Boolean): Unit = native { client.setBlocked(userId, isBlocked) }
+
+    /** This user's privacy settings. */
+    suspend fun privacy(): Privacy = native { client.privacy() }
+
+    /** Changes the given privacy settings, and returns all of them. */
+    suspend fun setPrivacy(
+        lastSeen: Audience? = null,
+        onlineStatus: Audience? = null,
+        readReceipts: Audience? = null,
+        search: Audience? = null,
+    ): Privacy = native { client.setPrivacy(lastSeen, onlineStatus, readReceipts, search) }
 }
 
 /** The text that mentions a user in a message that is sent with `parseMentions`. */

@@ -3,6 +3,7 @@ package messenger.sdk
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.launch
+import java.time.Instant
 import java.util.concurrent.atomic.AtomicReference
 import kotlin.random.Random
 import kotlin.test.Test
@@ -77,6 +78,62 @@ class FeaturesTest {
         val root = ann.client.send(channel.id, "root")
         assertEquals(MessageKind.PLAIN, ben.client.messages().first().kind)
         assertEquals(root.id, ben.client.send(channel.id, "under", rootId = root.id).rootId)
+    }
+
+    @Test
+    fun `history is filtered, and reply threads are followed`() = scenario {
+        val (annAccount, benAccount, thread) = conversation()
+        val (ann, ben) = annAccount.client to benAccount.client
+        val root = ann.send(thread, "a")
+        val reply = ann.send(thread, "b", rootId = root.id)
+        val last = ann.send(thread, "c", files = listOf(ann.attachments.upload(thread, "a.txt", "note".toByteArray())))
+        fun List<Message>.texts() = joinToString("") { it.text }
+        assertEquals("b", ann.history(thread, after = root.id, beforeTime = Instant.parse(last.createdAt)).texts())
+        assertEquals("a", ann.history(thread, count = 1, afterTime = Instant.MIN, beforeTime = Instant.MAX).texts())
+        val filters = listOf(HistoryFilter.Replies(root.id), HistoryFilter.WithoutReplies, HistoryFilter.Media)
+        assertEquals(listOf("b", "ac", "c"), filters.map { ann.history(thread, filter = it).texts() })
+        assertFailsWith<IllegalArgumentException> { ann.history(thread, before = last.id, beforeTime = Instant.MAX) }
+
+        assertEquals(reply.id, ben.replyThreads.get(root.id).lastReplyId)
+        for (page in listOf(ben.replyThreads.list(thread), ben.replyThreads.followed())) {
+            assertEquals(listOf(root.id to 1L), page.replyThreads.map { it.rootId to it.unreadCount })
+        }
+        assertEquals(0L, ben.replyThreads.markRead(root.id, reply.id).unreadCount)
+        assertFalse(ben.replyThreads.setFollowing(root.id, false).following)
+    }
+
+    @Test
+    fun `a message with metadata is forwarded and deleted for me`() = scenario {
+        val (annAccount, benAccount, encrypted) = conversation(allowReadable = true)
+        val (ann, ben) = annAccount.client to benAccount.client
+        val readable = ann.threads.openDirect(ben.userId, readable = true).id
+        val metadata = """{"order":42}"""
+        val sent = ann.send(readable, "shipped", metadataJson = metadata)
+        assertEquals(metadata, ben.messages().first().metadataJson)
+        assertFailsWith<MessengerException.InvalidRequest> { ann.queue(readable, "shipped", metadataJson = "[]") }
+        ben.react(sent, "👍")
+        assertNotNull(ann.reactions(sent).single().reactedAt)
+
+        val (copy, repeated) = List(2) { ann.forward(sent, encrypted, key = "once") }
+        assertEquals(Triple(repeated.id, encrypted, true), Triple(copy.id, copy.threadId, copy.forwarded))
+        ann.deleteForMe(listOf(sent, copy))
+        assertEquals(emptyList(), ann.history(readable) + ann.history(encrypted))
+        assertEquals(Event.Removed(readable, sent.id), ann.next<Event.Removed>())
+        assertEquals("shipped", ben.history(readable).single().text)
+    }
+
+    @Test
+    fun `the unread marker and privacy settings are changed`() = scenario {
+        val (account, _, thread) = conversation()
+        val ann = account.client
+        assertEquals(Capabilities(encryptedThreads = true, readableThreads = true), ann.threads.capabilities())
+        for (isMarked in listOf(true, false)) {
+            ann.threads.markUnread(thread, isMarked)
+            assertEquals(isMarked, ann.threads.list().threads.single().markedUnread)
+        }
+        val expected = ann.users.privacy().copy(lastSeen = Audience.NOBODY, readReceipts = Audience.NOBODY)
+        assertEquals(expected, ann.users.setPrivacy(lastSeen = Audience.NOBODY, readReceipts = Audience.NOBODY))
+        assertEquals(expected.copy(search = Audience.NOBODY), ann.users.setPrivacy(search = Audience.NOBODY))
     }
 
     @Test
