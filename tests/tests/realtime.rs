@@ -2,10 +2,10 @@
 
 use futures_util::future::join_all;
 use http::HeaderValue;
-use messenger_tests::cluster::Cluster;
+use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, text, text_of, unique};
 use messenger_tests::socket::{Next, Refused, Socket, handshake};
-use messenger_tests::wait::PATIENCE;
+use messenger_tests::wait::{self, PATIENCE};
 use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
@@ -37,6 +37,26 @@ async fn a_newer_connection_of_a_device_replaces_the_older_whichever_node_it_is_
     let sent = device.send(&thread, "still here").await;
     assert_eq!(old.next_of("msg").await["id"], sent["id"]);
     assert_eq!(laptop.next_of("msg").await["id"], sent["id"]);
+}
+
+#[tokio::test]
+async fn a_newer_connection_replaces_one_that_registered_with_an_earlier_leader() {
+    let cluster = Cluster::start(Size { nodes: 3, shards: 1 });
+    let successor = cluster.settled_leaders()[0] % 3 + 1;
+    let device = cluster.device(1, "alice", "phone");
+    let mut old = device.connect().await;
+    old.catch_up().await;
+    let admin = format!("http://{}", cluster.admin_addr(1));
+    assert!(
+        cluster.messenger(&["cluster", "transfer", "0", &successor.to_string(), "--admin", &admin]).status.success()
+    );
+    wait::until("the leader has changed", PATIENCE, || cluster.leader_of(1, 0).filter(|leader| *leader == successor));
+    let mut newer = device.at(cluster.client_addr(2)).connect().await;
+    newer.catch_up().await;
+    // The new leader first sees the old connection at its next renewal.
+    assert_eq!(old.closed_within(Duration::from_secs(15)).await, Some(4409));
+    let sent = device.send(&device.one_to_one("bob").await, "still here").await;
+    assert_eq!(newer.next_of("msg").await["id"], sent["id"]);
 }
 
 #[tokio::test]

@@ -56,6 +56,9 @@ impl Default for Size {
     }
 }
 
+/// Idle shards use processor time. Six give every node two leaders.
+const SHARED_SIZE: Size = Size { nodes: 3, shards: 6 };
+
 /// The size of the clusters in `tests/released`.
 const RELEASED: Size = Size { nodes: 3, shards: 4 };
 
@@ -162,7 +165,7 @@ impl Cluster {
         cluster
     }
 
-    /// The default cluster, which tests share for as long as one of them is running. Only for tests that stop no node, and that do
+    /// The cluster that tests share for as long as one of them is running. Only for tests that stop no node, and that do
     /// not count what other tests also write.
     #[must_use]
     pub fn shared() -> Arc<Self> {
@@ -170,7 +173,9 @@ impl Cluster {
         // A start that panicked left nothing behind.
         let mut shared = SHARED.lock().unwrap_or_else(PoisonError::into_inner);
         shared.upgrade().unwrap_or_else(|| {
-            let cluster = Arc::new(Self::start(Size::default()));
+            let cluster = Arc::new(Self::start(SHARED_SIZE));
+            // Leaders still move after the nodes are ready, and a new leader knows no connection or presence for up to five seconds.
+            let _leaders = cluster.settled_leaders();
             *shared = Arc::downgrade(&cluster);
             cluster
         })
