@@ -71,3 +71,20 @@ test("who leaves takes their messages along, if they want that", async () => {
   assert.equal(await ben.page.getByText("You were signed out").count(), 0);
   await message(cleo.page, "This message was deleted").waitFor();
 });
+
+test("a deletion is reported as one even if the session ends before the response arrives", async () => {
+  const { page } = await signUp(all, "Eve Stone", { serviceWorkers: "block" });
+  await openAccount(page);
+  await page.route("**/v1/users/me", async (route) => {
+    if (route.request().method() !== "DELETE") return route.continue();
+    const [response] = await Promise.all([route.fetch(), page.waitForResponse("**/v1/auth/refresh")]);
+    // This is the network's delay. A page that does not wait for the response signs out during it.
+    await page.waitForTimeout(1_000);
+    await route.fulfill({ response });
+  });
+  await page.getByRole("button", { name: "Delete account" }).click();
+  const dialog = page.getByRole("dialog", { name: "Delete account" });
+  await dialog.getByLabel("Password", { exact: true }).fill(PASSWORD);
+  await dialog.getByRole("button", { name: "Delete account" }).click();
+  assert.equal(await page.getByText(/Your account has been deleted|You were signed out/).innerText(), "Your account has been deleted.");
+});

@@ -119,13 +119,11 @@ export function accountHandlers(engine: Engine, device: Device): Pick<Handlers, 
     exported: ({ id }) => api.download("/v1/exports/{task_id}", { path: { task_id: id } }),
     async deleteAccount({ password, eraseMessages }) {
       const body = { messages: eraseMessages ? "erase" : "keep", ...(password === "" ? {} : { password }) } as const;
-      try {
-        await api.delete("/v1/users/me", { body });
-      } catch (error) {
-        // The answer to a first try was lost.
+      const request = api.delete("/v1/users/me", { body }).catch((error: unknown) => {
+        // The response to an earlier attempt was lost.
         if (!(error instanceof MessengerError) || error.code !== "account_deleted") throw error;
-      }
-      device.deleted();
+      });
+      await device.deleting(request);
       return null;
     },
     wake: ({ on, language }) => setWoken(engine, on, language),

@@ -15,8 +15,8 @@ export interface Device {
   typing(thread: string, isOver: boolean): void;
   presence(status: "online" | "away"): void;
   signOut(): Promise<void>;
-  /** The account is no more. */
-  deleted(): void;
+  /** Ends the session if this request to delete the account succeeds. */
+  deleting(request: Promise<unknown>): Promise<void>;
 }
 
 /** Calls that few visits make: what answers them is loaded with the first. */

@@ -105,14 +105,17 @@ export async function startEngine(account: string, push: (changes: Change[]) => 
   let ending: Promise<void> = Promise.resolve();
   /** Why the user ended the session on this device. The server then closes the connection too. */
   let chosen: string | null = null;
+  /** The user's request to end the session. The connection can close before its response arrives, which is not a revocation. */
+  let leaving: Promise<unknown> = Promise.resolve();
+  const leave = (request: Promise<unknown>, reason: string): Promise<unknown> => (leaving = request.then(() => (chosen = reason)));
   // Tabs delete the account's databases as soon as they are notified, so the messages are locked first.
-  const signedOut = (reason: string): Promise<void> => {
-    if (reason !== REVOKED) chosen = reason;
+  const signedOut = (): Promise<void> => {
     ending = ending.then(async () => {
+      await leaving.catch(() => undefined);
       await (closing ??= close()).catch(() => undefined);
       const isRetained = chosen === null && (await retain(account).catch(() => false));
       if (!isRetained) await retention().then(({ discard }) => discard(user, device)).catch(() => undefined);
-      push([{ t: "signed_out", reason: chosen ?? reason }]);
+      push([{ t: "signed_out", reason: chosen ?? REVOKED }]);
     });
     return ending;
   };
@@ -123,7 +126,7 @@ export async function startEngine(account: string, push: (changes: Change[]) => 
     } else if (state.state === "offline") {
       engine.setConnection("offline");
     } else if (state.state === "ended" && state.reason === "signed_out") {
-      void signedOut(REVOKED);
+      void signedOut();
     } else if (state.state === "ended" && state.reason !== "closed") {
       engine.setConnection("offline");
     }
@@ -144,13 +147,13 @@ export async function startEngine(account: string, push: (changes: Change[]) => 
       await subscription().then(({ signOut }) => signOut(engine)).catch(() => undefined);
       // Without a secret, nothing is retained even if this tab is closed in the middle of the sign-out.
       await (await retention()).withdraw(api, database, user, device);
-      await identity.signOut().catch((error: unknown) => {
+      await leave(identity.signOut(), "").catch((error: unknown) => {
         if (keep.isPersistent) preparing.start();
         throw error;
       });
-      await signedOut("");
+      await signedOut();
     },
-    deleted: () => void signedOut(DELETED),
+    deleting: (request) => leave(request, DELETED).then(() => void signedOut()),
   }, keep);
   return { handlers, stop };
 }
