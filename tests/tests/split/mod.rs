@@ -3,6 +3,7 @@
 mod backups;
 mod faults;
 mod state;
+mod team;
 
 use messenger_proto::ids::UserId;
 use messenger_proto::slot::{SLOT_COUNT, Slot};
