@@ -171,7 +171,7 @@ fn change<T: Tables>(step: &mut Step<'_, T>, op: &SetThreadSettings) -> Result<T
     Ok(after)
 }
 
-/// Stores a member's settings, tells its other devices how they are shown, and gives the member as it is then.
+/// Stores a member's settings, notifies their devices, and returns the updated member.
 pub(crate) fn store<T: Tables>(
     step: &mut Step<'_, T>,
     (thread, user): (ThreadId, &UserId),
@@ -180,7 +180,11 @@ pub(crate) fn store<T: Tables>(
     shown: &ThreadSettings,
 ) -> Result<MemberRow, Stop> {
     let (rev, at, device) = (head.next_rev()?, step.now, step.bearer.as_ref().map(|bearer| bearer.device.clone()));
-    let settings = SettingsRow { rev, at, device: device.clone(), ..settings };
+    // A device is not notified of its own change, unless it may have messages to erase. It can crash before it handles the response
+    // to a deletion, and a replay has only the latest change, which would hide another device's deletion.
+    let deleted_before = member.settings.as_ref().map_or(0, |before| before.deleted_for_me);
+    let device = device.filter(|_| settings.deleted_for_me == deleted_before);
+    let settings = SettingsRow { rev, at, device: device.clone().filter(|_| deleted_before == 0), ..settings };
     let member = MemberRow { settings: Some(settings), ..member };
     step.put(&MemberKey { thread, user: user.clone() }, &member);
     step.put(&HeadKey { thread }, &head);

@@ -7,11 +7,13 @@ import type { Api } from "./api.js";
 import type { Contents } from "./contents.js";
 import { MessengerError } from "./errors.js";
 import type { Events } from "./events.js";
+import { Seen } from "./seen.js";
 import type { Storage } from "./storage/types.js";
 
 /** The storage prefix of the number of a thread's deletions that this device has applied. */
 const APPLIED = "deleted_for_me/";
 const BATCH_MAX = 100;
+const REPORTED_MAX = 10_000;
 const PATH = "/v1/threads/{thread_id}/deleted-for-me";
 
 export interface DeletionsParts {
@@ -23,6 +25,8 @@ export interface DeletionsParts {
 
 export class Deletions {
   readonly #parts: DeletionsParts;
+  /** A deletion by this device arrives twice: in the response, and in a `me` frame. */
+  readonly #reported = new Seen(REPORTED_MAX);
 
   constructor(parts: DeletionsParts) {
     this.#parts = parts;
@@ -58,6 +62,10 @@ export class Deletions {
 
   async #erase(threadId: string, messageIds: readonly string[]): Promise<void> {
     await this.#parts.contents.erase(threadId, messageIds);
-    for (const id of messageIds) await this.#parts.events.emit("removed", { id });
+    for (const id of messageIds) {
+      if (this.#reported.knows(id)) continue;
+      this.#reported.add(id, "");
+      await this.#parts.events.emit("removed", { id });
+    }
   }
 }

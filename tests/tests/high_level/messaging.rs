@@ -2,6 +2,7 @@
 
 use super::*;
 use messenger_client::messenger::{Audience, Bound, Filter, ForwardOptions, MessageId, MessageQuery, PrivacyChange};
+use messenger_tests::two_factor::post;
 use std::time::UNIX_EPOCH;
 
 const KINDS: [Encryption; 2] = [Encryption::E2e, Encryption::Server];
@@ -45,6 +46,28 @@ async fn a_message_that_is_deleted_for_me_is_erased_on_connected_and_absent_devi
         }
         assert_eq!(ben.history(thread, 9, None).await.unwrap().len(), 5);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_device_applies_a_deletion_although_it_made_the_last_change_itself() {
+    let world = World::new();
+    let (phone, ben) = world.pair().await;
+    let thread = direct(&phone, &ben, Encryption::E2e).await;
+    let (first, second) = (say(&phone, thread, "one").await.id, say(&phone, thread, "two").await.id);
+    // The client does not see these requests, as if it had crashed before their responses.
+    let same_device = world.0.device(1, phone.user_id().as_str(), "phone");
+    let delete = async |id: MessageId| {
+        let body = json!({"message_ids": [id.to_string()]});
+        let _ = post(&same_device, &format!("/v1/threads/{thread}/deleted-for-me"), &body).await.expect(204);
+    };
+    delete(first).await;
+    assert_eq!(removed(&phone).await, first);
+
+    phone.close().await;
+    delete(second).await;
+    let _ = same_device.patch(&format!("/v1/threads/{thread}/me"), &json!({"favourite": true})).await.expect(200);
+    let phone = world.device(&same_device.user, "phone").await;
+    assert_eq!(phone.stored_history(thread, 9, None).unwrap(), []);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -31,7 +31,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         tag: "messages",
         summary: "Delete messages for yourself",
         about: "Permanently removes messages from your history, search results and unread counts. Other participants \
-            still see them. Your other devices receive a `me` frame with a higher `deleted_for_me`. Repeating the \
+            still see them. All your devices receive a `me` frame with a higher `deleted_for_me`. Repeating the \
             request has no effect.",
         body: body::<DeletionsForMe>(|| json!({ "message_ids": [A_MESSAGE] })),
         successes: DONE,

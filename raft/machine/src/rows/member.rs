@@ -66,7 +66,7 @@ messenger_proto::wire_struct! {
         /// The latest change, by which devices that missed it are told.
         6 => rev: Rev,
         7 => at: Millis,
-        /// The device that made it.
+        /// The device that made the change, unless that device must be notified too.
         8 => device: Option<DeviceId>,
         /// The thread is a request that the member has not accepted, or has declined.
         9 => requested: bool,

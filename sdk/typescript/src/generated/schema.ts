@@ -1873,7 +1873,7 @@ export interface paths {
         put?: never;
         /**
          * Delete messages for yourself
-         * @description Permanently removes messages from your history, search results and unread counts. Other participants still see them. Your other devices receive a `me` frame with a higher `deleted_for_me`. Repeating the request has no effect.
+         * @description Permanently removes messages from your history, search results and unread counts. Other participants still see them. All your devices receive a `me` frame with a higher `deleted_for_me`. Repeating the request has no effect.
          */
         post: operations["deleteMessagesForMe"];
         delete?: never;
