@@ -129,8 +129,14 @@ impl Conversation {
         if after.thread != self.thread.id {
             return;
         }
+        // An edit made the message readable, and it was shown as a new one.
+        if matches!(before.kind, RecordKind::Unreadable | RecordKind::Absent) && self.shown_late.remove(&after.id) {
+            return;
+        }
         if let Some(backlog) = &mut self.backlog {
-            return backlog.push(after.clone(), false);
+            // The backlog only counts absent messages.
+            return backlog
+                .push(after.clone(), (before.kind, after.kind) == (RecordKind::Absent, RecordKind::Encrypted));
         }
         if before.waits() && matches!(change, Change::Decrypted) {
             return self.show(after);
