@@ -174,7 +174,7 @@ impl Outbox {
             let _ = pending.reply.send(Err(ClientError::Refused(Box::new(problem))));
             return;
         }
-        let wait = pause(pending.refusals).max(problem.retry_after.unwrap_or_default());
+        let wait = pause(pending.refusals).max(problem.required_pause());
         pending.refusals = pending.refusals.saturating_add(1);
         pending.state = State::RetryAt(now + wait);
         if let Ok(request) = request_id.parse() {

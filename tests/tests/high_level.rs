@@ -283,7 +283,9 @@ async fn a_bot_with_an_api_key_handles_only_its_own_commands() {
     let admin = format!("http://{}", world.0.admin_addr(1));
     let key =
         world.0.messenger(&["key", "create", "--id", &name, "--scopes", "chat.read,chat.write", "--admin", &admin]);
-    let bot = Messenger::with_token(world.options("bot"), &String::from_utf8_lossy(&key.stdout)).await.unwrap();
+    let mut options = world.options("bot");
+    options.allow_unencrypted = true;
+    let bot = Messenger::with_token(options, &String::from_utf8_lossy(&key.stdout)).await.unwrap();
     assert_eq!(bot.user_id().as_str(), name);
     bot.ready().await.unwrap();
     let (ann, rival) = world.pair().await;

@@ -8,9 +8,9 @@ use super::backup::delete_record;
 use super::inbox::Arrival;
 use super::key_store::KeyStore;
 use super::recovery::ControlReceived;
-use super::rows::{HISTORY, REPLIES, RecordKind, message_key};
+use super::rows::{HISTORY, REPLIES, Record, RecordKind, message_key};
 use crate::store::{StoreError, Table, Tx};
-use messenger_proto::ids::{MessageId, ThreadId};
+use messenger_proto::ids::{ClientSeq, MessageId, ThreadId};
 
 /// By thread and message.
 const DELETED: Table = Table::new("deleted_for_me");
@@ -20,8 +20,10 @@ const APPLIED: Table = Table::new("deleted_for_me_counts");
 messenger_proto::wire_struct! {
     /// See [`DELETED`].
     pub(super) struct DeletedRow {
-        /// Whether the message has arrived. If not, it is still decrypted once, because it may start a session.
+        /// Whether the message has arrived. If not, it is processed before it is erased, because it may start a session.
         1 => has_arrived: bool,
+        /// Its number, if this device sent it.
+        2 => own_number: Option<ClientSeq>,
     }
 }
 
@@ -36,8 +38,13 @@ pub(super) fn deletion_of(tx: &Tx<'_>, key: &[u8]) -> Result<Option<DeletedRow>,
 
 impl KeyStore {
     fn erase(&self, tx: &mut Tx<'_>, key: &[u8]) -> Result<(), StoreError> {
-        let record = tx.get(HISTORY, key)?;
-        tx.put(DELETED, key, &DeletedRow { has_arrived: record.is_some() })?;
+        let record: Option<Record> = tx.get(HISTORY, key)?;
+        let own = record.as_ref().filter(|record| record.sender == self.user && record.sender_device == self.device);
+        tx.put(
+            DELETED,
+            key,
+            &DeletedRow { has_arrived: record.is_some(), own_number: own.map(|record| record.number) },
+        )?;
         if let Some(record) = record {
             self.put_gone(tx, record, RecordKind::Deleted)?;
             tx.delete(REPLIES, key)?;
@@ -78,6 +85,14 @@ impl KeyStore {
 
     pub(crate) fn is_deleted_for_me(&self, thread: ThreadId, id: MessageId) -> Result<bool, StoreError> {
         Ok(self.store.read(|view| view.get::<DeletedRow>(DELETED, &message_key(thread, id)))?.is_some())
+    }
+
+    /// Whether a message of this device was committed and then deleted.
+    pub(crate) fn is_send_deleted(&self, thread: ThreadId, number: ClientSeq) -> Result<bool, StoreError> {
+        let mut is_found = false;
+        self.store
+            .read(|view| view.each(DELETED, &thread.0, |row: DeletedRow| is_found |= row.own_number == Some(number)))?;
+        Ok(is_found)
     }
 
     pub(crate) fn applied_deletions(&self, thread: ThreadId) -> Result<u64, StoreError> {

@@ -61,7 +61,7 @@ pub(super) fn announce_again(tx: &mut Tx<'_>, thread: ThreadId, id: MessageId) -
     Ok(())
 }
 
-/// Enters a message again if an edit makes it readable. This is part of the edit's write, because a replayed edit changes nothing.
+/// Appends another entry if an edit makes a message readable. This is part of the edit's write, because a replayed edit changes nothing.
 pub(super) fn announce_if_recovered(tx: &mut Tx<'_>, before: &Record, after: RecordKind) -> Result<(), StoreError> {
     // A message that waits for the end of the replay has not been reported as unreadable.
     let was_missing = matches!(before.kind, RecordKind::Unreadable | RecordKind::Absent) && !before.waits();

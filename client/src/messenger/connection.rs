@@ -23,7 +23,7 @@ const GAPS_MAX: usize = 1_024;
 /// The last gap that was read in each thread. If the connection broke meanwhile, the server repeats the gap, and only its end is read.
 type ReadGaps = HashMap<ThreadId, GapReader>;
 
-/// The retry policy of the requests that must end before a frame is acknowledged.
+/// The retry policy of the requests that must complete before a frame is acknowledged.
 pub(super) struct FrameRetries<'a> {
     inner: &'a Inner,
     backoff: Backoff,

@@ -1,6 +1,6 @@
 //! Deleting messages for the user only.
 //!
-//! Owns: requesting such deletions, and applying those of the user's other devices.
+//! Owns: requesting such deletions, and applying those that the server reports.
 //! Must not know: how the store erases a message.
 //! Invariants: a `me` frame is acknowledged only after the deletions that it counts are applied, so a crash repeats the work.
 
@@ -33,8 +33,9 @@ pub(super) fn counted_in(frame: &Value) -> Option<(ThreadId, u64)> {
 
 impl Inner {
     fn erase(&self, thread_id: ThreadId, ids: &[MessageId], applied: Option<u64>) -> Result<()> {
-        for id in self.key_store.delete_for_me(thread_id, ids, applied)? {
-            self.events.forget(id);
+        let erased = self.key_store.delete_for_me(thread_id, ids, applied)?;
+        self.events.forget(&erased.iter().copied().collect());
+        for id in erased {
             self.events.emit(Event::Removed { thread_id, id });
         }
         Ok(())

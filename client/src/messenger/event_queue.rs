@@ -7,7 +7,7 @@
 
 use super::{DeviceEvent, Event, Message, MessageId, Messenger, Result, State, blocking};
 use crate::e2e::{KeyStore, News};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::Notify;
 
@@ -97,11 +97,16 @@ impl EventQueue {
         Ok(())
     }
 
-    /// Drops the unread events that would show a message which was erased from the store.
-    pub(super) fn forget(&self, id: MessageId) {
-        let mut queue = self.lock();
-        queue.snapshots.retain(|_, message| message.id != id);
-        queue.volatile.retain(|(_, event)| !matches!(event, Event::Changed { message, .. } if message.id == id));
+    /// Removes erased messages from the unread changes and recoveries.
+    pub(super) fn forget(&self, ids: &BTreeSet<MessageId>) {
+        self.lock().volatile.retain_mut(|(_, event)| match event {
+            Event::Changed { message, .. } => !ids.contains(&message.id),
+            Event::Recovered(messages) => {
+                messages.retain(|message| !ids.contains(&message.id));
+                !messages.is_empty()
+            }
+            _ => true,
+        });
     }
 
     pub(super) fn close(&self) {
@@ -119,6 +124,7 @@ impl EventQueue {
         while queue.cursor < queue.volatile.front().map_or(queue.last, |(after, _)| *after) {
             let position = queue.cursor + 1;
             let message = match queue.snapshots.remove(&position) {
+                Some(message) if self.key_store.is_deleted_for_me(message.thread_id, message.id)? => None,
                 Some(message) => Some(message),
                 None => match self.key_store.logged(position)? {
                     Some(logged) if logged.record.waits() => break,

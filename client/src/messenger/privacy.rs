@@ -58,6 +58,9 @@ impl Messenger {
     /// # Errors
     /// The request failed.
     pub async fn set_privacy(&self, change: PrivacyChange) -> Result<Privacy> {
+        if change == PrivacyChange::default() {
+            return self.privacy().await;
+        }
         self.request_as("PUT", PATH, Some(&json!(change))).await
     }
 }

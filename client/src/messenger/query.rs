@@ -17,7 +17,7 @@ const PAGE_MAX: usize = 100;
 /// The maximum number of requests for a query. A filtered page can be empty, after skipping up to 2,000 messages.
 const REQUESTS_MAX: usize = 1_000;
 
-/// An exclusive end of a range of messages.
+/// An exclusive bound of a range of messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Bound {
     /// A message of the same thread.
@@ -99,7 +99,7 @@ impl MessageQuery {
         (self.since.map(|bound| bound.id(thread, true)), self.until.map(|bound| bound.id(thread, false)))
     }
 
-    /// Converts matches from the order in which they were read.
+    /// Truncates the matches and orders them oldest first.
     fn oldest_first<T>(&self, mut found: Vec<T>) -> Vec<T> {
         found.truncate(self.count);
         if self.since.is_none() {

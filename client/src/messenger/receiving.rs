@@ -7,14 +7,19 @@
 
 use super::message::has_text;
 use super::{Activity, Change, DeviceEvent, ErrorKind, Event, Inner, Message, MessageKind, Result};
-use crate::e2e::{Arrival, ControlReceived, News, Opened, Received, Record};
+use crate::e2e::{Arrival, ControlReceived, News, Opened, Received, Record, is_encrypted};
 use crate::readable::{Encryption, FullMessage, Readable, ThreadInfo};
 use crate::{DeleteFrame, DeviceRef, EditFrame, ReactionFrame, ThreadChange, ThreadFrame};
+use messenger_proto::envelope::CONTROL;
 use messenger_proto::ids::{MessageId, ThreadId, UserId};
 use serde::Deserialize;
 
 fn is_missing(record: &Record) -> bool {
     matches!(record.kind, MessageKind::Unreadable | MessageKind::Absent)
+}
+
+fn is_unencrypted_text(message: &crate::Message) -> bool {
+    message.content_type != CONTROL && message.ciphertext.as_deref().is_some_and(|bytes| !is_encrypted(bytes))
 }
 
 impl Inner {
@@ -56,6 +61,11 @@ impl Inner {
             Some(_) if self.key_store.is_deleted_for_me(thread_id, id)? => return Ok(None),
             Some(_) if !self.admits_plain(thread_id)? => None,
             Some(readable) => self.key_store.receive_readable(message, readable)?.map(Arrival::Message),
+            // The server can forge such a message, so it must not reach the history either.
+            None if before.is_none() && !self.options.allow_unencrypted && is_unencrypted_text(message) => {
+                self.key_store.pin_encrypted(thread_id)?;
+                None
+            }
             None => Some(self.key_store.receive(message)?),
         };
         match arrival {

@@ -22,7 +22,7 @@ pub struct ReplyThread {
     /// The id of the root.
     #[serde(with = "shown")]
     pub root_id: MessageId,
-    /// The root. It is `None` in the result of a change, and if this device does not have the message.
+    /// The root. It is `None` after `set_following` and `mark_replies_read`, and if this device lacks the message.
     #[serde(skip)]
     pub root: Option<Message>,
     /// The number of replies, including deleted ones.

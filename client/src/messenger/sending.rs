@@ -9,6 +9,7 @@ use crate::e2e::{NewSend, SendRow};
 use crate::files::Files;
 use crate::readable::Encryption;
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId};
+use messenger_proto::metadata::{METADATA_BYTES_MAX, METADATA_KEY_MAX, METADATA_KEYS_MAX, is_key};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::sync::Arc;
@@ -18,8 +19,6 @@ use tokio::time::timeout;
 /// The number of messages that can wait to be sent.
 const OUTBOX_MAX: usize = 10_000;
 const KEY_MAX: usize = 256;
-/// The bytes of all keys and values.
-const METADATA_MAX: usize = 4_096;
 /// A client that only encrypts waits this long for the kind of an unknown thread, and then assumes that it is encrypted.
 const KIND_WAIT: Duration = Duration::from_secs(2);
 
@@ -33,8 +32,16 @@ fn check(text: &str, options: &SendOptions) -> Result<()> {
     if options.key.as_ref().is_some_and(|key| key.is_empty() || key.len() > KEY_MAX) {
         return Err(Error::invalid(format!("a key must be 1 to {KEY_MAX} bytes long")));
     }
-    if options.metadata.iter().map(|(key, value)| key.len() + value.to_string().len()).sum::<usize>() > METADATA_MAX {
-        return Err(Error::invalid(format!("metadata must not exceed {METADATA_MAX} bytes")));
+    let size: usize = options.metadata.iter().map(|(key, value)| key.len() + value.to_string().len()).sum();
+    if size > METADATA_BYTES_MAX || options.metadata.len() > METADATA_KEYS_MAX {
+        return Err(Error::invalid(format!(
+            "metadata can have up to {METADATA_KEYS_MAX} keys and {METADATA_BYTES_MAX} bytes"
+        )));
+    }
+    if !options.metadata.keys().all(|key| is_key(key)) {
+        return Err(Error::invalid(format!(
+            "a metadata key must have 1 to {METADATA_KEY_MAX} characters from A-Z a-z 0-9 _ . -"
+        )));
     }
     Ok(())
 }
@@ -137,7 +144,8 @@ impl Messenger {
     /// Waits until a queued message is committed.
     ///
     /// # Errors
-    /// The server's rejection; `discarded`; or the reason why the client stopped, in which case the message stays queued.
+    /// The server's rejection; `discarded`; `message_deleted` if it was sent and then [deleted](Self::delete_for_me); or the reason
+    /// why the client stopped, in which case the message stays queued.
     pub async fn sent(&self, thread: ThreadId, client_seq: ClientSeq) -> Result<Message> {
         self.send_waiting(thread);
         let mut lanes = self.inner.outbox.lanes.subscribe();
@@ -147,8 +155,16 @@ impl Messenger {
             lanes.failed.get(&client_seq).cloned().map_or(Ok(()), Err)
         };
         self.while_running(outcome).await?;
-        let message = self.inner.write(move |inner| inner.own_message(thread, client_seq)).await?;
-        message.ok_or_else(|| Error::new(ErrorKind::NotFound, "discarded", "the message was discarded"))
+        let committed = move |inner: &Arc<Inner>| match inner.own_message(thread, client_seq)? {
+            Some(message) => Ok(message),
+            None if inner.key_store.is_send_deleted(thread, client_seq)? => Err(Error::new(
+                ErrorKind::Conflict,
+                "message_deleted",
+                "the message was sent, and the user has deleted their copy",
+            )),
+            None => Err(Error::new(ErrorKind::NotFound, "discarded", "the message was discarded")),
+        };
+        self.inner.write(committed).await
     }
 
     /// Queues an answer that quotes a message, or that continues its reply thread. Repeating the call with the same message and text

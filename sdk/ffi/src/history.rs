@@ -41,7 +41,7 @@ impl From<rust::TimedReaction> for TimedReaction {
     }
 }
 
-/// An exclusive end of a range of messages.
+/// An exclusive bound of a range of messages.
 #[derive(uniffi::Enum)]
 pub enum HistoryBound {
     Id { id: String },
@@ -83,7 +83,7 @@ impl HistoryFilter {
 
 #[uniffi::export]
 impl Client {
-    /// Returns `count` messages (up to 1,000), oldest first: the first ones if `after` is set, and otherwise the last ones.
+    /// Returns up to `count` messages (1,000 at most), oldest first: the first ones if `after` is set, and otherwise the last ones.
     pub async fn history(
         &self,
         thread: String,

@@ -14,7 +14,7 @@ use messenger_client::messenger as rust;
 pub struct ReplyThread {
     pub thread_id: String,
     pub root_id: String,
-    /// Absent in the result of a change, and if this device does not have the message.
+    /// Absent after `set_following` and `mark_replies_read`, and if this device lacks the message.
     pub root: Option<Message>,
     /// Includes deleted replies.
     pub reply_count: i64,

@@ -262,7 +262,7 @@ class MessageCalls:
         limit: int | None = None,
         cursor: str | None = None,
     ) -> SearchPage:
-        """Search readable threads on the server. `since` and `until` are aware times or message ids. `has` is `attachment` or `link`."""
+        """Search readable threads. `since` and `until` are timezone-aware datetimes or message ids. `has` is `attachment` or `link`."""
         query = _native.SearchQuery(
             text=text,
             thread_id=thread_id,

@@ -179,7 +179,7 @@ class Messenger:
     def search_stored(self, text: str, *, thread_id: str | None = None, limit: int = 50) -> list[Message]:
         """Search the messages on this device, including encrypted ones. The newest match is first."""
     def search(self, text: str, *, thread_id: str | None = None, sender_id: str | None = None, since: datetime | str | None = None, until: datetime | str | None = None, has: str | None = None, limit: int | None = None, cursor: str | None = None) -> SearchPage:
-        """Search readable threads on the server. `since` and `until` are aware times or message ids. `has` is `attachment` or `link`."""
+        """Search readable threads. `since` and `until` are timezone-aware datetimes or message ids. `has` is `attachment` or `link`."""
     def threads(self, *, cursor: str | None = None, limit: int | None = None, requests: bool = False) -> ThreadPage:
         """Return a page of the user's threads, or of the message requests."""
     def thread(self, thread_id: str) -> ThreadInfo:

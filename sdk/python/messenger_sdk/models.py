@@ -193,7 +193,7 @@ class ReplyThread:
     thread_id: str
     root_id: str
     root: Message | None
-    """`None` in the result of a change, and if this device does not have the message."""
+    """`None` after `set_following` and `mark_replies_read`, and if this device lacks the message."""
     reply_count: int
     """Includes deleted replies."""
     last_reply_id: str | None

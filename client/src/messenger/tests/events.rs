@@ -191,6 +191,7 @@ async fn unencrypted_text_in_an_encrypted_thread_is_ignored_by_default() {
         }
     }
     assert_eq!(ignored.len(), 2);
+    assert_eq!(client.history(thread(), 9, None).await.unwrap(), []);
 }
 
 #[tokio::test]
@@ -217,8 +218,8 @@ async fn a_message_that_an_edit_makes_readable_is_reported_after_a_crash() {
     bob.ready().await.close().await;
     let id = send(&alice, "one").await.id;
     let client = bob.open().await;
-    let fetch =
-        async || client.rest().messages(thread(), &crate::HistoryQuery::default()).await.unwrap().messages.remove(0);
+    let query = crate::HistoryQuery { changed_since: Some(0), ..crate::HistoryQuery::default() };
+    let fetch = async || client.rest().messages(thread(), &query).await.unwrap().messages.remove(0);
     client.inner.take_message(&crate::Message { ciphertext: None, ..fetch().await }, None).unwrap();
     assert!(matches!(client.try_next_event().await, Some(Event::Unreadable(_))));
     client.acknowledge().await.unwrap();

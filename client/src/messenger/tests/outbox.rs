@@ -172,3 +172,14 @@ async fn a_token_that_stays_rejected_ends_the_client_and_keeps_the_message() {
     assert_eq!((error.kind(), error.code()), (ErrorKind::Authentication, "signed_out"));
     assert_eq!(client.waiting().await.unwrap()[0].failure, None);
 }
+
+#[tokio::test]
+async fn a_repeated_send_of_a_message_that_the_user_deleted_is_not_reported_as_discarded() {
+    let (cluster, alice, _bob) = pair().await;
+    let client = alice.open().await;
+    let options = SendOptions { key: Some("once".into()), ..SendOptions::default() };
+    let id = soon(client.send(thread(), "text", options.clone())).await.unwrap().id;
+    client.key_store().delete_for_me(thread(), &[id], None).unwrap();
+    assert_eq!(soon(client.send(thread(), "text", options)).await.unwrap_err().code(), "message_deleted");
+    assert_eq!(cluster.memory().messages.len(), 1);
+}

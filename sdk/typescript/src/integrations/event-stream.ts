@@ -5,7 +5,7 @@
  * beyond one chunk.
  */
 import type { Api } from "../api.js";
-import { Backoff, sleep, USUAL_PAUSE } from "../backoff.js";
+import { Backoff, requiredPause, sleep, USUAL_PAUSE } from "../backoff.js";
 import { MessengerError } from "../errors.js";
 import type { HelloFrame, ServerFrame } from "../generated/schema.js";
 import type { LiveFrame } from "../live.js";
@@ -96,7 +96,7 @@ export async function* streamEvents(api: Api, { signal, onRetry }: EventsOptions
         onRetry?.(error);
         retryAfter = error.retryAfter ?? 0;
       }
-      await sleep(Math.max(backoff.next(), retryAfter * 1000), signal).catch(() => undefined);
+      await sleep(Math.max(backoff.next(), requiredPause(retryAfter)), signal).catch(() => undefined);
     }
   } finally {
     await position.acknowledge();
