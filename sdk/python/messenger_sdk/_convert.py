@@ -20,7 +20,7 @@ from typing import Any, TypeVar
 
 from . import _native, errors
 from .errors import MessengerError
-from .models import Audience, FileInfo, Options
+from .models import Audience, FileInfo, Message, Options
 
 T = TypeVar("T")
 
@@ -150,6 +150,13 @@ def lower_options(options: Options) -> _native.Options:
 
 def _milliseconds(seconds: float | None) -> int | None:
     return None if seconds is None else round(seconds * 1000)
+
+
+def ids_of(message: Message) -> tuple[str, str]:
+    """Return a message's thread id and id."""
+    if not isinstance(message, Message):
+        raise TypeError(f"expected a Message, not {type(message).__name__}; get_message() looks one up by id")
+    return message.thread_id, message.id
 
 
 def lower_file(file: FileInfo) -> _native.FileInfo:

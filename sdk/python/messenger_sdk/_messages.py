@@ -10,7 +10,19 @@ from typing import Any
 
 from . import _native
 from ._callbacks import Progress, ProgressCallback
-from ._convert import aware, invalid_argument, lift, lift_all, lift_optional, lower_bound, lower_file, lower_filter, lower_metadata, public_errors
+from ._convert import (
+    aware,
+    ids_of,
+    invalid_argument,
+    lift,
+    lift_all,
+    lift_optional,
+    lower_bound,
+    lower_file,
+    lower_filter,
+    lower_metadata,
+    public_errors,
+)
 from ._runtime import native_call, within
 from .models import FileInfo, Highlight, Message, MessageVersion, QueuedMessage, ReplyThread, ReplyThreadPage, SearchPage, SearchResult, TimedReaction
 
@@ -77,7 +89,7 @@ class MessageCalls:
     @native_call
     async def reply(self, message: Message, text: str) -> int:
         """Queue a reply and return its `client_seq`. The same text is queued only once for a message, even after a restart."""
-        return await self._client.reply(message.thread_id, message.id, text)
+        return await self._client.reply(*ids_of(message), text)
 
     @native_call
     async def forward(
@@ -88,7 +100,7 @@ class MessageCalls:
         The server can read a copy in a readable thread, even if the original is encrypted. After a `TimeoutError`, the copy may be
         in the outbox, so pass a `key` if you repeat the call.
         """
-        return lift(Message, await within(timeout, self._client.forward(message.thread_id, message.id, thread_id, root_id, key)))
+        return lift(Message, await within(timeout, self._client.forward(*ids_of(message), thread_id, root_id, key)))
 
     @native_call
     async def flush(self, *, timeout: float | None = None) -> None:
@@ -146,17 +158,17 @@ class MessageCalls:
     @native_call
     async def edit(self, message: Message, text: str, *, reason: str | None = None) -> None:
         """Replace the text of one of the user's messages."""
-        await self._client.edit(message.thread_id, message.id, text, reason)
+        await self._client.edit(*ids_of(message), text, reason)
 
     @native_call
     async def edits(self, message: Message) -> list[MessageVersion]:
         """Return the edit history of a message."""
-        return lift_all(MessageVersion, await self._client.edits(message.thread_id, message.id))
+        return lift_all(MessageVersion, await self._client.edits(*ids_of(message)))
 
     @native_call
     async def delete(self, message: Message) -> None:
         """Delete a message for all participants."""
-        await self._client.delete(message.id)
+        await self._client.delete(ids_of(message)[1])
 
     @native_call
     async def delete_for_me(self, *messages: Message) -> None:
@@ -172,22 +184,22 @@ class MessageCalls:
     @native_call
     async def react(self, message: Message, emoji: str) -> None:
         """Add a reaction."""
-        await self._client.react(message.id, emoji)
+        await self._client.react(ids_of(message)[1], emoji)
 
     @native_call
     async def unreact(self, message: Message, emoji: str) -> None:
         """Remove a reaction."""
-        await self._client.unreact(message.id, emoji)
+        await self._client.unreact(ids_of(message)[1], emoji)
 
     @native_call
     async def reactions(self, message: Message) -> list[TimedReaction]:
         """Return the current reactions to a message, with the time of each."""
-        return lift_all(TimedReaction, await self._client.reactions(message.id))
+        return lift_all(TimedReaction, await self._client.reactions(ids_of(message)[1]))
 
     @native_call
     async def mark_read(self, message: Message) -> None:
         """Mark a thread as read up to and including this message."""
-        await self._client.mark_read(message.thread_id, message.id)
+        await self._client.mark_read(*ids_of(message))
 
     def typing(self, thread_id: str, *, stop: bool = False) -> None:
         """Report that the user is typing, or has stopped. It is throttled, so you can call it on every keystroke."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from . import _native
-from ._convert import lift, lift_all, lift_optional, lower_audience, strings
+from ._convert import ids_of, lift, lift_all, lift_optional, lower_audience, strings
 from ._runtime import native_call
 from .models import (
     Audience,
@@ -160,4 +160,4 @@ class ThreadCalls:
         """Return the message's slash command if this user has registered it, and it does not address another bot."""
         if message.command is None:
             return None
-        return lift_optional(Command, await self._client.registered_command(message.thread_id, message.id))
+        return lift_optional(Command, await self._client.registered_command(*ids_of(message)))

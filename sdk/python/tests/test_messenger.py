@@ -61,6 +61,9 @@ async def test_errors_have_a_class_and_a_code(options, unique):
             ann.typing("not an id")
         with pytest.raises(TypeError, match="list of strings"):
             await ann.create_group("Title", ann.user_id)
+        for call in (ann.forward, ann.reply, ann.react):
+            with pytest.raises(TypeError, match="expected a Message"):
+                await call("a message id", "text")
         with pytest.raises(TypeError, match="upload"):
             await ann.send("thread", "text", files=["report.pdf"])
         with pytest.raises(sdk.InvalidRequestError, match="limit"):
