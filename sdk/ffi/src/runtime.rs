@@ -7,7 +7,7 @@
 
 use crate::error::{Result, SdkError};
 use std::pin::Pin;
-use std::sync::{Mutex, PoisonError};
+use std::sync::OnceLock;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
@@ -16,24 +16,41 @@ const WORKER_THREADS: usize = 2;
 /// Unoptimized builds of the client's futures need more than the default.
 const STACK_BYTES: usize = 8 << 20;
 
-/// Returns the runtime of this process. Threads do not survive a fork, so a child process starts a separate one.
+/// The runtime of one process. Threads do not survive a fork, so a child process appends its own to those that it inherited.
+struct Started {
+    process: u32,
+    runtime: Runtime,
+    next: OnceLock<Box<Started>>,
+}
+
+/// Returns the runtime of this process. The lookup takes no lock, because a child would inherit a lock that is held at the fork.
 pub(crate) fn handle() -> Result<Handle> {
-    static CURRENT: Mutex<Option<(u32, &'static Runtime)>> = Mutex::new(None);
-    let mut current = CURRENT.lock().unwrap_or_else(PoisonError::into_inner);
+    static FIRST: OnceLock<Box<Started>> = OnceLock::new();
     let process = std::process::id();
-    if let Some((_, runtime)) = current.filter(|(owner, _)| *owner == process) {
-        return Ok(runtime.handle().clone());
+    let mut slot = &FIRST;
+    loop {
+        match slot.get() {
+            Some(last) if last.process == process && last.next.get().is_none() => {
+                return Ok(last.runtime.handle().clone());
+            }
+            Some(inherited) => slot = &inherited.next,
+            None => {
+                if let Err(unused) = slot.set(Box::new(Started { process, runtime: start()?, next: OnceLock::new() })) {
+                    unused.runtime.shutdown_background();
+                }
+            }
+        }
     }
-    let runtime = Builder::new_multi_thread()
+}
+
+fn start() -> Result<Runtime> {
+    Builder::new_multi_thread()
         .worker_threads(WORKER_THREADS)
         .thread_name("messenger-sdk")
         .thread_stack_size(STACK_BYTES)
         .enable_all()
         .build()
-        .map_err(|error| SdkError::internal(format!("cannot start the runtime: {error}")))?;
-    let runtime: &'static Runtime = Box::leak(Box::new(runtime));
-    *current = Some((process, runtime));
-    Ok(runtime.handle().clone())
+        .map_err(|error| SdkError::internal(format!("cannot start the runtime: {error}")))
 }
 
 struct AbortOnDrop(AbortHandle);

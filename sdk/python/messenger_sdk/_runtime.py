@@ -54,6 +54,18 @@ def _runtime() -> _Runtime:
     return _runtimes.get(os.getpid()) or _runtimes.setdefault(os.getpid(), _Runtime())
 
 
+def _replace_locks() -> None:
+    """Give a forked process new locks for the bindings, because the threads that held the old ones no longer exist."""
+    for value in vars(messenger_ffi).values():
+        handles = getattr(value, "_handle_map", value)
+        if isinstance(handles, messenger_ffi._UniffiHandleMap):
+            handles._lock = threading.Lock()
+
+
+if sys.platform != "win32":
+    os.register_at_fork(after_in_child=_replace_locks)
+
+
 def private_loop() -> asyncio.AbstractEventLoop:
     runtime = _runtime()
     with runtime.lock:

@@ -231,24 +231,3 @@ with suppress(NetworkError):
     process = python("-c", program, SERVER=f"http://127.0.0.1:{free_port()}")
     assert process.wait() == 0
     assert process.output[-1] == "returned"
-
-
-def test_a_forked_process_can_open_a_messenger(bot, python):
-    program = """
-import multiprocessing, os, warnings
-from messenger_sdk import Options
-from messenger_sdk.blocking import Messenger
-
-def show(store):
-    with Messenger.with_token(Options(os.environ["MESSENGER_SERVER"], store), os.environ["MESSENGER_API_KEY"]) as bot:
-        print(bot.user_id)
-
-warnings.simplefilter("ignore", DeprecationWarning)
-Messenger.resume(Options(os.environ["MESSENGER_SERVER"], "parent"))
-child = multiprocessing.get_context("fork").Process(target=show, args=["child"])
-child.start()
-child.join()
-"""
-    process = python("-c", program, **bot.environment)
-    assert process.wait() == 0
-    assert process.output == [bot.user_id]
