@@ -103,7 +103,8 @@ impl Messenger {
             };
             (text.to_owned(), reply_to, details)
         } else if !metadata.is_empty() {
-            return Err(Error::invalid("an encrypted message cannot have metadata, because the server could read it"));
+            let detail = "an encrypted message cannot have metadata, because the server could read it";
+            return Err(Error::new(ErrorKind::Encryption, "encryption_mismatch", detail));
         } else if is_forwarded {
             (marks::forwarded(text, root_id.is_some()), root_id, SendRow::default())
         } else {

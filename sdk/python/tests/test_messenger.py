@@ -238,9 +238,10 @@ def test_a_message_with_metadata_is_forwarded_and_deleted_for_me(person):
     sent = ann.send(readable, "shipped", metadata=metadata, timeout=PATIENCE)
     assert next_event(ben, events.Received).message.metadata == {"order": {"id": 42}}
     assert sent in {sent}
-    for thread, invalid in ((encrypted, metadata), (readable, {"total": float("nan")})):
-        with pytest.raises(sdk.InvalidRequestError, match="metadata"):
-            ann.queue(thread, "shipped", metadata=invalid)
+    with pytest.raises(sdk.EncryptionError, match="metadata"):
+        ann.queue(encrypted, "shipped", metadata=metadata)
+    with pytest.raises(sdk.InvalidRequestError, match="metadata"):
+        ann.queue(readable, "shipped", metadata={"total": float("nan")})
     ben.react(sent, "👍")
     assert [(each.user_id, each.reacted_at >= sent.created_at) for each in ann.reactions(sent)] == [(ben.user_id, True)]
 

@@ -182,7 +182,7 @@ async fn metadata_is_sent_only_to_readable_threads_and_is_erased_with_its_messag
     let mut options = SendOptions::default();
     options.metadata.insert("order".into(), json!({"id": 42}));
     let encrypted = direct(&ann, &ben, Encryption::E2e).await;
-    assert_eq!(code(ann.queue(encrypted, "shipped", options.clone()).await), "invalid_argument");
+    assert_eq!(code(ann.queue(encrypted, "shipped", options.clone()).await), "encryption_mismatch");
     let thread = direct(&ann, &ben, Encryption::Server).await;
     let sent = within(ann.send(thread, "shipped", options.clone())).await.unwrap();
     assert_eq!([&sent.metadata, &received(&ben).await.metadata], [&options.metadata; 2]);
