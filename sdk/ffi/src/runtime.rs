@@ -6,8 +6,8 @@
 //! becomes an error.
 
 use crate::error::{Result, SdkError};
+use once_cell::race::OnceBox;
 use std::pin::Pin;
-use std::sync::OnceLock;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
@@ -16,16 +16,16 @@ const WORKER_THREADS: usize = 2;
 /// Unoptimized builds of the client's futures need more than the default.
 const STACK_BYTES: usize = 8 << 20;
 
-/// The runtime of one process. Threads do not survive a fork, so a child process appends its own to those that it inherited.
+/// The runtime of one process. Threads do not survive a fork, so a child process appends a new runtime to the inherited list.
 struct Started {
     process: u32,
     runtime: Runtime,
-    next: OnceLock<Box<Started>>,
+    next: OnceBox<Started>,
 }
 
-/// Returns the runtime of this process. The lookup takes no lock, because a child would inherit a lock that is held at the fork.
+/// Returns the runtime of this process. It uses no lock, because a child would inherit a lock that is held at the fork.
 pub(crate) fn handle() -> Result<Handle> {
-    static FIRST: OnceLock<Box<Started>> = OnceLock::new();
+    static FIRST: OnceBox<Started> = OnceBox::new();
     let process = std::process::id();
     let mut slot = &FIRST;
     loop {
@@ -35,7 +35,7 @@ pub(crate) fn handle() -> Result<Handle> {
             }
             Some(inherited) => slot = &inherited.next,
             None => {
-                if let Err(unused) = slot.set(Box::new(Started { process, runtime: start()?, next: OnceLock::new() })) {
+                if let Err(unused) = slot.set(Box::new(Started { process, runtime: start()?, next: OnceBox::new() })) {
                     unused.runtime.shutdown_background();
                 }
             }

@@ -75,7 +75,7 @@ asyncio.run(open_stores(4))
 
 def test_a_forked_process_does_not_use_the_memory_of_its_parents_threads(python):
     program = WORKERS + "for _ in range(4): run_worker()"
-    # glibc overwrites freed memory, so that any use of it crashes.
+    # These settings make glibc overwrite freed memory, so following a stale pointer crashes.
     poison = "glibc.malloc.tcache_count=0:glibc.malloc.perturb=165"
     process = python("-c", program, SERVER=f"http://127.0.0.1:{free_port()}", GLIBC_TUNABLES=poison)
     assert process.wait() == 0
