@@ -48,6 +48,8 @@ pub(super) struct Inner {
     pub(super) members: Arc<ShownMembers>,
     pub(super) outbox: Outbox,
     pub(super) outbox_turn: Arc<tokio::sync::Mutex<()>>,
+    /// Held from a delete for me until its events are queued, so that they keep their order.
+    pub(super) erasing: Mutex<()>,
     pub(super) upkeep: Upkeep,
     pub(super) supervision: Arc<Supervision>,
     pub(super) stopped: CancellationToken,
@@ -113,6 +115,7 @@ impl Inner {
             events,
             members,
             outbox_turn: Arc::default(),
+            erasing: Mutex::default(),
             upkeep: Upkeep::default(),
             stopped: CancellationToken::new(),
             servers,

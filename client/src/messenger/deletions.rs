@@ -10,7 +10,7 @@ use crate::text::shown;
 use messenger_proto::ids::{MessageId, ThreadId};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 /// The maximum number of ids in a request.
 const BATCH_MAX: usize = 100;
@@ -33,6 +33,7 @@ pub(super) fn counted_in(frame: &Value) -> Option<(ThreadId, u64)> {
 
 impl Inner {
     fn erase(&self, thread_id: ThreadId, ids: &[MessageId], applied: Option<u64>) -> Result<()> {
+        let _erasing = self.erasing.lock().unwrap_or_else(PoisonError::into_inner);
         let erased = self.key_store.delete_for_me(thread_id, ids, applied)?;
         self.events.forget(&erased.iter().copied().collect());
         for id in erased {

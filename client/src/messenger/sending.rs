@@ -80,8 +80,8 @@ impl Messenger {
     /// through outages and restarts. [`Event::Sent`] or [`Event::Failed`] reports the outcome.
     ///
     /// # Errors
-    /// `invalid_argument`, `too_long`, `outbox_full` or `readable_not_allowed`; or the kind of a thread that this device has never
-    /// seen cannot be fetched. Nothing is queued then.
+    /// `invalid_argument`, `too_long`, `outbox_full`, `encryption_mismatch` or `readable_not_allowed`; or the kind of a thread that
+    /// this device has never seen cannot be fetched. Nothing is queued then.
     pub async fn queue(&self, thread: ThreadId, text: &str, options: SendOptions) -> Result<ClientSeq> {
         self.ensure_running()?;
         check(text, &options)?;

@@ -42,6 +42,7 @@ class _Runtime:
         self.lock = threading.Lock()
         self.loop: asyncio.AbstractEventLoop | None = None
         self.clients: weakref.WeakSet[_native.Client] = weakref.WeakSet()
+        self.is_exiting = False
         # Calls that were in progress in the parent process never complete after a fork.
         self.inherited_continuations = len(messenger_ffi._UniffiContinuationHandleMap)
 
@@ -112,6 +113,9 @@ def run_blocking(start: Callable[[], Awaitable[T]]) -> T:
     try:
         while not future.done():
             concurrent.futures.wait([future], _SIGNAL_CHECK_S)
+        if future.cancelled() and _runtime().is_exiting:
+            # The caller is a daemon thread. This ends it without a traceback.
+            raise SystemExit
         return future.result()
     finally:
         future.cancel()
@@ -148,6 +152,7 @@ def _close_clients() -> None:
 
     if _runtime().loop is None:
         return
+    _runtime().is_exiting = True
     deadline = time.monotonic() + _EXIT_TIMEOUT_S
     concurrent.futures.wait([submit(close, None)], _EXIT_TIMEOUT_S)
     # A call can end before the native thread that completed it has returned from its callback. Sleeping gives it the GIL.

@@ -207,6 +207,31 @@ threading.Thread(target=lambda: list(messenger.events()), daemon=True).start()
     assert process.output == []
 
 
+def test_a_daemon_thread_that_is_in_a_call_at_exit_prints_nothing(python):
+    program = """
+import asyncio, atexit, threading
+
+# Registered first, so that it runs after the SDK's handler.
+atexit.register(lambda: thread.join())
+from messenger_sdk import _runtime
+
+async def endless():
+    started.set()
+    await never
+
+async def create_future():
+    return asyncio.Future()
+
+started, never = threading.Event(), _runtime.run_blocking(create_future)
+thread = threading.Thread(target=_runtime.run_blocking, args=[endless], daemon=True)
+thread.start()
+started.wait()
+"""
+    process = python("-c", program)
+    assert process.wait() == 0
+    assert process.output == []
+
+
 def test_the_interpreter_waits_for_native_callbacks_before_it_exits(python):
     program = """
 import os, threading, time

@@ -166,6 +166,8 @@ def test_changes_to_an_encrypted_message_reach_the_other_user(person):
     assert abs(received.created_at - datetime.now(timezone.utc)) < timedelta(minutes=10)
     assert ben.unread().unread_count == 1
 
+    # A session receives typing frames only once it knows the thread.
+    assert next_event(ann, events.Received).message.id == sent.id
     ben.typing(thread.id)
     assert next_event(ann, events.Typing).ttl_seconds > 0
     ben.mark_read(received)
@@ -238,7 +240,7 @@ def test_a_message_with_metadata_is_forwarded_and_deleted_for_me(person):
     sent = ann.send(readable, "shipped", metadata=metadata, timeout=PATIENCE)
     assert next_event(ben, events.Received).message.metadata == {"order": {"id": 42}}
     assert sent in {sent}
-    with pytest.raises(sdk.EncryptionError, match="metadata"):
+    with pytest.raises(sdk.EncryptionError, match="encryption_mismatch"):
         ann.queue(encrypted, "shipped", metadata=metadata)
     with pytest.raises(sdk.InvalidRequestError, match="metadata"):
         ann.queue(readable, "shipped", metadata={"total": float("nan")})
