@@ -35,6 +35,8 @@ export async function details(page, entry) {
 export async function closeDialogs(page) {
   await button(page.locator("dialog").last(), "Close").click();
   await page.locator("dialog").first().waitFor({ state: "detached" });
+  // The page then leaves the dialogs' history entries, which would interfere with a navigation.
+  await page.waitForFunction(() => !history.state?.over);
 }
 
 /** Confirms the question on top with its button `action`. */

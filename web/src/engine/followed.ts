@@ -39,7 +39,11 @@ export function takeReplyThread(engine: Engine, wire: ReplyThread): void {
 
 /** Requests a reply thread's state, after applying `change` if it is given. */
 export async function syncReplyThread(engine: Engine, root: string, change?: { following?: boolean | undefined; read_up_to_msg_id?: string | undefined }): Promise<void> {
-  takeReplyThread(engine, await request(engine.api, change === undefined ? "GET" : "PATCH", "/v1/messages/{root}/reply-thread", { path: { root }, body: change }));
+  const wasFollowed = [...engine.threads.values()].some(({ followed }) => followed?.[root] !== undefined);
+  const wire = await request<ReplyThread>(engine.api, change === undefined ? "GET" : "PATCH", "/v1/messages/{root}/reply-thread", { path: { root }, body: change });
+  // The user may have started to follow since the server responded.
+  if (!wire.following && !wasFollowed && change?.following === undefined) return;
+  takeReplyThread(engine, wire);
   await engine.save();
 }
 

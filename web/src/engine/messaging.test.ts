@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { may } from "../model";
 import { Database } from "./database";
 import { Engine } from "./engine";
+import { syncReplyThread } from "./followed";
 import { handlersOf, type Device } from "./handlers";
 import { withMarks } from "./marks";
 import { storesOf } from "./stores";
@@ -95,6 +96,23 @@ test("a mention is marked until it is read, and replies are unread only in follo
   expect([town().unread, town().mentioned, town().followed?.[idOf(1)]]).toEqual([0, true, { unread: 2, mentions: 1, read: "", last: idOf(4) }]);
   await take({ t: "reply_thread", thread_id: "town", root_id: idOf(1), following: true, last_read_id: idOf(4), unread_count: 0, unread_mentions: 0 });
   expect([town().mentioned, town().followed?.[idOf(1)]?.unread]).toEqual([false, 0]);
+});
+
+test("a late response does not undo following a reply thread", async () => {
+  const { engine, get, take, town } = await start();
+  const state = { thread_id: "town", root_id: idOf(1), following: false, unread_count: 0, unread_mentions: 0 };
+  get.mockImplementationOnce(() => Promise.resolve().then(() => take({ t: "reply_thread", ...state, following: true })).then(() => state));
+  await syncReplyThread(engine, idOf(1));
+  expect(town().followed).toHaveProperty(idOf(1));
+  get.mockResolvedValueOnce(state);
+  await syncReplyThread(engine, idOf(1));
+  expect(town().followed).toEqual({});
+});
+
+test("a late response does not undo the user's removal", async () => {
+  const { take, town } = await start();
+  await take({ t: "thread", thread_id: "town", seq: 1, at: AT, by: "ann", op: "participant_removed", user_id: "me" });
+  expect([0, 2].map((last_seq) => threadOf(wireThread("town", { ...CHANNEL, last_seq }), town()).left)).toEqual([true, false]);
 });
 
 test("a message that another device deleted for this user is erased, and stays hidden after a restart", async () => {

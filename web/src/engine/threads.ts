@@ -65,7 +65,7 @@ export function threadOf(wire: WireThread & ThreadFields, before: StoredThread |
     created: Date.parse(wire.created_at),
     active: Math.max(Date.parse(wire.updated_at), before?.active ?? 0),
     ...settingsOf(wire.me),
-    left: false,
+    left: isOvertaken && before.left,
     seq: wire.last_seq,
     newest: newest > known ? newest : known,
     holes: before === undefined ? [...UNKNOWN] : newest > known ? [...behind(before.holes, known), ...missed] : before.holes,

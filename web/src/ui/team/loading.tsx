@@ -69,12 +69,13 @@ export function usePaged<T>(load: (cursor: string | null) => Promise<Page<T>>, k
       items = [...items, ...page.items];
       next = page.next;
     } while (next !== null && items.length < Math.max(1, count));
-    shown.current = { key, count: items.length };
+    shown.current = { key, count: Math.max(items.length, shown.current.key === key ? shown.current.count : 0) };
     return { items, next };
   }, key);
   const more = (): void => {
-    if (loaded.isLoading) return;
-    base.current = loaded.value;
+    // Recorded here, so that a reload that replaces this request also loads the next page.
+    shown.current.count = (loaded.value?.items.length ?? 0) + 1;
+    base.current = loaded.isLoading ? undefined : loaded.value;
     loaded.reload();
   };
   return { ...loaded, items: loaded.value?.items ?? [], more };
