@@ -35,7 +35,7 @@ export async function details(page, entry) {
 export async function closeDialogs(page) {
   await button(page.locator("dialog").last(), "Close").click();
   await page.locator("dialog").first().waitFor({ state: "detached" });
-  // The page then leaves the dialogs' history entries, which would interfere with a navigation.
+  // Wait until the dialogs' history entries are popped, which could otherwise interrupt the next navigation.
   await page.waitForFunction(() => !history.state?.over);
 }
 

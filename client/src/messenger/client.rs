@@ -48,7 +48,7 @@ pub(super) struct Inner {
     pub(super) members: Arc<ShownMembers>,
     pub(super) outbox: Outbox,
     pub(super) outbox_turn: Arc<tokio::sync::Mutex<()>>,
-    /// Held from a delete for me until its events are queued, so that they keep their order.
+    /// Serializes `erase`, so that `Removed` events are queued in order.
     pub(super) erasing: Mutex<()>,
     pub(super) upkeep: Upkeep,
     pub(super) supervision: Arc<Supervision>,

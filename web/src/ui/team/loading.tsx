@@ -56,6 +56,8 @@ export interface Paged<T> extends Loaded<Page<T>> {
 /** Loads a list one page at a time. A new `key` starts at the first page, and `reload` refreshes as many items as are displayed. */
 export function usePaged<T>(load: (cursor: string | null) => Promise<Page<T>>, key = ""): Paged<T> {
   const shown = useRef({ key, count: 0 });
+  const latestKey = useRef(key);
+  latestKey.current = key;
   /** The list that the next request extends. */
   const base = useRef<Page<T> | undefined>(undefined);
   const loaded = useValue(async () => {
@@ -69,12 +71,14 @@ export function usePaged<T>(load: (cursor: string | null) => Promise<Page<T>>, k
       items = [...items, ...page.items];
       next = page.next;
     } while (next !== null && items.length < Math.max(1, count));
-    shown.current = { key, count: Math.max(items.length, shown.current.key === key ? shown.current.count : 0) };
+    if (latestKey.current === key) shown.current = { key, count: Math.max(items.length, shown.current.key === key ? shown.current.count : 0) };
     return { items, next };
   }, key);
   const more = (): void => {
-    // Recorded here, so that a reload that replaces this request also loads the next page.
-    shown.current.count = (loaded.value?.items.length ?? 0) + 1;
+    const count = (loaded.value?.items.length ?? 0) + 1;
+    if (loaded.isLoading && (shown.current.key !== key || shown.current.count >= count)) return;
+    // Set the count now, so that a superseding reload also loads the next page.
+    shown.current.count = count;
     base.current = loaded.isLoading ? undefined : loaded.value;
     loaded.reload();
   };
