@@ -5,9 +5,10 @@
 //! Invariants: a thread does such work itself only once it was told to. That is for simulations, in which everything takes
 //! turns on one thread and a sync lasts as long as it is said to; nothing else is different there.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::future::Future;
-use std::panic::resume_unwind;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::mpsc;
 use std::thread::Builder;
 use std::time::Duration;
 use tokio::runtime::Handle;
@@ -17,9 +18,13 @@ use tokio::task::{JoinHandle, spawn_blocking};
 #[cfg(target_os = "linux")]
 const NICE: i32 = 10;
 
+type Job = Box<dyn FnOnce() + Send>;
+
 thread_local! {
     /// How long a sync lasts, where this thread does the work.
     static SYNC: Cell<Option<Duration>> = const { Cell::new(None) };
+    /// On a low-priority thread, the channel to the thread that started it.
+    static STARTER: RefCell<Option<mpsc::Sender<Job>>> = const { RefCell::new(None) };
 }
 
 /// Has this thread do such work itself from now on, and syncs of its disk last so long, by the runtime's clock.
@@ -57,15 +62,32 @@ pub(crate) fn take_turns<T: Send + 'static>(work: impl Future<Output = T> + Send
         return tokio::spawn(work);
     }
     let runtime = Handle::current();
+    let (starter, jobs) = mpsc::channel();
     let patient = move || {
+        STARTER.set(Some(starter));
         give_way();
         runtime.block_on(work)
     };
     // On a thread of its own: one that was made to give way can't be made urgent again. The runtime still waits for it.
     spawn_blocking(|| {
         let thread = Builder::new().name("blocking".into()).spawn(patient).expect("the system has room for a thread");
+        // The channel closes when that thread ends.
+        for job in jobs {
+            // The other thread reports a panic, and must still be joined.
+            let _ = catch_unwind(AssertUnwindSafe(job));
+        }
         thread.join().unwrap_or_else(|panicked| resume_unwind(panicked))
     })
+}
+
+/// Runs a step of [`take_turns`] work at normal priority, and waits for it. Use it for steps that hold a lock needed by requests:
+/// on busy processors, a low-priority thread can be preempted for tens of milliseconds.
+pub(crate) fn at_normal_priority<T: Send + 'static>(step: impl FnOnce() -> T + Send + 'static) -> T {
+    let Some(starter) = STARTER.with_borrow(Clone::clone) else { return step() };
+    let (done, result) = mpsc::channel();
+    // If this fails, so does the wait below.
+    let _ = starter.send(Box::new(move || drop(done.send(step()))));
+    result.recv().expect("the step does not panic")
 }
 
 /// Lets the processors do what other threads have before what this one has; where they are all busy it gets a tenth as much.
@@ -74,5 +96,17 @@ fn give_way() {
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::setpriority_process(None, NICE) {
         tracing::debug!(%error, "failed to lower the priority of background work");
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_step_of_background_work_can_run_at_normal_priority() {
+        let priority = || rustix::process::getpriority_process(None).unwrap();
+        assert_eq!(run_patiently(move || at_normal_priority(priority)).await.unwrap(), priority());
     }
 }

@@ -14,6 +14,7 @@ pub mod outbox;
 pub mod outcome;
 pub mod proposer;
 pub mod quiescence;
+mod readers;
 pub mod reads;
 pub mod registry;
 pub mod rejoin_guard;

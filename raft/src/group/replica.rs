@@ -19,12 +19,12 @@ use super::members::Members;
 use super::outbox::{CrossShard, Outbox};
 use super::proposer::{Admission, Proposer, Raft};
 use super::quiescence::Quiescence;
+use super::readers::Readers;
 use super::reads::{ReadGate, Readable};
 use super::rejoin_guard::RejoinGuard;
 use super::seen::{known, leadership, learners, mandate, members_of};
 use super::stall::Stall;
 use super::tail::Tail;
-use crate::blocking;
 use crate::clock::HybridClock;
 
 use crate::search::Search;
@@ -59,6 +59,7 @@ struct Inner {
     raft: Raft<StateMachine>,
     proposer: Proposer,
     gate: ReadGate,
+    readers: Readers,
     tail: Tail,
     outbox: Outbox,
     reader: GroupReader,
@@ -137,6 +138,7 @@ impl Replica {
             stall,
             search,
             looks: level::Looks::default(),
+            readers: Readers::new(),
             has_stopped: AtomicBool::new(false),
             stop,
         }));
@@ -378,7 +380,7 @@ impl Replica {
             progress.mark_unchanged();
             let (replica, copy) = (self.clone(), query.clone());
             // Rows that are not in memory take the disk's time, and a page of them many times that.
-            match blocking::run(move || replica.answer(copy)).await {
+            match self.0.readers.run(move || replica.answer(copy)).await {
                 // What was read while it was being destroyed may be nothing.
                 Ok(Ok(_)) if self.0.has_stopped.load(Ordering::Acquire) => {
                     return ShardOutcome::Redirect(Redirect { leader: None });
@@ -390,7 +392,7 @@ impl Replica {
                 Ok(Ok(Some(Err(refusal)))) => return ShardOutcome::Refused(refusal),
                 Ok(Ok(None)) => self.0.outbox.wake(),
                 Ok(Err(error)) => return self.unreadable(&error.to_string()),
-                Err(error) => return self.unreadable(&error.to_string()),
+                Err(_) => return self.unreadable("the query panicked or was cancelled"),
             }
             if !matches!(timeout_at(limit, progress.changed()).await, Ok(Ok(()))) {
                 return ShardOutcome::Refused(arriving());

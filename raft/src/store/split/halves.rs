@@ -5,6 +5,7 @@
 //! Invariants: nothing refers to the halves until the split is committed, so the next start deletes what a crash leaves; a half that
 //! is not kept is deleted with this value.
 
+use crate::blocking::at_normal_priority;
 use crate::snapshot::SnapshotError;
 use crate::store::engine::{Engine, bounds, read_error};
 use crate::store::keys::{self, Generation, STATE_PREFIX};
@@ -130,7 +131,8 @@ impl Halves {
         }
         rows.status().map_err(|error| read_error(&error))?;
         let next = rows.key().map(|key| key[STATE_PREFIX..].to_vec());
-        files::ingest(engine, [lower.finish()?, upper.finish()?].concat(), "splitting a shard")?;
+        let (store, finished) = (Arc::clone(&self.store), [lower.finish()?, upper.finish()?].concat());
+        at_normal_priority(move || files::ingest(&store.engine, finished, "splitting a shard"))?;
         engine.reach(Moment::HalvesIngested)?;
         Ok(next)
     }
@@ -150,7 +152,8 @@ impl Halves {
                 }
             }
         }
-        engine.write(batch)
+        let store = Arc::clone(&self.store);
+        at_normal_priority(move || store.engine.write(batch))
     }
 
     /// The approximate percentage of the rows that lie before a key. Always below 100.
