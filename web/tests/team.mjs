@@ -36,7 +36,7 @@ export async function closeDialogs(page) {
   await button(page.locator("dialog").last(), "Close").click();
   await page.locator("dialog").first().waitFor({ state: "detached" });
   // Wait until the dialogs' history entries are popped, which could otherwise interrupt the next navigation.
-  await page.waitForFunction(() => !history.state?.over);
+  await page.waitForFunction(() => !globalThis.history.state?.over);
 }
 
 /** Confirms the question on top with its button `action`. */
