@@ -207,7 +207,13 @@ impl Device {
 
     /// The one thread with another user, made if need be; its id.
     pub async fn one_to_one(&self, other: &str) -> String {
-        let answer = self.post("/v1/threads", &[], &json!({"type": "1_TO_1", "participants": [other]})).await;
+        let body = json!({"type": "1_TO_1", "participants": [other]});
+        let answer = wait::eventually("the thread is created", || async {
+            let answer = self.post("/v1/threads", &[], &body).await;
+            // The API requires clients to repeat a request whose outcome is unknown.
+            (answer.status != 503 || answer.json()["code"] != "outcome_unknown").then_some(answer)
+        });
+        let answer = answer.await;
         assert!(matches!(answer.status.as_u16(), 200 | 201), "{answer:?}");
         text(&answer.json(), "id")
     }

@@ -165,8 +165,31 @@ pub fn membership(term: u64, index: u64, members: &[u64]) -> Entry {
     Entry { log_id: at(term, index), payload }
 }
 
-/// Copies a data directory as it is at this moment, open or not.
+/// Copies a data directory, open or not. It starts again if the database's background threads changed the set of files meanwhile,
+/// because such a copy mixes two states, which no crash does.
 pub fn copy_dir(from: &Path, to: &Path) {
+    for _ in 0..1_000 {
+        let before = file_set(from);
+        copy_entries(from, to);
+        if file_set(from) == before {
+            return;
+        }
+        std::fs::remove_dir_all(to).unwrap();
+    }
+    panic!("{} keeps changing", from.display());
+}
+
+/// The names in a directory, and the length of each manifest.
+fn file_set(directory: &Path) -> std::collections::BTreeMap<String, Option<u64>> {
+    let describe = |entry: std::fs::DirEntry| {
+        let name = entry.file_name().into_string().unwrap();
+        let length = entry.metadata().ok().filter(|_| name.starts_with("MANIFEST")).map(|file| file.len());
+        (name, length)
+    };
+    std::fs::read_dir(directory).unwrap().map(|entry| describe(entry.unwrap())).collect()
+}
+
+fn copy_entries(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {
         let entry = entry.unwrap();
