@@ -244,7 +244,7 @@ def sockets(run: Run) -> None:
 
         # If some cannot connect in time, the figures are for those that did.
         with contextlib.suppress(BenchError):
-            wait("connecting", all_connected, 130)
+            wait("connecting", all_connected, 270)
         result["connected_in_s"] = time.monotonic() - began
         time.sleep(run.size(8, 1))
         result |= {"cores": cores(run.size(10, 1)), "bytes": resident_bytes(started.pids), "sockets": min(connected(), each * nodes)}
@@ -290,7 +290,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "split": (split, 300),
     "scale": (scale, 150),
     "planner": (planner, 90),
-    "sockets": (sockets, 200),
+    "sockets": (sockets, 340),
     "logs": (logs, 120),
     "features": (features, 150),
 }
