@@ -19,7 +19,7 @@ pub struct Version(pub u32);
 /// the last one can't read, add a line here, and ask for that version where the change is made: a rule of the machine asks
 /// its step, which knows the log's; a frame's writer asks what was agreed with the peer. What rules did before stays in the
 /// machine for earlier batches: logs hold them for as long as nobody purged them, and new replicas begin with them.
-pub const VERSIONS: [(Version, &str); 3] = [
+pub const VERSIONS: [(Version, &str); 4] = [
     (Version::FIRST, "  - all features of the first release"),
     (
         Version::SEVEN,
@@ -64,6 +64,7 @@ pub const VERSIONS: [(Version, &str); 3] = [
   - edit history, and the time of each reaction
   - separate privacy settings for last seen, online status and read receipts",
     ),
+    (Version::NINE, "  - credentials that end with the session or role that created them"),
 ];
 
 impl Version {
@@ -73,6 +74,8 @@ impl Version {
     pub const SEVEN: Self = Self(7);
     /// The third version.
     pub const EIGHT: Self = Self(8);
+    /// The fourth version.
+    pub const NINE: Self = Self(9);
 
     /// What it brings, as far as this program knows.
     #[must_use]
