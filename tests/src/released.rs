@@ -12,6 +12,8 @@ use std::process::Command;
 pub const FIRST: &str = "2122d69";
 /// Release 0.2.0; its data is of version 7.
 pub const SECOND: &str = "b0a0832";
+/// The third release; its data is of version 8.
+pub const THIRD: &str = "cb330720";
 
 /// The folder of a release's samples.
 #[must_use]
