@@ -5,7 +5,9 @@
 //! Invariants: memory holds 24 bytes per message, and its content is read from the scratch file on demand.
 
 use crate::error::Error;
-use crate::model::{Content, Conversation, Format, Limits, Post, Stamp, User, UserIndex};
+use crate::model::{
+    Attachment, Content, Conversation, CustomEmoji, EarlierRoot, Format, Limits, Pin, Post, Stamp, User, UserIndex,
+};
 use crate::skipped::{Reason, Skipped};
 use crate::zip::{self, Zip};
 use crate::{mattermost, slack};
@@ -41,12 +43,33 @@ impl Slot {
     }
 }
 
-/// The message that a reply belongs to.
-#[derive(Clone, Copy, Serialize, Deserialize)]
-pub(crate) struct Parent {
+/// Refers to a message of the same conversation, such as the root of a reply.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct PostRef {
     pub(crate) micros: u64,
     /// Its offset in the scratch file, if other messages can have the same time.
     pub(crate) offset: Option<u64>,
+    /// The key of its author, if the reference names one.
+    pub(crate) author_key: Option<String>,
+}
+
+impl PostRef {
+    /// Finds the message among sorted slots.
+    fn find(&self, slots: &[Slot]) -> Option<Stamp> {
+        let order = order_of(self.micros);
+        let candidates = slots[slots.partition_point(|slot| slot.order < order)..].iter();
+        let mut candidates = candidates.take_while(|slot| slot.order >> COUNTER_BITS == order >> COUNTER_BITS);
+        let found = candidates.find(|slot| self.offset.map_or(slot.order == order, |offset| slot.offset == offset));
+        found.map(|slot| slot.stamp())
+    }
+}
+
+/// A pin whose message has no stamp yet.
+pub(crate) struct PendingPin {
+    pub(crate) conversation: usize,
+    pub(crate) post: PostRef,
+    pub(crate) by: Option<UserIndex>,
+    pub(crate) at: Option<u64>,
 }
 
 /// Collects what a format's reader finds.
@@ -55,6 +78,9 @@ pub(crate) struct Builder<'a> {
     pub(crate) users: Vec<User>,
     pub(crate) conversations: Vec<Conversation>,
     pub(crate) skipped: Skipped,
+    /// The images of custom emoji, by name.
+    pub(crate) emoji: BTreeMap<String, Attachment>,
+    pins: Vec<PendingPin>,
     user_keys: BTreeMap<String, UserIndex>,
     conversation_keys: BTreeMap<String, usize>,
     slots: Vec<Vec<Slot>>,
@@ -109,16 +135,48 @@ impl Builder<'_> {
     pub(crate) fn define_user(&mut self, user: User) -> Result<UserIndex, Error> {
         let texts = [&user.email, &user.display_name, &user.first_name, &user.last_name];
         self.charge(user.username.len() + texts.into_iter().flatten().map(String::len).sum::<usize>())?;
+        user.picture.iter().try_for_each(|picture| self.charge_image(picture))?;
         let index = self.user(&user.key)?;
         self.users[index as usize] = user;
         Ok(index)
+    }
+
+    /// The user that represents one name of an integration, which is `base`.
+    pub(crate) fn named_user(&mut self, base: UserIndex, name: String) -> Result<UserIndex, Error> {
+        let integration = Some(self.users[base as usize].key.clone());
+        let user = User { username: name, integration, ..User::default() };
+        let key = user.named_key().unwrap_or_default();
+        self.find_user(&key).map_or_else(|| self.define_user(User { key, ..user }), Ok)
+    }
+
+    pub(crate) fn define_emoji(&mut self, name: String, image: Attachment) -> Result<(), Error> {
+        self.charge(name.len() + size_of::<CustomEmoji>())?;
+        self.charge_image(&image)?;
+        self.emoji.insert(name, image);
+        Ok(())
+    }
+
+    pub(crate) fn pin(&mut self, pin: PendingPin) -> Result<(), Error> {
+        self.pins.push(pin);
+        self.charge(size_of::<PendingPin>())
+    }
+
+    fn charge_image(&mut self, image: &Attachment) -> Result<(), Error> {
+        self.charge(image.name.len() + image.url.as_ref().map_or(0, String::len))?;
+        self.charge_file(image)
+    }
+
+    fn charge_file(&mut self, file: &Attachment) -> Result<(), Error> {
+        let left = self.file_allowance.checked_sub(file.entry.and(file.size).unwrap_or_default());
+        self.file_allowance = left.ok_or_else(|| zip::expands_too_much(&self.limits))?;
+        Ok(())
     }
 
     pub(crate) fn find_conversation(&self, key: &str) -> Option<usize> {
         self.conversation_keys.get(key).copied()
     }
 
-    /// Adds a conversation. If its key is known, the texts are replaced and the members are merged.
+    /// Adds a conversation. If its key is known, the members are merged and the rest is replaced.
     pub(crate) fn define_conversation(&mut self, mut new: Conversation) -> Result<usize, Error> {
         let texts = [&new.title, &new.description].into_iter().flatten().map(String::len).sum::<usize>();
         self.charge(2 * new.key.len() + texts + size_of_val(&new.members[..]))?;
@@ -127,6 +185,7 @@ impl Builder<'_> {
             known.members.append(&mut new.members);
             known.admins.append(&mut new.admins);
             (known.title, known.description) = (new.title, new.description);
+            (known.is_public, known.is_archived) = (new.is_public, new.is_archived);
             return Ok(index);
         }
         if self.conversations.len() >= self.limits.conversations {
@@ -143,7 +202,7 @@ impl Builder<'_> {
         &mut self,
         (conversation, place): (usize, &str),
         (micros, author): (u64, UserIndex),
-        parent: Option<Parent>,
+        parent: Option<&PostRef>,
         content: &Content,
     ) -> Result<Option<u64>, Error> {
         if content.text.trim().is_empty() && content.attachments.is_empty() {
@@ -154,10 +213,7 @@ impl Builder<'_> {
         if self.messages > self.limits.messages {
             return too_many(self.limits.messages, "messages");
         }
-        for file in content.attachments.iter().filter(|file| file.entry.is_some()) {
-            let left = self.file_allowance.checked_sub(file.size.unwrap_or_default());
-            self.file_allowance = left.ok_or_else(|| zip::expands_too_much(&self.limits))?;
-        }
+        content.attachments.iter().try_for_each(|file| self.charge_file(file))?;
         let bytes = serde_json::to_vec(&(parent, content)).map_err(io::Error::from)?;
         let offset = self.written;
         self.written += bytes.len() as u64;
@@ -190,6 +246,21 @@ impl Builder<'_> {
             conversation.members.dedup();
         }
     }
+
+    /// Gives each conversation its pins. The messages must be sorted.
+    fn resolve_pins(&mut self) {
+        for PendingPin { conversation: index, post, by, at } in std::mem::take(&mut self.pins) {
+            let conversation = &mut self.conversations[index];
+            match post.find(&self.slots[index]) {
+                Some(post) => conversation.pins.push(Pin { post, by, at }),
+                None => self.skipped.add(Reason::PinUnlinked, conversation.title.as_ref().unwrap_or(&conversation.key)),
+            }
+        }
+        for Conversation { pins, .. } in &mut self.conversations {
+            pins.sort_by_key(|pin| (pin.post.ms, pin.post.counter, pin.by.is_none()));
+            pins.dedup_by_key(|pin| pin.post);
+        }
+    }
 }
 
 /// A validated export.
@@ -200,7 +271,9 @@ pub struct Export {
     pub users: Vec<User>,
     /// Its conversations.
     pub conversations: Vec<Conversation>,
-    /// What was left out while reading.
+    /// Its custom emoji, sorted by name.
+    pub emoji: Vec<CustomEmoji>,
+    /// What was left out or changed while reading.
     pub skipped: Skipped,
     slots: Vec<Vec<Slot>>,
     scratch: File,
@@ -228,6 +301,8 @@ impl Export {
             users: Vec::new(),
             conversations: Vec::new(),
             skipped: Skipped::default(),
+            emoji: BTreeMap::new(),
+            pins: Vec::new(),
             user_keys: BTreeMap::new(),
             conversation_keys: BTreeMap::new(),
             slots: Vec::new(),
@@ -249,9 +324,11 @@ impl Export {
             return Err(Error::Invalid("The file is neither a zip archive nor a Mattermost JSONL file.".into()));
         };
         builder.sort(format);
-        let Builder { users, conversations, skipped, slots, scratch, .. } = builder;
+        builder.resolve_pins();
+        let Builder { users, conversations, emoji, skipped, slots, scratch, .. } = builder;
+        let emoji = emoji.into_iter().map(|(name, image)| CustomEmoji { name, image }).collect();
         let scratch = scratch.into_inner().map_err(io::IntoInnerError::into_error)?;
-        Ok(Self { format, users, conversations, skipped, slots, scratch, zip })
+        Ok(Self { format, users, conversations, emoji, skipped, slots, scratch, zip })
     }
 
     /// The times and authors of a conversation's posts, oldest first.
@@ -268,14 +345,14 @@ impl Export {
         let (earlier, slot) = (&self.slots[conversation][..position], self.slots[conversation][position]);
         let mut bytes = vec![0; slot.length as usize];
         self.scratch.read_exact_at(&mut bytes, slot.offset)?;
-        let (parent, content): (Option<Parent>, Content) = serde_json::from_slice(&bytes).map_err(io::Error::from)?;
-        let found = parent.and_then(|Parent { micros, offset }| {
-            let order = order_of(micros);
-            let candidates = earlier[earlier.partition_point(|slot| slot.order < order)..].iter();
-            let mut candidates = candidates.take_while(|slot| slot.order >> COUNTER_BITS == order >> COUNTER_BITS);
-            candidates.find(|slot| offset.map_or(slot.order == order, |offset| slot.offset == offset))
+        let (parent, content): (Option<PostRef>, Content) = serde_json::from_slice(&bytes).map_err(io::Error::from)?;
+        let (is_reply, found) = (parent.is_some(), parent.as_ref().and_then(|parent| parent.find(earlier)));
+        let earlier_root = parent.filter(|root| found.is_none() && root.offset.is_none()).and_then(|root| {
+            let order = order_of(root.micros);
+            let Stamp { ms, counter, .. } = Slot { order, ..slot }.stamp();
+            (order < slot.order).then_some(EarlierRoot { ms, counter, author_key: root.author_key })
         });
-        Ok((Post { stamp: slot.stamp(), parent: found.map(|slot| slot.stamp()), content }, parent.is_some()))
+        Ok((Post { stamp: slot.stamp(), parent: found, earlier_root, content }, is_reply))
     }
 
     /// Opens the bytes of [`crate::Attachment::entry`]. The reader fails if they are damaged.

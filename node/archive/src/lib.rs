@@ -20,6 +20,7 @@ mod zip;
 pub use error::Error;
 pub use export::Export;
 pub use model::{
-    Attachment, Content, Conversation, ConversationKind, Format, Limits, Post, Reaction, Stamp, User, UserIndex,
+    Attachment, Content, Conversation, ConversationKind, CustomEmoji, EarlierRoot, Format, Limits, Mention, Mentioned,
+    Pin, Post, Reaction, Stamp, User, UserIndex,
 };
 pub use skipped::{Reason, Skipped, Tally};

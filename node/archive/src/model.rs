@@ -4,6 +4,7 @@
 //! Must not know: how a format writes them.
 
 use serde::{Deserialize, Serialize};
+use std::ops::Range;
 
 /// The product that wrote an export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -74,7 +75,7 @@ pub type UserIndex = u32;
 /// A person or a bot.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct User {
-    /// The Slack id or the Mattermost username.
+    /// The Slack id or the Mattermost username. Additional names of an integration have their [`User::named_key`].
     pub key: String,
     /// The login name, or else the key.
     pub username: String,
@@ -88,6 +89,37 @@ pub struct User {
     pub last_name: Option<String>,
     /// False for bots, deactivated users, users of other workspaces, and users whom the export does not list.
     pub is_active: bool,
+    /// Had access only to the channels that they were invited to.
+    pub is_guest: bool,
+    /// The profile picture, unless it is a generated one.
+    pub picture: Option<Attachment>,
+    /// If this user is a name under which an integration posted, the key of that integration. A Slack bot's first name in an
+    /// export has this as its `key`, too.
+    pub integration: Option<String>,
+}
+
+impl User {
+    /// The key from which the ids of this user's messages are derived. All names of an integration share it.
+    #[must_use]
+    pub fn message_key(&self) -> &str {
+        self.integration.as_deref().unwrap_or(&self.key)
+    }
+
+    /// Identifies a name of an integration in every export. It differs from `key` only for a bot's first name, which depends on
+    /// the exported period. Use it if an earlier import assigned `key` to an account with another name.
+    #[must_use]
+    pub fn named_key(&self) -> Option<String> {
+        Some(format!("{}/{}", self.integration.as_ref()?, self.username.to_lowercase()))
+    }
+}
+
+/// An emoji that the workspace added.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CustomEmoji {
+    /// Its name as messages and reactions write it, without colons. It is not validated.
+    pub name: String,
+    /// Its image.
+    pub image: Attachment,
 }
 
 /// The kind of a conversation.
@@ -106,7 +138,11 @@ pub struct Conversation {
     pub key: String,
     /// Its kind.
     pub kind: ConversationKind,
-    /// A channel's name.
+    /// Whether it is a channel that every user of the export, except guests, could read and join.
+    pub is_public: bool,
+    /// Whether it is an archived channel.
+    pub is_archived: bool,
+    /// A channel's name. The name of its Mattermost team follows if another team has a channel with the same name.
     pub title: Option<String>,
     /// Its purpose and topic.
     pub description: Option<String>,
@@ -116,11 +152,35 @@ pub struct Conversation {
     pub members: Vec<UserIndex>,
     /// Its creator or admins.
     pub admins: Vec<UserIndex>,
+    /// Its pinned posts, without repeats, oldest post first.
+    pub pins: Vec<Pin>,
+}
+
+/// A pinned post.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Pin {
+    /// The post, which is in the export.
+    pub post: Stamp,
+    /// The user who pinned it. Mattermost does not record it.
+    pub by: Option<UserIndex>,
+    /// When it was pinned, in milliseconds since the epoch. Mattermost does not record it.
+    pub at: Option<u64>,
 }
 
 impl Conversation {
     pub(crate) fn new(key: String, kind: ConversationKind) -> Self {
-        Self { key, kind, title: None, description: None, created_at: None, members: Vec::new(), admins: Vec::new() }
+        Self {
+            key,
+            kind,
+            is_public: false,
+            is_archived: false,
+            title: None,
+            description: None,
+            created_at: None,
+            members: Vec::new(),
+            admins: Vec::new(),
+            pins: Vec::new(),
+        }
     }
 }
 
@@ -140,23 +200,71 @@ pub struct Stamp {
 pub struct Post {
     /// Its time and author.
     pub stamp: Stamp,
-    /// The post that it replies to, if the export has it.
+    /// The root of its reply thread, if the export has it. A root is older than its replies.
     pub parent: Option<Stamp>,
+    /// The root of its reply thread, if the export does not have it. An earlier import may have stored it.
+    pub earlier_root: Option<EarlierRoot>,
     /// Everything else.
     pub content: Content,
+}
+
+/// The stamp that a root has in the exports that contain it. Only Slack exports replies without their root.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EarlierRoot {
+    /// See [`Stamp::ms`].
+    pub ms: u64,
+    /// See [`Stamp::counter`]. The time and the counter identify a post in its conversation.
+    pub counter: u32,
+    /// The [`User::message_key`] of its author. Slack often omits it, for example if the author is a bot.
+    pub author_key: Option<String>,
 }
 
 /// The content of a message.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Content {
-    /// Plain text; empty only if there are attachments.
+    /// Markdown, in which a mention is plain text such as `@ann` or `@here`. It is empty only if there are attachments.
     pub text: String,
+    /// The mentions in `text`, in order and without overlaps. None is inside code or a link.
+    pub mentions: Vec<Mention>,
     /// When it was last edited, in milliseconds since the epoch.
     pub edited_at: Option<u64>,
     /// Its reactions.
     pub reactions: Vec<Reaction>,
     /// Its files.
     pub attachments: Vec<Attachment>,
+}
+
+impl Content {
+    /// The text with each mention replaced by the result of `replacement`. A mention stays plain text if that is `None`.
+    #[must_use]
+    pub fn text_with(&self, mut replacement: impl FnMut(Mentioned) -> Option<String>) -> String {
+        let (mut text, mut copied) = (String::with_capacity(self.text.len()), 0);
+        for Mention { range, target } in &self.mentions {
+            if let (Some(before), Some(new)) = (self.text.get(copied..range.start), replacement(*target)) {
+                text.extend([before, &new]);
+                copied = range.end;
+            }
+        }
+        text + self.text.get(copied..).unwrap_or_default()
+    }
+}
+
+/// A mention in a message.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Mention {
+    /// The bytes of the text that it occupies, including the `@`.
+    pub range: Range<usize>,
+    /// Whom it mentions.
+    pub target: Mentioned,
+}
+
+/// The target of a mention.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Mentioned {
+    /// One user.
+    User(UserIndex),
+    /// The whole conversation: `@here`, `@channel`, `@everyone` or `@all`.
+    Everyone,
 }
 
 /// One user's reaction.
@@ -170,7 +278,7 @@ pub struct Reaction {
     pub at: Option<u64>,
 }
 
-/// A file of a message.
+/// A file of a message, a profile picture, or the image of an emoji.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attachment {
     /// Its name.

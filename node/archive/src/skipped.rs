@@ -24,6 +24,17 @@ pub enum Reason {
     UnlistedChannel,
     NoMembers,
     UnsupportedRecord,
+    UnsupportedContent,
+    UnknownParticipants,
+    ChannelRenamed,
+    ChannelMadePrivate,
+    LinkPreview,
+    PictureLinked,
+    ForwardQuoted,
+    MentionUnlinked,
+    EmojiMissing,
+    PinUnlinked,
+    ReactionIncomplete,
     TextTruncated,
     ReplyUnlinked,
     ReactionLimit,
@@ -49,7 +60,24 @@ impl Reason {
             Self::DeletedUser => "These messages belong to users who were deleted from this cluster.",
             Self::UnlistedChannel => "The export has messages of these channels, but does not list the channels.",
             Self::NoMembers => "These channels have no active members, so the importing admin is their only member.",
-            Self::UnsupportedRecord => "These records, such as custom emoji, have no equivalent here.",
+            Self::UnsupportedRecord => "These records and files, such as canvases, have no equivalent here.",
+            Self::UnsupportedContent => {
+                "These parts of messages, such as buttons without a link and input fields, have no equivalent here."
+            }
+            Self::UnknownParticipants => "The export does not list the participants of these direct messages.",
+            Self::ChannelRenamed => {
+                "These channels have the same name as a channel of another team, so their team's name was added."
+            }
+            Self::ChannelMadePrivate => {
+                "These channels were public only within a closed team, so they were imported as private channels."
+            }
+            Self::LinkPreview => "These previews of links are not imported. The links are.",
+            Self::PictureLinked => "These pictures and videos are on other servers, so their messages link to them.",
+            Self::ForwardQuoted => "These forwarded messages were imported as quotes that name their author.",
+            Self::MentionUnlinked => "These mentions of user groups and unknown users were imported as text.",
+            Self::EmojiMissing => "The archive has no image for these custom emoji, so they appear as `:name:`.",
+            Self::PinUnlinked => "These pins refer to messages or files that the export does not contain.",
+            Self::ReactionIncomplete => "The export counts these reactions, but does not list their users.",
             Self::TextTruncated => "These messages were truncated to 64 KiB.",
             Self::ReplyUnlinked => "These replies were imported without a link, because their parent was not.",
             Self::ReactionLimit => "These reactions exceed the limits of a message, or belong to deleted users.",

@@ -5,7 +5,7 @@
 //! Invariants: names use `/` and Unicode NFC, and entries are sorted by name. An entry never yields more bytes than it declares.
 
 use crate::error::{Error, shorten};
-use crate::model::Limits;
+use crate::model::{Attachment, Limits};
 use icu_normalizer::ComposingNormalizerBorrowed;
 use rawzip::extra_fields::ExtraFieldId;
 use rawzip::{CompressionMethod, FileReader, ZipArchive, ZipArchiveEntryWayfinder, ZipFileHeaderRecord};
@@ -132,6 +132,13 @@ impl Zip {
     pub(crate) fn first_under(&self, prefix: &str) -> Option<usize> {
         let at = self.entries.partition_point(|entry| entry.name.as_str() < prefix);
         self.entries.get(at).filter(|entry| entry.name.starts_with(prefix)).map(|_| at)
+    }
+
+    /// An entry as a file, named like the last part of its path.
+    pub(crate) fn attachment(&self, index: usize) -> Attachment {
+        let entry = &self.entries[index];
+        let name = entry.name.rsplit('/').next().unwrap_or_default().to_owned();
+        Attachment { name, entry: Some(index as u32), url: None, size: Some(entry.size()) }
     }
 
     /// Opens an entry. The reader fails at the end unless the size and the checksum are as declared.

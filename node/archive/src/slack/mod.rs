@@ -3,6 +3,7 @@
 //! Owns: the layout of the archive, which messages are imported, and where their files are.
 //! Must not know: how messages are stored or ordered.
 
+mod images;
 mod records;
 pub(crate) mod text;
 
@@ -10,12 +11,12 @@ pub(crate) use text::cards;
 
 use crate::emoji;
 use crate::error::Error;
-use crate::export::{Builder, Parent};
+use crate::export::{Builder, PendingPin, PostRef};
 use crate::json::{self, Text};
 use crate::model::{Attachment, Content, Conversation, ConversationKind, Reaction, User, UserIndex};
 use crate::skipped::Reason;
 use crate::zip::{self, Zip};
-use records::{Channel, File, Message, Person, Profile, Topic};
+use records::{Channel, File, Message, Person, Pinned, Profile, Timestamp, Topic};
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 
@@ -88,8 +89,10 @@ pub(crate) fn read(zip: &Zip, root: &str, builder: &mut Builder<'_>) -> Result<(
         reader.each(zip.find(&format!("{root}{list}")), Reader::person)?;
     }
     for (list, kind) in LISTS {
-        reader.each(zip.find(&format!("{root}{list}")), |reader, channel, at| reader.channel(&channel, kind, at))?;
+        let entry = zip.find(&format!("{root}{list}"));
+        reader.each(entry, |reader, channel, at| reader.channel(&channel, (kind, list == "channels.json"), at))?;
     }
+    images::read_emoji(zip, root, reader.builder)?;
     let mut unlisted = None;
     for (index, entry) in zip.entries.iter().enumerate() {
         let day = entry.name.strip_prefix(root).and_then(|path| path.rsplit_once('/'));
@@ -123,7 +126,7 @@ fn described(key: String, name: Option<String>, profile: &Profile) -> User {
         display_name: profile.real_name.filled().or_else(|| profile.display_name.filled()),
         first_name: profile.first_name.filled(),
         last_name: profile.last_name.filled(),
-        is_active: false,
+        ..User::default()
     }
 }
 
@@ -146,12 +149,20 @@ impl Reader<'_, '_> {
         let key = required(person.id.filled(), "id", at)?;
         let is_active =
             ![person.deleted, person.is_bot, person.is_stranger].contains(&Some(true)) && key != "USLACKBOT";
-        let user = described(key, person.name.filled(), &person.profile.unwrap_or_default());
+        let is_guest = [person.is_restricted, person.is_ultra_restricted].contains(&Some(true));
+        let profile = person.profile.unwrap_or_default();
+        let picture = images::picture(self.zip, self.root, &key, &profile);
+        let user = described(key, person.name.filled(), &profile);
         let display_name = user.display_name.clone().or_else(|| person.real_name.filled());
-        self.builder.define_user(User { display_name, is_active, ..user }).map(drop)
+        self.builder.define_user(User { display_name, is_active, is_guest, picture, ..user }).map(drop)
     }
 
-    fn channel(&mut self, channel: &Channel, kind: ConversationKind, at: Place<'_>) -> Result<(), Error> {
+    fn channel(
+        &mut self,
+        channel: &Channel,
+        (kind, is_public): (ConversationKind, bool),
+        at: Place<'_>,
+    ) -> Result<(), Error> {
         let id = required(channel.id.filled(), "id", at)?;
         let mut users = |keys: &[Text]| {
             keys.iter().filter_map(Text::filled).map(|key| self.builder.user(&key)).collect::<Result<Vec<_>, _>>()
@@ -164,12 +175,27 @@ impl Reader<'_, '_> {
             let topic = |topic: &Option<Topic>| Some(self.plain(&topic.as_ref()?.value.filled()?));
             new.description = description(topic(&channel.purpose), topic(&channel.topic));
             new.title = channel.name.filled();
+            // `slackdump` lists private channels in `channels.json`, too.
+            new.is_public = is_public && channel.is_private != Some(true);
+            new.is_archived = channel.is_archived == Some(true);
         }
         let index = self.builder.define_conversation(new)?;
         self.builder.charge(id.len() + channel.name.0.len())?;
+        for pin in &channel.pins.0 {
+            self.pin(index, Timestamp::parse(&pin.id.0).map_or(0, |ts| ts.0), Some(pin))?;
+        }
         self.folders.entry(id).or_insert(index);
         self.folders.extend(channel.name.filled().map(|name| (zip::normalize(&name).to_lowercase(), index)));
         Ok(())
+    }
+
+    fn pin(&mut self, conversation: usize, micros: u64, pin: Option<&Pinned>) -> Result<(), Error> {
+        self.builder.pin(PendingPin {
+            conversation,
+            post: PostRef { micros, offset: None, author_key: None },
+            by: pin.and_then(|pin| self.builder.find_user(&pin.user.0)),
+            at: pin.and_then(|pin| pin.created).map(|at| at.0 / 1_000).filter(|ms| *ms > 0),
+        })
     }
 
     fn plain(&self, markup: &str) -> String {
@@ -180,8 +206,25 @@ impl Reader<'_, '_> {
         })
     }
 
-    /// The author of a message. A bot without a user is identified by its id or, failing that, by its name.
+    /// The author of a message. Each name under which a bot posts is a separate user.
     fn author(&mut self, message: &Message) -> Result<UserIndex, Error> {
+        let index = self.account(message)?;
+        let (user, has_user) = (&mut self.builder.users[index as usize], message.user.filled().is_some());
+        let bot_name = || message.bot_profile.as_ref().filter(|_| !has_user)?.name.filled();
+        let is_bot = message.bot_id.filled().is_some() && !user.is_active;
+        let Some(name) = message.username.filled().or_else(bot_name).filter(|_| is_bot) else { return Ok(index) };
+        let is_same = |known: &String| known.to_lowercase() == name.to_lowercase();
+        if !is_same(&user.username) && !user.display_name.as_ref().is_some_and(is_same) {
+            return self.builder.named_user(index, name);
+        }
+        if !has_user {
+            user.integration = Some(user.key.clone());
+        }
+        Ok(index)
+    }
+
+    /// The user who sent a message. A bot without a user is identified by its id or, failing that, by its name.
+    fn account(&mut self, message: &Message) -> Result<UserIndex, Error> {
         let commenter = message.comment.as_ref().and_then(|comment| comment.user.filled());
         let key = commenter.or_else(|| message.user.filled()).or_else(|| message.bot_id.filled());
         let key = key.unwrap_or_else(|| message.username.filled().unwrap_or_else(|| "unknown".to_owned()));
@@ -227,15 +270,25 @@ impl Reader<'_, '_> {
             for user in &reaction.users.0 {
                 reactions.push(Reaction { emoji: emoji.clone(), user: self.builder.user(&user.0)?, at: None });
             }
+            let unlisted =
+                reaction.count.unwrap_or(0).min(u32::MAX.into()).saturating_sub(reaction.users.0.len() as u64);
+            self.builder.skipped.add_many(Reason::ReactionIncomplete, unlisted, &place);
             if reactions.len() > self.builder.limits.users {
                 return Err(Error::at(at.0, at.1, "the message has too many reactions"));
             }
         }
         let edited_at = message.edited.as_ref().and_then(|edited| edited.ts).map(|ts| ts.0 / 1_000);
-        let content = Content { text: self.plain(&lines.join("\n")), edited_at, reactions, attachments };
+        let content =
+            Content { text: self.plain(&lines.join("\n")), mentions: Vec::new(), edited_at, reactions, attachments };
         let parent = message.thread_ts.filter(|root| root.0 != micros && root.0 > 0);
-        let parent = parent.map(|root| Parent { micros: root.0, offset: None });
-        self.builder.post((conversation, &place), (micros, author), parent, &content).map(drop)
+        let root_keys = message.root.iter().flat_map(|root| [&root.user, &root.bot_id]);
+        let author_key = root_keys.chain([&message.parent_user_id]).find_map(Text::filled);
+        let parent = parent.map(|root| PostRef { micros: root.0, offset: None, author_key });
+        // `pinned_to` can also name other channels, into which the message was shared.
+        if message.pinned_to.0.iter().any(|id| id.0 == self.builder.conversations[conversation].key) {
+            self.pin(conversation, micros, message.pinned_info.as_ref())?;
+        }
+        self.builder.post((conversation, &place), (micros, author), parent.as_ref(), &content).map(drop)
     }
 
     /// Files are found by id, because the tools change their names in different ways: `__uploads/ID/NAME`, or
@@ -249,7 +302,7 @@ impl Reader<'_, '_> {
         Attachment {
             name: [&file.name, &file.title, &file.id].into_iter().find_map(Text::filled).unwrap_or_default(),
             entry: entry.map(|entry| entry as u32),
-            url: url.filter(|url| url.starts_with("https://") || url.starts_with("http://")),
+            url: url.filter(|url| images::is_web(url)),
             size: entry.map(|entry| self.zip.entries[entry].size()).or(file.size),
         }
     }

@@ -14,7 +14,7 @@ use serde_json::value::RawValue;
 pub(super) struct Timestamp(pub(super) u64);
 
 impl Timestamp {
-    fn parse(text: &str) -> Option<Self> {
+    pub(super) fn parse(text: &str) -> Option<Self> {
         let (seconds, fraction) = text.split_once('.').unwrap_or((text, ""));
         if !seconds.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
             return None;
@@ -44,6 +44,8 @@ pub(super) struct Person {
     pub(super) deleted: Option<bool>,
     pub(super) is_bot: Option<bool>,
     pub(super) is_stranger: Option<bool>,
+    pub(super) is_restricted: Option<bool>,
+    pub(super) is_ultra_restricted: Option<bool>,
     pub(super) profile: Option<Profile>,
 }
 
@@ -56,6 +58,11 @@ pub(super) struct Profile {
     pub(super) display_name: Text,
     pub(super) first_name: Text,
     pub(super) last_name: Text,
+    pub(super) is_custom_image: Option<bool>,
+    /// Only an uploaded picture has an original.
+    pub(super) image_original: Text,
+    pub(super) image_512: Text,
+    pub(super) image_192: Text,
 }
 
 #[derive(Deserialize, Default)]
@@ -68,6 +75,20 @@ pub(super) struct Channel {
     pub(super) members: List<Text>,
     pub(super) topic: Option<Topic>,
     pub(super) purpose: Option<Topic>,
+    pub(super) is_private: Option<bool>,
+    pub(super) is_archived: Option<bool>,
+    pub(super) pins: List<Pinned>,
+}
+
+#[derive(Deserialize, Default)]
+#[serde(default)]
+pub(super) struct Pinned {
+    /// The timestamp of a message, or the id of a file.
+    pub(super) id: Text,
+    #[serde(alias = "pinned_by")]
+    pub(super) user: Text,
+    #[serde(alias = "pinned_ts")]
+    pub(super) created: Option<Timestamp>,
 }
 
 #[derive(Deserialize, Default)]
@@ -82,6 +103,11 @@ pub(super) struct Message {
     pub(super) subtype: Text,
     pub(super) ts: Option<Timestamp>,
     pub(super) thread_ts: Option<Timestamp>,
+    pub(super) parent_user_id: Text,
+    /// A reply that was also sent to the channel has this instead of `parent_user_id`.
+    pub(super) root: Option<Root>,
+    pub(super) pinned_to: List<Text>,
+    pub(super) pinned_info: Option<Pinned>,
     pub(super) user: Text,
     /// Describes an author whom `users.json` may not list.
     pub(super) user_profile: Option<Profile>,
@@ -97,6 +123,13 @@ pub(super) struct Message {
     pub(super) comment: Option<Comment>,
     pub(super) attachments: Option<Box<RawValue>>,
     pub(super) blocks: Option<Box<RawValue>>,
+}
+
+#[derive(Deserialize, Default)]
+#[serde(default)]
+pub(super) struct Root {
+    pub(super) user: Text,
+    pub(super) bot_id: Text,
 }
 
 #[derive(Deserialize)]
@@ -116,6 +149,7 @@ pub(super) struct Comment {
 pub(super) struct Reacted {
     pub(super) name: Text,
     pub(super) users: List<Text>,
+    pub(super) count: Option<u64>,
 }
 
 #[derive(Deserialize, Default)]

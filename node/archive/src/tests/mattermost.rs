@@ -37,7 +37,7 @@ fn an_archive_is_read_with_replies_reactions_and_files() {
     assert_eq!((posts[2].parent, posts[1].content.edited_at), (Some(posts[1].stamp), None));
     assert_eq!(posts[1].content.reactions, [crate::Reaction { emoji: "👍🏿".into(), user: 1, at: Some(1_500) }]);
     assert_eq!((transcript(&export, 1), export.conversations[2].members.len()), (vec!["ann: psst".to_owned()], 1));
-    assert_eq!([Reason::SystemMessage, Reason::UnsupportedRecord].map(|reason| export.skipped.count(reason)), [1, 1]);
+    assert_eq!([Reason::SystemMessage, Reason::UnsupportedRecord].map(|reason| export.skipped.count(reason)), [1, 0]);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Tests of reading exports.
 
 mod archives;
+mod directory;
 mod mattermost;
 mod properties;
 mod slack;

@@ -98,7 +98,7 @@ impl Target<'_> {
 
     /// The id of a post in a thread. It carries the post's original time.
     pub(super) fn message_id(&self, thread: ThreadId, stamp: Stamp) -> MessageId {
-        let author = &self.import.export.users[stamp.author as usize].key;
+        let author = self.import.export.users[stamp.author as usize].message_key();
         let entropy = u64::from_be_bytes(digest(&[&thread.0, author.as_bytes()]));
         MessageId::new(Millis(stamp.ms), Slot::of_thread(thread), stamp.counter, entropy)
     }

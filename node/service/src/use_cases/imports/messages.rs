@@ -23,7 +23,7 @@ pub(super) async fn convert(
     loaded: &(Post, bool),
     notes: &mut Notes,
 ) -> Result<Option<ImportedMessage>, Refusal> {
-    let Post { stamp, parent, content } = &loaded.0;
+    let Post { stamp, parent, content, .. } = &loaded.0;
     let Some(sender) = target.users[stamp.author as usize].clone() else { return Ok(None) };
     let (mut text, mut stored) = (content.text.clone(), Vec::new());
     for file in &content.attachments {

@@ -1,122 +1,20 @@
 //! Mattermost bulk exports, as `mmctl export` and `mmetl` write them.
 //!
-//! Owns: the records of the JSON Lines file, and where their attachments are.
+//! Owns: what the records of the JSON Lines file become, and where their files are.
 //! Must not know: how messages are stored or ordered.
-//! Invariants: passwords and sign-in data of the export are never read.
+
+mod records;
 
 use crate::emoji;
-use crate::error::Error;
-use crate::export::{Builder, MICROS_MAX, Parent};
-use crate::json::{self, List, Text};
-use crate::model::{Attachment, Content, Conversation, ConversationKind, Reaction, User};
+use crate::error::{Error, shorten};
+use crate::export::{Builder, MICROS_MAX, PendingPin, PostRef};
+use crate::json::{self, Text};
+use crate::model::{Attachment, Content, Conversation, ConversationKind, Reaction, User, UserIndex};
 use crate::skipped::Reason;
 use crate::zip::{self, Zip};
-use serde::Deserialize;
+use records::{Channel, Direct, Line, Message, Person, Post, Reacted, Team};
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
-
-#[derive(Deserialize)]
-struct Line {
-    #[serde(rename = "type")]
-    kind: String,
-    version: Option<u64>,
-    channel: Option<Channel>,
-    user: Option<Person>,
-    bot: Option<Person>,
-    post: Option<Post>,
-    direct_channel: Option<Direct>,
-    direct_post: Option<Post>,
-}
-
-#[derive(Deserialize, Default)]
-#[serde(default)]
-struct Channel {
-    team: Text,
-    name: Text,
-    display_name: Text,
-    header: Text,
-    purpose: Text,
-}
-
-#[derive(Deserialize, Default)]
-#[serde(default)]
-struct Person {
-    username: Text,
-    email: Text,
-    nickname: Text,
-    display_name: Text,
-    first_name: Text,
-    last_name: Text,
-    delete_at: Option<i64>,
-    teams: List<Team>,
-}
-
-#[derive(Deserialize, Default)]
-#[serde(default)]
-struct Team {
-    name: Text,
-    channels: List<Membership>,
-}
-
-#[derive(Deserialize, Default)]
-#[serde(default)]
-struct Membership {
-    name: Text,
-    roles: Text,
-}
-
-#[derive(Deserialize, Default)]
-#[serde(default)]
-struct Direct {
-    members: List<Text>,
-    /// Newer releases write this instead of `members`.
-    participants: List<Participant>,
-    header: Text,
-}
-
-#[derive(Deserialize)]
-struct Participant {
-    username: Text,
-}
-
-/// Replies have no replies, so a line cannot nest them to multiply its size in memory.
-type Post = Message<List<Message<serde::de::IgnoredAny>>>;
-
-#[derive(Deserialize, Default)]
-#[serde(default)]
-struct Message<Replies> {
-    team: Text,
-    channel: Text,
-    channel_members: List<Text>,
-    user: Text,
-    #[serde(rename = "type")]
-    kind: Text,
-    #[serde(rename = "message")]
-    text: Text,
-    props: Option<Props>,
-    create_at: Option<u64>,
-    edit_at: Option<u64>,
-    reactions: List<Reacted>,
-    replies: Replies,
-    attachments: List<File>,
-}
-
-#[derive(Deserialize)]
-struct Props {
-    /// The cards that integrations post, in Slack's format.
-    attachments: Option<Box<serde_json::value::RawValue>>,
-}
-
-#[derive(Deserialize)]
-struct Reacted {
-    user: Text,
-    emoji_name: Text,
-    create_at: Option<u64>,
-}
-
-#[derive(Deserialize)]
-struct File {
-    path: Text,
-}
 
 struct Reader<'a, 'b> {
     file: &'a str,
@@ -124,6 +22,7 @@ struct Reader<'a, 'b> {
     /// The archive, and the folder of the file in it.
     zip: Option<(&'a Zip, &'a str)>,
     builder: &'a mut Builder<'b>,
+    teams: BTreeMap<String, Team>,
 }
 
 /// Reads the JSON Lines file of an export.
@@ -133,7 +32,7 @@ pub(crate) fn read(
     builder: &mut Builder<'_>,
 ) -> Result<(), Error> {
     let limit = builder.limits.record_bytes;
-    let mut reader = Reader { file, line: 0, zip, builder };
+    let mut reader = Reader { file, line: 0, zip, builder, teams: BTreeMap::new() };
     json::read_lines((file, bytes), limit, |record: Line, line| {
         let is_first = std::mem::replace(&mut reader.line, line) == 0;
         if is_first && record.kind != "version" {
@@ -142,7 +41,19 @@ pub(crate) fn read(
         reader.builder.check_stop()?;
         reader.record(record)
     })?;
-    if reader.line == 0 { Err(Error::at(file, 1, "the file is empty")) } else { Ok(()) }
+    if reader.line == 0 {
+        return Err(Error::at(file, 1, "the file is empty"));
+    }
+    reader.merge_teams()
+}
+
+/// The name of a channel's team, from the channel's key.
+fn team_of(channel: &Conversation) -> &str {
+    channel.key.split_once('/').map_or("", |(team, _)| team)
+}
+
+fn has_role(roles: &Text, role: &str) -> bool {
+    roles.0.split_whitespace().any(|held| held == role)
 }
 
 fn channel_key(team: &Text, name: &Text) -> String {
@@ -172,7 +83,8 @@ impl Reader<'_, '_> {
             "direct_channel" => {
                 let Direct { members, participants, header } = self.required(line.direct_channel, "direct_channel")?;
                 let names = members.0.into_iter().chain(participants.0.into_iter().map(|member| member.username));
-                let index = self.direct(&names.collect::<Vec<_>>())?;
+                // Its posts are reported, if it has any.
+                let Some(index) = self.direct(&names.collect::<Vec<_>>())? else { return Ok(()) };
                 self.builder.conversations[index].description = header.filled();
                 self.builder.charge(header.0.len())
             }
@@ -184,11 +96,27 @@ impl Reader<'_, '_> {
             }
             "direct_post" => {
                 let post = self.required(line.direct_post, "direct_post")?;
-                let conversation = self.direct(&post.channel_members.0)?;
+                let Some(conversation) = self.direct(&post.channel_members.0)? else {
+                    let count = 1 + post.replies.0.len() as u64;
+                    self.builder.skipped.add_many(Reason::UnknownParticipants, count, &self.place());
+                    return Ok(());
+                };
                 self.thread(conversation, &post)
             }
-            // Teams and permissions have no content.
-            "team" | "scheme" | "role" => Ok(()),
+            "team" => {
+                let team = line.team.unwrap_or_default();
+                self.builder.charge(
+                    size_of::<Team>() + 2 * team.name.0.len() + team.display_name.0.len() + team.kind.0.len(),
+                )?;
+                self.teams.insert(team.name.0.clone(), team);
+                Ok(())
+            }
+            "emoji" => {
+                let emoji = self.required(line.emoji, "emoji")?;
+                self.builder.define_emoji(emoji.name.0, self.attachment(&emoji.image.0))
+            }
+            // Permissions have no content.
+            "scheme" | "role" => Ok(()),
             other => {
                 self.builder.skipped.add(Reason::UnsupportedRecord, &format!("{} ({other})", self.place()));
                 Ok(())
@@ -201,9 +129,45 @@ impl Reader<'_, '_> {
         let new = Conversation {
             title: channel.display_name.filled().or(Some(name)),
             description: crate::slack::description(channel.purpose.filled(), channel.header.filled()),
+            is_public: channel.kind.0 == "O",
+            is_archived: channel.deleted_at.unwrap_or(0) > 0,
             ..Conversation::new(channel_key(&channel.team, &channel.name), ConversationKind::Channel)
         };
         self.builder.define_conversation(new).map(drop)
+    }
+
+    /// Puts the channels of all teams into one directory, without equal names and without opening a closed team to the others.
+    fn merge_teams(&mut self) -> Result<(), Error> {
+        let Builder { conversations, skipped, .. } = &mut *self.builder;
+        let mut channels: Vec<_> =
+            conversations.iter_mut().filter(|one| one.kind == ConversationKind::Channel).collect();
+        let folded = |channel: &Conversation| channel.title.as_deref().unwrap_or_default().to_lowercase();
+        let mut teams_by_title: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        for channel in &channels {
+            teams_by_title.entry(folded(channel)).or_default().insert(team_of(channel).to_owned());
+        }
+        let teams = teams_by_title.values().flatten().chain(self.teams.keys()).collect::<BTreeSet<_>>().len();
+        let mut labels: BTreeMap<&str, usize> = BTreeMap::new();
+        self.teams.values().for_each(|team| *labels.entry(&team.display_name.0).or_default() += 1);
+        let mut added = 0;
+        for channel in &mut channels {
+            let team = self.teams.get(team_of(channel));
+            let mut title = channel.title.clone().unwrap_or_default();
+            if teams_by_title[&folded(channel)].len() > 1 {
+                let unique = team.filter(|team| labels[team.display_name.0.as_str()] == 1);
+                let label = unique.map(|team| team.display_name.0.trim()).filter(|label| !label.is_empty());
+                let label = shorten(label.unwrap_or(team_of(channel)));
+                (added, title) = (added + label.len(), format!("{title} ({label})"));
+                skipped.add(Reason::ChannelRenamed, &title);
+                channel.title = Some(title.clone());
+            }
+            let is_closed = team.is_some_and(|team| team.kind.0 == "I" || team.allow_open_invite == Some(false));
+            if channel.is_public && is_closed && teams > 1 {
+                channel.is_public = false;
+                skipped.add(Reason::ChannelMadePrivate, &title);
+            }
+        }
+        self.builder.charge(added)
     }
 
     /// A file may refer to a channel before, or without, defining it.
@@ -216,20 +180,22 @@ impl Reader<'_, '_> {
         self.builder.define_conversation(new)
     }
 
-    /// A direct conversation is identified by its members.
-    fn direct(&mut self, members: &[Text]) -> Result<usize, Error> {
+    /// A direct conversation is identified by its members. Mattermost lists none if they were deleted permanently.
+    fn direct(&mut self, members: &[Text]) -> Result<Option<usize>, Error> {
         let mut names: Vec<String> = members.iter().filter_map(Text::filled).map(|name| name.to_lowercase()).collect();
         names.sort_unstable();
         names.dedup();
         if names.is_empty() {
-            return Err(self.invalid("the direct channel has no members"));
+            return Ok(None);
         }
         let key = format!("@{}", names.join(","));
         if let Some(index) = self.builder.find_conversation(&key) {
-            return Ok(index);
+            return Ok(Some(index));
         }
         let members = names.iter().map(|name| self.builder.user(name)).collect::<Result<_, _>>()?;
-        self.builder.define_conversation(Conversation { members, ..Conversation::new(key, ConversationKind::Direct) })
+        self.builder
+            .define_conversation(Conversation { members, ..Conversation::new(key, ConversationKind::Direct) })
+            .map(Some)
     }
 
     fn person(&mut self, person: &Person, is_bot: bool) -> Result<(), Error> {
@@ -243,6 +209,10 @@ impl Reader<'_, '_> {
             first_name: person.first_name.filled(),
             last_name: person.last_name.filled(),
             is_active: !is_bot && person.delete_at.unwrap_or(0) == 0,
+            is_guest: has_role(&person.roles, "system_guest")
+                || person.teams.0.iter().any(|team| has_role(&team.roles, "team_guest")),
+            picture: person.profile_image.filled().map(|path| self.attachment(&path)),
+            integration: None,
         })?;
         for team in &person.teams.0 {
             for membership in &team.channels.0 {
@@ -250,7 +220,7 @@ impl Reader<'_, '_> {
                 let channel = self.channel_named(&team.name, &membership.name)?;
                 let channel = &mut self.builder.conversations[channel];
                 channel.members.push(index);
-                if membership.roles.0.split(' ').any(|role| role == "channel_admin") {
+                if has_role(&membership.roles, "channel_admin") {
                     channel.admins.push(index);
                 }
             }
@@ -261,21 +231,34 @@ impl Reader<'_, '_> {
     /// Reads a post and its replies.
     fn thread(&mut self, conversation: usize, root: &Post) -> Result<(), Error> {
         let parent = self.message(conversation, root, None)?;
-        root.replies.0.iter().try_for_each(|reply| self.message(conversation, reply, Some(parent)).map(drop))
+        root.replies.0.iter().try_for_each(|reply| self.message(conversation, reply, Some(&parent)).map(drop))
     }
 
-    fn message<R>(&mut self, conversation: usize, post: &Message<R>, parent: Option<Parent>) -> Result<Parent, Error> {
+    /// The author of a post. A webhook posts as its owner, but under a name of its choice.
+    fn author<R>(&mut self, post: &Message<R>) -> Result<UserIndex, Error> {
+        let key = self.required(post.user.filled(), "user")?.to_lowercase();
+        let owner = self.builder.user(&key)?;
+        let name = post.props.as_ref().and_then(|props| props.override_username.as_deref());
+        let name = name.and_then(|raw| serde_json::from_str::<Text>(raw.get()).ok()?.filled());
+        name.filter(|name| name.to_lowercase() != key).map_or(Ok(owner), |name| self.builder.named_user(owner, name))
+    }
+
+    fn message<R>(
+        &mut self,
+        conversation: usize,
+        post: &Message<R>,
+        parent: Option<&PostRef>,
+    ) -> Result<PostRef, Error> {
         let micros = self.required(post.create_at, "create_at")?.saturating_mul(1_000);
         if !(1..MICROS_MAX).contains(&micros) {
             return Err(self.invalid("`create_at` must be a time in milliseconds since 1970"));
         }
-        let (place, skipped) = (self.place(), Parent { micros, offset: Some(u64::MAX) });
+        let (place, skipped) = (self.place(), PostRef { micros, offset: Some(u64::MAX), author_key: None });
         if post.kind.0.starts_with("system_") {
             self.builder.skipped.add(Reason::SystemMessage, &place);
             return Ok(skipped);
         }
-        let author = self.required(post.user.filled(), "user")?;
-        let author = self.builder.user(&author.to_lowercase())?;
+        let author = self.author(post)?;
         let mut reactions = Vec::new();
         for Reacted { user, emoji_name, create_at } in &post.reactions.0 {
             let user = self.builder.user(&user.0.to_lowercase())?;
@@ -286,12 +269,17 @@ impl Reader<'_, '_> {
         parts.retain(|part| !part.is_empty());
         let content = Content {
             text: emoji::replace(&parts.join("\n")),
+            mentions: Vec::new(),
             edited_at: post.edit_at.filter(|at| *at > 0),
             reactions,
             attachments: post.attachments.0.iter().map(|file| self.attachment(&file.path.0)).collect(),
         };
         let offset = self.builder.post((conversation, &place), (micros, author), parent, &content)?;
-        Ok(offset.map_or(skipped, |offset| Parent { micros, offset: Some(offset) }))
+        let stored = PostRef { offset: offset.or(skipped.offset), ..skipped };
+        if post.is_pinned == Some(true) {
+            self.builder.pin(PendingPin { conversation, post: stored.clone(), by: None, at: None })?;
+        }
+        Ok(stored)
     }
 
     /// Paths are relative to `data/`, except in older `mmetl` archives.
