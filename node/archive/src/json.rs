@@ -47,6 +47,10 @@ impl<'de> Visitor<'de> for TextVisitor {
         deserializer.deserialize_bytes(self)
     }
 
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<Text, E> {
+        Ok(Text(text.to_owned()))
+    }
+
     fn visit_bytes<E: de::Error>(self, mut bytes: &[u8]) -> Result<Text, E> {
         let mut text = String::with_capacity(bytes.len());
         while let Some(chunk) = bytes.utf8_chunks().next() {

@@ -1,14 +1,16 @@
-//! Readers of Slack exports and Mattermost bulk exports.
+//! Readers of Slack exports and Mattermost bulk exports, and the converter of their messages, which incoming webhooks also use.
 //!
 //! Owns: recognizing an archive, validating all of it, and presenting its conversations in the order of time.
 //! Must not know: shards, accounts, HTTP.
 //! Invariants: no name in an archive is ever used as a path on disk. Memory is bounded by [`Limits`], because messages are kept in a
 //! scratch file. The same archive always yields the same [`Export`]. All functions block.
 
-mod emoji;
+mod builder;
+mod code_pages;
 mod error;
 mod export;
 mod json;
+mod markup;
 mod mattermost;
 mod model;
 mod skipped;
@@ -19,6 +21,7 @@ mod zip;
 
 pub use error::Error;
 pub use export::Export;
+pub use markup::webhook_text;
 pub use model::{
     Attachment, Content, Conversation, ConversationKind, CustomEmoji, EarlierRoot, Format, Limits, Mention, Mentioned,
     Pin, Post, Reaction, Stamp, User, UserIndex,

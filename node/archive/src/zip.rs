@@ -4,6 +4,7 @@
 //! Must not know: what the entries contain.
 //! Invariants: names use `/` and Unicode NFC, and entries are sorted by name. An entry never yields more bytes than it declares.
 
+use crate::code_pages::CodePage;
 use crate::error::{Error, shorten};
 use crate::model::{Attachment, Limits};
 use icu_normalizer::ComposingNormalizerBorrowed;
@@ -11,10 +12,6 @@ use rawzip::extra_fields::ExtraFieldId;
 use rawzip::{CompressionMethod, FileReader, ZipArchive, ZipArchiveEntryWayfinder, ZipFileHeaderRecord};
 use std::fs::File;
 use std::io::{self, Read};
-
-/// The characters of bytes 128 to 255 in code page 437, which zip names use unless they are UTF-8.
-const CP437: &str = "ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜ¢£¥₧ƒáíóúñÑªº¿⌐¬½¼¡«»░▒▓│┤╡╢╖╕╣║╗╝╜╛┐└┴┬├─┼╞╟╚╔╩╦╠═╬╧╨╤╥╙╘╒╓╫╪┘┌█▄▌▐▀\
-    αßΓπΣσµτΦΘΩδ∞φε∩≡±≥≤⌠⌡÷≈°∙·√ⁿ²■\u{a0}";
 
 /// A file in the archive.
 pub(crate) struct Entry {
@@ -51,20 +48,6 @@ pub(crate) fn normalize(path: &str) -> String {
     ComposingNormalizerBorrowed::new_nfc().normalize(&parts.join("/")).into_owned()
 }
 
-fn from_cp437(bytes: &[u8]) -> String {
-    let decode = |byte: &u8| byte.checked_sub(128).and_then(|high| CP437.chars().nth(high.into()));
-    bytes.iter().map(|byte| decode(byte).unwrap_or(char::from(*byte))).collect()
-}
-
-/// Undoes the damage of an unzip tool that read a UTF-8 name as code page 437, as Windows does with Slack's archives.
-pub(crate) fn repaired(name: &str) -> Option<String> {
-    let encode = |c: char| match CP437.chars().position(|high| high == c) {
-        Some(high) => u8::try_from(high + 128).ok(),
-        None => u8::try_from(c).ok().filter(u8::is_ascii),
-    };
-    String::from_utf8(name.chars().map(encode).collect::<Option<_>>()?).ok().map(|name| normalize(&name))
-}
-
 fn name_of(record: &ZipFileHeaderRecord<'_>) -> String {
     let raw = record.file_path().as_bytes();
     // The field has a version byte and the checksum of the name that it replaces.
@@ -73,7 +56,7 @@ fn name_of(record: &ZipFileHeaderRecord<'_>) -> String {
     // Slack and macOS write UTF-8 without setting the flag for it.
     match str::from_utf8(unicode.map_or(raw, |(_, field)| &field[5..])) {
         Ok(name) => name.to_owned(),
-        Err(_) => from_cp437(raw),
+        Err(_) => CodePage::Oem(437).decode(raw).unwrap_or_default(),
     }
 }
 
@@ -126,6 +109,13 @@ impl Zip {
     /// The entry with this normalized name.
     pub(crate) fn find(&self, name: &str) -> Option<usize> {
         self.entries.binary_search_by(|entry| entry.name.as_str().cmp(name)).ok()
+    }
+
+    /// The entry for a path that an export lists, in any code page. `root` is a prefix of entry names.
+    pub(crate) fn find_listed(&self, root: &str, path: &str) -> Option<usize> {
+        let find = |path: &str| self.find(&format!("{root}{path}"));
+        let pages = CodePage::all().filter(|_| !path.is_ascii());
+        find(path).or_else(|| pages.flat_map(|page| page.spellings(path)).find_map(|path| find(&path)))
     }
 
     /// The first entry whose name begins with `prefix`.

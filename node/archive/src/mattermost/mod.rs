@@ -5,14 +5,15 @@
 
 mod records;
 
-use crate::emoji;
+use crate::builder::{Builder, MICROS_MAX, PendingPin, PostRef};
 use crate::error::{Error, shorten};
-use crate::export::{Builder, MICROS_MAX, PendingPin, PostRef};
 use crate::json::{self, Text};
-use crate::model::{Attachment, Content, Conversation, ConversationKind, Reaction, User, UserIndex};
+use crate::markup::{self, Converter, Parts};
+use crate::model::{Attachment, Content, Conversation, ConversationKind, Format, Reaction, User, UserIndex};
 use crate::skipped::Reason;
 use crate::zip::{self, Zip};
 use records::{Channel, Direct, Line, Message, Person, Post, Reacted, Team};
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 
@@ -148,7 +149,9 @@ impl Reader<'_, '_> {
         }
         let teams = teams_by_title.values().flatten().chain(self.teams.keys()).collect::<BTreeSet<_>>().len();
         let mut labels: BTreeMap<&str, usize> = BTreeMap::new();
-        self.teams.values().for_each(|team| *labels.entry(&team.display_name.0).or_default() += 1);
+        for team in self.teams.values() {
+            *labels.entry(&team.display_name.0).or_default() += 1;
+        }
         let mut added = 0;
         for channel in &mut channels {
             let team = self.teams.get(team_of(channel));
@@ -259,22 +262,30 @@ impl Reader<'_, '_> {
             return Ok(skipped);
         }
         let author = self.author(post)?;
+        let cards = post.props.as_ref().and_then(|props| props.attachments.as_deref());
+        let is_late = post.text.0.trim().is_empty() && post.attachments.0.is_empty() && !markup::had_text(None, cards);
+        let cards = self.builder.tree(cards, &place);
+        let mut converter = Converter::new(Format::Mattermost, self.builder);
+        converter.message(&Parts {
+            text: &post.text.0,
+            blocks: &Value::Null,
+            cards: &cards,
+            is_app: false,
+            is_formatted: true,
+        });
+        let emoji: Vec<String> = post.reactions.0.iter().map(|one| converter.emoji(&one.emoji_name.0)).collect();
+        let converted = converter.finish();
         let mut reactions = Vec::new();
-        for Reacted { user, emoji_name, create_at } in &post.reactions.0 {
-            let user = self.builder.user(&user.0.to_lowercase())?;
-            reactions.push(Reaction { emoji: emoji::of_reaction(&emoji_name.0), user, at: *create_at });
+        for (Reacted { user, create_at, .. }, emoji) in post.reactions.0.iter().zip(emoji) {
+            reactions.push(Reaction { emoji, user: self.builder.user(&user.0.to_lowercase())?, at: *create_at });
         }
-        let mut parts = vec![post.text.0.clone()];
-        parts.extend(crate::slack::cards(post.props.as_ref().and_then(|props| props.attachments.as_deref())));
-        parts.retain(|part| !part.is_empty());
         let content = Content {
-            text: emoji::replace(&parts.join("\n")),
-            mentions: Vec::new(),
             edited_at: post.edit_at.filter(|at| *at > 0),
             reactions,
             attachments: post.attachments.0.iter().map(|file| self.attachment(&file.path.0)).collect(),
+            ..self.builder.content(converted, &place)
         };
-        let offset = self.builder.post((conversation, &place), (micros, author), parent, &content)?;
+        let offset = self.builder.post((conversation, &place), (micros, author, is_late), parent, &content)?;
         let stored = PostRef { offset: offset.or(skipped.offset), ..skipped };
         if post.is_pinned == Some(true) {
             self.builder.pin(PendingPin { conversation, post: stored.clone(), by: None, at: None })?;
@@ -286,7 +297,7 @@ impl Reader<'_, '_> {
     fn attachment(&self, path: &str) -> Attachment {
         let path = zip::normalize(path);
         let found = self.zip.and_then(|(zip, root)| {
-            let entry = zip.find(&format!("{root}data/{path}")).or_else(|| zip.find(&format!("{root}{path}")))?;
+            let entry = zip.find_listed(root, &format!("data/{path}")).or_else(|| zip.find_listed(root, &path))?;
             Some((entry as u32, zip.entries[entry].size()))
         });
         let (folder, name) = path.rsplit_once('/').unwrap_or(("", &path));

@@ -4,8 +4,8 @@
 //! Must not know: messages.
 
 use super::records::Profile;
+use crate::builder::Builder;
 use crate::error::Error;
-use crate::export::Builder;
 use crate::json::Text;
 use crate::model::Attachment;
 use crate::skipped::Reason;

@@ -3,23 +3,25 @@
 //! Owns: the layout of the archive, which messages are imported, and where their files are.
 //! Must not know: how messages are stored or ordered.
 
+mod folders;
 mod images;
 mod records;
-pub(crate) mod text;
 
-pub(crate) use text::cards;
-
-use crate::emoji;
-use crate::error::Error;
-use crate::export::{Builder, PendingPin, PostRef};
+use crate::builder::{Builder, PendingPin, PostRef};
+use crate::error::{Error, shorten};
 use crate::json::{self, Text};
-use crate::model::{Attachment, Content, Conversation, ConversationKind, Reaction, User, UserIndex};
+use crate::markup::{self, Converter, Parts};
+use crate::model::{Attachment, Content, Conversation, ConversationKind, Format, Reaction, User, UserIndex};
 use crate::skipped::Reason;
-use crate::zip::{self, Zip};
+use crate::zip::Zip;
+use folders::Folders;
 use records::{Channel, File, Message, Person, Pinned, Profile, Timestamp, Topic};
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+/// The size of an empty JSON array with a byte order mark and white space.
+const EMPTY_LIST_MAX: u64 = 12;
 /// The files that list conversations.
 const LISTS: [(&str, ConversationKind); 4] = [
     ("channels.json", ConversationKind::Channel),
@@ -47,6 +49,16 @@ fn is_day(file: &str) -> bool {
     date.len() == 10 && date.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')
 }
 
+/// Whether a file other than a day's messages has content that the import does not read, such as canvases and lists.
+fn is_unread(path: &str) -> bool {
+    let (folder, file) = path.rsplit_once('/').unwrap_or(("", path));
+    let is_media = folder.starts_with("__") || folder.ends_with("attachments") || folder == "emojis";
+    let is_read = is_list(file) || ["users.json", "org_users.json", "emoji.json", "index.json"].contains(&file);
+    !is_media
+        && !(folder.is_empty() && is_read)
+        && !["integration_logs.json", "Thumbs.db", "desktop.ini"].contains(&file)
+}
+
 /// Why a message of this subtype is not imported.
 fn reason_to_skip(subtype: &str) -> Option<Reason> {
     const NOTICES: [&str; 9] = [
@@ -71,8 +83,7 @@ struct Reader<'a, 'b> {
     zip: &'a Zip,
     root: &'a str,
     builder: &'a mut Builder<'b>,
-    /// The conversation of each folder name, in lower case because Windows and macOS ignore case.
-    folders: BTreeMap<String, usize>,
+    folders: Folders,
     /// The entries in folders named `attachments`, by the file id that begins their names.
     attachments: BTreeMap<&'a str, usize>,
 }
@@ -83,7 +94,7 @@ pub(crate) fn read(zip: &Zip, root: &str, builder: &mut Builder<'_>) -> Result<(
         let (folder, file) = entry.name.rsplit_once('/')?;
         Some((file.split_once('-')?.0, index)).filter(|_| folder.ends_with("attachments"))
     });
-    let mut reader = Reader { zip, root, builder, folders: BTreeMap::new(), attachments: attachments.collect() };
+    let mut reader = Reader { zip, root, builder, folders: Folders::default(), attachments: attachments.collect() };
     // Enterprise Grid exports list their users in `org_users.json`.
     for list in ["org_users.json", "users.json"] {
         reader.each(zip.find(&format!("{root}{list}")), Reader::person)?;
@@ -93,19 +104,26 @@ pub(crate) fn read(zip: &Zip, root: &str, builder: &mut Builder<'_>) -> Result<(
         reader.each(entry, |reader, channel, at| reader.channel(&channel, (kind, list == "channels.json"), at))?;
     }
     images::read_emoji(zip, root, reader.builder)?;
-    let mut unlisted = None;
+    let mut days = Vec::new();
     for (index, entry) in zip.entries.iter().enumerate() {
-        let day = entry.name.strip_prefix(root).and_then(|path| path.rsplit_once('/'));
-        let Some((folder, _)) = day.filter(|(folder, file)| is_day(file) && !folder.starts_with("__uploads")) else {
-            continue;
-        };
-        // Ids keep their upper case, so that a channel named like the id of a direct conversation does not receive its messages.
-        let find =
-            |folder: &str| reader.folders.get(folder).or_else(|| reader.folders.get(&folder.to_lowercase())).copied();
-        match find(folder).or_else(|| find(&zip::repaired(folder)?)) {
-            Some(found) => reader.each(Some(index), |reader, message, at| reader.message(found, &message, at))?,
-            None if unlisted.replace(folder) == Some(folder) => {}
-            None => reader.builder.skipped.add(Reason::UnlistedChannel, folder),
+        let Some(path) = entry.name.strip_prefix(root) else { continue };
+        match path.rsplit_once('/') {
+            Some((folder, file)) if is_day(file) && !folder.starts_with("__uploads") => days.push((folder, index)),
+            // Slack writes `[]` if a workspace has no canvases or lists.
+            _ if is_unread(path) && entry.size() > EMPTY_LIST_MAX => {
+                reader.builder.skipped.add(Reason::UnsupportedRecord, path)
+            }
+            _ => {}
+        }
+    }
+    let folders = days.iter().map(|(folder, _)| *folder).collect();
+    let conversations = reader.folders.resolve(&folders, reader.builder)?;
+    for folder in folders.iter().filter(|folder| !conversations.contains_key(*folder)) {
+        reader.builder.skipped.add(Reason::UnlistedChannel, folder);
+    }
+    for (folder, entry) in days {
+        if let Some(&found) = conversations.get(folder) {
+            reader.each(Some(entry), |reader, message, at| reader.message(found, &message, at))?;
         }
     }
     Ok(())
@@ -172,7 +190,9 @@ impl Reader<'_, '_> {
         let mut new = Conversation { created_at, members, admins, ..Conversation::new(id.clone(), kind) };
         // Slack generates the name and the purpose of a direct conversation.
         if kind == ConversationKind::Channel {
-            let topic = |topic: &Option<Topic>| Some(self.plain(&topic.as_ref()?.value.filled()?));
+            let topic = |topic: &Option<Topic>| {
+                Some(Converter::new(Format::Slack, self.builder).plain(&topic.as_ref()?.value.filled()?))
+            };
             new.description = description(topic(&channel.purpose), topic(&channel.topic));
             new.title = channel.name.filled();
             // `slackdump` lists private channels in `channels.json`, too.
@@ -180,12 +200,11 @@ impl Reader<'_, '_> {
             new.is_archived = channel.is_archived == Some(true);
         }
         let index = self.builder.define_conversation(new)?;
-        self.builder.charge(id.len() + channel.name.0.len())?;
+        self.builder.charge(id.len() + 2 * channel.name.0.len())?;
         for pin in &channel.pins.0 {
             self.pin(index, Timestamp::parse(&pin.id.0).map_or(0, |ts| ts.0), Some(pin))?;
         }
-        self.folders.entry(id).or_insert(index);
-        self.folders.extend(channel.name.filled().map(|name| (zip::normalize(&name).to_lowercase(), index)));
+        self.folders.add(index, id, channel.name.filled());
         Ok(())
     }
 
@@ -195,14 +214,6 @@ impl Reader<'_, '_> {
             post: PostRef { micros, offset: None, author_key: None },
             by: pin.and_then(|pin| self.builder.find_user(&pin.user.0)),
             at: pin.and_then(|pin| pin.created).map(|at| at.0 / 1_000).filter(|ms| *ms > 0),
-        })
-    }
-
-    fn plain(&self, markup: &str) -> String {
-        let builder = &*self.builder;
-        text::plain(markup, |id| match builder.find_user(id) {
-            Some(user) => Some(builder.users[user as usize].username.as_str()).filter(|name| *name != id),
-            None => builder.conversations[builder.find_conversation(id)?].title.as_deref(),
         })
     }
 
@@ -250,36 +261,11 @@ impl Reader<'_, '_> {
         }
         let micros = required(message.ts.filter(|ts| ts.0 > 0), "ts", at)?.0;
         let author = self.author(message)?;
-        let mut lines = vec![message.comment.as_ref().map_or(&message.text, |comment| &comment.comment).0.clone()];
-        if lines[0].trim().is_empty() {
-            lines = text::blocks(message.blocks.as_deref());
-        }
-        lines.extend(cards(message.attachments.as_deref()));
-        let mut attachments = Vec::new();
-        for file in message.files.0.iter().chain(message.file.as_ref().filter(|_| message.comment.is_none())) {
-            match file.url_private.filled().filter(|_| file.is_external == Some(true)) {
-                // A document of another service is a link, not a file.
-                Some(url) => lines.push(format!("<{url}|{}>", file.title.0)),
-                None => attachments.push(self.attachment(file)),
-            }
-        }
-        lines.retain(|line| !line.is_empty());
-        let mut reactions = Vec::new();
-        for reaction in &message.reactions.0 {
-            let emoji = emoji::of_reaction(&crate::error::shorten(&reaction.name.0));
-            for user in &reaction.users.0 {
-                reactions.push(Reaction { emoji: emoji.clone(), user: self.builder.user(&user.0)?, at: None });
-            }
-            let unlisted =
-                reaction.count.unwrap_or(0).min(u32::MAX.into()).saturating_sub(reaction.users.0.len() as u64);
-            self.builder.skipped.add_many(Reason::ReactionIncomplete, unlisted, &place);
-            if reactions.len() > self.builder.limits.users {
-                return Err(Error::at(at.0, at.1, "the message has too many reactions"));
-            }
-        }
-        let edited_at = message.edited.as_ref().and_then(|edited| edited.ts).map(|ts| ts.0 / 1_000);
-        let content =
-            Content { text: self.plain(&lines.join("\n")), mentions: Vec::new(), edited_at, reactions, attachments };
+        let text = &message.comment.as_ref().map_or(&message.text, |comment| &comment.comment).0;
+        let content = self.content(message, text, (at, &place))?;
+        let (blocks, cards) = (message.blocks.as_deref(), message.attachments.as_deref());
+        let has_files = !message.files.0.is_empty() || message.file.is_some();
+        let is_late = text.trim().is_empty() && !has_files && !markup::had_text(blocks, cards);
         let parent = message.thread_ts.filter(|root| root.0 != micros && root.0 > 0);
         let root_keys = message.root.iter().flat_map(|root| [&root.user, &root.bot_id]);
         let author_key = root_keys.chain([&message.parent_user_id]).find_map(Text::filled);
@@ -288,7 +274,46 @@ impl Reader<'_, '_> {
         if message.pinned_to.0.iter().any(|id| id.0 == self.builder.conversations[conversation].key) {
             self.pin(conversation, micros, message.pinned_info.as_ref())?;
         }
-        self.builder.post((conversation, &place), (micros, author), parent.as_ref(), &content).map(drop)
+        self.builder.post((conversation, &place), (micros, author, is_late), parent.as_ref(), &content).map(drop)
+    }
+
+    fn content(&mut self, message: &Message, text: &str, (at, place): (Place<'_>, &str)) -> Result<Content, Error> {
+        let [blocks, cards] =
+            [&message.blocks, &message.attachments].map(|raw| self.builder.tree(raw.as_deref(), place));
+        let mut converter = Converter::new(Format::Slack, self.builder);
+        let (is_app, is_formatted) = (message.bot_id.filled().is_some(), message.mrkdwn != Some(false));
+        converter.message(&Parts { text, blocks: &blocks, cards: &cards, is_app, is_formatted });
+        let embedded = converter.take_files();
+        let readable: Vec<File> = embedded.iter().filter_map(|file| File::deserialize(file).ok()).collect();
+        let own = message.files.0.iter().chain(message.file.as_ref().filter(|_| message.comment.is_none()));
+        let (mut attachments, mut ids) = (Vec::new(), own.clone().map(|file| &file.id.0).collect::<BTreeSet<_>>());
+        for file in own.chain(readable.iter().filter(|file| file.id.0.is_empty() || ids.insert(&file.id.0))) {
+            match file.url_private.filled().filter(|_| file.is_external == Some(true)) {
+                // A document of another service is a link, not a file.
+                Some(url) => converter.link_line(&file.title.0, &url),
+                None => attachments.push(self.attachment(file)),
+            }
+        }
+        let emoji: Vec<String> = message.reactions.0.iter().map(|one| converter.emoji(&shorten(&one.name.0))).collect();
+        let converted = converter.finish();
+        self.builder.skipped.add_many(Reason::UnsupportedContent, (embedded.len() - readable.len()) as u64, place);
+        let mut reactions = Vec::new();
+        for (reaction, emoji) in message.reactions.0.iter().zip(emoji) {
+            for user in &reaction.users.0 {
+                reactions.push(Reaction { emoji: emoji.clone(), user: self.builder.user(&user.0)?, at: None });
+            }
+            let counted = reaction.count.unwrap_or(0).min(u32::MAX.into());
+            self.builder.skipped.add_many(
+                Reason::ReactionIncomplete,
+                counted.saturating_sub(reaction.users.0.len() as u64),
+                place,
+            );
+            if reactions.len() > self.builder.limits.users {
+                return Err(Error::at(at.0, at.1, "the message has too many reactions"));
+            }
+        }
+        let edited_at = message.edited.as_ref().and_then(|edited| edited.ts).map(|ts| ts.0 / 1_000);
+        Ok(Content { edited_at, reactions, attachments, ..self.builder.content(converted, place) })
     }
 
     /// Files are found by id, because the tools change their names in different ways: `__uploads/ID/NAME`, or

@@ -3,7 +3,7 @@
 //! Owns: the fields that an import uses, and Slack's timestamps.
 //! Must not know: what is made of a record.
 
-use crate::export::MICROS_MAX;
+use crate::builder::MICROS_MAX;
 use crate::json::{List, Text};
 use serde::Deserialize;
 use serde::de::{Deserializer, Error};
@@ -115,6 +115,7 @@ pub(super) struct Message {
     pub(super) bot_profile: Option<Profile>,
     pub(super) username: Text,
     pub(super) text: Text,
+    pub(super) mrkdwn: Option<bool>,
     pub(super) edited: Option<Edited>,
     pub(super) reactions: List<Reacted>,
     pub(super) files: List<File>,

@@ -38,6 +38,59 @@ fn archives_from_windows_and_macos_are_read_completely() {
 }
 
 #[test]
+fn folders_are_matched_in_the_code_page_of_the_archive() {
+    let cases: [&[(&str, &[u8])]; 7] = [
+        &[("økonomi", b"\x9bkonomi")],
+        // The bytes of the second name are also valid UTF-8.
+        &[("общий", b"\xae\xa1\xe9\xa8\xa9"), ("раб", b"\xe0\xa0\xa1")],
+        // Second bytes can be a backslash, or differ only in their ASCII case.
+        &[
+            ("営業", b"\x89\x63\x8b\xc6"),
+            ("表示", b"\x95\x5c\x8e\xa6"),
+            ("ア", b"\x83A"),
+            ("チ", b"\x83\x60"),
+            ("ヂ", b"\x83a"),
+        ],
+        &[("销售", b"\xcf\xfa\xca\xdb")],
+        &[("영업", b"\xbf\xb5\xbe\xf7")],
+        // UTF-8 that was unpacked as code page 850.
+        &[("økonomi", "├©konomi".as_bytes())],
+        // In code page 850, the first folder has the name of the second channel.
+        &[("Ы", b"\x9b"), ("ø", b"C1"), ("да", b"\xa4\xa0")],
+    ];
+    for case in cases {
+        let list =
+            case.iter().enumerate().map(|(at, (name, _))| serde_json::json!({"id": format!("C{at}"), "name": name}));
+        let mut entries = vec![(b"channels.json".to_vec(), list.collect::<serde_json::Value>().to_string())];
+        for (name, folder) in case {
+            let day = format!(r#"[{{"user": "U1", "ts": "1.1", "text": "{name}"}}]"#);
+            entries.push(([folder, &b"/2021-01-01.json"[..]].concat(), day));
+        }
+        let export = read(&zip(&entries));
+        for (at, (name, _)) in case.iter().enumerate() {
+            assert_eq!(transcript(&export, at), [format!("U1: {name}")]);
+        }
+        assert!(export.skipped.0.is_empty(), "{:?}", export.skipped);
+    }
+}
+
+#[test]
+fn mattermost_files_are_found_in_a_code_page() {
+    let lines = r#"{"type":"version","version":1}
+{"type":"post","post":{"channel":"c","user":"u","create_at":1,"attachments":[{"path":"1/отчёт.txt"}]}}"#;
+    let export = read(&zip::<&[u8], &str>(&[(b"a.jsonl", lines), (b"data\\1\\\xae\xe2\xe7\xf1\xe2.txt", "x")]));
+    assert_eq!(transcript(&export, 0), ["u:  [отчёт.txt=x]"]);
+}
+
+#[test]
+fn a_folder_that_fits_two_channels_is_reported() {
+    let list = r#"[{"id": "C1", "name": "ø"}, {"id": "C2", "name": "Ы"}]"#;
+    let export = read(&zip::<&[u8], &str>(&[(b"channels.json", list), (b"\x9b/2021-01-01.json", DAY)]));
+    assert_eq!([0, 1].map(|at| export.stamps(at).len()), [0, 0]);
+    assert_eq!(export.skipped.count(crate::Reason::UnlistedChannel), 1);
+}
+
+#[test]
 fn other_files_are_rejected_with_the_cause() {
     let whole = plain();
     for (bytes, expected) in [

@@ -53,6 +53,22 @@ fn slack_pins_and_earlier_roots_have_the_stamps_of_their_posts() {
 }
 
 #[test]
+fn canvases_and_reactions_without_users_are_reported() {
+    let day =
+        r#"[{"user": "U1", "ts": "1.0", "text": "a", "reactions": [{"name": "tada", "users": ["U1"], "count": 3}]}]"#;
+    let export = read(&zip(&[
+        ("channels.json", r#"[{"id": "C1"}]"#),
+        ("C1/2021-01-01.json", day),
+        ("canvases.json", r#"[{"id": "F1", "title": "Plan"}]"#),
+        ("lists.json", "[\n\n]"),
+    ]));
+    assert_eq!(
+        [Reason::UnsupportedRecord, Reason::ReactionIncomplete].map(|reason| export.skipped.count(reason)),
+        [1, 2]
+    );
+}
+
+#[test]
 fn each_name_of_a_bot_is_a_user_with_the_bots_message_key() {
     let day = r#"[{"bot_id": "B1", "username": "ci", "ts": "1.0", "text": "a"},
       {"bot_id": "B1", "username": "Deploy", "ts": "2.0", "text": "b"}, {"bot_id": "B1", "username": "ci", "ts": "3.0", "text": "c"}]"#;

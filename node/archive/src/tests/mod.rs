@@ -2,6 +2,8 @@
 
 mod archives;
 mod directory;
+mod markup;
+mod markup_properties;
 mod mattermost;
 mod properties;
 mod slack;

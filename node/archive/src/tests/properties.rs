@@ -20,7 +20,7 @@ fn exports(messages: &[(u64, String)]) -> [Vec<u8>; 2] {
 }
 
 fn messages() -> impl Strategy<Value = Vec<(u64, String)>> {
-    prop::collection::vec((995..1_005_u64, "x[^:]{0,20}"), 1..30)
+    prop::collection::vec((995..1_005_u64, "x[\\pL\\pN ,.!?\"<>]{0,20}"), 1..30)
 }
 
 proptest! {
@@ -62,11 +62,5 @@ proptest! {
             let place = format!("upload.jsonl, line {}: ", kept.split(|byte| *byte == b'\n').count());
             prop_assert!(error.to_string().starts_with(&place), "{}", error);
         }
-    }
-
-    #[test]
-    fn any_markup_is_converted_without_a_panic(markup in "([<>|@#!:`&é👍a-c]|:tada:|::skin-tone-2|&lt;){0,30}") {
-        let text = crate::slack::text::plain(&markup, |_| None);
-        prop_assert!(text.len() <= 2 * markup.len());
     }
 }

@@ -67,21 +67,6 @@ fn messages_are_ordered_by_time_with_replies_edits_and_reactions() {
 }
 
 #[test]
-fn markup_becomes_plain_text() {
-    let plain = |markup| crate::slack::text::plain(markup, |id| (id == "U1").then_some("ann"));
-    for (markup, text) in [
-        ("<@U1> <@U7|old> <@U8> <#C9|ops> <!here> <!subteam^S1|@devs>", "@ann @old @U8 #ops @here @devs"),
-        ("<https://a.test/?x=1&amp;y=2|docs> <https://b.test>", "docs (https://a.test/?x=1&y=2) https://b.test"),
-        ("<mailto:a@b.test|a@b.test> <http://c.test|c.test>", "a@b.test c.test"),
-        ("&lt;@U1&gt; &amp;lt; <b>", "<@U1> &lt; <b>"),
-        (":tada::wave::skin-tone-2: :thinking_face: :flag-se: :custom:", "🎉👋🏻 🤔 🇸🇪 :custom:"),
-        ("at 10:100:3 `:tada:` ```\n:tada:\n``` :tada:", "at 10:100:3 `:tada:` ```\n:tada:\n``` 🎉"),
-    ] {
-        assert_eq!(plain(markup), text);
-    }
-}
-
-#[test]
 fn bots_guests_and_old_records_keep_their_authors_and_text() {
     let day = r#"[
       {"subtype": "bot_message", "bot_id": "B1", "username": "ci", "ts": "1.1", "text": "",
