@@ -38,6 +38,7 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
             "messenger_base",
             "messenger_fixtures",
             "messenger_service",
+            "messenger_archive",
         ],
     ),
     (

@@ -1,11 +1,9 @@
 //! Parser for the bodies that tools send to Slack's incoming webhooks.
 //!
-//! Owns: finding the JSON in a body, and the plain text that its `text`, `blocks` and `attachments` amount to.
-//! Must not know: the thread or the secret.
+//! Owns: finding the JSON in a body, and the limits on its text.
+//! Must not know: the thread, the secret, or Slack's syntax.
 //! Invariants: the content type is not used, because tools often send a wrong one. Unknown members are ignored. The work is
 //! linear in the size of the body.
-
-mod markup;
 
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_proto::error::ErrorCode;
@@ -21,7 +19,7 @@ pub(crate) fn message_text(body: &[u8]) -> Result<String, ApiError> {
     let body = str::from_utf8(body).map_err(|_| invalid("The body is not valid UTF-8."))?;
     let payload = payload(body.trim_start_matches('\u{feff}').trim_start())
         .ok_or_else(|| invalid("The body must be a JSON object, or a form with one in `payload`."))?;
-    let text = render(&payload);
+    let text = messenger_archive::webhook_text(&payload);
     if text.is_empty() {
         return Err(ApiError::field("text", "is required unless blocks or attachments contain text"));
     }
@@ -92,90 +90,6 @@ fn form_decoded(value: &str) -> Option<String> {
     String::from_utf8(decoded).ok()
 }
 
-fn render(payload: &Value) -> String {
-    let (text, blocks) = (text_of(&payload["text"]), blocks(payload));
-    // Beside blocks, `text` is a summary that often repeats their first line.
-    let text = if blocks.contains(text.trim()) { String::new() } else { text };
-    lines([text, blocks].into_iter().chain(items(&payload["attachments"]).map(attachment)))
-}
-
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
-}
-
-fn join(parts: impl IntoIterator<Item = String>, separator: &str) -> String {
-    parts.into_iter().filter(|part| !part.trim().is_empty()).collect::<Vec<_>>().join(separator)
-}
-
-fn lines(parts: impl IntoIterator<Item = String>) -> String {
-    join(parts, "\n")
-}
-
-/// The text of a string, a number or a text object.
-fn text_of(value: &Value) -> String {
-    match value {
-        Value::String(text) => markup::plain(text),
-        Value::Number(_) | Value::Bool(_) => value.to_string(),
-        Value::Object(_) if value["type"] == "plain_text" => markup::unescape(literal(&value["text"])),
-        Value::Object(_) => markup::plain(literal(&value["text"])),
-        Value::Null | Value::Array(_) => String::new(),
-    }
-}
-
-fn literal(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
-fn linked(label: &Value, url: &Value) -> String {
-    markup::link(&text_of(label), literal(url))
-}
-
-fn attachment(attachment: &Value) -> String {
-    let field = |field: &Value| join([text_of(&field["title"]), text_of(&field["value"])], ": ");
-    let main = lines([
-        linked(&attachment["title"], &attachment["title_link"]),
-        text_of(&attachment["text"]),
-        lines(items(&attachment["fields"]).map(field)),
-        blocks(attachment),
-    ]);
-    let (pretext, fallback) = (text_of(&attachment["pretext"]), text_of(&attachment["fallback"]));
-    let main = if main.is_empty() && fallback != pretext { fallback } else { main };
-    let [author, image, footer] = ["author_name", "image_url", "footer"].map(|name| text_of(&attachment[name]));
-    lines([pretext, author, main, image, footer])
-}
-
-fn blocks(parent: &Value) -> String {
-    lines(items(&parent["blocks"]).map(block))
-}
-
-/// Recursion is bounded by the JSON parser's depth limit.
-fn block(block: &Value) -> String {
-    let elements = || items(&block["elements"]).map(self::block);
-    match literal(&block["type"]) {
-        "section" | "header" => {
-            let fields = lines(items(&block["fields"]).map(text_of));
-            lines([text_of(&block["text"]), fields, button(&block["accessory"])])
-        }
-        "context" => join(items(&block["elements"]).map(text_of), " "),
-        "actions" => lines(items(&block["elements"]).map(button)),
-        "image" => linked(&block["alt_text"], &block["image_url"]),
-        "rich_text" | "rich_text_list" => lines(elements()),
-        "rich_text_section" | "rich_text_quote" | "rich_text_preformatted" => elements().collect(),
-        "text" | "markdown" => literal(&block["text"]).to_owned(),
-        "link" => markup::link(literal(&block["text"]), literal(&block["url"])),
-        "emoji" => format!(":{}:", literal(&block["name"])),
-        "user" => format!("@{}", literal(&block["user_id"])),
-        "channel" => format!("#{}", literal(&block["channel_id"])),
-        "broadcast" => format!("@{}", literal(&block["range"])),
-        _ => String::new(),
-    }
-}
-
-/// Only a button that opens a URL has a meaning outside Slack.
-fn button(element: &Value) -> String {
-    if element["url"].is_string() { linked(&element["text"], &element["url"]) } else { String::new() }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -229,8 +143,20 @@ mod tests {
             { "type": "actions", "elements": [{ "text": label("Logs"), "url": "https://ci.example" }, { "text": label("No") }] },
             { "type": "rich_text", "elements": [{ "type": "rich_text_section", "elements": run }] },
         ]});
-        let expected = "Release 2 <@all>\n*By* @ann\nmain\nLogs (https://ci.example)\na <b> :tada:";
+        let expected = "**Release 2 \\<@all>**\n\n---\n\n**By** @ann\nmain\nlogo\nLogs (https://ci.example)\na <b> 🎉";
         assert_eq!(text(&release.to_string()), expected);
+    }
+
+    #[test]
+    fn tables_action_links_styles_and_emoji_are_converted() {
+        let row = |text: &str| json!([{ "type": "raw_text", "text": text }]);
+        let payload = json!({
+            "text": "*Note* ~Monday~ :rain_cloud:",
+            "blocks": [{ "type": "table", "rows": [row("Host"), row("db-1")] }],
+            "attachments": [{ "actions": [{ "type": "button", "text": "Open", "url": "https://ci.example/:x:/7" }] }],
+        });
+        let expected = "**Note** ~~Monday~~ 🌧️\n\n| Host |\n| --- |\n| db-1 |\n\nOpen (https://ci.example/:x:/7)";
+        assert_eq!(text(&payload.to_string()), expected);
     }
 
     #[test]
@@ -248,12 +174,13 @@ mod tests {
 
     proptest! {
         #[test]
-        fn escaped_text_arrives_unchanged_as_json_and_as_a_form(original in "(?s)x([<>&;|\"\\\\%+]|amp|lt|.){0,30}") {
+        fn escaped_text_arrives_alike_as_json_and_as_a_form(original in "(?s)x([<>&;|\"\\\\%+]|amp|lt|.){0,30}") {
             let escaped = original.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-            let json = json!({ "text": escaped }).to_string();
+            let payload = json!({ "text": escaped });
+            let (json, expected) = (payload.to_string(), messenger_archive::webhook_text(&payload));
             let form = json.bytes().fold(FORM_FIELD.to_owned(), |form, byte| format!("{form}%{byte:02X}"));
             let multipart = format!("--x\r\nContent-Disposition: form-data; name=\"payload\"\r\n\r\n{json}\r\n--x--\r\n");
-            prop_assert_eq!([text(&json), text(&form), text(&multipart)], [original.as_str(); 3]);
+            prop_assert_eq!([text(&json), text(&form), text(&multipart)], [expected.as_str(); 3]);
         }
 
         #[test]
