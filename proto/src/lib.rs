@@ -43,6 +43,7 @@ pub mod leaving;
 pub mod limits;
 pub mod mail;
 pub mod member_snapshot;
+pub mod mention_text;
 pub mod message_batch;
 pub mod message_search;
 pub mod meta;

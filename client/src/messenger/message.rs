@@ -170,7 +170,7 @@ pub struct SendOptions {
     pub reply_to: Option<MessageId>,
     /// Sends the message to the reply thread under this message. It cannot be combined with `reply_to`.
     pub root_id: Option<MessageId>,
-    /// Treats `@all` and the results of [`mention`](super::mention) in the text as mentions.
+    /// Treats `@all`, `@here`, `@channel` and the results of [`mention`](super::mention) in the text as mentions.
     pub parse_mentions: bool,
     /// Up to 16 files that were uploaded for this thread.
     pub files: Vec<MessageFile>,

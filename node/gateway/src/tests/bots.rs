@@ -54,6 +54,27 @@ async fn history(reader: &Client<'_>, thread: &str) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn a_webhook_mentions_everyone_if_its_creator_may() {
+    let world = world();
+    let (ann, ben) = (world.client("ann"), world.client("ben"));
+    let thread = readable(&ann, &["ben"]).await;
+    let (of_admin, of_member) = (create(&ann, &thread).await, create(&ben, &thread).await);
+    let mentions = async |webhook: &Value, text: &str| {
+        assert_ok(&post(&world, webhook, &[], text).await);
+        let page = ann.get(&format!("/v1/threads/{thread}/messages")).await.expect(200);
+        page["messages"][0]["mention_all"] == true
+    };
+    for text in ["<!here> disk full", "<!channel>", "@all"] {
+        assert!(mentions(&of_member, text).await, "{text}");
+    }
+    for text in ["<https://social.example/search?q=@all>", "`@here`", "ops@channel.example"] {
+        assert!(!mentions(&of_member, text).await, "{text}");
+    }
+    ann.patch(&format!("/v1/threads/{thread}/rules"), &json!({"mention_all": "admins"})).await.expect(200);
+    assert!(!mentions(&of_member, "<!here>").await && mentions(&of_admin, "<!here>").await);
+}
+
+#[tokio::test]
 async fn a_webhook_posts_as_its_creator_with_the_secret_in_the_url_or_a_header() {
     let world = world();
     let (ann, ben) = (world.client("ann"), world.client("ben"));

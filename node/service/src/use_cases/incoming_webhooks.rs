@@ -29,8 +29,12 @@ use messenger_proto::incoming_webhook::{
     CreateIncomingWebhook, CreatingKey, FindIncomingWebhook, IncomingWebhook, IncomingWebhooksQuery,
     RevokeIncomingWebhook,
 };
-use messenger_proto::model::ContentType;
+use messenger_proto::mention_text;
+use messenger_proto::model::{ContentType, Role};
+use messenger_proto::query::ThreadQuery;
+use messenger_proto::replies::{Audience, SendExtras};
 use messenger_proto::request::Replied;
+use messenger_proto::thread_policy::{self, Rules};
 use messenger_proto::version::Version;
 use messenger_router::Router;
 use sha2::{Digest, Sha256};
@@ -192,6 +196,8 @@ pub async fn post(
     // The hash omits `client_seq`, which differs between attempts.
     let mut hash = BodyHash::new("incoming webhook");
     hash.bytes(text.as_bytes());
+    let everyone = mention_text::audience_of(&text).everyone && may_mention_everyone(actor, thread).await?;
+    let extras = SendExtras { audience: Audience { everyone, ..Audience::default() }, ..SendExtras::default() };
     let draft = Draft {
         client_seq: ClientSeq(rand::random_range(1..=ClientSeq::MAX)),
         content: Sealed::text(text),
@@ -202,10 +208,20 @@ pub async fn post(
         ttl_s: None,
         notify: None,
         body_hash: hash.finish(),
-        extras: None,
+        extras: extras.if_any(),
     };
     let screening = (hook, Source::IncomingWebhook);
     messages::send_from(actor, (rates, Duration::ZERO), screening, key.as_ref(), thread, draft).await
+}
+
+/// Whether the thread's rules let the webhook's creator mention everyone. If not, the message is posted without the mention,
+/// because a tool that sends an alert cannot react to a rejection.
+async fn may_mention_everyone(actor: Actor<'_>, thread: ThreadId) -> Result<bool, Refusal> {
+    let user = &actor.identity.user;
+    let thread = actor.router.ask(ThreadQuery { thread, viewer: user.clone() }, actor.deadline).await?;
+    let rules = thread.policy.and_then(|policy| policy.rules).unwrap_or(Rules::defaults(thread.kind));
+    let is_admin = thread.participants.iter().any(|member| member.user == *user && member.role == Role::Admin);
+    Ok(is_admin || rules.mention_all == thread_policy::Audience::Everyone)
 }
 
 /// Separates a webhook's idempotency keys from those of its creator and of the creator's other webhooks.

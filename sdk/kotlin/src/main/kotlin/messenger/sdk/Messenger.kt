@@ -94,7 +94,7 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
      *
      * @param replyTo The id of the message to quote.
      * @param rootId The id of the message to reply under. It cannot be combined with [replyTo].
-     * @param parseMentions Whether [mention]s and `@all` in the text notify users. Leave it off for text that other people wrote.
+     * @param parseMentions Whether [mention]s, `@all`, `@here` and `@channel` notify users. Leave it off for text that other people wrote.
      * @param key Makes the call idempotent: for 30 days, another call with the same key and thread queues nothing.
      * @param metadataJson Your data, as a JSON object of up to 32 keys and 4,096 bytes. It requires a readable thread.
      */

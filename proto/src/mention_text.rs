@@ -1,0 +1,211 @@
+//! The syntax of mentions in a message's text.
+//!
+//! Owns: finding `@[name](id)`, `@all`, `@here` and `@channel`. The TypeScript SDK has the same rules.
+//! Must not know: who is a member, or who may mention everyone.
+//! Invariants: the text is read once from left to right, so nothing inside code, a URL or an email address is a mention.
+
+use crate::ids::UserId;
+use crate::replies::{Audience, MENTIONS_MAX};
+use std::ops::Range;
+
+/// The maximum number of characters in the name of a mention.
+pub const NAME_MAX: usize = 128;
+const ID_MAX: usize = 64;
+/// The words that mention everyone when they follow `@`.
+const EVERYONE: [&str; 3] = ["all", "here", "channel"];
+
+/// The byte ranges of one `@[name](id)`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MentionSpan {
+    /// From `@` through `)`.
+    pub whole: Range<usize>,
+    /// The name that the sender chose.
+    pub name: Range<usize>,
+    /// The user id.
+    pub id: Range<usize>,
+}
+
+/// Finds every `@[name](id)`, including those in code and URLs.
+pub fn spans(text: &str) -> impl Iterator<Item = MentionSpan> {
+    text.match_indices("@[").filter_map(|(start, _)| span_at(text, start))
+}
+
+fn span_at(text: &str, start: usize) -> Option<MentionSpan> {
+    let run = |from: usize, max: usize, ends: fn(char) -> bool| {
+        let (length, _) = text[from..].char_indices().take(max + 1).find(|(_, c)| ends(*c))?;
+        (length > 0).then_some(from..from + length)
+    };
+    let name = run(start + 2, NAME_MAX, |c| matches!(c, '[' | ']' | '\n'))?;
+    text[name.end..].strip_prefix("](")?;
+    let id = run(name.end + 2, ID_MAX, |c| !is_word(c) && !matches!(c, '.' | '~' | '-'))?;
+    text[id.end..].starts_with(')').then_some(MentionSpan { whole: start..id.end + 1, name, id })
+}
+
+/// Returns the first 50 users that a text mentions, in the order of the text, and whether it mentions everyone.
+#[must_use]
+pub fn audience_of(text: &str) -> Audience {
+    let (mut audience, mut at) = (Audience::default(), 0);
+    while let Some(first) = text[at..].chars().next() {
+        let (before, rest) = text.split_at(at);
+        let after = match first {
+            '\\' => rest[1..].strip_prefix(['\\', '`', '@']),
+            '`' => after_fenced_block(before, rest, first).or_else(|| Some(after_backticks(rest))),
+            '~' => after_fenced_block(before, rest, first),
+            '@' => {
+                let span = rest.starts_with("@[").then(|| span_at(rest, 0)).flatten();
+                let id =
+                    span.as_ref().map(|span| &rest[span.id.clone()]).filter(|id| !matches!(*id, "me" | "." | ".."));
+                let user = id.and_then(|id| UserId::new(id).ok());
+                let users = &mut audience.mentions;
+                users.extend(user.filter(|user| users.len() < MENTIONS_MAX && !users.contains(user)));
+                audience.everyone |= mentions_everyone(before, &rest[1..]);
+                span.map(|span| &rest[span.whole.end..])
+            }
+            _ => starts_url(before, rest).then(|| after_url(rest)),
+        };
+        at = after.map_or(at + first.len_utf8(), |after| text.len() - after.len());
+    }
+    audience
+}
+
+fn is_word(c: char) -> bool {
+    c.is_ascii_alphanumeric() || c == '_'
+}
+
+/// Whether the `@` between two texts starts a word that mentions everyone. Underscores around it can be emphasis.
+fn mentions_everyone(before: &str, after: &str) -> bool {
+    let Some(after) = EVERYONE.iter().find_map(|word| after.strip_prefix(word)) else { return false };
+    let follows_word = before.chars().rev().take(4).find(|c| *c != '_').is_some_and(char::is_alphanumeric);
+    let continues = after.trim_start_matches(['_', '-']).starts_with(|c: char| c.is_alphanumeric() || c == '@');
+    let is_domain = after.strip_prefix('.').is_some_and(|rest| rest.starts_with(is_word));
+    !(follows_word || before.ends_with(['@', '/', '=']) || continues || is_domain)
+}
+
+/// Skips a code block whose fence is on a separate line, also in a quote or a list. It ends at the next fence, or with the text.
+fn after_fenced_block<'a>(before: &str, text: &'a str, mark: char) -> Option<&'a str> {
+    let is_prefix = |c: &char| c.is_ascii_digit() || " \t>*+.)-".contains(*c);
+    let line_start = before.chars().rev().enumerate().find(|(count, c)| *count == 32 || !is_prefix(c));
+    if line_start.is_some_and(|(_, c)| c != '\n') {
+        return None;
+    }
+    let info = text.trim_start_matches(mark);
+    let fence = &text[..text.len() - info.len()];
+    let info = info.strip_prefix(' ').unwrap_or(info);
+    let rest = info.trim_start_matches(|c| is_word(c) || "+#.-".contains(c));
+    let is_opening = fence.len() >= 3 && info.len() - rest.len() <= 20;
+    let mut body = rest.trim_start_matches([' ', '\t', '\r']).strip_prefix('\n').filter(|_| is_opening)?;
+    while let Some((code, rest)) = body.split_once(fence) {
+        body = rest.trim_start_matches(mark);
+        let ends_line = body.trim_start_matches([' ', '\t']).chars().next().is_none_or(|c| matches!(c, '\n' | '\r'));
+        let follows_word = code.strip_suffix(' ').is_some_and(|code| code.ends_with(|c: char| !c.is_whitespace()));
+        if ends_line || (body.starts_with(' ') && !follows_word) {
+            return Some(body);
+        }
+    }
+    Some("")
+}
+
+/// Skips a run of backticks, and the code that it opens. Three or more enclose code anywhere, and fewer within a line.
+fn after_backticks(text: &str) -> &str {
+    let code = text.trim_start_matches('`');
+    let ticks = &text[..text.len() - code.len()];
+    if ticks.len() >= 3 {
+        return code.split_once(ticks).map_or(code, |(_, after)| after.trim_start_matches('`'));
+    }
+    let mut rest = code;
+    while let Some(run) = rest.find(['`', '\n']).map(|at| &rest[at..]).filter(|run| run.starts_with('`')) {
+        rest = run.trim_start_matches('`');
+        if run.len() - rest.len() == ticks.len() {
+            return rest;
+        }
+    }
+    code
+}
+
+/// Whether a text starts with the first characters that identify a URL.
+fn starts_url(before: &str, text: &str) -> bool {
+    if !before.ends_with(is_word) {
+        return ["://", "mailto:", "www."].iter().any(|start| text.starts_with(start));
+    }
+    let Some(ending) = text.strip_prefix('.') else { return text.starts_with("://") };
+    let rest = ending.trim_start_matches(|c: char| c.is_ascii_lowercase());
+    let port = rest.strip_prefix(':').filter(|port| port.starts_with(|c: char| c.is_ascii_digit()));
+    let path = port.map_or(rest, |port| port.trim_start_matches(|c: char| c.is_ascii_digit()));
+    (2..=24).contains(&(ending.len() - rest.len())) && path.starts_with(['/', '?', '#'])
+}
+
+fn after_url(text: &str) -> &str {
+    let ends = |&(at, c): &(usize, char)| c.is_whitespace() || "<>\"`".contains(c) || text[at..].starts_with("](");
+    text.char_indices().find(ends).map_or("", |(at, _)| &text[at..])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    proptest! {
+        #[test]
+        fn a_mention_before_any_text_counts(text in r"(@\[|\]\(|\)|`|```|~~~|@all|://|a\.bc/|\\|é|\n| |bob){0,24}") {
+            let audience = audience_of(&format!("@here @[Ann](ann) {text}"));
+            prop_assert!(audience.everyone && audience.mentions[0].as_str() == "ann");
+        }
+    }
+
+    #[test]
+    fn everyone_is_mentioned_only_by_a_whole_word_in_prose() {
+        let mentioning = [
+            "@X",
+            "hi @X.",
+            "(@X)",
+            "**@X**",
+            "_@X_",
+            "@X: https://a.example/",
+            "https://a.example/?q=1 @X",
+            "<https://a.example/>@X",
+            "`code` @X",
+            "a ` b\n@X `",
+            "```\ncode\n```\n@X",
+            "~~~\ncode\n~~~\n@X",
+            "~~gone~~ @X",
+            "a ``` b @X",
+        ];
+        let other = [
+            "me@X",
+            "@Xs",
+            "@X.example",
+            "ops+@X.example",
+            "mailto:?to=@X",
+            "a/@X",
+            "@X-hands",
+            "@[@X](bob)",
+            "https://social.example/search?q=@X",
+            "https://social.example/#@X",
+            "[results](https://social.example/?a=1&b=@X)",
+            "social.example/search?q=@X",
+            "www.social.example:8080?q=@X",
+            "`@X`",
+            "\\@X",
+            "``a ` @X``",
+            "```@X```",
+            "```sh\n@X\n```",
+            "````\n```\n@X\n````",
+            "```\n@X",
+            "~~~\n@X\n~~~",
+        ];
+        for word in EVERYONE {
+            for (texts, expected) in [(&mentioning[..], true), (&other[..], false)] {
+                for text in texts.iter().map(|text| text.replace('X', word)) {
+                    assert_eq!(audience_of(&text).everyone, expected, "{text}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn users_are_mentioned_once_and_only_in_prose() {
+        let named = |text: &str| audience_of(text).mentions.iter().map(ToString::to_string).collect::<Vec<_>>();
+        assert_eq!(named("@[Bob](bob) @[B](bob) https://a.example @[a.b/c d](ann)!"), ["bob", "ann"]);
+        assert!(named("`@[Bob](bob)` @[](bob) @[Me](me) @[x](a b) https://a.example/?q=@[Bob](bob)").is_empty());
+    }
+}
