@@ -170,6 +170,8 @@ export interface Thread {
   rules?: Partial<Record<Action, string>> | undefined;
   /** An unread message mentions this user. */
   mentioned?: boolean;
+  /** A reply under a root that this user cannot see mentions them, until the conversation is read up to this message. */
+  orphanMention?: string;
   /** The followed reply threads, by root. */
   followed?: Record<string, Followed>;
   /** The user marked the thread as unread. */

@@ -34,6 +34,8 @@ export function takeReplyThread(engine: Engine, wire: ReplyThread): void {
   if (!wire.following) return setFollowed(engine, thread, root, undefined);
   // A reply or a read marker overtook the response.
   if (before !== undefined && (before.last > last || before.read > read)) return;
+  // The thread list counted this mention before the root was known to be followed.
+  if (wire.unread_mentions > (before?.mentions ?? 0) && engine.threads.get(thread)?.orphanMention) engine.set({ ...engine.thread(thread), orphanMention: "" });
   setFollowed(engine, thread, root, { unread: wire.unread_count, mentions: wire.unread_mentions, read, last });
 }
 
@@ -60,7 +62,14 @@ export async function countReply(engine: Engine, { id, thread_id: thread, root_i
   const isRead = sender === user || id <= read;
   setFollowed(engine, thread, root, isRead ? { unread: 0, mentions: 0, read: id > read ? id : read, last: id } : { unread: unread + 1, mentions: mentions + (isNamed || frame.mention_all ? 1 : 0), read, last: id });
   // The frame may be a replay from before the user unfollowed. If this fails, the next connection corrects it.
-  if (before === undefined) syncReplyThread(engine, root).catch(() => undefined);
+  if (before !== undefined) return;
+  syncReplyThread(engine, root).catch((error: unknown) => {
+    const known = engine.threads.get(thread);
+    if (known === undefined || !(error instanceof MessengerError) || (error.status !== 403 && error.status !== 404)) return;
+    // The user cannot see the root, as after joining a group, and so cannot follow it.
+    if (isNamed) engine.set({ ...known, orphanMention: id });
+    setFollowed(engine, thread, root, undefined);
+  });
 }
 
 /** Replaces the followed reply threads with the server's list. No frame reports the changes made while this device was offline. */

@@ -1,7 +1,7 @@
 // Channels, mentions, followed reply threads and hidden messages through the engine, with a scripted server.
 
 import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
-import { SendFields, type Api, type FullEncryption, type KeptMessage, type LiveFrame } from "messenger-sdk";
+import { MessengerError, SendFields, type Api, type FullEncryption, type KeptMessage, type LiveFrame } from "messenger-sdk";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { may } from "../model";
 import { Database } from "./database";
@@ -10,7 +10,7 @@ import { syncReplyThread } from "./followed";
 import { handlersOf, type Device } from "./handlers";
 import { withMarks } from "./marks";
 import { storesOf } from "./stores";
-import { threadOf } from "./threads";
+import { summaryOf, threadOf } from "./threads";
 
 const AT = "2026-01-01T00:00:00Z";
 const NOTHING = { messages: [], removed: [], recover: false };
@@ -96,6 +96,23 @@ test("a mention is marked until it is read, and replies are unread only in follo
   expect([town().unread, town().mentioned, town().followed?.[idOf(1)]]).toEqual([0, true, { unread: 2, mentions: 1, read: "", last: idOf(4) }]);
   await take({ t: "reply_thread", thread_id: "town", root_id: idOf(1), following: true, last_read_id: idOf(4), unread_count: 0, unread_mentions: 0 });
   expect([town().mentioned, town().followed?.[idOf(1)]?.unread]).toEqual([false, 0]);
+});
+
+test("a mention under a root that the user cannot see is marked until the conversation is read", async () => {
+  const { engine, get, take, town } = await start();
+  get.mockImplementation((path) => (path === "/v1/users" ? Promise.resolve({ users: [] }) : Promise.reject(new MessengerError("Forbidden", { status: 403, code: "forbidden" }))));
+  await take(msg(2, { root_id: idOf(1), mentions: ["me"] }));
+  await vi.waitFor(() => expect(town().followed).toEqual({}));
+  expect([town().unread, town().mentioned]).toEqual([0, true]);
+  await engine.read("town", idOf(2));
+  expect(town().mentioned).toBe(false);
+
+  const summary = wireThread("town", { ...CHANNEL, last_msg_id: idOf(3), last_read_msg_id: idOf(2), unread_count: 0, unread_mentions: 1 });
+  engine.set(summaryOf(summary as never, town()));
+  expect(town().mentioned).toBe(true);
+  await take({ t: "reply_thread", thread_id: "town", root_id: idOf(2), following: true, last_reply_id: idOf(3), unread_count: 1, unread_mentions: 1 });
+  await take({ t: "reply_thread", thread_id: "town", root_id: idOf(2), following: true, last_read_id: idOf(3), unread_count: 0, unread_mentions: 0 });
+  expect(town().mentioned).toBe(false);
 });
 
 test("a late response does not undo following a reply thread", async () => {

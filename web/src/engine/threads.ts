@@ -82,7 +82,8 @@ export function summaryOf(wire: ThreadSummary & { unread_mentions?: number }, be
   const held = read < (thread.seen ?? "") ? (thread.held ?? 0) : 0;
   // The server's count includes the mentions in followed reply threads.
   const hasMention = (wire.unread_mentions ?? 0) > mentionsInReplies(thread);
-  return { ...thread, read, held, unread: Math.max(0, wire.unread_count - held), mentionedUntil: hasMention ? thread.newest : "" };
+  const mentionedUntil = hasMention ? thread.newest : "";
+  return { ...thread, read, held, unread: Math.max(0, wire.unread_count - held), mentionedUntil, orphanMention: wire.unread_count === 0 ? mentionedUntil : "" };
 }
 
 function mentionsInReplies({ followed = {} }: StoredThread): number {
@@ -93,7 +94,7 @@ function mentionsInReplies({ followed = {} }: StoredThread): number {
 export function withMentioned(thread: StoredThread): StoredThread {
   const { mentionedUntil: before = "" } = thread;
   const mentionedUntil = thread.unread > 0 && before > thread.read ? before : "";
-  const mentioned = mentionedUntil !== "" || mentionsInReplies(thread) > 0;
+  const mentioned = mentionedUntil !== "" || (thread.orphanMention ?? "") > thread.read || mentionsInReplies(thread) > 0;
   return mentionedUntil === before && mentioned === (thread.mentioned ?? false) ? thread : { ...thread, mentionedUntil, mentioned };
 }
 

@@ -9,6 +9,7 @@ use super::super::rows::former_thread::FormerThreadKey;
 use super::super::rows::head::LastMessage;
 use super::super::rows::key::KeyWriter;
 use super::super::rows::message::{self, MessageKey, MessageMeta};
+use super::super::rows::message_id::MessageIdKey;
 use super::super::rows::user::UserKey;
 use super::super::rows::user_thread::{UserThreadKey, UserThreadRow};
 use super::super::rows::watermark::WatermarkKey;
@@ -226,21 +227,45 @@ pub(super) struct UnreadCount {
     pub(super) rows: u32,
 }
 
-fn counts<T: Tables>(view: &View<'_, T>, viewer: &UserId, seq: Seq, meta: &MessageMeta) -> Result<bool, TableError> {
-    let is_news = meta.sender != *viewer && !meta.deleted && !meta.control && meta.root().is_none();
+/// Whether a message is from another user and has content that the viewer sees.
+fn is_incoming<T: Tables>(
+    view: &View<'_, T>,
+    viewer: &UserId,
+    seq: Seq,
+    meta: &MessageMeta,
+) -> Result<bool, TableError> {
+    let is_news = meta.sender != *viewer && !meta.deleted && !meta.control;
     Ok(is_news && !view.visibility.hides(view.tables, &meta.sender, seq)?)
+}
+
+/// Whether a message counts as a mention of the viewer until the thread is read. A reply does so only if its root is outside
+/// the viewer's history, as after joining a group, because the viewer then cannot follow the root or mark its replies as read.
+fn is_mention<T: Tables>(
+    view: &View<'_, T>,
+    viewer: &UserId,
+    seq: Seq,
+    meta: &MessageMeta,
+) -> Result<bool, TableError> {
+    if !meta.mentions(viewer) || !is_incoming(view, viewer, seq, meta)? {
+        return Ok(false);
+    }
+    let Some(id) = meta.root() else { return Ok(true) };
+    Ok(!view.member.sees(rows::expect(view.tables, &MessageIdKey { id })?.seq))
 }
 
 /// The viewer's mentions among the newest messages after `after`, and the number of rows that were read.
 fn newest_mentions<T: Tables>(view: &View<'_, T>, viewer: &UserId, after: Seq) -> Result<(u32, u32), TableError> {
     let (mut mentions, mut rows) = (0, 0);
-    let Some(range) = view.member.visible(after, view.head.seq).pop() else { return Ok((0, 0)) };
-    message::newest_first(view.tables, view.id, range, |key, row| {
-        let meta = message::meta_of(row)?;
-        mentions += u32::from(meta.mentions(viewer) && counts(view, viewer, key.seq, &meta)?);
-        rows += 1;
-        Ok(if rows < MENTION_SCAN { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
-    })?;
+    for range in view.member.visible(after, view.head.seq).into_iter().rev() {
+        message::newest_first(view.tables, view.id, range, |key, row| {
+            mentions += u32::from(is_mention(view, viewer, key.seq, &message::meta_of(row)?)?);
+            rows += 1;
+            Ok(if rows < MENTION_SCAN { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        })?;
+        if rows >= MENTION_SCAN {
+            break;
+        }
+    }
     Ok((mentions, rows))
 }
 
@@ -252,10 +277,8 @@ pub(super) fn unread<T: Tables>(view: &View<'_, T>, viewer: &UserId, read: Seq) 
         let range = message::messages(view.id, range);
         rows::scan::<MessageKey>(view.tables, &range, Direction::Forward, |key, row| {
             let meta = message::meta_of(row)?;
-            if counts(view, viewer, key.seq, &meta)? {
-                unread += 1;
-                mentions += u32::from(meta.mentions(viewer));
-            }
+            unread += u32::from(meta.root().is_none() && is_incoming(view, viewer, key.seq, &meta)?);
+            mentions += u32::from(is_mention(view, viewer, key.seq, &meta)?);
             (looked_at, counted_to) = (looked_at + 1, key.seq);
             let on = unread < UNREAD_MAX && looked_at < UNREAD_SCAN;
             Ok(if on { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })

@@ -40,7 +40,9 @@ fn count_unread<T: Tables>(
     budget: &mut u32,
 ) -> Result<Attention, TableError> {
     let (viewer, read) = (view.visibility.viewer(), state.read.as_ref().map_or(root, |read| read.seq));
-    let mut unread = Attention::default();
+    // A follow outlasts a membership. In a channel, everything before the latest join counts as read.
+    let joined = view.member.current().filter(|_| view.head.channel).map(|span| span.joined_seq);
+    let (read, mut unread) = (read.max(joined.unwrap_or_default()), Attention::default());
     if !state.following || replies.last_seq <= read || *budget == 0 {
         return Ok(unread);
     }

@@ -123,6 +123,56 @@ fn a_mention_after_many_messages_is_counted_and_notifies() {
     assert_eq!((summary.unread, summary.attention.unwrap().mentions), (999, 1));
 }
 
+/// A member's unread mentions and unread replies.
+fn attention(shard: &mut Shard, name: &str) -> (u32, u32) {
+    settle_outbox(shard);
+    let attention = super::hidden::summary(shard, name).unwrap().attention.unwrap_or_default();
+    (attention.mentions, attention.replies)
+}
+
+#[test]
+fn a_mention_under_a_root_from_before_a_join_counts_until_the_thread_is_read() {
+    let mut shard = world_in(Shard::eighth());
+    shard.run(remove("cid", "cid")).unwrap();
+    let root = say(&mut shard, "ann", Audience::default());
+    shard.run(add("ann", &["cid", "dan"])).unwrap();
+    say(&mut shard, "ann", under(root));
+    let first = say(&mut shard, "ann", Audience { mentions: users(&["bob", "cid", "dan"]), ..under(root) });
+    let last = say(&mut shard, "ann", Audience { everyone: true, ..under(root) });
+    assert_eq!(["bob", "cid", "dan"].map(|name| attention(&mut shard, name)), [(2, 2), (2, 0), (2, 0)]);
+    shard.run(read("cid", first)).unwrap();
+    shard.run(read("dan", last)).unwrap();
+    assert_eq!(["cid", "dan"].map(|name| attention(&mut shard, name)), [(1, 0), (0, 0)]);
+    shard.run(delete("ann", last)).unwrap();
+    assert_eq!(attention(&mut shard, "cid"), (0, 0));
+}
+
+#[test]
+fn a_mention_from_an_earlier_membership_counts_after_many_messages() {
+    let mut shard = world_in(Shard::eighth());
+    for audience in std::iter::repeat_n(Audience::default(), 1_000).chain([mentioning(&["bob"])]) {
+        let op = sending(&shard, "ann", SendExtras { audience, ..SendExtras::default() });
+        shard.run(op).unwrap();
+    }
+    shard.run(remove("bob", "bob")).unwrap();
+    shard.run(add("ann", &["bob"])).unwrap();
+    assert_eq!(attention(&mut shard, "bob"), (1, 0));
+}
+
+#[test]
+fn replies_from_before_a_member_rejoined_a_channel_are_not_unread() {
+    let mut shard = channel(1);
+    let root = say(&mut shard, "m000", Audience::default());
+    let mention = || Audience { mentions: users(&["m000"]), ..under(root) };
+    say(&mut shard, "ann", under(root));
+    shard.run(remove("m000", "m000")).unwrap();
+    say(&mut shard, "ann", mention());
+    shard.run(add("ann", &["m000"])).unwrap();
+    assert_eq!(attention(&mut shard, "m000"), (0, 0));
+    say(&mut shard, "ann", mention());
+    assert_eq!(attention(&mut shard, "m000"), (1, 1));
+}
+
 #[test]
 fn a_reply_notifies_a_follower_until_it_is_read() {
     let mut shard = world_in(Shard::eighth());

@@ -197,13 +197,15 @@ export function Conversation({ id }: { id: string }): JSX.Element {
     if (now === undefined || now.state !== "accepted" || document.hidden || !document.hasFocus()) return;
     // The reply panel covers the conversation on a narrow screen.
     if (section.current !== null && getComputedStyle(section.current).visibility === "hidden") return;
+    // A reply has no row, so the marker passes one that mentions the user once all rows are read.
+    if (now.unread === 0 && (now.orphanMention ?? "") > now.read) return void call("read", { thread: id, upTo: now.orphanMention ?? "" }).catch(() => undefined);
     if (seen.current > now.read && (now.unread > 0 || (now.seen ?? "") > now.read)) void call("read", { thread: id, upTo: seen.current }).catch(() => undefined);
   };
   useEffect(() => {
     addEventListener("focus", markRead);
     return () => removeEventListener("focus", markRead);
   }, [id]);
-  useEffect(markRead, [thread?.unread, thread?.newest, root]);
+  useEffect(markRead, [thread?.unread, thread?.newest, thread?.orphanMention, root]);
 
   // Screen readers hear what comes in while the conversation is open.
   const last = timeline.messages.at(-1);
