@@ -129,7 +129,7 @@ crate::wire_struct! {
     pub struct ChannelsQuery {
         1 => viewer: UserId,
         2 => visibility: ChannelVisibility,
-        /// Lower-case words, each of which must occur in the title or the description.
+        /// Lower-case words, each of which must occur in the title or the description after the shard has folded both.
         3 => words: Vec<String>,
         4 => archived_too: bool,
         5 => after: Option<ChannelPlace>,

@@ -1,18 +1,23 @@
-//! Upgrade of the names that were stored before version 8.
+//! Upgrade of the names that an earlier version stored.
 //!
 //! Owns: the query and the command with which a node works through a shard's profiles.
 //! Must not know: how names are folded or split into words.
-//! Invariants: the shard stores how far the upgrade is, so a restart or a new leader continues from there.
+//! Invariants: the shard stores how far the upgrade is, so a restart or a new leader continues from there. Versions 8
+//! and 9 each make one pass, with separate positions.
 
 use crate::ids::UserId;
 use crate::profile::{Name, Profile};
+use crate::version::Version;
 
 /// The maximum number of users in a page.
 pub const UPGRADE_PAGE_MAX: usize = 100;
 
 crate::wire_struct! {
     /// Returns the next users of a shard whose names have not been upgraded. Since version 8.
-    pub struct NamesToUpgradeQuery {}
+    pub struct NamesToUpgradeQuery {
+        /// The active version, which selects the pass. Any version before 9 selects that of version 8.
+        55 => version: Version,
+    }
 }
 
 crate::wire_struct! {
@@ -27,7 +32,12 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Stores the search terms of some users, and records that all users up to `last` are upgraded. Since version 8.
-    pub struct UpgradeNames { 1 => users: Vec<UserNames>, 2 => last: UserId }
+    pub struct UpgradeNames {
+        1 => users: Vec<UserNames>,
+        2 => last: UserId,
+        /// The version in the [`NamesToUpgradeQuery`] that returned these users.
+        55 => version: Version,
+    }
 }
 
 crate::wire_struct! {

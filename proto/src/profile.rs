@@ -51,10 +51,10 @@ crate::wire_struct! {
     pub struct Name {
         /// As it is shown.
         1 => text: String,
-        /// Folded; of more than [`NAME_WORDS_MAX`] the first count.
+        /// The words as version 7 folds them; up to [`NAME_WORDS_MAX`] are used.
         2 => words: Vec<NameWord>,
-        /// Further search terms that start inside a word, such as after an apostrophe; up to [`NAME_PARTS_MAX`] are used. Stored
-        /// from version 8.
+        /// The other search terms, such as those that start inside a word; up to [`NAME_PARTS_MAX`] are used. Stored from
+        /// version 8.
         3 => parts: Vec<NameWord>,
     }
 }
@@ -158,6 +158,8 @@ crate::wire_struct! {
         3 => after: Option<NamePlace>,
         /// From 1 to one more than [`crate::limits::PAGE_MAX`].
         4 => limit: u32,
+        /// The same query in the current normalization, unless that equals `words`. A user who matches either is found.
+        55 => terms: Vec<NameWord>,
     }
 }
 

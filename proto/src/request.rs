@@ -42,7 +42,7 @@ macro_rules! query_table {
             80 => JobCounts(JobCountsQuery) -> JobCounts(JobCountsAnswer), for_shard;
             81 => DeadJobs(DeadJobsQuery) -> DeadJobs(DeadJobsAnswer), for_shard;
             41 => Blocks(BlocksQuery) -> Blocks(BlocksAnswer), user;
-            111 => SearchUsers(SearchUsers) -> SearchUsers(SearchUsersAnswer), for_shard, |query| query.words.len() * ITEM;
+            111 => SearchUsers(SearchUsers) -> SearchUsers(SearchUsersAnswer), for_shard, |query| (query.words.len() + query.terms.len()) * ITEM;
             112 => PrivacySettings(PrivacySettingsQuery) -> PrivacySettings(PrivacySettings), user;
             110 => Profiles(ProfilesQuery) -> Profiles(ProfilesAnswer), for_shard, |query| {
                 (query.users.len() + query.threads.len()) * ITEM

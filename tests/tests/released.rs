@@ -128,13 +128,15 @@ async fn names_from_version_7_are_upgraded_and_colliding_accounts_both_keep_work
     let (lower, upper) =
         (register(&cluster, "νικος", Some(unicode)).await, register(&cluster, "ΝΙΚΟΣ", Some(ascii)).await);
     let ipek = register(&cluster, "İpek", Some("i@bücher.example")).await;
-    let _ = ipek.patch("/v1/users/me", &json!({ "display_name": "王小明" })).await.expect(200);
+    let _ = ipek.patch("/v1/users/me", &json!({ "display_name": "王小明 کریمی" })).await.expect(200);
     assert!(signs_in_as(&cluster, "ipek").await.is_none() && !finds_self(&ipek, "小明").await);
+    assert!(finds_self(&ipek, "کریمی").await && !finds_self(&ipek, "كريمي").await);
 
     let home = [("MESSENGER_HOME".to_owned(), cluster.data().display().to_string())];
     let finalized = messenger(&home, &["cluster", "finalize", "--admin", &format!("http://{}", cluster.admin_addr(1))]);
     assert!(finalized.status.success(), "{}", printed(&finalized));
     wait::eventually("her names are upgraded", async || finds_self(&ipek, "小明").await.then_some(())).await;
+    assert!(finds_self(&ipek, "کریمی").await && finds_self(&ipek, "كريمي").await);
     for (logins, device) in
         [(["ipek", "i@xn--bcher-kva.example"], &ipek), (["νικος", unicode], &lower), (["ΝΙΚΟΣ", ascii], &upper)]
     {

@@ -1,9 +1,9 @@
-//! Background upgrade of the names that were stored before version 8.
+//! Background upgrade of the names that an earlier version stored.
 //!
 //! Owns: when this node upgrades which shard, and at what pace.
 //! Must not know: what changes in a name; see [`upgrade_names`].
 //! Invariants: a node works only on shards that it leads, one page at a time, and not during a restore. The shards store their
-//! progress, so the node checks each of them only once per start and once after a restore.
+//! progress, so the node checks each of them only once per start, per active version and per restore.
 
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::ShardId;
@@ -44,11 +44,11 @@ impl NameUpgrade {
                 continue;
             }
             for shard in self.led_shards() {
-                let key = (shard, state.restored.map(|backup| backup.0));
+                let key = (shard, state.version, state.restored.map(|backup| backup.0));
                 if done.contains(&key) {
                     continue;
                 }
-                let Err(refusal) = self.upgrade(shard).await else {
+                let Err(refusal) = self.upgrade(shard, state.version).await else {
                     done.insert(key);
                     continue;
                 };
@@ -68,12 +68,12 @@ impl NameUpgrade {
     }
 
     /// Upgrades the rest of a shard.
-    async fn upgrade(&self, shard: ShardId) -> Result<(), Refusal> {
+    async fn upgrade(&self, shard: ShardId, version: Version) -> Result<(), Refusal> {
         let Self { router, revocations, .. } = self;
         let deadline = Instant::now();
         let accounts =
             self.accounts.as_ref().map(|accounts| AccountContext { accounts, router, revocations, deadline });
-        while upgrade_names(router, accounts, shard).await? > 0 {
+        while upgrade_names(router, accounts, shard, version).await? > 0 {
             sleep(PAUSE).await;
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! Upgrade of the profiles that were stored before version 8.
+//! Upgrade of the profiles that an earlier version stored.
 //!
 //! Owns: paging through a shard's profiles, and adding search terms to their names.
 //! Must not know: how the terms are computed.
@@ -8,7 +8,7 @@
 use crate::apply::Outcome;
 use crate::rows::key::{KeyRange, KeyWriter};
 use crate::rows::profile::ProfileKey;
-use crate::rows::shard::ShardKey;
+use crate::rows::shard::{ShardKey, ShardRow};
 use crate::rule::{Lookup, Rule};
 use crate::step::{Step, Stop, refuse};
 use crate::tables::{Direction, Tables};
@@ -22,9 +22,15 @@ use messenger_proto::name_upgrade::{
 };
 use messenger_proto::version::Version;
 
+/// The key of the first profile that the pass of a version has not upgraded.
+fn position(shard: &mut ShardRow, version: Version) -> &mut Bytes {
+    if version >= Version::NINE { &mut shard.terms_from } else { &mut shard.names_from }
+}
+
 impl Lookup for NamesToUpgradeQuery {
     fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<NamesToUpgrade, Stop> {
-        let from = rows::get(tables, &ShardKey)?.map(|shard| shard.names_from.to_vec()).unwrap_or_default();
+        let shard = rows::get(tables, &ShardKey)?;
+        let from = shard.map(|mut shard| position(&mut shard, self.version).to_vec()).unwrap_or_default();
         let all = KeyWriter::of::<ProfileKey>().range();
         let rest = KeyRange { from: all.from.max(from), to: all.to };
         let mut users = Vec::new();
@@ -43,6 +49,9 @@ impl Rule for UpgradeNames {
         if step.shard.version < Version::EIGHT {
             return refuse(ErrorCode::Unavailable, "the shard has not activated version 8 yet; try again");
         }
+        if self.version >= Version::NINE && step.shard.version < Version::NINE {
+            return refuse(ErrorCode::Unavailable, "the shard has not activated version 9 yet; try again");
+        }
         for UserNames { user, names } in &self.users {
             let Some(mut profile) = profiles::of(&step.rows, user)? else { continue };
             let listed = profiles::index(&step.rows, user)?;
@@ -55,7 +64,8 @@ impl Rule for UpgradeNames {
             profiles::relist(step, user, &listed)?;
         }
         let rest = KeyWriter::of::<ProfileKey>().range().after(&ProfileKey { user: self.last.clone() });
-        step.shard.names_from = step.shard.names_from.clone().max(Bytes::from(rest.from));
+        let from = position(&mut step.shard, self.version);
+        *from = from.clone().max(Bytes::from(rest.from));
         // The step stores the shard's row by itself only if it wrote another row.
         let shard = step.shard.clone();
         step.put(&ShardKey, &shard);

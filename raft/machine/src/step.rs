@@ -76,6 +76,7 @@ const FRESH: ShardRow = ShardRow {
     version: Version::FIRST,
     access_from: Bytes::new(),
     names_from: Bytes::new(),
+    terms_from: Bytes::new(),
     has_webhooks: false,
     extent: None,
     child_to: None,

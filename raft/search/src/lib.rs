@@ -4,14 +4,13 @@
 //! candidates in the user's threads. The caller reads each candidate's row, and [`Query::find_in`] confirms that the text still
 //! matches and computes its highlights.
 //!
-//! Owns: text analysis, the query syntax, scores, and the index files.
+//! Owns: the query syntax, scores, and the index files.
 //! Must not know: rows, shards, consensus, who may read a message, or when the index is updated.
 //! Invariants: the index stores no text. A score depends only on the query and one message, and is the same whether it is
 //! computed from the index or from the text.
 
 #![forbid(unsafe_code)]
 
-mod analysis;
 mod index;
 mod merges;
 mod query;

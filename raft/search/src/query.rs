@@ -5,8 +5,8 @@
 //! Invariants: a parsed query has from one to [`TERMS_MAX`] terms. Highlights are sorted, do not overlap, and lie on character
 //! boundaries.
 
-use crate::analysis::{Analysis, Kind, Token};
 use messenger_proto::message_search::{Highlight, QUERY_BYTES_MAX, SCORE_UNIT};
+use messenger_text::{Analysis, Kind, Token};
 use std::ops::Range;
 
 /// The maximum number of tokens in a query.
@@ -101,10 +101,9 @@ impl Query {
         let analysis = Analysis::of(text);
         let (mut score, mut ranges) = (0, Vec::new());
         for clause in &self.clauses {
-            let found = analysis.tokens.windows(clause.len()).filter(|tokens| clause.matches(&analysis, tokens));
             let before = ranges.len();
-            let source = |tokens: &[Token]| tokens[0].source.start..tokens[tokens.len() - 1].source.end;
-            ranges.extend(found.take(OCCURRENCES_MAX).map(source));
+            let found = analysis.tokens().iter().filter_map(|first| clause.match_at(&analysis, first));
+            ranges.extend(found.take(OCCURRENCES_MAX));
             if ranges.len() == before {
                 return None;
             }
@@ -117,23 +116,34 @@ impl Query {
 impl Clause {
     fn of(text: &str, is_starred: bool) -> Option<Self> {
         let analysis = Analysis::of(text);
-        let is_prefix = is_starred && analysis.tokens.last()?.kind == Kind::Word;
+        let tokens = || analysis.tokens().iter().filter(|token| !token.is_extra);
+        let is_word = tokens().next_back()?.kind == Kind::Word;
         let term = |token: &Token| Term { text: analysis.text(token).to_owned(), offset: token.position };
-        let mut exact: Vec<Term> = analysis.tokens.iter().map(term).collect();
-        let prefix = exact.pop_if(|_| is_prefix);
-        (!analysis.tokens.is_empty()).then_some(Self { exact, prefix })
+        let mut exact: Vec<Term> = tokens().map(term).collect();
+        let prefix = exact.pop_if(|_| is_starred && is_word);
+        Some(Self { exact, prefix })
     }
 
     fn len(&self) -> usize {
         self.exact.len() + usize::from(self.prefix.is_some())
     }
 
-    fn matches(&self, analysis: &Analysis, tokens: &[Token]) -> bool {
-        let is_at = |term: &Term, token: &Token| token.position - tokens[0].position == term.offset;
-        let is_same = |(term, token): (&Term, &Token)| is_at(term, token) && analysis.text(token) == term.text;
-        let last = &tokens[tokens.len() - 1];
-        self.exact.iter().zip(tokens).all(is_same)
-            && self.prefix.as_ref().is_none_or(|term| is_at(term, last) && analysis.text(last).starts_with(&term.text))
+    /// The bytes of the text that match, if the clause occurs from this token on.
+    fn match_at(&self, analysis: &Analysis, first: &Token) -> Option<Range<usize>> {
+        let is_match = |index: usize, term: &Term, token: &Token| {
+            let text = analysis.text(token);
+            if index < self.exact.len() { text == term.text } else { text.starts_with(&term.text) }
+        };
+        let mut terms = self.exact.iter().chain(&self.prefix).enumerate();
+        terms.next().filter(|(index, term)| is_match(*index, term, first))?;
+        let (tokens, mut end) = (analysis.tokens(), first.source.end);
+        for (index, term) in terms {
+            let position = first.position.checked_add(term.offset)?;
+            let following = tokens[tokens.partition_point(|token| token.position < position)..].iter();
+            let mut there = following.take_while(|token| token.position == position);
+            end = end.max(there.find(|token| is_match(index, term, token))?.source.end);
+        }
+        Some(first.source.start..end)
     }
 
     /// BM25 without statistics of the collection. A prefix counts once, because the index does not record how often it occurs.

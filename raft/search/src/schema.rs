@@ -13,11 +13,11 @@
 //! Must not know: how the index is searched or stored.
 //! Invariants: no field is stored. A change to the layout requires a new index format (see `index.rs`).
 
-use crate::analysis::{Analysis, Kind};
 use crate::query::length_class;
 use messenger_proto::ids::{MessageId, Seq, ThreadId, UserId};
 use messenger_proto::message_search::Has;
 use messenger_proto::slot::Slot;
+use messenger_text::{Analysis, Kind};
 use tantivy::TantivyDocument;
 use tantivy::schema::{BytesOptions, FAST, Field, IndexRecordOption, Schema, TextFieldIndexing, TextOptions};
 use tantivy::tokenizer::{Token, TokenStream, Tokenizer, TokenizerManager};
@@ -172,7 +172,7 @@ impl Tokenizer for Terms {
 impl TokenStream for TermStream<'_> {
     fn advance(&mut self) -> bool {
         let Terms { only_starts, analysis, token: term } = &mut *self.terms;
-        while let Some(token) = analysis.tokens.get(self.next) {
+        while let Some(token) = analysis.tokens().get(self.next) {
             let mut text = analysis.text(token);
             if *only_starts {
                 let is_wanted = token.kind == Kind::Word && self.starts < START_CHARS_MAX;

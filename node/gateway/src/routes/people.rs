@@ -23,7 +23,7 @@ use messenger_proto::profile::NameWord;
 use messenger_proto::wire::Wire;
 use messenger_service::access::rates::Class;
 use messenger_service::use_cases::profiles;
-use messenger_service::use_cases::profiles::{NamePlace, Search, SeenUser};
+use messenger_service::use_cases::profiles::{NamePlace, Search, SearchWords, SeenUser};
 use schemars::JsonSchema;
 use schemars::json_schema;
 use serde::Serialize;
@@ -113,23 +113,22 @@ pub(crate) async fn page(
 async fn read_page(
     state: &GatewayState,
     viewer: &Identity,
-    words: Vec<NameWord>,
+    words: SearchWords,
     cursor: Option<String>,
     limit: u32,
 ) -> Result<(Vec<SeenUser>, Option<String>), ApiError> {
-    let seal = CursorSeal::new(&state.secret()?, &viewer.user, List::People(hash(&words)));
+    let seal = CursorSeal::new(&state.secret()?, &viewer.user, List::People(hash(words.as_slice())));
     let place = |cursor: String| NamePlace::from_wire(&seal.open(&cursor)?).map_err(|_| invalid_cursor());
     let after = cursor.map(place).transpose()?;
     let (found, next) = profiles::search(state.actor(viewer), Search { words, after, limit }, state.now()).await?;
     Ok((found, next.map(|place| seal.seal(&place.to_wire()))))
 }
 
-fn parse_words(text: &str) -> Result<Vec<NameWord>, Complaint> {
+fn parse_words(text: &str) -> Result<SearchWords, Complaint> {
     if text.len() > PROFILE_NAME_MAX {
         return Err(format!("must be at most {PROFILE_NAME_MAX} bytes").into());
     }
-    let words = profiles::words(text);
-    if words.is_empty() { Err("must contain a letter or a digit".into()) } else { Ok(words) }
+    SearchWords::of(text).ok_or_else(|| "must contain a letter or a digit".into())
 }
 
 /// Tells one search from another.

@@ -135,6 +135,19 @@ async fn people_are_found_by_the_beginnings_of_their_names_however_they_are_type
 }
 
 #[tokio::test]
+async fn people_are_found_across_letter_variants_and_name_fields() {
+    let world = world();
+    called(&world.client("u1"), "کریمی").await;
+    called(&world.client("u2"), "ℹ\u{fe0f}Support").await;
+    world.client("u3").patch(ME, &json!({"last_name": "山田", "first_name": "太郎"})).await.expect(200);
+    let asker = world.client("asker");
+    for (query, expected) in [("كريم", "u1"), ("کریم", "u1"), ("support", "u2"), ("山田太郎", "u3")] {
+        let encoded: Vec<String> = query.bytes().map(|byte| format!("%{byte:02X}")).collect();
+        assert_eq!(ids(&asker, &encoded.concat()).await, [expected], "{query}");
+    }
+}
+
+#[tokio::test]
 async fn a_search_goes_on_over_all_shards() {
     let world = world();
     let mut expected = Vec::new();

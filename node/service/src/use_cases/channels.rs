@@ -41,7 +41,7 @@ pub struct Listing {
 /// Splits a search text into the words that a channel must contain. A leading `#` is ignored.
 #[must_use]
 pub fn words(text: &str) -> Vec<String> {
-    let words = text.split_whitespace().map(|word| word.trim_start_matches('#').to_lowercase());
+    let words = text.split_whitespace().map(|word| word.trim_start_matches(['#', '＃']).to_lowercase());
     words.filter(|word| !word.is_empty()).collect()
 }
 

@@ -28,6 +28,7 @@ use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::profile::Profile;
 use messenger_proto::version::Version;
+use messenger_text::names;
 
 fn check_version<T: Tables>(step: &Step<'_, T>) -> Result<(), Stop> {
     if step.shard.version < Version::EIGHT { Err(Refusal::needs_version(Version::EIGHT).into()) } else { Ok(()) }
@@ -35,12 +36,12 @@ fn check_version<T: Tables>(step: &Step<'_, T>) -> Result<(), Stop> {
 
 fn matches_text(filter: &AccountFilter, user: &UserId, account: &Account, profile: &Profile) -> bool {
     let text = filter.text.to_lowercase();
-    let names = profile.words();
-    let starts_a_name = |start: &str| names.iter().any(|name| name.as_str().starts_with(start));
+    let stored = profile.words();
     text.is_empty()
         || user.as_str() == filter.text
         || account.email.as_ref().is_some_and(|email| email.to_lowercase().contains(&text))
-        || (!filter.words.is_empty() && filter.words.iter().all(|word| starts_a_name(word.as_str())))
+        || names::find(&filter.words, &stored).is_some()
+        || names::find(&names::words(&filter.text), &stored).is_some()
 }
 
 impl Lookup for FindAccounts {

@@ -23,6 +23,7 @@ use messenger_proto::channel::{
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::limits::PAGE_MAX;
+use messenger_text::fold;
 use std::ops::ControlFlow;
 
 /// The number of channels that one page examines in a shard.
@@ -84,12 +85,16 @@ fn describe(
     })
 }
 
-fn is_match(query: &ChannelsQuery, row: &ThreadRow) -> bool {
-    if !query.archived_too && row.channel.is_some_and(|channel| channel.archived) {
-        return false;
+/// Whether each folded word occurs in the title or the description.
+fn has_words(row: &ThreadRow, words: &[String]) -> bool {
+    let mut missing: Vec<&String> = words.iter().collect();
+    for text in row.title.iter().chain(&row.description) {
+        if !missing.is_empty() {
+            let text = fold(text);
+            missing.retain(|word| word.is_empty() || !text.contains(word.as_str()));
+        }
     }
-    let texts: Vec<String> = row.title.iter().chain(&row.description).map(|text| text.to_lowercase()).collect();
-    query.words.iter().all(|word| texts.iter().any(|text| text.contains(word.as_str())))
+    missing.is_empty()
 }
 
 impl Lookup for ChannelsQuery {
@@ -103,6 +108,7 @@ impl Lookup for ChannelsQuery {
         }
         let limit = self.limit.clamp(1, PAGE_MAX) as usize;
         let mut answer = ChannelsAnswer { channels: Vec::new(), stopped_at: None };
+        let words: Vec<String> = self.words.iter().map(|word| fold(word)).collect();
         let (mut examined, mut last) = (0, None);
         rows::scan::<ChannelNameKey>(tables, &range, Direction::Forward, |key, _| {
             if answer.channels.len() == limit || examined == EXAMINED_MAX {
@@ -110,7 +116,8 @@ impl Lookup for ChannelsQuery {
                 return Ok(ControlFlow::Break(()));
             }
             let row = rows::expect(tables, &ThreadKey { thread: key.thread })?;
-            if is_match(self, &row) {
+            let is_listed = self.archived_too || !row.channel.is_some_and(|channel| channel.archived);
+            if is_listed && has_words(&row, &words) {
                 let entry = describe(tables, key.thread, row, &self.viewer)?;
                 answer.channels.push(PlacedChannel { place: key.place(), entry });
             }

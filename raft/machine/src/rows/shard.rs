@@ -50,6 +50,8 @@ messenger_proto::wire_struct! {
         9 => extent: Option<Extent>,
         /// The slot after the child's last, from the commit of a split until its rows are divided. Since version 8.
         10 => child_to: Option<u32>,
+        /// The position of the same upgrade in the pass of version 9. Since version 9.
+        55 => terms_from: Bytes,
         /// Threads and versions begin to count behind this: what had a lower number may have been lost with a cluster that
         /// this one was restored from.
         95 => ahead: u64,
@@ -92,12 +94,13 @@ mod tests {
             let load = rows.map(|rows| Load { backup: BackupId(1), rows, digest: last, skip: 7, whole: rows % 2 == 0 });
             let (last, sweep_at, version) = (Millis(last), Millis(sweep_at), Version(counter.max(1)));
             let access_from = Bytes::from(vec![0x36; rows.map_or(0, |rows| (rows % 4) as usize)]);
-            let (names_from, ahead) = (access_from.clone(), 5);
+            let (names_from, terms_from, ahead) = (access_from.clone(), access_from.clone(), 5);
             let has_webhooks = counter % 2 == 0;
             let extent = rows.map(|settled| Extent { from: 0, to: counter, pending: None, committed: None, settled });
             let child_to = has_webhooks.then_some(counter);
             row_round_trips(&ShardRow {
                 last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to, ahead, load,
+                terms_from,
             });
         }
     }

@@ -206,6 +206,29 @@ fn a_private_channel_looks_like_one_that_does_not_exist() {
 }
 
 #[test]
+fn the_directory_ignores_how_a_title_is_spelled() {
+    let mut shard = world(Public, &[]).threads;
+    let cases = [
+        ("izmir", "İzmir"),
+        ("işik", "Işık"),
+        ("u\u{308}bung", "Übung"),
+        ("ärger", "A\u{308}rger"),
+        ("ｑ３", "Q3 plan"),
+        ("كتاب1", "کتـاب۱"),
+        ("山田太郎", "山田 太郎"),
+        ("glowbox®", "Glowbox™"),
+        ("c++", "C++"),
+    ];
+    for (n, (_, title)) in (10..).zip(cases) {
+        shard.run(new_channel(ThreadId([n; 16]), title, Public, &[])).unwrap();
+    }
+    for (word, title) in cases {
+        assert_eq!(titles(&shard, directory(&[word], 9)), [title]);
+    }
+    assert!(titles(&shard, directory(&["\u{301}"], 9)).is_empty());
+}
+
+#[test]
 fn the_directory_is_sorted_searchable_and_follows_changes() {
     let mut shard = world(Public, &[]).threads;
     for (n, title) in (10..).zip(["design", "Büro Köln", "Zebra crossing", "announcements"]) {

@@ -247,7 +247,8 @@ fn totals(shards: &[Shard]) -> String {
             lookup(shard, ReportsQuery { after: ReportId(0), before: ReportId(u128::MAX), limit: 100 }).reports,
         );
         let words = vec![NameWord::new("al").unwrap()];
-        let users = lookup(shard, SearchUsers { words, viewer: user("ann"), after: None, limit: 9 }).found;
+        let users =
+            lookup(shard, SearchUsers { words, terms: vec![], viewer: user("ann"), after: None, limit: 9 }).found;
         found.extend(users.into_iter().map(|place| place.user));
         queued.extend(deliveries(shard, ALL, None));
     }

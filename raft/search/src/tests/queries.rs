@@ -1,5 +1,6 @@
 //! Tests of parsing, folding and highlights.
 
+use super::{THREADS, add, found, open};
 use crate::{Query, QueryError};
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use proptest::prelude::*;
@@ -29,8 +30,54 @@ fn spellings_that_differ_in_case_accents_or_width_match() {
         ("don't", "I don’t", "don’t"),
         ("homme", "l'homme", "homme"),
         ("👍", "yes👍🏽", "👍🏽"),
+        ("ISIK", "ışık", "ışık"),
+        ("كتاب", "کتـــاب", "کتـــاب"),
+        ("علي", "علی", "علی"),
+        ("مدرسه", "مدرسة", "مدرسة"),
+        ("ميخواهم", "می\u{200c}خواهم", "می\u{200c}خواهم"),
+        ("1403", "۱۴۰۳", "۱۴۰۳"),
+        ("۱۴۰۹", "١٤٠٩", "١٤٠٩"),
+        ("hello", "𝐇𝐞𝐥𝐥𝐨", "𝐇𝐞𝐥𝐥𝐨"),
+        ("hello", "ⓗⓔⓛⓛⓞ", "ⓗⓔⓛⓛⓞ"),
+        ("山田太郎", "山田 太郎さん", "山田 太郎"),
+        ("\"山田 太郎\"", "山田太郎さん", "山田太郎"),
     ] {
         assert_eq!(marked(query, text), Some(vec![part.to_owned()]), "{query} in {text}");
+    }
+}
+
+#[test]
+fn symbols_and_mentions_do_not_hide_the_words_beside_them() {
+    let cases = [
+        ("glowbox", "Glowbox™", "Glowbox"),
+        ("Glowbox℠", "Glowbox", "Glowbox"),
+        ("™", "Glowbox™", "™"),
+        ("\"glowbox lamp\"", "Glowbox® lamp", "Glowbox® lamp"),
+        ("maintenance", "ℹ\u{fe0f}Maintenance", "Maintenance"),
+        ("metro", "Ⓜ\u{fe0f}Metro‼", "Metro"),
+        ("first", "1\u{fe0f}\u{20e3}First", "First"),
+        ("step", "Step2\u{20e3}", "Step"),
+        ("appendix", "appendix¹", "appendix"),
+        ("\"see appendix for\"", "see appendix¹² for", "see appendix¹² for"),
+        ("not*", "²Note", "Note"),
+        ("item", "①item", "item"),
+        ("5", "№5", "5"),
+        ("cup", "1½cup", "cup"),
+        ("25", "25㎏", "25"),
+        ("\"h2o level\"", "H₂O level", "H₂O level"),
+        ("m²", "40 m2", "m2"),
+        ("\"thanks ben ito for\"", "thanks @[Ben Ito](u1.a-b) for it", "thanks @[Ben Ito](u1.a-b) for"),
+        ("\"ann ben\"", "@[Ann](u1) @[Ben](u2)", "Ann](u1) @[Ben"),
+        ("山田さん", "@[山田](u1)さん", "山田](u1)さん"),
+        ("u1", "@[Ann](u1)", "u1"),
+    ];
+    let directory = tempfile::tempdir().unwrap();
+    let mut index = open(&directory.path().join("search"));
+    (1..).zip(cases).for_each(|(seq, (_, text, _))| add(&mut index, THREADS[0], seq, text));
+    index.commit().unwrap();
+    for (id, (query, text, part)) in (1..).zip(cases) {
+        assert_eq!(marked(query, text), Some(vec![part.to_owned()]), "{query} in {text}");
+        assert!(found(&index, query).contains(&id), "{query} in the index");
     }
 }
 
@@ -61,6 +108,7 @@ fn different_words_do_not_match() {
         ("京北", "北京"),
         ("\"東 京\"", "東x京"),
         ("cat", "category"),
+        ("11", "1½"),
         ("tego*", "category"),
         ("red fox", "red dog"),
         ("\"red fox\"", "fox red"),

@@ -11,7 +11,7 @@ proptest! {
 
     #[test]
     fn pages_contain_exactly_the_matches_in_order(
-        texts in prop::collection::vec("([abÁ]{1,5}[ ,]|[東京] ?){0,14}", 1..400),
+        texts in prop::collection::vec("([abÁª™]{1,5}[ ,]|[東京][ 。]?|@\\[a\\]\\(b-a\\)){0,14}", 1..400),
         queries in prop::collection::vec("([ab]{1,4}\\*? |\"[ab] [ab]{1,2}\" |[東京]{1,3} |\"東 京\" ){1,2}", 30),
         limit in 1_usize..40,
     ) {

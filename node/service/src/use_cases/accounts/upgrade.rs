@@ -1,6 +1,6 @@
-//! Upgrade of the names that were stored before version 8.
+//! Upgrade of the names that an earlier version stored.
 //!
-//! Owns: claiming the canonical ids of existing usernames and addresses, and adding the search terms that start inside words.
+//! Owns: claiming the canonical ids of existing usernames and addresses, and recomputing their search terms.
 //! Must not know: when the upgrade runs, or on which node.
 //! Invariants: every step can be repeated, and a page is recorded as done only after all of its users are. If two existing accounts
 //! have the same canonical id, one receives it, and both keep their legacy ids.
@@ -14,6 +14,7 @@ use messenger_proto::ids::{ShardId, UserId};
 use messenger_proto::name_upgrade::{NamedUser, NamesToUpgradeQuery, UpgradeNames, UserNames};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
 use messenger_router::Router;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -25,7 +26,8 @@ fn deadline() -> Instant {
     Instant::now() + STEP_WITHIN
 }
 
-/// Upgrades the next page of a shard's users, and returns how many it had. `accounts` is `None` on a node without accounts.
+/// Upgrades the next page of a shard's users, and returns how many it had. `version` is the active version. `accounts` is `None` on
+/// a node without accounts.
 ///
 /// # Errors
 /// A shard's refusal. The next call repeats the page.
@@ -33,8 +35,9 @@ pub async fn upgrade_names(
     router: &Router,
     accounts: Option<AccountContext<'_>>,
     shard: ShardId,
+    version: Version,
 ) -> Result<usize, Refusal> {
-    let page = router.ask_on(shard, NamesToUpgradeQuery {}, deadline()).await?.users;
+    let page = router.ask_on(shard, NamesToUpgradeQuery { version }, deadline()).await?.users;
     let Some(last) = page.last().map(|named| named.user.clone()) else { return Ok(0) };
     let mut users = Vec::new();
     for named in &page {
@@ -50,7 +53,8 @@ pub async fn upgrade_names(
             users.push(UserNames { user: named.user.clone(), names });
         }
     }
-    router.run_at(Slot::of_user(&last), CommandHeader::INTERNAL, UpgradeNames { users, last }, deadline()).await?;
+    let slot = Slot::of_user(&last);
+    router.run_at(slot, CommandHeader::INTERNAL, UpgradeNames { users, last, version }, deadline()).await?;
     Ok(page.len())
 }
 

@@ -11,9 +11,11 @@ mod search;
 mod text;
 
 pub use claims::{begin, introduce, is_picture, of_claims};
+pub use messenger_text::legacy::words as legacy_words;
+pub use messenger_text::names::name;
 pub use mutual_contacts::mutual_contacts;
-pub use search::{NamePlace, Search, search};
-pub use text::{name, tidy, words};
+pub use search::{NamePlace, Search, SearchWords, search};
+pub use text::tidy;
 
 use super::{Actor, assets, threads, users};
 use messenger_proto::asset::AssetId;

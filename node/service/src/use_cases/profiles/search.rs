@@ -10,15 +10,47 @@ use crate::use_cases::Actor;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::Millis;
 use messenger_proto::profile::{NameWord, SearchUsers, SearchUsersAnswer};
+use messenger_text::{legacy, names};
 use std::cmp::Reverse;
 
 pub use messenger_proto::profile::NamePlace;
 
+/// The folded words of a query. Each must match the start of a name.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SearchWords {
+    /// As a node of any version understands them; at least one.
+    words: Vec<NameWord>,
+    /// In the current normalization, unless that gives the same words.
+    terms: Vec<NameWord>,
+}
+
+impl SearchWords {
+    /// Returns `None` if the text has nothing to search for.
+    #[must_use]
+    pub fn of(text: &str) -> Option<Self> {
+        let [mut words, mut terms] = [legacy::words(text), names::words(text)].map(|mut words| {
+            // The longest word is shared by the fewest users, so it is the one that is looked up.
+            words.sort_by_key(|word| Reverse(word.as_str().len()));
+            words
+        });
+        if words.is_empty() || words == terms {
+            words = std::mem::take(&mut terms);
+        }
+        (!words.is_empty()).then_some(Self { words, terms })
+    }
+
+    /// The words that identify the query in a cursor.
+    #[must_use]
+    pub fn as_slice(&self) -> &[NameWord] {
+        &self.words
+    }
+}
+
 /// What is searched for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Search {
-    /// The beginnings of words, folded; at least one.
-    pub words: Vec<NameWord>,
+    /// The query.
+    pub words: SearchWords,
     /// Where the page before ended.
     pub after: Option<NamePlace>,
     /// Users of a page at most.
@@ -35,11 +67,10 @@ pub async fn search(
     now: Millis,
 ) -> Result<(Vec<SeenUser>, Option<NamePlace>), Refusal> {
     check_version(actor)?;
-    let Search { mut words, after, limit } = search;
-    // The longest is shared by the fewest, and the one that is looked up.
-    words.sort_by_key(|word| Reverse(word.as_str().len()));
+    let Search { words: SearchWords { words, terms }, after, limit } = search;
     // One more than the page holds, so that a full page is known to be the last one.
-    let query = SearchUsers { words, viewer: actor.identity.user.clone(), after, limit: limit.saturating_add(1) };
+    let query =
+        SearchUsers { words, terms, viewer: actor.identity.user.clone(), after, limit: limit.saturating_add(1) };
     let answers = actor.router.ask_all(&query, actor.deadline).await;
     let answers = answers.into_iter().map(|(_, answer)| answer).collect::<Result<Vec<_>, _>>()?;
     let (found, next) = merge(answers, limit as usize);

@@ -1,0 +1,190 @@
+//! Text analysis: splits a text into folded tokens.
+//!
+//! Owns: where tokens begin and end, and their positions.
+//! Must not know: the index, or the query syntax.
+//! Invariants: tokens are sorted by position. Each position has one main token, which precedes its extra tokens.
+//!
+//! A token is a word, an emoji, or one character of a script that is written without spaces. Text in such a script is found as
+//! a sequence of adjacent characters, which needs no dictionary.
+
+use crate::characters::{self, Class, Gap, Kind};
+use icu_properties::props::GeneralCategory;
+use messenger_proto::mention_text;
+use std::ops::Range;
+
+/// Only about this many bytes at the start of a word are compared.
+const WORD_BYTES_MAX: usize = 128;
+/// The distance between the positions of adjacent tokens.
+const STEP: u32 = 2;
+/// The distance between two characters of an unspaced script that punctuation or a line break separates. It is less than two
+/// steps, so a phrase never matches across another token.
+const SEPARATED_STEP: u32 = 3;
+/// The mark that turns a digit into an emoji.
+const KEYCAP: char = '\u{20e3}';
+
+/// A folded part of a text.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Token {
+    /// The bytes of the folded form in [`Analysis::folded`].
+    folded: Range<usize>,
+    /// The bytes of the original text.
+    pub source: Range<usize>,
+    /// A phrase matches if its tokens have the same distances as those of the text.
+    pub position: u32,
+    /// What the token is.
+    pub kind: Kind,
+    /// The token shares the position of a main token, so it can be found but does not interrupt a phrase. These are the parts
+    /// of a word such as `note¹` or `H₂O`, a trademark sign after a word, and the user id of a mention. A query ignores them.
+    pub is_extra: bool,
+    /// What separates the token from the previous one.
+    pub(crate) gap: Gap,
+}
+
+/// The tokens of a text. Its buffers can be reused for the next text.
+#[derive(Debug, Clone, Default)]
+pub struct Analysis {
+    folded: String,
+    tokens: Vec<Token>,
+    /// The extra tokens, until the whole text is read.
+    extras: Vec<Token>,
+    /// What has followed the last token.
+    gap: Gap,
+    /// The style of the last character of the last word.
+    style: Option<GeneralCategory>,
+    /// Where the last part of the last word starts, in the folded form and in the source, if the word has several styles.
+    part: Option<(usize, usize)>,
+}
+
+impl Analysis {
+    /// Analyzes a text.
+    #[must_use]
+    pub fn of(text: &str) -> Self {
+        let mut analysis = Self::default();
+        analysis.read(text);
+        analysis
+    }
+
+    /// Replaces the tokens with those of `text`.
+    pub fn read(&mut self, text: &str) {
+        self.folded.clear();
+        self.tokens.clear();
+        self.gap = Gap::Punctuation;
+        let mut from = 0;
+        for mention in mention_text::spans(text) {
+            self.read_range(text, from..mention.whole.start);
+            self.read_range(text, mention.name);
+            let mut at = mention.id.start;
+            for word in text[mention.id].split(|char: char| !char.is_ascii_alphanumeric()) {
+                self.push_extra(&word.to_ascii_lowercase(), Kind::Word, at..at + word.len());
+                at += word.len() + 1;
+            }
+            from = mention.whole.end;
+        }
+        self.read_range(text, from..text.len());
+        if !self.extras.is_empty() {
+            self.tokens.append(&mut self.extras);
+            self.tokens.sort_by_key(|token| token.position);
+        }
+    }
+
+    /// The tokens, in order of position.
+    #[must_use]
+    pub fn tokens(&self) -> &[Token] {
+        &self.tokens
+    }
+
+    /// The folded form of a token.
+    #[must_use]
+    pub fn text(&self, token: &Token) -> &str {
+        &self.folded[token.folded.clone()]
+    }
+
+    /// Reads a part of a text as if a space followed it.
+    fn read_range(&mut self, text: &str, range: Range<usize>) {
+        for (offset, char) in text[range.clone()].char_indices() {
+            let source = range.start + offset..range.start + offset + char.len_utf8();
+            if self.gap == Gap::Nothing && characters::is_legal_sign(char) {
+                self.separate(Gap::Space);
+                self.push_extra(&text[source.clone()], Kind::Emoji, source);
+                continue;
+            }
+            // The digits of a fraction or of a keycap emoji do not belong to the adjacent word.
+            let is_fraction = matches!(char, '¼'..='¾' | '⅐'..='⅟');
+            if is_fraction
+                || (char.is_ascii_digit() && text[source.end..].trim_start_matches('\u{fe0f}').starts_with(KEYCAP))
+            {
+                self.separate(Gap::Punctuation);
+            }
+            characters::fold(char, |folded, class| match class {
+                Class::Starts(Kind::Word) => self.push_letter(folded, characters::styled_category(char), &source),
+                Class::Starts(kind) => self.push(folded, kind, &source),
+                Class::Continues => self.extend(Some(folded), source.end),
+                Class::Ignored => self.extend(None, source.end),
+                Class::Separates(gap) => self.separate(gap),
+            });
+            if is_fraction || char == KEYCAP {
+                self.separate(Gap::Punctuation);
+            }
+        }
+        self.separate(Gap::Space);
+    }
+
+    fn separate(&mut self, gap: Gap) {
+        self.end_part();
+        self.gap = self.gap.max(gap);
+    }
+
+    fn push_letter(&mut self, char: char, style: Option<GeneralCategory>, source: &Range<usize>) {
+        match self.tokens.last().filter(|last| self.gap == Gap::Nothing && last.kind == Kind::Word) {
+            Some(word) => {
+                if style != self.style {
+                    self.part.get_or_insert((word.folded.start, word.source.start));
+                    self.end_part();
+                    self.part = Some((self.folded.len(), source.start));
+                }
+                self.extend(Some(char), source.end);
+            }
+            None => self.push(char, Kind::Word, source),
+        }
+        self.style = style;
+    }
+
+    /// Adds the last part of a word that has several styles as an extra token.
+    fn end_part(&mut self) {
+        let (Some((folded, source)), Some(word)) = (self.part.take(), self.tokens.last()) else { return };
+        if folded < word.folded.end {
+            let (folded, source) = (folded..word.folded.end, source..word.source.end);
+            self.extras.push(Token { folded, source, is_extra: true, ..word.clone() });
+        }
+    }
+
+    fn push(&mut self, char: char, kind: Kind, source: &Range<usize>) {
+        self.end_part();
+        let gap = std::mem::replace(&mut self.gap, Gap::Nothing);
+        let position = self.tokens.last().map_or(0, |last| {
+            let is_separated = gap == Gap::Punctuation && kind == Kind::Character && last.kind == Kind::Character;
+            last.position.saturating_add(if is_separated { SEPARATED_STEP } else { STEP })
+        });
+        let start = self.folded.len();
+        self.folded.push(char);
+        let (folded, source) = (start..self.folded.len(), source.clone());
+        self.tokens.push(Token { folded, source, position, kind, is_extra: false, gap });
+    }
+
+    /// Adds a token at the position of the last main token, which must have ended.
+    fn push_extra(&mut self, text: &str, kind: Kind, source: Range<usize>) {
+        let Some(last) = self.tokens.last().filter(|_| !text.is_empty()) else { return };
+        let folded = self.folded.len()..self.folded.len() + text.len();
+        self.folded.push_str(text);
+        self.extras.push(Token { folded, source, kind, is_extra: true, ..last.clone() });
+    }
+
+    fn extend(&mut self, char: Option<char>, end: usize) {
+        let Some(last) = self.tokens.last_mut().filter(|_| self.gap == Gap::Nothing) else { return };
+        last.source.end = end;
+        if let Some(char) = char.filter(|_| last.folded.len() < WORD_BYTES_MAX) {
+            self.folded.push(char);
+            last.folded.end = self.folded.len();
+        }
+    }
+}
