@@ -15,6 +15,7 @@ use rand::RngExt;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fs;
+use std::io::Write;
 use std::path::{Path, PathBuf};
 
 const NOTHING: [String; 0] = [];
@@ -379,6 +380,36 @@ async fn every_node_finds(cluster: &Cluster, device: &Device, sent: &[Value]) {
     }
 }
 
+/// Truncates and then overwrites the segment files of running nodes. Every response is either complete or marked partial.
+async fn survives_damage(cluster: &Cluster, device: &Device, thread: &str) {
+    // A search cannot read this much from the rows, so a complete response needs the index.
+    let mut sent = Vec::new();
+    for _ in 0..4 {
+        sent.push(text(&device.send_text(thread, &format!("beacon {}", "-".repeat(60_000))).await, "id"));
+    }
+    sent.reverse();
+    let is_complete = async || {
+        let page = device.search(&[("q", "beacon")]).await.expect(200);
+        (page["partial"] == false).then(|| assert_eq!(result_ids(&page), sent))
+    };
+    for keeps_length in [false, true] {
+        wait::eventually("the index is complete", is_complete).await;
+        let directories = cluster.nodes().filter_map(|node| fs::read_dir(index_directory(cluster, node)).ok());
+        let files = directories.flatten().flatten().map(|entry| entry.path());
+        let is_segment = |path: &PathBuf| path.extension().is_some_and(|it| it == "idx" || it == "term");
+        let damaged: Vec<PathBuf> = files.filter(is_segment).collect();
+        assert!(!damaged.is_empty());
+        // A merge may have deleted a file since it was listed.
+        for mut file in damaged.iter().filter_map(|path| fs::File::options().write(true).open(path).ok()) {
+            let done = if keeps_length { file.write_all(&[0; 64]) } else { file.set_len(0) };
+            done.expect("the file is writable");
+        }
+        let is_rebuilt = async || is_complete().await.filter(|()| !damaged.iter().any(|path| path.exists()));
+        wait::eventually("every index is rebuilt", is_rebuilt).await;
+        assert!(cluster.nodes().all(|node| cluster.ready_status(node) == Some(200)));
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn search_recovers_from_a_crash_a_lost_index_and_a_move_and_reports_missing_shards() {
     const SHARDS: u32 = 4;
@@ -405,6 +436,8 @@ async fn search_recovers_from_a_crash_a_lost_index_and_a_move_and_reports_missin
     cluster.nodes().for_each(|node| cluster.start_node(node));
     cluster.wait_ready();
     every_node_finds(&cluster, &bob, &sent).await;
+
+    survives_damage(&cluster, &alice, &threads[0]).await;
 
     // The new node receives replicas and leads a shard whose messages were sent before it existed.
     let newcomer = cluster.join("d", 1);

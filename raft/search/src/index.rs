@@ -5,6 +5,7 @@
 //! Invariants: an index that is damaged, has another format or belongs to another data directory is replaced by an empty one.
 //! Changes become visible and durable together, at a commit.
 
+use crate::directory::CheckedDirectory;
 use crate::merges::Erasure;
 use crate::schema::{self, Document, KEY, THREAD};
 use crate::snapshot::Snapshot;
@@ -18,8 +19,8 @@ use tantivy::indexer::IndexWriterOptions;
 use tantivy::query::RangeQuery;
 use tantivy::{IndexReader, IndexSettings, IndexWriter, ReloadPolicy, SegmentMeta, TantivyError, Term};
 
-/// The version of the schema and of the text analysis. An index with another version is rebuilt.
-const FORMAT: u32 = 1;
+/// The version of the file layout, the schema and the text analysis. An index with another version is rebuilt.
+const FORMAT: u32 = 2;
 /// The file that holds the format and the owner.
 const OWNER_FILE: &str = "OWNER";
 /// A segment that is not rewritten within this time cannot be merged. Only a rebuild then removes its deleted words.
@@ -42,6 +43,7 @@ pub enum IndexError {
 /// An open index. All methods block.
 pub struct Index {
     directory: PathBuf,
+    files: CheckedDirectory,
     writer: IndexWriter,
     reader: IndexReader,
     erasure: Erasure,
@@ -60,7 +62,8 @@ impl Index {
     pub fn open(directory: &Path, owner: &str, buffer_bytes: usize) -> Result<Self, IndexError> {
         let owner = format!("format {FORMAT}\n{owner}\n");
         if directory.exists() {
-            match Self::validated(directory, &owner).and_then(|index| Self::start(directory, &index, buffer_bytes)) {
+            let start = |(files, index)| Self::start(directory, files, &index, buffer_bytes);
+            match Self::validated(directory, &owner).and_then(start) {
                 Ok(index) => return Ok(index),
                 Err(error) => tracing::warn!(%error, "cannot open the search index; rebuilding it"),
             }
@@ -68,19 +71,22 @@ impl Index {
         }
         fs::create_dir_all(directory)?;
         let settings = IndexSettings { docstore_compress_dedicated_thread: false, ..IndexSettings::default() };
-        let index = tantivy::Index::builder().schema(schema::schema()).settings(settings).create_in_dir(directory)?;
+        let files = CheckedDirectory::open(directory)?;
+        let index =
+            tantivy::Index::builder().schema(schema::schema()).settings(settings).open_or_create(files.clone())?;
         let mut file = fs::File::create(directory.join(OWNER_FILE))?;
         io::Write::write_all(&mut file, owner.as_bytes())?;
         file.sync_all()?;
-        Self::start(directory, &index, buffer_bytes)
+        Self::start(directory, files, &index, buffer_bytes)
     }
 
-    fn validated(directory: &Path, owner: &str) -> Result<tantivy::Index, IndexError> {
+    fn validated(directory: &Path, owner: &str) -> Result<(CheckedDirectory, tantivy::Index), IndexError> {
         if fs::read(directory.join(OWNER_FILE))? != owner.as_bytes() {
             return Err(IndexError::Invalid("has another format or belongs to another data directory"));
         }
-        let index = tantivy::Index::open_in_dir(directory)?;
-        // The library validates and collects only the files in its list.
+        let files = CheckedDirectory::open(directory)?;
+        let index = tantivy::Index::open(files.clone())?;
+        // The library collects only the files in its list.
         let listed = index.directory().list_managed_files();
         for entry in fs::read_dir(directory)? {
             let name = PathBuf::from(entry?.file_name());
@@ -88,13 +94,19 @@ impl Index {
                 return Err(IndexError::Invalid("contains an unknown file"));
             }
         }
-        if index.schema() != schema::schema() || !index.validate_checksum()?.is_empty() {
-            return Err(IndexError::Invalid("is damaged"));
+        if index.schema() != schema::schema() {
+            return Err(IndexError::Invalid("has another schema"));
         }
-        Ok(index)
+        index.load_metas()?.list_segment_files().intersection(&listed).try_for_each(|name| files.verify(name))?;
+        Ok((files, index))
     }
 
-    fn start(directory: &Path, index: &tantivy::Index, buffer_bytes: usize) -> Result<Self, IndexError> {
+    fn start(
+        directory: &Path,
+        files: CheckedDirectory,
+        index: &tantivy::Index,
+        buffer_bytes: usize,
+    ) -> Result<Self, IndexError> {
         schema::register_tokenizers(index.tokenizers());
         let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into()?;
         let options = IndexWriterOptions::builder()
@@ -106,7 +118,7 @@ impl Index {
         let erasure = Erasure::of(&index.searchable_segment_metas()?);
         writer.set_merge_policy(erasure.policy());
         let directory = directory.to_owned();
-        Ok(Self { directory, writer, reader, erasure, has_changes: false, collected: None, disk_bytes: 0 })
+        Ok(Self { directory, files, writer, reader, erasure, has_changes: false, collected: None, disk_bytes: 0 })
     }
 
     /// Deletes the directory of an index that is not open.
@@ -114,7 +126,7 @@ impl Index {
     /// # Errors
     /// [`IndexError::Io`] when it exists and cannot be deleted.
     pub fn delete(directory: &Path) -> Result<(), IndexError> {
-        match fs::remove_dir_all(directory) {
+        match if directory.is_file() { fs::remove_file(directory) } else { fs::remove_dir_all(directory) } {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
             _ => Ok(()),
         }
@@ -176,15 +188,23 @@ impl Index {
         Ok(())
     }
 
-    /// Checks that the files still exist, starts to rewrite segments whose deletions are older than `erase_after`, and deletes
-    /// the files that merges have replaced. Call it regularly, after a commit.
+    /// Checks that no read has failed, and that no other program has changed or deleted a file.
     ///
     /// # Errors
-    /// [`IndexError`] when the files are missing or cannot be merged.
-    pub fn maintain(&mut self, now: Instant, erase_after: Duration) -> Result<(), IndexError> {
+    /// [`IndexError`] when the index is damaged.
+    pub fn check(&self) -> Result<(), IndexError> {
         if !self.directory.join(OWNER_FILE).exists() {
             return Err(IndexError::Invalid("was deleted"));
         }
+        Ok(self.files.check()?)
+    }
+
+    /// Starts to rewrite segments whose deletions are older than `erase_after`, and deletes the files that merges have replaced.
+    /// Call it regularly, after a commit.
+    ///
+    /// # Errors
+    /// [`IndexError`] when the files cannot be read or merged.
+    pub fn maintain(&mut self, now: Instant, erase_after: Duration) -> Result<(), IndexError> {
         let segments = self.writer.index().searchable_segment_metas()?;
         let ids = Some(segments.iter().map(SegmentMeta::id).collect());
         let overdue = self.erasure.update(&segments, now, erase_after);

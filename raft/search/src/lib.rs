@@ -11,6 +11,8 @@
 
 #![forbid(unsafe_code)]
 
+mod blocks;
+mod directory;
 mod index;
 mod merges;
 mod query;

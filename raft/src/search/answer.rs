@@ -50,12 +50,14 @@ struct Job {
     query: Query,
     /// The threads that the index may lag behind, each with its last event at the first attempt.
     targets: Option<Vec<(ThreadId, Seq)>>,
+    /// The number of withdrawn snapshots at the last attempt.
+    withdrawals: u64,
 }
 
 /// The result of one attempt at a search.
 enum Attempt {
     Found(SearchMessagesAnswer),
-    /// The index is too far behind, and the search can still wait for it.
+    /// The index is damaged or too far behind, and the search can still wait for it.
     Behind,
     /// The shard has split since the search was admitted, and no longer has all of its threads.
     WrongShard,
@@ -73,7 +75,7 @@ impl Search {
         let query = Query::parse(&message.criteria.text).map_err(invalid)?;
         let begun = Instant::now();
         let patience = begun + CATCH_UP_MAX.min(deadline.saturating_duration_since(begun) / 2);
-        let mut job = Job { search: self.clone(), source, message, query, targets: None };
+        let mut job = Job { search: self.clone(), source, message, query, targets: None, withdrawals: 0 };
         let mut rounds = self.0.rounds.subscribe();
         loop {
             let Ok(Ok(permit)) = timeout_at(deadline, Arc::clone(&self.0.searches).acquire_owned()).await else {
@@ -121,6 +123,10 @@ impl Job {
     fn attempt(&mut self, can_wait: bool) -> Result<Attempt, TableError> {
         let (snapshot, behind) = {
             let state = self.search.state();
+            // A rebuild also loses the threads that were fully indexed at the first attempt.
+            if std::mem::replace(&mut self.withdrawals, state.withdrawals) != state.withdrawals {
+                self.targets = None;
+            }
             (state.snapshot.clone(), state.backlog.behind(self.source.shard, &self.message.threads))
         };
         let view = self.source.reader.view();
@@ -154,6 +160,9 @@ impl Job {
             Err(Failure::Rows(error)) => return Err(error),
             Err(Failure::Index(error)) => {
                 self.search.suspect(&error);
+                if can_wait {
+                    return Ok(Attempt::Behind);
+                }
                 page.partial = true;
             }
         }

@@ -84,7 +84,11 @@ impl Search {
     fn withdraw_snapshot(&self) {
         let mut state = self.state();
         state.backlog.restart();
-        state.snapshot = None;
+        state.withdrawals += 1;
+        // Dropping a snapshot can close files, which the apply path must not wait for.
+        let snapshot = state.snapshot.take();
+        drop(state);
+        drop(snapshot);
     }
 
     async fn discard(&self, index: Option<Index>) {
@@ -113,6 +117,7 @@ impl Indexer {
     fn round(&mut self, erase_after: Duration) -> Result<bool, Failure> {
         let (begun, search) = (Instant::now(), self.search.clone());
         let is_suspect = std::mem::take(&mut search.state().is_suspect);
+        self.index.as_ref().map(Index::check).transpose()?;
         if let Some(index) = self.index.take_if(|_| is_suspect) {
             search.withdraw_snapshot();
             index.close();
@@ -154,7 +159,7 @@ impl Indexer {
         for (shard, progress) in progress {
             state.backlog.settle(shard, progress);
         }
-        // Dropping a snapshot can unmap files, which the apply path must not wait for.
+        // Dropping a snapshot can close files, which the apply path must not wait for.
         let previous = std::mem::replace(&mut state.snapshot, self.index.as_ref().map(Index::snapshot));
         let (threads, scans) = (state.backlog.threads(), state.backlog.scans());
         drop(state);

@@ -70,6 +70,8 @@ struct Shared {
 struct State {
     backlog: Backlog,
     snapshot: Option<Snapshot>,
+    /// The number of times that the snapshot was withdrawn, after which any thread may be missing from the index.
+    withdrawals: u64,
     /// The index may contain the documents of threads that this node no longer stores.
     needs_sweep: bool,
     /// A search failed, so the files must be validated.
@@ -79,7 +81,7 @@ struct State {
 impl Search {
     pub(crate) fn new(options: SearchOptions) -> Self {
         let backlog = Backlog::new(options.backlog_bytes());
-        let state = Mutex::new(State { backlog, snapshot: None, needs_sweep: true, is_suspect: false });
+        let state = Mutex::new(State { backlog, snapshot: None, withdrawals: 0, needs_sweep: true, is_suspect: false });
         let searches = std::thread::available_parallelism().map_or(2, NonZero::get).clamp(2, SEARCHES_MAX);
         let searches = Arc::new(Semaphore::new(searches));
         Self(Arc::new(Shared { options, state, wake: Notify::new(), rounds: watch::Sender::new(()), searches }))

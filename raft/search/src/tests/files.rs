@@ -1,8 +1,9 @@
 //! Tests of restarts, damage and erasure.
 
-use super::{THREADS, add, found, open};
-use crate::Index;
+use super::{THREADS, add, criteria, found, open};
+use crate::directory::CheckedDirectory;
 use crate::schema::WORDS;
+use crate::{Index, Query, Request};
 use messenger_proto::ids::{Seq, ThreadId};
 use messenger_proto::slot::Slot;
 use std::fs;
@@ -27,7 +28,8 @@ fn files(directory: &Path, extension: &str) -> Vec<PathBuf> {
 
 /// Whether a term dictionary on disk has the word, even for deleted documents.
 fn is_on_disk(directory: &Path, word: &str) -> bool {
-    let searcher = tantivy::Index::open_in_dir(directory).unwrap().reader().unwrap().searcher();
+    let searcher =
+        tantivy::Index::open(CheckedDirectory::open(directory).unwrap()).unwrap().reader().unwrap().searcher();
     let segments = searcher.segment_readers();
     assert_eq!(files(directory, "term").len(), segments.len(), "the files of a replaced segment remain");
     segments.iter().any(|segment| segment.inverted_index(WORDS).unwrap().terms().get(word).unwrap().is_some())
@@ -76,9 +78,10 @@ fn removed_slots_are_no_longer_indexed() {
 
 #[test]
 fn a_damaged_or_foreign_index_is_replaced_by_an_empty_one() {
-    let damages: [fn(&Path); 6] = [
+    let damages: [fn(&Path); 7] = [
+        |directory| fs::remove_dir_all(directory).and_then(|()| fs::write(directory, "")).unwrap(),
         |directory| fs::write(directory.join("meta.json"), "{").unwrap(),
-        |directory| fs::write(directory.join("OWNER"), "format 1\nanother\n").unwrap(),
+        |directory| fs::write(directory.join("OWNER"), "format 2\nanother\n").unwrap(),
         |directory| fs::remove_file(directory.join(".managed.json")).unwrap(),
         |directory| fs::remove_file(&files(directory, "pos")[0]).unwrap(),
         |directory| fs::write(&files(directory, "term")[0], "").unwrap(),
@@ -105,8 +108,35 @@ fn deleting_the_directory_of_an_open_index_is_detected() {
     let directory = root.path().join("search");
     let mut index = filled(&directory);
     index.maintain(Instant::now(), PERIOD).unwrap();
+    index.check().unwrap();
     Index::delete(&directory).unwrap();
-    assert!(index.maintain(Instant::now(), PERIOD).is_err());
+    assert!(index.check().is_err());
+}
+
+#[test]
+fn damage_to_any_file_of_an_open_index_is_detected_and_never_changes_a_result() {
+    let damages: [fn(&Path); 4] = [
+        |path| fs::write(path, "").unwrap(),
+        |path| fs::write(path, &fs::read(path).unwrap()[..20]).unwrap(),
+        |path| fs::write(path, vec![0; fs::read(path).unwrap().len()]).unwrap(),
+        |path| fs::remove_file(path).and_then(|()| fs::create_dir(path)).unwrap(),
+    ];
+    let (query, criteria) = (Query::parse("\"kept secret\"").unwrap(), criteria(""));
+    let request = Request { query: &query, criteria: &criteria, threads: &THREADS, after: None, limit: 9 };
+    for extension in ["term", "idx", "pos", "fast"] {
+        for (case, damage) in damages.iter().enumerate() {
+            let root = tempfile::tempdir().unwrap();
+            let directory = root.path().join("search");
+            let index = filled(&directory);
+            damage(&files(&directory, extension)[0]);
+            if let Ok(candidates) = index.snapshot().search(&request, &mut |_| true) {
+                assert_eq!(candidates.ranked.len(), 1, "{extension}, case {case}");
+            }
+            assert!(index.check().is_err(), "{extension}, case {case}");
+            index.close();
+            assert_eq!(open(&directory).snapshot().documents(), 0, "{extension}, case {case}");
+        }
+    }
 }
 
 #[test]
