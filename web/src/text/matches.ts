@@ -22,13 +22,10 @@ export function serverQuery(query: string): string {
   return /[\p{L}\p{N}][\p{L}\p{M}\p{N}]$/u.test(text) ? `${text}*` : text;
 }
 
-/** Case folding depends on the position of a Greek sigma, which differs between a term and a text. */
-const folded = (text: string): string => normal(text).replaceAll("ς", "σ");
-
 /** Whether a text contains all terms, ignoring case and accents. */
 export function hasAll(text: string, terms: readonly string[]): boolean {
-  const within = folded(text);
-  return terms.every((term) => within.includes(folded(term)));
+  const within = normal(text);
+  return terms.every((term) => within.includes(normal(term)));
 }
 
 /** Returns the first occurrence of each term, as offsets in the original text. */
@@ -38,12 +35,12 @@ export function highlightsOf(text: string, terms: readonly string[]): Highlight[
   const origins: number[] = [];
   let offset = 0;
   for (const char of text) {
-    const part = char < "\x80" ? char.toLowerCase() : folded(char);
+    const part = char < "\x80" ? char.toLowerCase() : normal(char);
     within += part;
     while (origins.length < within.length) origins.push(offset);
     offset += char.length;
   }
-  return terms.map(folded).flatMap((term) => {
+  return terms.map(normal).flatMap((term) => {
     const at = within.indexOf(term);
     if (at === -1) return [];
     // A match can end inside the expansion of one character, such as a ligature.
