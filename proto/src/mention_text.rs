@@ -49,7 +49,7 @@ pub fn audience_of(text: &str) -> Audience {
         let (before, rest) = text.split_at(at);
         let after = match first {
             '\\' => rest[1..].strip_prefix(['\\', '`', '@']),
-            '`' => after_fenced_block(before, rest, first).or_else(|| Some(after_backticks(rest))),
+            '`' => after_fenced_block(before, rest, first).or_else(|| Some(after_backticks(before, rest))),
             '~' => after_fenced_block(before, rest, first),
             '@' => {
                 let span = rest.starts_with("@[").then(|| span_at(rest, 0)).flatten();
@@ -106,11 +106,18 @@ fn after_fenced_block<'a>(before: &str, text: &'a str, mark: char) -> Option<&'a
 }
 
 /// Skips a run of backticks, and the code that it opens. Three or more enclose code anywhere, and fewer within a line.
-fn after_backticks(text: &str) -> &str {
+fn after_backticks<'a>(before: &str, text: &'a str) -> &'a str {
     let code = text.trim_start_matches('`');
     let ticks = &text[..text.len() - code.len()];
     if ticks.len() >= 3 {
-        return code.split_once(ticks).map_or(code, |(_, after)| after.trim_start_matches('`'));
+        if let Some((_, after)) = code.split_once(ticks) {
+            return after.trim_start_matches('`');
+        }
+        // A block that starts a line and is never closed extends to the end.
+        let starts_line = before.trim_end_matches([' ', '\t', '>']).chars().next_back().is_none_or(|c| c == '\n');
+        let has_lines =
+            code.split_once('\n').is_some_and(|(first, rest)| !first.contains('`') && !rest.trim().is_empty());
+        return if starts_line && has_lines { "" } else { code };
     }
     let mut rest = code;
     while let Some(run) = rest.find(['`', '\n']).map(|at| &rest[at..]).filter(|run| run.starts_with('`')) {
@@ -135,7 +142,8 @@ fn starts_url(before: &str, text: &str) -> bool {
 }
 
 fn after_url(text: &str) -> &str {
-    let ends = |&(at, c): &(usize, char)| c.is_whitespace() || "<>\"`".contains(c) || text[at..].starts_with("](");
+    let ends =
+        |&(at, c): &(usize, char)| c.is_whitespace() || "<>\"`、。，".contains(c) || text[at..].starts_with("](");
     text.char_indices().find(ends).map_or("", |(at, _)| &text[at..])
 }
 
@@ -163,6 +171,7 @@ mod tests {
             "@X: https://a.example/",
             "https://a.example/?q=1 @X",
             "<https://a.example/>@X",
+            "https://a.example/。@X",
             "`code` @X",
             "a ` b\n@X `",
             "```\ncode\n```\n@X",
@@ -191,6 +200,7 @@ mod tests {
             "```sh\n@X\n```",
             "````\n```\n@X\n````",
             "```\n@X",
+            "```make backup\n@X",
             "~~~\n@X\n~~~",
         ];
         for word in EVERYONE {
