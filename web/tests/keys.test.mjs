@@ -159,3 +159,34 @@ test("sending held messages again releases only that contact's requests", async 
   await held.click();
   await message(ida.page, "missed").waitFor();
 });
+
+test("a store whose file the browser has closed is opened again", async () => {
+  const [ann, ben] = [await signUp(all, "Ann Idle"), await signUp(all, "Ben Idle")];
+  await writeTo(ann.page, ben);
+  await send(ann.page, "before");
+  await ben.page.getByRole("link", { name: ann.name }).click();
+  await message(ben.page, "before").waitFor();
+  const digits = await safetyNumber(ben.page);
+  /** Closes the file directly before the encryption worker next calls one of these methods. */
+  const closeFileBefore = (...methods) =>
+    ann.page.workers().at(-1).evaluate((methods) => {
+      const { prototype } = self.FileSystemSyncAccessHandle;
+      for (const [name, method] of methods.map((name) => [name, prototype[name]])) {
+        prototype[name] = function (...args) {
+          this.close();
+          return method.apply(this, args);
+        };
+      }
+    }, methods);
+
+  await closeFileBefore("write");
+  assert.equal(await safetyNumber(ann.page), digits);
+  await ann.page.getByRole("dialog", { name: "Verify encryption" }).getByRole("button", { name: "Close" }).click();
+  await closeFileBefore("getSize", "read", "write");
+  await send(ann.page, "after");
+  await message(ben.page, "after").waitFor();
+  await ben.page.reload();
+  await send(ben.page, "reply");
+  await message(ann.page, "reply").waitFor();
+  assert.equal(await message(ben.page, "after").count(), 1);
+});

@@ -3,7 +3,8 @@ import type { OpenDevice } from "./device.js";
 import { forgetKeptDevice } from "./keep.js";
 import type { FromWorker, ToWorker } from "./messages.js";
 import { encryptionOf } from "./methods.js";
-import { EncryptionError, type FullEncryption, type EncryptionFailure, type EncryptionOptions } from "./types.js";
+import { DeviceFailed, reopening } from "./reopening.js";
+import { EncryptionError, type FullEncryption, type EncryptionFailure, type EncryptionOptions, type StoreKind } from "./types.js";
 
 export { lockEncryption, unlockEncryption } from "./lock.js";
 
@@ -17,8 +18,26 @@ interface Waiting {
   readonly reject: (error: EncryptionError) => void;
 }
 
-/** Opens a device's encryption. Rejects with `in_use` while another tab has it open. */
-export function openEncryption(options: BrowserEncryptionOptions): Promise<FullEncryption> {
+/** How often, and at which interval, a store is opened again while the failed worker may still have it. */
+const REOPEN_ATTEMPTS = 20;
+const REOPEN_PAUSE_MS = 250;
+
+/** Opens a device's encryption. Rejects with `in_use` while another tab has it open. A store that fails later is opened again. */
+export async function openEncryption(options: BrowserEncryptionOptions): Promise<FullEncryption> {
+  const { device, store } = await startDevice(options, false);
+  const reopen = async (attempt = 1): Promise<OpenDevice> => {
+    try {
+      return (await startDevice(options, true)).device;
+    } catch (error) {
+      if (!(error instanceof EncryptionError && error.code === "in_use") || attempt === REOPEN_ATTEMPTS) throw error;
+      await new Promise((resolve) => setTimeout(resolve, REOPEN_PAUSE_MS));
+      return reopen(attempt + 1);
+    }
+  };
+  return encryptionOf(store === "memory" ? device : reopening(device, reopen), store !== "memory", store);
+}
+
+function startDevice(options: BrowserEncryptionOptions, mustExist: boolean): Promise<{ device: OpenDevice; store: StoreKind }> {
   const { userId, deviceId, call, onNews, storage = "persistent" } = options;
   const worker = options.startWorker?.() ?? new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
   const tell = (message: ToWorker): void => { worker.postMessage(message); };
@@ -28,9 +47,10 @@ export function openEncryption(options: BrowserEncryptionOptions): Promise<FullE
   let closed = (): void => undefined;
 
   return new Promise((opened, failed) => {
-    const end = (failure: EncryptionFailure): void => {
-      over ??= new EncryptionError(failure);
-      for (const { reject } of waiting.values()) reject(over);
+    /** `started` is given if the worker has failed. It is the id of the last call that may have run. */
+    const end = (failure: EncryptionFailure, started?: number): void => {
+      over ??= started === undefined ? new EncryptionError(failure) : new DeviceFailed(failure, false);
+      for (const [id, { reject }] of waiting) reject(id <= (started ?? 0) ? new DeviceFailed(failure, true) : over);
       waiting.clear();
       failed(over);
       worker.terminate();
@@ -55,15 +75,18 @@ export function openEncryption(options: BrowserEncryptionOptions): Promise<FullE
     };
     worker.onerror = (event) => {
       const message = event.message || "the encryption worker failed to start";
-      end({ code: "closed", message, retryable: false });
+      end({ code: "closed", message, retryable: false }, last);
     };
     worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
       switch (data.type) {
         case "opened":
-          opened(encryptionOf(device, data.store !== "memory", data.store));
+          opened({ device, store: data.store });
           break;
         case "failed":
           end(data.failure);
+          break;
+        case "broken":
+          end(data.failure, data.started);
           break;
         case "result":
           waiting.get(data.id)?.resolve(data.result);
@@ -87,7 +110,7 @@ export function openEncryption(options: BrowserEncryptionOptions): Promise<FullE
           break;
       }
     };
-    tell({ type: "open", userId, deviceId, isPersistent: storage === "persistent" });
+    tell({ type: "open", userId, deviceId, isPersistent: storage === "persistent", mustExist });
   });
 }
 

@@ -45,7 +45,7 @@ export function errorOf(thrown: unknown): EncryptionError {
     }
   }
   const message = thrown instanceof Error ? thrown.message : String(thrown);
-  return new EncryptionError({ code: "store", message, retryable: false });
+  return Object.assign(new EncryptionError({ code: "store", message, retryable: false }), { cause: thrown });
 }
 
 const CLOSED = { code: "closed", message: "the encryption module is closed", retryable: false };

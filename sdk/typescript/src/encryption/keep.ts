@@ -122,6 +122,16 @@ export async function keptDevice(userId: string, deviceId: string): Promise<Kept
   return memoryDevice();
 }
 
+/** Opens a store that was open before. If the browser has deleted it, a new one would have keys that no other device knows. */
+export async function reopenedDevice(userId: string, deviceId: string): Promise<KeptDevice> {
+  const name = nameOf(userId, deviceId);
+  const record = await recordOf(name);
+  const kept = record && (await openStore(name, record.isPaged ? "indexeddb" : "file"));
+  if (kept && kept.disk.size() > 0) return kept;
+  kept?.disk.close();
+  throw new EncryptionError({ code: "store", message: "the browser has deleted this device's store", retryable: false });
+}
+
 /**
  * A copy of a device's disk in memory, and its key. Any worker can make one, also while a page has the device open. Rejects a store of
  * more than `most` bytes.

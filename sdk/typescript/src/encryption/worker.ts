@@ -1,8 +1,9 @@
 /** The worker that has a device's encryption: its store can be written at once only here, and no page waits for it. */
 import { errorOf, openDevice, type OpenDevice } from "./device.js";
-import { keptDevice, memoryDevice } from "./keep.js";
+import type { Disk } from "./disk.js";
+import { keptDevice, memoryDevice, reopenedDevice } from "./keep.js";
 import type { FromWorker, ToWorker } from "./messages.js";
-import type { CallCluster, ClusterAnswer, EncryptionFailure } from "./types.js";
+import { EncryptionError, type CallCluster, type ClusterAnswer, type EncryptionFailure } from "./types.js";
 import init, { Device } from "./wasm/messenger.js";
 
 interface Waiting {
@@ -18,6 +19,10 @@ const scope = globalThis as unknown as {
 const calls = new Map<number, Waiting>();
 let lastCall = 0;
 let device: Promise<OpenDevice> | undefined;
+let disk: Disk | undefined;
+/** The id of the latest call that was passed to the device. */
+let started = 0;
+let isBroken = false;
 
 function failureOf(thrown: unknown): EncryptionFailure {
   // Of an error only its text crosses by itself.
@@ -32,9 +37,47 @@ const call: CallCluster = (call) =>
     scope.postMessage({ type: "call", id, call });
   });
 
-async function open(userId: string, deviceId: string, wanted: boolean): Promise<OpenDevice> {
+/** Releases the store, so that the page can open it in another worker. Nothing is read or written after that. */
+function broke(thrown: unknown): void {
+  if (isBroken) return;
+  isBroken = true;
+  try {
+    disk?.close();
+  } catch {
+    // The browser has already closed the file.
+  }
+  scope.postMessage({ type: "broken", failure: failureOf(thrown), started });
+}
+
+/** Reports every failure of a disk to {@link broke}. The database itself would only return errors from then on. */
+function watched(inner: Disk): Disk {
+  const fail = (thrown: unknown): never => {
+    broke(thrown);
+    throw thrown;
+  };
+  const guard = <A extends unknown[], R>(use: (...args: A) => R) => (...args: A): R => {
+    try {
+      if (isBroken) throw new Error("the store is closed");
+      return use(...args);
+    } catch (thrown) {
+      return fail(thrown);
+    }
+  };
+  return {
+    size: guard(() => inner.size()),
+    read: guard((at: number, into: Uint8Array) => { inner.read(at, into); }),
+    write: guard((at: number, bytes: Uint8Array) => { inner.write(at, bytes); }),
+    resize: guard((size: number) => { inner.resize(size); }),
+    flush: guard(() => { inner.flush(); }),
+    save: guard(async () => inner.save?.().catch(fail)),
+    close: () => { inner.close(); },
+  };
+}
+
+async function open({ userId, deviceId, isPersistent, mustExist }: Extract<ToWorker, { type: "open" }>): Promise<OpenDevice> {
   await init();
-  const { disk, key, store } = wanted ? await keptDevice(userId, deviceId) : memoryDevice();
+  const { key, store, ...kept } = isPersistent ? await (mustExist ? reopenedDevice : keptDevice)(userId, deviceId) : memoryDevice();
+  disk = watched(kept.disk);
   const onNews = (news: Extract<FromWorker, { type: "news" }>["news"]): void => { scope.postMessage({ type: "news", news }); };
   const opened = openDevice({ Device }, { userId, deviceId, key, disk, call, onNews });
   scope.postMessage({ type: "opened", store });
@@ -44,8 +87,13 @@ async function open(userId: string, deviceId: string, wanted: boolean): Promise<
 async function run(id: number, method: string, args: readonly unknown[]): Promise<void> {
   try {
     if (!device) throw new Error("the encryption module is not open");
-    scope.postMessage({ type: "result", id, result: await (await device).call(method, args) });
+    const opened = await device;
+    // A file that was invalidated while the device was idle fails here, before the call can have an effect.
+    disk?.size();
+    started = id;
+    scope.postMessage({ type: "result", id, result: await opened.call(method, args) });
   } catch (thrown) {
+    if (thrown instanceof EncryptionError && thrown.cause instanceof WebAssembly.RuntimeError) broke(thrown);
     scope.postMessage({ type: "failure", id, failure: failureOf(thrown) });
   }
 }
@@ -62,7 +110,7 @@ async function close(): Promise<void> {
 scope.onmessage = ({ data }) => {
   switch (data.type) {
     case "open":
-      device = open(data.userId, data.deviceId, data.isPersistent);
+      device = open(data);
       device.catch((thrown: unknown) => { scope.postMessage({ type: "failed", failure: failureOf(thrown) }); });
       break;
     case "method":
