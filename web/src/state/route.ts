@@ -26,37 +26,52 @@ const over = (): number => entry().over ?? 0;
 
 /** How long the browser may take to go back. A tab that was restored may have nothing to go back to. */
 const RETURN_MS = 1000;
-/** The timer of that, while the browser is on its way back from entries of what was closed. */
-let returning = 0;
+/** Set while the browser is going back at this page's request. `from` is the address at that time. */
+let returning: { timer: number; from: string; isClosing: boolean } | null = null;
 /** What is to be done with the page's own entry, once that is the current one. */
 const changes: (() => void)[] = [];
 
-function settle(): void {
-  if (returning !== 0) return;
-  if (over() === 0) for (const change of changes.splice(0)) change();
-  const wanted = open.peek();
-  while (over() < wanted) history.pushState({ ...entry(), over: over() + 1 }, "");
-  if (over() === wanted) return;
-  returning = window.setTimeout(() => {
-    returning = 0;
-    history.replaceState({ ...entry(), over: wanted }, "");
+/** Goes back. If the browser does not, `instead` changes the current entry. */
+function traverse(steps: number, instead: () => void): void {
+  const timer = window.setTimeout(() => {
+    returning = null;
+    instead();
     settle();
   }, RETURN_MS);
-  history.go(wanted - over());
+  returning = { timer, from: location.hash, isClosing: over() > 0 };
+  history.go(-steps);
+}
+
+/** Makes the history match the page. The browser goes back asynchronously, so nothing else is changed until it has arrived. */
+function settle(): void {
+  while (returning === null && over() === 0 && changes.length > 0) changes.shift()?.();
+  if (returning !== null) return;
+  const wanted = open.peek();
+  while (over() < wanted) history.pushState({ ...entry(), over: over() + 1 }, "");
+  if (over() > wanted) traverse(over() - wanted, () => history.replaceState({ ...entry(), over: wanted }, ""));
 }
 
 addEventListener("popstate", () => {
-  const isBack = returning === 0;
-  clearTimeout(returning);
-  returning = 0;
-  if (isBack && over() < open.peek()) {
+  const own = returning;
+  const hasMoved = location.hash !== own?.from;
+  if (own?.isClosing && hasMoved) {
+    // The address changed while a dialog was closing. The browser may still go back from it, and the change is then made again.
+    route.value = currentRoute();
+    const { hash } = location;
+    changes.splice(0, Infinity, () => location.hash !== hash && history.pushState(null, "", hash || "#/"));
+    return;
+  }
+  clearTimeout(own?.timer);
+  returning = null;
+  if (own === null && over() < open.peek()) {
     batch(() => {
       closeOpenMenu.peek()?.();
       if (over() < dialogs.peek().length) dialogs.value = dialogs.peek().slice(0, over());
     });
   }
+  const isLatest = changes.length === 0;
   settle();
-  if (isBack && over() === 0) route.value = currentRoute();
+  if (hasMoved && isLatest) route.value = currentRoute();
 });
 // After a reload none is open.
 effect(() => {
@@ -74,7 +89,9 @@ export function go(to: Route): void {
 
 export function back(): void {
   const from = route.peek();
-  if (entry().stepped !== true) return go(from.page === "thread" && from.root !== undefined ? { page: "thread", thread: from.thread } : { page: "list" });
-  changes.push(() => history.back());
+  const to: Route = from.page === "thread" && from.root !== undefined ? { page: "thread", thread: from.thread } : { page: "list" };
+  const replace = (): void => history.replaceState(history.state, "", format(to));
+  changes.push(() => (entry().stepped ? traverse(1, replace) : replace()));
+  route.value = to;
   settle();
 }
