@@ -210,8 +210,15 @@ export interface Thread {
   notes: Note[];
   /** What was typed and not sent. */
   draft: string;
+  /** The same for replies, by the id of their root. */
+  replyDrafts?: Record<string, string>;
   /** Seconds after which what is written here disappears; 0 = never. */
   ttl: number;
+}
+
+/** The draft of a thread, or of a reply under `root`. */
+export function draftOf(thread: Thread, root: string | undefined): string {
+  return root === undefined ? thread.draft : (thread.replyDrafts?.[root] ?? "");
 }
 
 /** A device of this person that asks for messages. */

@@ -31,11 +31,64 @@ test("Markdown is formatted, and never becomes markup", async () => {
   const content = message(ben.page, "Agenda").locator(".content");
   await content.waitFor();
   const texts = (selector) => content.locator(selector).allInnerTexts();
-  assert.deepEqual(await texts("strong, em, s, blockquote, li"), ["Agenda", "today", "Monday", "Keep it short", "soup", "<img src=x onerror=alert(1)>", "[link](javascript:alert(1))"]);
+  assert.deepEqual(await texts("strong, em, s, blockquote, li > div"), [
+    "Agenda", "today", "Monday", "Keep it short", "soup", "<img src=x onerror=alert(1)>", "[link](javascript:alert(1))",
+  ]);
   assert.deepEqual(await texts("img, a"), []);
   await row(ann.page, "Secret plans").getByText("Agenda for today, not Monday").waitFor();
   await look(ben.page, "markdown");
   await look(ann.page, "markdown");
+});
+
+test("code, tables, lists and labelled links display everything that was typed", async () => {
+  const { ann, ben } = await people();
+  await open(ann.page, "Secret plans");
+  await open(ben.page, "Secret plans");
+  const path = "/builds/4711/logs/of/the/step/that/failed?attempt=2";
+  const lines = [
+    "### Release", "```make backup\nmake upgrade```", "```sh\nls\n```", "2024. C:\\_old ¯\\_(ツ)_/¯\n  - nested\n7) next",
+    "| Step | Seconds |\n|---|--:|\n| **build** | 12 |", `[Logs](https://ci.example${path}) and [bank.example](https://other.example)`,
+  ];
+  await post(ann.page, lines.join("\n"));
+  const content = message(ben.page, "Release").locator(".content");
+  await content.waitFor();
+  const texts = (selector) => content.locator(selector).allTextContents();
+  assert.deepEqual(await texts("pre, .language"), ["make backup\nmake upgrade", "sh", "ls"]);
+  assert.deepEqual(await texts("ol > li"), ["2024. C:\\_old ¯\\_(ツ)_/¯• nested", "7) next"]);
+  assert.deepEqual(await texts("th, td"), ["Step", "Seconds", "build", "12"]);
+  assert.deepEqual(await texts("a"), [`Logs (https://ci.example${path})`, "(https://other.example)"]);
+  await row(ann.page, "Secret plans").getByText("Release make backup make upgrade sh ls").waitFor();
+  await look(ben.page, "markdown-blocks");
+  await look(ann.page, "markdown-blocks");
+});
+
+test("navigation counts while a dialog closes", async () => {
+  const { ann: { page } } = await people();
+  /** Closes a dialog and navigates in the same task, then waits until the browser has gone back from the dialog's history entry. */
+  const closeAnd = async (steps) => {
+    await open(page, "Secret plans");
+    await page.getByRole("button", { name: "Details", exact: true }).click();
+    await page.getByRole("dialog").waitFor();
+    await page.evaluate((steps) => {
+      window.hasReturned = false;
+      window.addEventListener("popstate", ({ state }) => (window.hasReturned ||= state?.stepped && !state.over));
+      document.querySelector("dialog [aria-label=Close]").click();
+      if (steps.includes("address")) location.hash = "#/";
+      if (steps.includes("back")) document.querySelector(".conversation [aria-label=Back]").click();
+      if (steps.includes("row")) document.querySelector("nav a[href^='#/t/']:not([aria-current])").click();
+    }, steps);
+    await page.waitForFunction(() => window.hasReturned);
+  };
+  for (const step of ["address", "back"]) {
+    await closeAnd([step]);
+    await page.locator(".conversation").waitFor({ state: "detached" });
+    await page.waitForFunction(() => location.hash === "#/");
+  }
+  const other = await page.getByRole("navigation").getByRole("link").filter({ hasNotText: "Secret plans" }).first().getAttribute("href");
+  await closeAnd(["back", "row"]);
+  await page.waitForFunction((hash) => location.hash === hash && document.querySelector("nav a[aria-current]")?.hash === hash, other);
+  await page.goBack();
+  await page.locator(".conversation").waitFor({ state: "detached" });
 });
 
 test("shortcuts switch chats, format text and show their help", async () => {

@@ -55,11 +55,52 @@ for (const kind of ["encrypted", "channel"]) {
     await look(ben.page, `mentioned-${kind}`);
     await ann.api("PATCH", `/v1/threads/${thread}/rules`, { mention_all: "admins", pin: "admins" });
     await ben.page.getByText("changed the permissions").waitFor();
-    await post(ben.page, "@all me too");
+    await post(ben.page, "@here me too");
     await ben.page.getByText("Only admins can use @all").waitFor();
     await composer(ben.page).fill("");
     await toList(ben.page);
     await row(ben.page, title).getByRole("img", { name: "You were mentioned" }).waitFor({ state: "detached" });
+  });
+
+  test(`a typed username is a mention in a message, an edit and a reply, whose draft is kept (${kind})`, async () => {
+    const { ann, ben } = await people();
+    const title = `Typed ${kind}`;
+    const thread = await create(ann, kind, title, [ben]);
+    await open(ann.page, title);
+    await open(ben.page, title);
+    const audience = async (within, text, shown) => {
+      await post(within, text);
+      await sent(ann.page, shown);
+      const { mentions = [], mention_all = false } = await lastOf(ann, thread);
+      return [mentions, mention_all];
+    };
+    assert.deepEqual(await audience(ann.page, `Thanks, @${ben.username.toUpperCase()}.`, "Thanks"), [[ben.id], false]);
+    assert.deepEqual(await audience(ann.page, `See https://a.example/?q=@all \`@${ben.username}\``, "See"), [[], false]);
+    await composer(ann.page).pressSequentially("@ch");
+    await ann.page.getByRole("option", { name: "@channel" }).click();
+    assert.deepEqual(await audience(ann.page, `${await composer(ann.page).inputValue()}lunch`, "@channel lunch"), [[], true]);
+    await choose(ann.page, "lunch", "Edit");
+    await composer(ann.page).fill(`Dinner, @${ben.username}?`);
+    await ann.page.getByRole("button", { name: "Save" }).click();
+    await message(ben.page, `Dinner, @${ben.name}?`).waitFor();
+
+    const reopen = () => choose(ann.page, "Thanks", "Reply in thread");
+    const field = composer(panel(ann.page));
+    const draft = `Ask @${ben.username}!`;
+    await reopen();
+    await field.fill(draft);
+    await panel(ann.page).getByRole("button", { name: "Close thread" }).click();
+    await reopen();
+    assert.equal(await field.inputValue(), draft);
+    const second = await ann.context.newPage();
+    await second.goto(ann.page.url());
+    await eventually("another tab has the draft", async () => (await composer(panel(second)).inputValue()) === draft);
+    await second.close();
+    assert.deepEqual(await audience(panel(ann.page), undefined, "Ask"), [[ben.id], false]);
+    await ann.page.reload();
+    await sent(ann.page, "Ask");
+    assert.equal(await field.inputValue(), "");
+    await panel(ann.page).getByRole("button", { name: "Close thread" }).click();
   });
 
   test(`replies have a count, a panel and their own unread state (${kind})`, async () => {

@@ -36,7 +36,7 @@ export interface SendOptions {
   readonly replyTo?: string;
   /** Sends the message as a reply in the reply thread under this message. Cannot be combined with `replyTo`. */
   readonly rootId?: string;
-  /** Treats `@[name](user-id)` and `@all` in the text as mentions, which notify even in a muted thread. Default: `false`. */
+  /** Treats `@[name](user-id)`, `@all`, `@here` and `@channel` as mentions, which notify even in a muted thread. Default: `false`. */
   readonly parseMentions?: boolean;
   /** The application's own data, up to 4,096 bytes of JSON. Readable threads only. */
   readonly metadata?: Readonly<Record<string, unknown>>;

@@ -1,11 +1,12 @@
 /**
- * Owns: the syntax of mentions, the marks in an encrypted text, and the request fields that follow from both.
+ * Owns: whom a text mentions, the marks in an encrypted text, and the request fields that follow from both.
  * Must not know: how messages are stored or encrypted.
  * Invariants: the marks are invisible characters inside the encrypted text, so they are authenticated, backed up and resent with it, and
  * a client that does not know them displays the message unchanged. A message that is not a reply, is not forwarded and has no mentions
  * has no marks.
  */
 import type { ClusterCall, MessageExtras, QueuedMessage, QueueOptions } from "./encryption/types.js";
+import { tokensIn } from "./syntax.js";
 
 /** The message that the encrypted `replyTo` names is this message's root. */
 const REPLY = "\u2063";
@@ -15,24 +16,19 @@ const MENTIONING = "\u2062";
 const MARKS = /^[\u2062-\u2064]+/;
 const LAST_MARKS = /(?<!\u2062)\u2062+$/;
 const MENTIONS_MAX = 50;
-const CODE = /```[^]*?```|`[^`\n]*`/g;
-const EVERYONE = /(?<![\p{L}\p{N}_@/])@all(?![\p{L}\p{N}_@-]|\.\w)/u;
-
-/** Matches `@[Display name](user-id)`. The sender chooses the name, so display the name from the user's profile instead. */
-export const MENTION = /@\[([^[\]\n]{1,128})\]\(([\w.~-]{1,64})\)/g;
 
 /** Returns the text that mentions a user. */
 export function mention(userId: string, name = userId): string {
   return `@[${Array.from(name.replace(/[[\]`\n]/g, "")).slice(0, 64).join("") || userId}](${userId})`;
 }
 
-/** Returns the first 50 users that a text mentions outside code, and whether it contains `@all`. */
+/** Returns the first 50 users that a text mentions outside code and URLs, and whether it has `@all`, `@here` or `@channel` there. */
 export function mentionsOf(text: string): Pick<MessageExtras, "mentions" | "mentionAll"> {
-  const prose = text.replace(CODE, " ");
-  const mentions = [...new Set(Array.from(prose.matchAll(MENTION), (match) => match[2] ?? ""))].filter((id) => !/^(me|\.\.?)$/.test(id));
+  const tokens = text.includes("@") ? [...tokensIn(text)] : [];
+  const mentions = [...new Set(tokens.flatMap(({ user }) => user ?? []))].filter((id) => !/^(me|\.\.?)$/.test(id));
   return {
     ...(mentions.length > 0 ? { mentions: mentions.slice(0, MENTIONS_MAX) } : {}),
-    ...(EVERYONE.test(prose.replace(MENTION, " ")) ? { mentionAll: true } : {}),
+    ...(tokens.some(({ isEveryone }) => isEveryone) ? { mentionAll: true } : {}),
   };
 }
 

@@ -19,6 +19,10 @@ void test("mentions are found outside code, addresses and names", () => {
   for (const text of ["`@all`", "```\n@[Ben](ben)\n```", "team@all.example", "@allison", "https://x.example/@all", "@[Me](me)"]) {
     assert.deepEqual(mentionsOf(text), {}, text);
   }
+  for (const text of ["@here", "Hi @channel."]) assert.deepEqual(mentionsOf(text), { mentionAll: true }, text);
+  for (const text of ["https://x.example/search?q=@all", "``a ` @here``", "~~~\n@channel\n~~~"]) {
+    assert.deepEqual(mentionsOf(text), {}, text);
+  }
   assert.deepEqual(mentionsOf(mention("ben", "@all")), { mentions: ["ben"] });
   assert.equal(mentionsOf(Array.from({ length: 60 }, (_, n) => mention(`u${String(n)}`)).join(" ")).mentions?.length, 50);
 });

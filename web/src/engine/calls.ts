@@ -187,7 +187,8 @@ export interface Calls {
   typing(args: { thread: string; stop: boolean }): null;
   /** Whether a window of this device is looked at. */
   active(args: { on: boolean }): null;
-  draft(args: { thread: string; text: string }): null;
+  /** With `root`, the draft is that of a reply. */
+  draft(args: { thread: string; root?: string | undefined; text: string }): null;
   disappear(args: { thread: string; seconds: number }): null;
   settings(args: { thread: string; change: ThreadSettings }): null;
   /** The kinds of thread that the server allows users to create. */

@@ -1,6 +1,6 @@
 // The local store of an account for what the cluster knows anyway: threads and people. Messages are in the encryption's own.
 
-import type { Millis, Person, Thread } from "../model";
+import type { Member, Millis, Person, Thread } from "../model";
 import type { Hole } from "./holes";
 
 export interface StoredThread extends Thread {
@@ -17,6 +17,8 @@ export interface StoredThread extends Thread {
   /** How many messages the user has deleted for themselves, and how many of those this device has erased. */
   deletedForMe?: number;
   erased?: number;
+  /** The memberships that this device has ended, until a frame or a response confirms it. */
+  ended?: (Member & { isOwn: boolean })[];
   /** The newest event that was heard of. */
   seq: number;
 }

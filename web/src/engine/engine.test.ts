@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Message } from "../model";
 import type { Database } from "./database";
 import { Engine } from "./engine";
+import { managementHandlers } from "./management";
 import { threadOf } from "./threads";
 
 const ME = "me";
@@ -284,6 +285,8 @@ test("a frame cannot hide a new member by its time or by a repeated number", asy
   expect(engine.thread("t1").notes[0]?.at).toBe(5000);
   list(3, ["ann", "eve"]);
   await frame(4, "added", "mallory");
+  expect(await engine.recipients("t1")).toEqual([ME, "ann", "eve"]);
+  list(4, ["ann", "eve", "mallory"]);
   expect(notes()).toEqual(["ann added eve", "? added mallory"]);
 });
 
@@ -312,4 +315,49 @@ test("group keys are fetched before a resend is requested, and the messages that
   engine.recover();
   await vi.advanceTimersByTimeAsync(0);
   expect(shown).toEqual(["unlocked"]);
+});
+
+const memberIds = (engine: Engine): string[] => engine.thread("t1").members.map(({ id }) => id);
+
+test("no number of late responses or repeated frames undoes a removal", async () => {
+  const { engine, list, frame } = threadWithAnn("GROUP");
+  await frame(4, "added", "eve");
+  await frame(5, "removed", "eve");
+  list(3, ["ann"]);
+  list(4, ["ann", "eve"]);
+  await frame(4, "added", "eve");
+  expect(memberIds(engine)).toEqual([ME, "ann"]);
+});
+
+test("a late response does not undo a removal or a departure whose frame has not arrived", async () => {
+  const { engine, list, notes } = threadWithAnn("GROUP");
+  Object.assign(engine.api, { delete: () => Promise.resolve() });
+  await managementHandlers(engine).removeMember({ thread: "t1", user: "ann" });
+  list(3, ["ann"]);
+  expect([memberIds(engine), notes()]).toEqual([[ME], ["? removed ann"]]);
+  await managementHandlers(engine).leave({ thread: "t1" });
+  list(4, []);
+  expect(engine.thread("t1").left).toBe(true);
+});
+
+test("the late response to a removal does not remove a member who was added again", async () => {
+  const { engine, frame } = threadWithAnn("GROUP");
+  const participant = { user_id: "ann", role: "member", joined_at: "2026-02-01T00:00:00Z" };
+  const removeAndAdd = async (): Promise<void> => {
+    await frame(4, "removed", "ann");
+    const at = participant.joined_at;
+    await engine.take({ t: "thread", thread_id: "t1", seq: 5, op: "participant_added", by: ME, at, participant } as LiveFrame);
+  };
+  Object.assign(engine.api, { delete: removeAndAdd });
+  await managementHandlers(engine).removeMember({ thread: "t1", user: "ann" });
+  expect(memberIds(engine)).toEqual([ME, "ann"]);
+});
+
+test("a late first list does not undo the removal of this user", async () => {
+  const { engine, list, frame } = threadWithAnn("GROUP");
+  engine.threads.clear();
+  Object.assign(engine.api, { get: () => Promise.reject(new MessengerError("Not a member", { code: "not_a_member" })) });
+  await frame(4, "removed", ME);
+  list(3, ["ann"]);
+  expect([engine.thread("t1").left, memberIds(engine)]).toEqual([true, ["ann"]]);
 });

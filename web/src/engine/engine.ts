@@ -78,6 +78,8 @@ export class Engine {
   private readonly encrypted = new Set<string>();
   /** The threads that had messages on this device when the connection was established. */
   private held = new Set<string>();
+  /** Frames of threads that could not be fetched. A list that was requested before them may still arrive. */
+  private readonly unapplied = new Map<string, ThreadFrame[]>();
   private readonly unsaved = new Set<string>();
   /** The message to be sent that pages were told of as the last of a thread, and how it stands. */
   private readonly lastToSend = new Map<string, string>();
@@ -315,6 +317,9 @@ export class Engine {
     if ((thread.deletedForMe ?? 0) > (before?.deletedForMe ?? 0)) this.erasing.start();
     this.unsaved.add(thread.id);
     this.push({ t: "thread", thread: this.told(thread) });
+    const later = this.unapplied.get(thread.id)?.filter(({ seq }) => seq > thread.seq) ?? [];
+    this.unapplied.delete(thread.id);
+    for (const frame of later) this.set(withFrame(withNotes(this.thread(thread.id), frame), frame, this.user));
   }
 
   /** The user created this thread as encrypted, or the device holds an encrypted message of it. The server cannot override that. */
@@ -550,10 +555,12 @@ export class Engine {
     const before = this.threads.get(frame.thread_id);
     const isReturn = frame.op === "participant_added" && frame.participant?.user_id === this.user;
     if (before === undefined || isReturn) {
-      // It may be over by now, where this is a replay.
+      // The thread may be unreadable by now, if this is a replay or the user was removed.
       await this.meet(frame.thread_id).catch(() => undefined);
       const met = this.threads.get(frame.thread_id);
-      if (met !== undefined) this.set(withNotes(met, frame));
+      const unapplied = this.unapplied.get(frame.thread_id) ?? [];
+      if (met === undefined) this.unapplied.set(frame.thread_id, [...unapplied, frame]);
+      else this.set(frame.seq > met.seq ? withFrame(withNotes(met, frame), frame, this.user) : withNotes(met, frame));
       return this.save();
     }
     const noted = withNotes(before, frame);

@@ -1,12 +1,12 @@
 // Answers what pages ask of the engine.
 
-import { successor, type Mark } from "../model";
+import { draftOf, successor, type Mark } from "../model";
 import { CallError, type CallName, type Handlers, type RecipientInfo } from "./calls";
 import type { Engine } from "./engine";
 import { failureOf } from "./failure";
 import { Sends } from "./sends";
 import type { Stores } from "./stores";
-import { withMark, withSettings } from "./threads";
+import { withDraft, withMark, withSettings } from "./threads";
 
 /** No end, as the API has it. */
 export const FOREVER = Date.parse("9999-12-31T23:59:59Z");
@@ -79,13 +79,16 @@ export function handlersOf(engine: Engine, device: Device, stores: Stores): Hand
       const [taken] = await engine.takeFetched(thread, [wire]);
       return taken === undefined ? null : engine.shown(taken);
     },
-    async send({ thread, key, text, replyTo, files = [], extras = {} }) {
+    async send({ thread, key, text: typed, replyTo, files = [], extras = {} }) {
+      const draft = draftOf(engine.thread(thread), extras.rootId);
+      const text = await withMentions(thread, typed);
       await stores.confirm(thread);
       if (files.length === 0) await sends.once({ key, thread, text }, () => outbox.add(thread, text, replyTo, {}, extras));
       else await (await engine.files()).send({ thread, key, text, replyTo, files, extras });
       const before = engine.thread(thread);
       if (before.state === "requested") engine.set({ ...before, state: "accepted" });
-      if (extras.rootId === undefined) engine.set({ ...engine.thread(thread), draft: "" });
+      // The user may have started the next message in the meantime.
+      if (draftOf(before, extras.rootId) === draft) engine.set(withDraft(engine.thread(thread), extras.rootId, ""));
       await engine.save();
       return null;
     },
@@ -102,7 +105,8 @@ export function handlersOf(engine: Engine, device: Device, stores: Stores): Hand
       if (!(await outbox.discard(thread, id))) await (await engine.files()).discard(id);
       return null;
     },
-    async edit({ thread, id, text, reason }) {
+    async edit({ thread, id, text: typed, reason }) {
+      const text = await withMentions(thread, typed);
       await stores.confirm(thread);
       const kept = await keep.edit(thread, id, text, await engine.recipients(thread), reason || undefined);
       if (kept !== null) await engine.took({ messages: [kept], removed: [], recover: false });
@@ -134,8 +138,8 @@ export function handlersOf(engine: Engine, device: Device, stores: Stores): Hand
     },
     typing: ({ thread, stop }) => (device.typing(thread, stop), null),
     active: ({ on }) => (device.presence(on ? "online" : "away"), null),
-    async draft({ thread, text }) {
-      engine.set({ ...engine.thread(thread), draft: text });
+    async draft({ thread, root, text }) {
+      engine.set(withDraft(engine.thread(thread), root, text));
       await engine.save();
       return null;
     },
@@ -169,6 +173,18 @@ export function handlersOf(engine: Engine, device: Device, stores: Stores): Hand
   };
 
   const sends = new Sends(engine.database, keep, engine.device);
+
+  /** The latest lookup in each thread. A message that needs none must not overtake one that is waiting for its own. */
+  const lookups = new Map<string, Promise<string>>();
+
+  /** Turns typed usernames into mentions. */
+  function withMentions(thread: string, text: string): Promise<string> {
+    const lookup = /@(?!\[)/.test(text) ? import("./usernames").then((it) => it.withMembersMentioned(engine, thread, text)) : text;
+    const done = Promise.all([Promise.resolve(lookup).catch(() => text), lookups.get(thread)]).then(([result]) => result);
+    lookups.set(thread, done);
+    void done.then(() => lookups.get(thread) === done && lookups.delete(thread));
+    return done;
+  }
 
   async function recipients(id: string, message: string): Promise<RecipientInfo[]> {
     const answer = await api.get("/v1/messages/{message_id}/recipients", { path: { message_id: message } });

@@ -10,13 +10,22 @@ import { CallError, type Handlers } from "./calls";
 import type { Engine } from "./engine";
 import type { ManagementCall } from "./handlers";
 import { personOf } from "./people";
-import { threadOf } from "./threads";
+import { threadOf, withoutMember } from "./threads";
 
 /** The field is omitted for an encrypted thread, because a node of an earlier release does not know it. */
 const kindOf = (readable: boolean): { encryption?: "server" } => (readable ? { encryption: "server" } : {});
 
 export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCall> {
   const { api, backup, keep, people, user } = engine;
+
+  async function remove(thread: string, removed: string): Promise<null> {
+    const member = engine.thread(thread).members.find(({ id }) => id === removed);
+    await api.delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: thread, user_id: removed } });
+    engine.set(withoutMember(engine.thread(thread), member, user));
+    await engine.save();
+    return null;
+  }
+
   return {
     async direct({ user: other, readable }) {
       const wire = await api.post("/v1/threads", { body: { type: "1_TO_1", participants: [other], ...kindOf(readable) } });
@@ -49,19 +58,8 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
       await engine.save();
       return null;
     },
-    async removeMember({ thread, user: other }) {
-      await api.delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: thread, user_id: other } });
-      const before = engine.thread(thread);
-      engine.set({ ...before, members: before.members.filter((member) => member.id !== other) });
-      await engine.save();
-      return null;
-    },
-    async leave({ thread }) {
-      await api.delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: thread, user_id: user } });
-      engine.set({ ...engine.thread(thread), left: true });
-      await engine.save();
-      return null;
-    },
+    removeMember: ({ thread, user: other }) => remove(thread, other),
+    leave: ({ thread }) => remove(thread, user),
     async disappear({ thread, seconds }) {
       engine.set({ ...engine.thread(thread), ttl: seconds });
       await engine.save();

@@ -16,6 +16,16 @@ function memberOf(participant: Participant): Member {
   return { id: participant.user_id, admin: participant.role === "admin", joined: Date.parse(participant.joined_at) };
 }
 
+const isSameMembership = (a: Member, b: Member): boolean => a.id === b.id && a.joined === b.joined;
+
+/** Applies a removal that this device requested. It has no effect if a frame has removed the member since, or added them again. */
+export function withoutMember(thread: StoredThread, member: Member | undefined, me: string): StoredThread {
+  if (member === undefined || !thread.members.some((other) => isSameMembership(member, other))) return thread;
+  const isOwn = member.id === me;
+  const members = thread.members.filter(({ id }) => id !== member.id);
+  return { ...thread, members, left: thread.left || isOwn, ended: [...(thread.ended ?? []), { ...member, isOwn }] };
+}
+
 function settingsOf(me: OwnThreadSettings & PersonalFields): Pick<StoredThread, "mutedUntil" | "archived" | "favourite" | "hidden" | "state" | "markedUnread" | "deletedForMe"> {
   return {
     mutedUntil: me.muted_until === null ? null : Date.parse(me.muted_until),
@@ -39,6 +49,10 @@ export function threadOf(wire: WireThread & ThreadFields, before: StoredThread |
   const newest = wire.last_msg_id ?? "";
   const known = before?.newest ?? "";
   const isOvertaken = before !== undefined && wire.last_seq < before.seq;
+  const listed = wire.participants.map(memberOf);
+  // A response can predate a removal whose frame has not arrived yet. A user who was added again has another joining time.
+  const ended = (before?.ended ?? []).filter((member) => isOvertaken || listed.some((other) => isSameMembership(member, other)));
+  const hasEnded = (member: Member): boolean => ended.some((other) => isSameMembership(member, other));
   // A user who returns to a channel can read what was written meanwhile, but the stream does not deliver it.
   const missed = wire.channel && before?.left && newest > known ? [{ after: "", before: successor(newest) }] : [];
   return {
@@ -57,16 +71,17 @@ export function threadOf(wire: WireThread & ThreadFields, before: StoredThread |
     channel: isOvertaken ? before.channel : channelOf(wire, wire.member_count ?? 0),
     rules: isOvertaken ? before.rules : (wire.rules ?? undefined),
     readable: wire.encryption === "server",
-    title: wire.title,
-    about: wire.description,
-    picture: wire.picture ?? null,
+    title: isOvertaken ? before.title : wire.title,
+    about: isOvertaken ? before.about : wire.description,
+    picture: isOvertaken ? before.picture : (wire.picture ?? null),
     // A response that was overtaken by a frame would undo the frame's change, and leave a false note.
-    members: isOvertaken ? before.members : wire.participants.map(memberOf),
+    members: isOvertaken ? before.members : listed.filter((member) => !hasEnded(member)),
+    ended,
     created: Date.parse(wire.created_at),
     active: Math.max(Date.parse(wire.updated_at), before?.active ?? 0),
     ...settingsOf(wire.me),
-    left: isOvertaken && before.left,
-    seq: wire.last_seq,
+    left: before?.left === true && (isOvertaken || ended.some(({ isOwn }) => isOwn)),
+    seq: Math.max(wire.last_seq, before?.seq ?? 0),
     newest: newest > known ? newest : known,
     holes: before === undefined ? [...UNKNOWN] : newest > known ? [...behind(before.holes, known), ...missed] : before.holes,
   };
@@ -145,7 +160,8 @@ export function withMessage(thread: StoredThread, message: Message, me: string):
 }
 
 /** Adds or replaces a member. A channel keeps only this user and the admins. */
-function withMember({ members, channel }: StoredThread, member: Member, me: string): Member[] {
+function withMember({ members, channel, ended = [] }: StoredThread, member: Member, me: string): Member[] {
+  if (ended.some((other) => isSameMembership(member, other))) return members;
   const others = members.filter(({ id }) => id !== member.id);
   return channel === undefined || member.admin || member.id === me ? [...others, member] : others;
 }
@@ -162,7 +178,8 @@ export function withFrame(thread: StoredThread, frame: ThreadFrame & ThreadField
       const members = thread.members
         .filter((member) => member.id !== frame.user_id)
         .map((member) => (member.id === frame.promoted ? { ...member, admin: true } : member));
-      return { ...thread, seq, members, channel: counted(-1), left: thread.left || frame.user_id === me };
+      const ended = (thread.ended ?? []).filter(({ id }) => id !== frame.user_id);
+      return { ...thread, seq, members, ended, channel: counted(-1), left: thread.left || frame.user_id === me };
     }
     case "updated":
       return {
@@ -209,6 +226,12 @@ export function withNotes(thread: StoredThread, frame: ThreadFrame): StoredThrea
   if ((thread.channel?.count ?? 0) > ANNOUNCED_MAX && frame.op !== "updated") return thread;
   const added = thread.group && !thread.notes.some((note) => note.seq === frame.seq && note.by !== "") ? notesOf(frame) : [];
   return added.reduce(withNote, thread);
+}
+
+export function withDraft(thread: StoredThread, root: string | undefined, text: string): StoredThread {
+  if (root === undefined) return { ...thread, draft: text };
+  const drafts = Object.entries({ ...thread.replyDrafts, [root]: text });
+  return { ...thread, replyDrafts: Object.fromEntries(drafts.filter(([, draft]) => draft !== "")) };
 }
 
 export function withSettings(thread: StoredThread, me: MeFrame | OwnThreadSettings): StoredThread {

@@ -10,6 +10,7 @@ export interface RequestOptions {
   query?: object;
   body?: unknown;
   key?: string;
+  signal?: AbortSignal;
 }
 
 export function request<T = undefined>(api: Api, method: Method, route: string, options: RequestOptions = {}): Promise<T> {

@@ -42,8 +42,8 @@ const timelines = new Map<string, Signal<Timeline>>();
 /** The messages that the engine reported as new or changed most recently. */
 export const changedMessages = signal<readonly Message[]>([]);
 
-/** The latest `thread` frame. Pages that display members or join requests load them again when it is for their thread. */
-export const threadEvent = signal<{ thread: string; op: string } | null>(null);
+/** The threads of the latest `thread` frames. Pages that display their members or join requests load them again. */
+export const threadEvents = signal<readonly string[]>([]);
 
 let link: Link | null = null;
 
@@ -267,7 +267,7 @@ function take(changes: Change[]): void {
       const timeline = timelines.get(item.thread);
       if (timeline !== undefined) timeline.value = without(timeline.peek(), item.id);
     }
-    for (const item of of("event")) threadEvent.value = item;
+    if (of("event").length > 0) threadEvents.value = of("event").map(({ thread }) => thread);
     for (const item of of("keys")) keyNews.value = item.news;
     for (const item of of("offer")) offer.value = item.offer;
     for (const item of of("durability")) durability.value = item.durability;

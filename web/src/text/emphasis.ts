@@ -1,57 +1,92 @@
-// Applies `**bold**`, `*italic*`, `_italic_` and `~~strikethrough~~` to the parts of a paragraph.
+// Applies `**bold**`, `*italic*`, `_italic_` and `~~strikethrough~~` by the rules of CommonMark.
 //
 // Owns: which delimiters pair up.
 // Must not know: how a style is displayed.
-// Invariants: only paired delimiters are removed; a pair stays within one line; the time is linear in the length of the text.
+// Invariants: only paired delimiters are removed; the time is linear in the number of parts.
 
-import type { Inline } from "./parse";
+import type { Inline } from "./inline";
 
 export const BOLD = 1;
 export const ITALIC = 2;
 export const STRUCK = 4;
 
-const STYLES = new Map([["*", ITALIC], ["_", ITALIC], ["**", BOLD], ["***", BOLD | ITALIC], ["~~", STRUCK]]);
-/** Runs of one delimiter character, and line breaks. */
-const RUN = /(\*+|_+|~+|\n)/;
-/** A delimiter inside a word is literal, as in `snake_case` or `2*3*4`. Scripts that have no spaces are exempt. */
-const WORD = /[[\p{L}\p{N}]--[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{scx=Hangul}\p{scx=Thai}]]/v;
-
-/** The character of a neighbouring part that touches a delimiter. Links, code and mentions count as punctuation. */
-function edge(part: Inline | undefined, index: 0 | -1): string {
-  return part === undefined ? " " : part.t === "text" ? (part.text.at(index) ?? " ") : ".";
+/** A run of one delimiter character. */
+export interface Run {
+  t: "run";
+  /** The characters that are not paired yet. */
+  text: string;
+  length: number;
+  canOpen: boolean;
+  canClose: boolean;
+  opens: number[];
+  closes: number[];
 }
 
-export function emphasized(parts: readonly Inline[]): Inline[] {
-  const tokens = parts.flatMap((part): Inline[] => (part.t === "text" ? part.text.split(RUN).filter(Boolean).map((text) => ({ t: "text", text })) : [part]));
-  // For each token, the paired delimiters that it opens or closes.
-  const paired = tokens.map((): string[] => []);
-  const unclosed = new Map<string, number>();
-  tokens.forEach(({ t, text }, index) => {
-    if (text === "\n") unclosed.clear();
-    if (t !== "text" || !STYLES.has(text)) return;
-    const [before, after] = [edge(tokens[index - 1], -1), edge(tokens[index + 1], 0)];
-    // `**a *b***` closes two delimiters at once.
-    const closing = text === "***" && !unclosed.has(text) ? ["*", "**"] : [text];
-    if (/\S/.test(before) && !WORD.test(after) && closing.every((run) => unclosed.has(run))) {
-      for (const run of closing) {
-        paired[unclosed.get(run) ?? 0]?.push(run);
-        paired[index]?.push(run);
-        unclosed.delete(run);
-      }
-    } else if (/\S/.test(after) && !WORD.test(before)) unclosed.set(text, index);
-  });
+const PUNCTUATION = /[\p{P}\p{S}]/u;
+/** Scripts without spaces between words are exempt from the rules about delimiters inside a word. */
+const WORD = /[^\s\p{P}\p{S}\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{scx=Hangul}\p{scx=Thai}]/u;
 
+/** Classifies the delimiters `run` at the offset `at` of a text. */
+export function runAt(text: string, at: number, run: string): Run {
+  const { length } = run;
+  const before = [...text.slice(Math.max(0, at - 2), at)].at(-1) ?? " ";
+  const [after = " "] = text.slice(at + length, at + length + 2);
+  const flanks = (inner: string, outer: string): boolean =>
+    /\S/.test(inner) && !(WORD.test(outer) && (run[0] === "_" || PUNCTUATION.test(inner)));
+  // CommonMark would remove the delimiters of `2*3*4` and `src/*/lib/*.rs`.
+  const isOperator = run === "*" && WORD.test(before) && WORD.test(after);
+  const isWildcard = run[0] === "*" && before === "/" && "/.".includes(after);
+  const isDelimiter = !isOperator && !isWildcard && (run[0] !== "~" || length === 2);
+  const [canOpen, canClose] = [isDelimiter && flanks(after, before), isDelimiter && flanks(before, after)];
+  return { t: "run", text: run, length, canOpen, canClose, opens: [], closes: [] };
+}
+
+/** The specification's rules 9 and 10 keep `*a**b**c*` from pairing its first two runs. */
+function canPair(opener: Run, closer: Run): boolean {
+  const isAmbiguous = (opener.canClose || closer.canOpen) && (opener.length + closer.length) % 3 === 0 && closer.length % 3 !== 0;
+  return opener.text[0] === closer.text[0] && !isAmbiguous;
+}
+
+function pair(runs: readonly Run[]): void {
+  const openers: Run[] = [];
+  /** For each kind of closer, how many of the first openers are known not to match it. */
+  const searched = new Map<string, number>();
+  for (const closer of runs) {
+    const kind = `${closer.text[0]}${closer.canOpen}${closer.length % 3}`;
+    let at = openers.length - 1;
+    while (closer.canClose && closer.text !== "" && at >= (searched.get(kind) ?? 0)) {
+      const opener = openers[at--] as Run;
+      if (!canPair(opener, closer)) continue;
+      const used = Math.min(2, opener.text.length, closer.text.length);
+      const style = closer.text[0] === "~" ? STRUCK : used === 2 ? BOLD : ITALIC;
+      opener.opens.push(style);
+      closer.closes.push(style);
+      opener.text = opener.text.slice(used);
+      closer.text = closer.text.slice(used);
+      if (opener.text !== "") at++;
+      openers.length = at + 1;
+      for (const [other, count] of searched) searched.set(other, Math.min(count, openers.length));
+    }
+    if (closer.text === "") continue;
+    if (closer.canClose) searched.set(kind, openers.length);
+    if (closer.canOpen) openers.push(closer);
+  }
+}
+
+/** Replaces the runs among a paragraph's parts with styles, or with text if they are not paired. */
+export function emphasized(parts: readonly (Inline | Run)[]): Inline[] {
+  pair(parts.filter((part) => part.t === "run"));
   const result: Inline[] = [];
-  const open = new Set<string>();
-  let style = 0;
-  tokens.forEach((token, index) => {
-    const runs = paired[index] ?? [];
-    const last = result.at(-1);
-    if (runs.length > 0) {
-      for (const run of runs) if (!open.delete(run)) open.add(run);
-      style = [...open].reduce((all, run) => all | (STYLES.get(run) ?? 0), 0);
-    } else if (token.t === "text" && last?.t === "text" && last.style === style) last.text += token.text;
-    else result.push({ ...token, style });
-  });
+  /** The combined style at each level of nesting. */
+  const styles = [0];
+  for (const part of parts) {
+    const isRun = part.t === "run";
+    if (isRun) styles.length -= part.closes.length;
+    const [style = 0, last] = [styles.at(-1), result.at(-1)];
+    if (!isRun && part.t !== "text") result.push({ ...part, style });
+    else if (last?.t === "text" && last.style === style) last.text += part.text;
+    else if (part.text !== "") result.push({ t: "text", text: part.text, style });
+    if (isRun) for (const opened of part.opens.toReversed()) styles.push((styles.at(-1) ?? 0) | opened);
+  }
   return result;
 }

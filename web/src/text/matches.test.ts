@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { excerptOf, hasAll, highlightsOf, serverQuery, termsOf } from "./matches";
+import { parse, plainText } from "./parse";
 
 const marked = (text: string, query: string): string[] => highlightsOf(text, termsOf(query)).map(({ start, end }) => text.slice(start, end));
 
@@ -40,7 +41,15 @@ test("for any text and highlights, an excerpt is a part of the text and splits n
     const own = highlightsOf(text, terms);
     expect(own.length === terms.length, `${round}`).toBe(hasAll(text, terms));
     const pieces = excerptOf(text, [...own, { start: below(400) - 20, end: below(400) }]).map((piece) => piece.text);
-    expect(text, `${round}`).toContain(pieces.join("").replace(/^…/, ""));
+    expect(plainText(parse(text), true), `${round}`).toContain(pieces.join("").replace(/^…/, ""));
     expect(pieces.every((piece) => piece.isWellFormed()), `${round}`).toBe(true);
   }
+});
+
+test("an excerpt has no formatting, and marks the words that matched", () => {
+  const text = "> **Soup** \\*for\\* @[Ann](soup1)\n- [the soup](https://a.example/menu)\n```make soup\nnow```";
+  const excerpt = (...starts: number[]): string =>
+    excerptOf(text, starts.map((start) => ({ start, end: start + 4 }))).map(({ text, isMatch }) => (isMatch ? `<${text}>` : text)).join("");
+  const shown = excerpt(4, text.indexOf("menu"), text.lastIndexOf("soup"));
+  expect(shown).toBe("<Soup> *for* @Ann • the soup (https://a.example/<menu>) make <soup> now");
 });

@@ -2,7 +2,7 @@
 
 import { MENTION } from "messenger-sdk";
 import type { Highlight } from "../model";
-import { printable } from "./parse";
+import { parse, plainText } from "./parse";
 import { normal } from "./search";
 
 /** UTF-16 code units of an excerpt before its first match, and in total. */
@@ -55,22 +55,43 @@ export interface Piece {
   isMatch: boolean;
 }
 
-/** Returns one line of a text that starts shortly before its first match. Highlights may overlap, and invalid ones are ignored. */
-export function excerptOf(written: string, matches: readonly Highlight[]): Piece[] {
+/** Returns a message without its formatting, and the offsets of the highlights in that text. Invalid highlights are dropped. */
+function displayed(written: string, matches: readonly Highlight[]): [string, Highlight[]] {
   // A mention is displayed as `@Name`, which moves the matches after it.
-  const text = written.replace(MENTION, "@$1");
-  const removed = [...written.matchAll(MENTION)].flatMap(({ index, 0: all, 1: name = "" }) => [[index + 1, index + 2], [index + 2 + name.length, index + all.length]] as const);
+  const source = written.replace(MENTION, "@$1");
+  const removed = [...written.matchAll(MENTION)].flatMap(({ index, 0: all, 1: name = "" }) => [
+    [index + 1, index + 2],
+    [index + 2 + name.length, index + all.length],
+  ] as const);
   const moved = (at: number): number => removed.reduce((to, [start, end]) => to - Math.max(0, Math.min(at, end) - start), at);
-  const highlights = matches.map(({ start, end }) => ({ start: moved(start), end: moved(end) }));
+  const text = plainText(parse(source), true);
+  // Formatting removes only punctuation and adds only spaces and bullets, so the other characters are found in the source in order.
+  const kept: { from: number; to: number }[] = [];
+  for (const { 0: char, index: to } of text.matchAll(/[^\s•\ufffd]/g)) {
+    const from = source.indexOf(char, (kept.at(-1)?.from ?? -1) + 1);
+    if (from === -1) break;
+    kept.push({ from, to });
+  }
+  const highlights = matches.filter(({ start, end }) => start >= 0 && end <= written.length).flatMap((match) => {
+    const [start, end] = [moved(match.start), moved(match.end)];
+    const [first, last] = [kept.find(({ from }) => from >= start), kept.findLast(({ from }) => from < end)];
+    return first && last && first.to <= last.to ? [{ start: first.to, end: last.to + 1 }] : [];
+  });
+  return [text, highlights];
+}
+
+/** Returns one line of a message that starts shortly before its first match. Highlights may overlap, and invalid ones are ignored. */
+export function excerptOf(written: string, matches: readonly Highlight[]): Piece[] {
+  const [text, highlights] = displayed(written, matches.slice(0, EXCERPT));
   const whole = (at: number): number => ((text.codePointAt(at - 1) ?? 0) > 0xffff ? at - 1 : at);
-  const ranges = highlights.filter(({ start, end }) => start >= 0 && start < end && end <= text.length).sort((a, b) => a.start - b.start);
+  const ranges = highlights.sort((a, b) => a.start - b.start);
   let at = whole(Math.max(0, (ranges[0]?.start ?? 0) - LEAD));
   const limit = whole(Math.min(text.length, at + EXCERPT));
   const pieces: Piece[] = at > 0 ? [{ text: "…", isMatch: false }] : [];
   const add = (to: number, isMatch: boolean): void => {
     const end = Math.min(whole(to), limit);
     if (end <= at) return;
-    pieces.push({ text: printable(text.slice(at, end)).replace(/\s+/g, " "), isMatch });
+    pieces.push({ text: text.slice(at, end).replace(/\s+/g, " "), isMatch });
     at = end;
   };
   for (const { start, end } of ranges) {

@@ -1,7 +1,7 @@
 import { mentionsOf } from "messenger-sdk";
 import { expect, test } from "vitest";
 import { excerptOf } from "./matches";
-import { fromTyped, labelFor, toTyped, type Labels } from "./mentions";
+import { fromTyped, labelFor, toTyped, typedUsernames, withUsernames, type Labels } from "./mentions";
 
 const labels = (): Labels => new Map([["Ann", "u1"], ["Ann Lee", "u2"]]);
 
@@ -29,4 +29,40 @@ test("the field displays exactly what was typed", () => {
 test("a search result highlights the right words after a mention", () => {
   const text = "@[Ann](u1) has soup";
   expect(excerptOf(text, [{ start: 2, end: 5 }, { start: 15, end: 19 }]).map((piece) => (piece.isMatch ? `<${piece.text}>` : piece.text)).join("")).toBe("@<Ann> has <soup>");
+});
+
+const USERS = new Map([["ben", "u1"], ["ben.li", "u2"], ["cy_", "u3"], ["here", "u4"], ["jörg", "u5"]]);
+
+test.each([
+  ["@ben", "@[ben](u1)"],
+  ["@BEN, (@Ben) @ben's @ben. @ben...", "@[BEN](u1), (@[Ben](u1)) @[ben](u1)'s @[ben](u1). @[ben](u1)..."],
+  ["**@ben** _@ben_\n> @ben: @ben--no", "**@[ben](u1)** _@[ben](u1)_\n> @[ben](u1): @[ben](u1)--no"],
+  ["@ben.li. @cy_. @JÖRG?", "@[ben.li](u2). @[cy_](u3). @[JÖRG](u5)?"],
+])("a username in %j is a mention", (text, expected) => expect(withUsernames(text, USERS)).toBe(expected));
+
+test.each(["@benny", "@ben.smith", "@ben-li", "@ben@social.example", "@ben/tool", "@here", "@[ben](u9)"])("%j is no username", (text) => {
+  expect(withUsernames(text, USERS)).toBe(text);
+});
+
+test.each([
+  "a@X", "a_@X", "a+@X.example", "\\@X", "`@X`", "``a ` @X``", "```@X```", "```make\n@X```", "````\n```\n@X\n````", "```\n@X", "```a b\n@X",
+  "~~~\n@X\n~~~", "> ```\n> @X\n> ```", "https://a.example/search?q=@X", "https://a.example/#@X", "https://a.example/a,@X", "a.example/?@X",
+  "[a](https://b.example/(@X))", "<mailto:a?@X>",
+])("nothing in %j is a mention", (template) => {
+  for (const name of ["ben", "Ann", "all", "here", "channel"]) {
+    const text = template.replace("X", name);
+    expect([mentionsOf(text), withUsernames(fromTyped(text, labels()), USERS)]).toEqual([{}, text]);
+    expect(typedUsernames(text).flat()).not.toContain(name);
+  }
+});
+
+test.each(["all", "here", "channel"])("@%s mentions everyone", (word) => {
+  for (const text of [`@${word}`, `Hi @${word}.`, `**@${word}**:`, `https://a.example/ \`a\` (@${word})`]) {
+    expect(mentionsOf(text), text).toEqual({ mentionAll: true });
+  }
+  expect([mentionsOf(`@${word}s @${word}-hands`), labelFor(labels(), "u3", [word])]).toEqual([{}, "u3"]);
+});
+
+test("a picked name is not mentioned inside a longer name", () => {
+  expect(fromTyped("@Ann-Marie @Ann.lee @Ann.", labels())).toBe("@Ann-Marie @Ann.lee @[Ann](u1).");
 });

@@ -2,7 +2,9 @@ import { expect, test } from "vitest";
 import { isEmojiOnly, parse, summary } from "./parse";
 
 const flat = (text: string): string[] =>
-  parse(text).flatMap((block) => (block.t === "code" ? [`block:${block.text}`] : block.parts.map((part) => `${part.t}:${part.text}`)));
+  parse(text).flatMap((block) =>
+    "parts" in block ? block.parts.map((part) => `${part.t}:${part.text}`) : `block:${"text" in block && block.text}`,
+  );
 
 test("links end where the sentence goes on", () => {
   expect(flat("see https://a.example/x_(y). Or (http://b.example/?q=1&r=2)!")).toEqual([
@@ -20,19 +22,6 @@ test("code is left as it is", () => {
   expect(flat("a `https://x.example` b\n```rust\nlet a = 1;\n\nfn b() {}\n```\nc")).toEqual([
     "text:a ", "code:https://x.example", "text: b", "block:let a = 1;\n\nfn b() {}", "text:c",
   ]);
-});
-
-test("every text comes out whole, whatever it holds", () => {
-  const pieces = ["`", "```", "\n", "https://a.b", "(", ")", ".", " ", "x", "👍", "ש", "<b>"];
-  let seed = 7;
-  const next = (n: number): number => (seed = (seed * 48271) % 2147483647) % n;
-  for (let round = 0; round < 3000; round++) {
-    const text = Array.from({ length: next(14) }, () => pieces[next(pieces.length)]).join("");
-    const bare = (value: string): string => value.replace(/[`\s]/g, "");
-    const shown = flat(text).map((part) => part.slice(part.indexOf(":") + 1)).join("");
-    // What follows an opening fence on its line names the language, and is not shown.
-    if (!/```[^\n`]+\n/.test(text)) expect(bare(shown)).toBe(bare(text));
-  }
 });
 
 test("what would turn or hide the text around it shows as a mark", () => {

@@ -7,7 +7,7 @@ import { duration, t } from "../../i18n";
 import { rejectionOf } from "../../engine/failure";
 import { startFailure } from "../../engine/link";
 import type { FileToSend } from "../../engine/calls";
-import { may, type Message, type Thread } from "../../model";
+import { draftOf, may, type Message, type Thread } from "../../model";
 import { preview } from "../../state/preview";
 import { account, call, explain, me, nameOf, say, titleOf } from "../../state/store";
 import { fromTyped, toTyped, type Labels } from "../../text/mentions";
@@ -48,7 +48,7 @@ export interface Mode {
 
 interface Props {
   thread: Thread;
-  /** The root that this composer replies under. The draft of a reply is kept only in this tab. */
+  /** The root that this composer replies under. */
   root?: string;
   hidden?: boolean;
   mode: Mode | null;
@@ -91,7 +91,7 @@ export function Composer({ thread, root, hidden = false, mode, onMode, onSent, o
   /** The key of the chosen files and the recording. */
   const tray = root === undefined ? thread.id : `${thread.id}.${root}`;
   const place = `${owner} ${tray}`;
-  const stored = root === undefined ? thread.draft : "";
+  const stored = draftOf(thread, root);
   // `text` is the message as it is sent, and `typed` is what the field displays.
   const [text, setText] = useState(unsaved.get(place) ?? stored);
   const [labels] = useState<Labels>(() => new Map());
@@ -99,7 +99,7 @@ export function Composer({ thread, root, hidden = false, mode, onMode, onSent, o
   const form = useRef<HTMLFormElement>(null);
   const [why, setWhy] = useState("");
   const input = useRef<HTMLTextAreaElement>(null);
-  const latest = useRef({ text, saved: root === undefined ? stored : text, typedAt: 0, before: "" });
+  const latest = useRef({ text, saved: stored, typedAt: 0, before: "", wasEdit: false });
   latest.current.text = text;
   const isEdit = mode?.kind === "edit";
 
@@ -109,29 +109,35 @@ export function Composer({ thread, root, hidden = false, mode, onMode, onSent, o
 
   // Another tab may have written or sent it.
   useEffect(() => {
-    if (isEdit || root !== undefined || thread.draft === latest.current.saved || document.activeElement === input.current) return;
-    latest.current.saved = thread.draft;
-    setText(thread.draft);
-  }, [thread.draft]);
+    if (isEdit || stored === latest.current.saved || document.activeElement === input.current) return;
+    latest.current.saved = stored;
+    setText(stored);
+  }, [stored]);
 
   // Before the page is drawn: what is typed at once would be replaced.
   useLayoutEffect(() => {
+    const { wasEdit } = latest.current;
+    latest.current.wasEdit = isEdit;
     if (mode === null) return;
+    // An edit can be replaced by another edit or by a quote. Its text must not become the draft.
+    if (wasEdit && !isEdit) setText(latest.current.before);
     if (mode.kind === "edit") {
-      latest.current.before = latest.current.text;
+      if (!wasEdit) latest.current.before = latest.current.text;
       setText(mode.text ?? mode.message.text);
       setWhy(mode.reason ?? "");
     }
     input.current?.focus();
   }, [mode]);
 
+  const editing = useRef(isEdit);
+  editing.current = isEdit;
   const saveDraft = (): void => {
-    const { text: draft, saved } = latest.current;
+    const { saved } = latest.current;
+    const draft = editing.current ? latest.current.before : latest.current.text;
     if (draft === saved) return;
     latest.current.saved = draft;
     unsaved.set(place, draft);
-    if (root !== undefined) return;
-    call("draft", { thread: thread.id, text: draft }).then(
+    call("draft", { thread: thread.id, root, text: draft }).then(
       () => unsaved.get(place) === draft && unsaved.delete(place),
       () => {
         if (latest.current.saved === draft) latest.current.saved = saved;
@@ -139,13 +145,18 @@ export function Composer({ thread, root, hidden = false, mode, onMode, onSent, o
     );
   };
   useEffect(() => {
-    if (isEdit) return;
     const timer = setTimeout(saveDraft, DRAFT_MS);
     return () => clearTimeout(timer);
   }, [text, isEdit, startFailure.value]);
-  const editing = useRef(isEdit);
-  editing.current = isEdit;
-  useEffect(() => () => void (editing.current || saveDraft()), []);
+  // The cleanup of an ordinary effect is deferred, so a composer that opens at once would not find the draft.
+  useLayoutEffect(() => {
+    const onHide = (): void => void (document.hidden && saveDraft());
+    document.addEventListener("visibilitychange", onHide);
+    return () => {
+      document.removeEventListener("visibilitychange", onHide);
+      saveDraft();
+    };
+  }, []);
 
   // As tall as its text, where the browser does not do it.
   useLayoutEffect(() => {
@@ -188,9 +199,9 @@ export function Composer({ thread, root, hidden = false, mode, onMode, onSent, o
 
   const post = (said: string, files: FileToSend[], undo: () => void): void => {
     onMode(null);
-    // Until the files are kept on this device, a reload would lose them.
+    // Until the files are stored and typed usernames are looked up, a reload would lose the message.
     const ask = (event: Event): void => event.preventDefault();
-    if (files.length > 0) addEventListener("beforeunload", ask);
+    if (files.length > 0 || said.includes("@")) addEventListener("beforeunload", ask);
     const sent = call("send", { thread: thread.id, key: freshKey(), text: said, replyTo: mode?.message.id ?? null, files, extras: root === undefined ? {} : { rootId: root } });
     sent.finally(() => removeEventListener("beforeunload", ask)).then(onSent, (error: unknown) => {
       // Nothing typed or chosen is lost.

@@ -6,7 +6,8 @@ import { t } from "../../i18n";
 import type { Message } from "../../model";
 import { call, me, nameOf, people, say } from "../../state/store";
 import { BOLD, ITALIC, STRUCK } from "../../text/emphasis";
-import { isEmojiOnly, parse, type Block, type Inline, type Item } from "../../text/parse";
+import type { Inline, Link } from "../../text/inline";
+import { isEmojiOnly, markersOf, parse, type Block } from "../../text/parse";
 import { IconButton } from "../shared/icons";
 import { useLoaded } from "../shared/loaded";
 import { loadExtras } from "./extras";
@@ -36,8 +37,21 @@ function Mention({ user, text, source }: { user: string; text: string; source: S
   return isKnown ? <bdi class={user === me.value?.id && source.mentions?.includes(user) ? "mention me" : "mention"}>@{nameOf(user)}</bdi> : <>{text}</>;
 }
 
+/** A label is always followed by its address. Only the path of that address can be shortened, never its host. */
+function link({ href, text, label = [], title }: Inline & Link, source: Source): JSX.Element {
+  const attributes = { href, target: "_blank", rel: "noopener noreferrer" };
+  const name = label.map((part) => part.text).join("");
+  if (name === "" || (title === undefined && [name, `mailto:${name}`].includes(text))) return <a {...attributes}>{name || text}</a>;
+  const host = /^\w+:\/*[^/?#]*/.exec(text)?.[0] ?? text;
+  const address = <bdi class="address" dir="ltr">({host}<span>{text.slice(host.length)}</span>{title && ` ${title}`})</bdi>;
+  const shown = <bdi>{styled(label, source)}</bdi>;
+  // A label that resembles an address is not part of the link, so that it cannot be mistaken for the destination.
+  const isAddress = /\S[.。]\p{L}{2}|\d\.\d+\.\d+\.\d|\/\//u.test(name.normalize("NFKC").replace(/\p{Cf}/gu, ""));
+  return isAddress ? <>{shown} <a {...attributes} title={href}>{address}</a></> : <a {...attributes} title={href}>{shown} {address}</a>;
+}
+
 function unstyled(part: Inline, source: Source): JSX.Element | string {
-  if (part.t === "link") return <a href={part.href} target="_blank" rel="noopener noreferrer">{part.text}</a>;
+  if (part.t === "link") return link(part, source);
   if (part.t === "code") return <code dir="ltr">{part.text}</code>;
   if (part.t === "emoji") return <Custom text={part.text} />;
   if (part.t === "mention" && part.user !== null) return <Mention user={part.user} text={part.text} source={source} />;
@@ -54,16 +68,38 @@ function styled(parts: readonly Inline[], source: Source): (JSX.Element | string
   });
 }
 
-/** Collects consecutive items of one kind into a list. */
-function withLists(blocks: readonly Block[]): (Exclude<Block, Item> | Item[])[] {
-  const result: (Exclude<Block, Item> | Item[])[] = [];
-  for (const block of blocks) {
-    const last = result.at(-1);
-    if (block.t !== "item") result.push(block);
-    else if (Array.isArray(last) && (last[0]?.number === null) === (block.number === null)) last.push(block);
-    else result.push([block]);
+function drawn(block: Block, source: Source): JSX.Element {
+  const all = (blocks: readonly Block[]): JSX.Element[] => blocks.map((inner) => drawn(inner, source));
+  switch (block.t) {
+    case "code":
+      return (
+        <span class="code" dir="ltr">
+          {block.language !== "" && <span class="language">{block.language}</span>}
+          <pre tabIndex={0}><code>{block.text}</code></pre>
+          <IconButton icon="copy" label={t().copyCode} onClick={() => void copy(block.text)} />
+        </span>
+      );
+    case "quote":
+      return <blockquote dir="auto">{all(block.blocks)}</blockquote>;
+    case "list": {
+      const List = block.isOrdered ? "ol" : "ul";
+      const markers = markersOf(block.items);
+      // The markers are text, because a browser would renumber them and clip long ones.
+      const items = block.items.map(({ blocks }, index) => <li><span>{markers[index]} </span><div>{all(blocks)}</div></li>);
+      return <List role="list" dir="auto">{items}</List>;
+    }
+    case "table": {
+      const rows = block.rows.map((cells, row) => {
+        const Cell = row === 0 ? "th" : "td";
+        return <tr>{cells.map((cell, column) => <Cell style={{ textAlign: block.align[column] }}>{styled(cell, source)}</Cell>)}</tr>;
+      });
+      return <div class="table" tabIndex={0}><table dir="auto"><thead>{rows[0]}</thead><tbody>{rows.slice(1)}</tbody></table></div>;
+    }
+    case "heading":
+      return <strong class="heading">{styled(block.parts, source)}</strong>;
+    case "inline":
+      return <span class="text">{styled(block.parts, source)}</span>;
   }
-  return result;
 }
 
 export async function copy(text: string): Promise<void> {
@@ -79,25 +115,10 @@ export function RichText({ text, source: message, isReadable = false }: { text: 
   const source = { ...message, isReadable };
   const [whole, setWhole] = useState(false);
   const isCut = !whole && text.length > LONG;
-  const blocks = useMemo(() => withLists(parse(isCut ? text.slice(0, SHORT) : text)), [text, isCut]);
+  const blocks = useMemo(() => parse(isCut ? text.slice(0, SHORT) : text), [text, isCut]);
   return (
     <>
-      {blocks.map((block, index) => {
-        if (Array.isArray(block)) {
-          const items = block.map(({ parts, number, isNested }, at) => <li key={at} class={isNested ? "nested" : ""} value={number ?? undefined}>{styled(parts, source)}</li>);
-          return block[0]?.number === null ? <ul key={index} dir="auto">{items}</ul> : <ol key={index} dir="auto">{items}</ol>;
-        }
-        if (block.t === "code") {
-          return (
-            <span key={index} class="code" dir="ltr">
-              <pre tabIndex={0}><code>{block.text}</code></pre>
-              <IconButton icon="copy" label={t().copyCode} onClick={() => void copy(block.text)} />
-            </span>
-          );
-        }
-        if (block.t === "quote") return <blockquote key={index} dir="auto">{styled(block.parts, source)}</blockquote>;
-        return <span key={index} class={isEmojiOnly(text) ? "text large" : "text"}>{styled(block.parts, source)}</span>;
-      })}
+      {isEmojiOnly(text) ? <span class="text large">{text.trimEnd()}</span> : blocks.map((block) => drawn(block, source))}
       {isCut && <>… <button type="button" class="link" onClick={() => setWhole(true)}>{t().showAll}</button></>}
     </>
   );

@@ -1,0 +1,68 @@
+/**
+ * Owns: where a text has code, URLs and mentions. The web client formats messages with the same patterns.
+ * Must not know: users, or how a message is displayed.
+ * Invariant: the text is read once from left to right, so an `@` inside code or a URL is never reported.
+ */
+
+/** Matches `@[Display name](user-id)`. The sender chooses the name, so display the name from the user's profile instead. */
+export const MENTION = /@\[([^[\]\n]{1,128})\]\(([\w.~-]{1,64})\)/g;
+
+const TOKEN = new RegExp(
+  [
+    /\\[\\`@]/,
+    // A fence on a separate line, also in a quote or a list. Its block ends at the next fence, or with the text.
+    /(?=[`~])(?<=^[ \t>*+.)\d-]{0,32})(?<fence>(?<c>[`~])\k<c>{2,})(?: ?(?<language>[\w+#.-]{1,20}))?[ \t\r]*\n(?<body>[^]*?)/.source +
+      "(?:(?<!\\k<c>)(?<end>\\k<fence>\\k<c>*(?=[ \\t]*$)|(?<!\\S )\\k<fence>\\k<c>*(?= ))|(?![^]))",
+    // Three backticks enclose code anywhere, and one or two enclose it within a line.
+    /(?<ticks>`{3,})(?!`)(?<block>[^]*?)(?<!`)\k<ticks>`*/,
+    /(?=```)(?<=^[ \t>]{0,32})`+(?=[^`\n]*\n\s*\S)(?<unclosed>[^]*)/,
+    /(?<tick>``?)(?!`)(?<span>[^\n]*?)(?<!`)\k<tick>(?!`)|`+/,
+    // A URL, from the first characters that identify it.
+    /(?::\/\/|\bmailto:|\bwww\.|\w\.[a-z]{2,24}(?::\d+)?[/?#])(?:(?!\]\()[^\s<>"`、。，])*/,
+    /@\[(?<name>[^[\]\n]{1,128})\]\((?<user>[\w.~-]{1,64})\)/,
+    // An `@` that starts a word, unlike that of an email address.
+    /(?<![\p{L}\p{N}]_{0,3}|[@/=])(?<at>@)(?<everyone>(?:all|here|channel)(?![_-]*[\p{L}\p{N}@]|\.\w))?/u,
+    // With these, the search for the next token never leaves the line.
+    /[@\n]/,
+  ].map((part) => (typeof part === "string" ? part : part.source)).join("|"),
+  "gmu",
+);
+
+/** Code, a URL, an escaped character, an `@` or a line break. Only the fields of its kind are set. */
+export interface TextToken {
+  readonly start: number;
+  readonly end: number;
+  /** The content of code, without its delimiters. */
+  readonly code?: string;
+  /** Whether the code is delimited by three or more characters. */
+  readonly isFenced?: boolean;
+  /** The word after an opening fence, unless it is part of the code. */
+  readonly language?: string;
+  /** The name and the id in `@[name](user)`. */
+  readonly name?: string;
+  readonly user?: string;
+  /** Whether this is any other `@` that starts a word. */
+  readonly isAt?: boolean;
+  /** Whether this is `@all`, `@here` or `@channel`. */
+  readonly isEveryone?: boolean;
+}
+
+/** Returns the code, URLs and mentions of a text in order, starting at the offset `from`. */
+export function* tokensIn(text: string, from = 0): Generator<TextToken, undefined> {
+  for (;;) {
+    TOKEN.lastIndex = from;
+    const match = TOKEN.exec(text);
+    if (match === null) return;
+    from = TOKEN.lastIndex;
+    const groups: Partial<Record<string, string>> = match.groups ?? {};
+    const { language, body, end, block, unclosed, span, name, user, at, everyone } = groups;
+    const range = { start: match.index, end: from };
+    const code = body ?? block?.replace(/^[ \t]*\n/, "") ?? unclosed ?? span;
+    if (name !== undefined && user !== undefined) yield { ...range, name, user };
+    else if (code === undefined) yield { ...range, isAt: at !== undefined, isEveryone: everyone !== undefined };
+    else if (language === undefined) yield { ...range, code, isFenced: span === undefined };
+    // A sender who ends a block directly after the code has also started it directly after the fence.
+    else if (code.trim() === "" || (end && !/\n[ \t>]*$/.test(code))) yield { ...range, code: `${language}\n${code}`, isFenced: true };
+    else yield { ...range, code, isFenced: true, language };
+  }
+}
