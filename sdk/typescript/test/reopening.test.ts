@@ -17,19 +17,19 @@ function scripted(error: Error, ...next: (OpenDevice | Error)[]): OpenDevice {
   });
 }
 
-await test("interrupted calls are repeated on one new device", async () => {
+void test("interrupted calls are repeated on one new device", async () => {
   const device = scripted(new DeviceFailed(FAILURE, true), working);
   assert.deepEqual(await Promise.all([device.call("safetyNumber", []), device.call("take", [])]), ["safetyNumber", "take"]);
 });
 
-await test("a message is queued again only if the first call had not started", async () => {
+void test("a message is queued again only if the first call had not started", async () => {
   assert.equal(await scripted(new DeviceFailed(FAILURE, false), working).call("queue", []), "queue");
   const device = scripted(new DeviceFailed(FAILURE, true), working);
   await assert.rejects(device.call("queue", []), { code: "store" });
   assert.equal(await device.call("queue", []), "queue");
 });
 
-await test("a call is repeated once, and the next call tries to open the store again", async () => {
+void test("a call is repeated once, and the next call tries to open the store again", async () => {
   const failed = new DeviceFailed(FAILURE, true);
   const device = scripted(failed, failing(failed), new Error("cannot open"), working);
   await assert.rejects(device.call("latest", []), { code: "store" });
@@ -37,7 +37,7 @@ await test("a call is repeated once, and the next call tries to open the store a
   assert.equal(await device.call("latest", []), "latest");
 });
 
-await test("an ordinary error and a closed device open nothing", async () => {
+void test("an ordinary error and a closed device open nothing", async () => {
   await assert.rejects(scripted(new EncryptionError(FAILURE), working).call("latest", []), { code: "store" });
   const device = scripted(new DeviceFailed(FAILURE, true), working);
   await device.close();
