@@ -8,6 +8,7 @@
 //! between the two writes, a name is never taken for good by nobody, and never two accounts'.
 
 use crate::app::AppGrant;
+use crate::credentials::{Issuer, SessionLink, Standing};
 use crate::ids::{DeviceId, InvalidId, Millis, UserId, opaque_id};
 use crate::profile::{Name, Profile};
 use crate::wire::{Field, WireError};
@@ -148,6 +149,12 @@ crate::wire_struct! {
         12 => next_email: Option<NewEmail>,
         /// When a reset code was last mailed. Since version 8.
         13 => reset_mailed_at: Option<Millis>,
+        /// Which credentials of its sessions are still valid; all, if there is none. Since version 9.
+        40 => standing: Option<Box<Standing>>,
+        /// The admin who created `reset`, if one did. Since version 9.
+        41 => reset_issuer: Option<Box<Issuer>>,
+        /// Which of `identities` a signed-in device linked. Since version 9.
+        42 => session_links: Vec<SessionLink>,
         /// The second factors. Since version 8.
         48 => two_factor: Option<Box<crate::two_factor::TwoFactor>>,
     }
@@ -269,7 +276,12 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// A one-time code is out, in place of any before; it is mailed if that is said.
-    pub struct NewCode { 1 => challenge: Challenge, 2 => mailed: bool }
+    pub struct NewCode {
+        1 => challenge: Challenge,
+        2 => mailed: bool,
+        /// The admin who created a reset code. Since version 9.
+        40 => issuer: Option<Box<Issuer>>,
+    }
 }
 
 crate::wire_struct! {

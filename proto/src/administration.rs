@@ -34,6 +34,8 @@ crate::wire_struct! {
         /// The latest users who redeemed it, so that a retried registration is counted once.
         6 => recent: Vec<UserId>,
         7 => mail: Option<InviteMail>,
+        /// The session that created it. The shard sets it. Since version 9.
+        40 => issuer: Option<Box<crate::credentials::Issuer>>,
     }
 }
 
@@ -113,7 +115,7 @@ crate::wire_struct! {
     pub struct ListedAccountInvite {
         1 => place: AccountInvitePlace,
         2 => invite: AccountInvite,
-        /// Whether its creator is an admin and is not suspended.
+        /// Whether its creator is an admin who is not suspended, and the session that created it is still trusted.
         3 => is_backed: bool,
     }
 }

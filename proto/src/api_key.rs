@@ -51,6 +51,10 @@ crate::wire_struct! {
         6 => expires_at: Option<Millis>,
         /// When it was last used, but for [`API_KEY_USE_EVERY_MS`].
         7 => used_at: Option<Millis>,
+        /// The session of the admin who created it. Since version 9.
+        40 => issuer: Option<Box<crate::credentials::Issuer>>,
+        /// Whether an operator created it. A key from before version 9 has neither this nor an issuer.
+        41 => by_operator: bool,
     }
 }
 
@@ -118,6 +122,8 @@ mod tests {
             created_at: Millis(5),
             expires_at: None,
             used_at: None,
+            issuer: None,
+            by_operator: false,
         };
         let scopes = [0x1a, 2, 0x08, 2, 0x1a, 2, 0x08, 3];
         let rest = [&[0x22, 6, 0x0a, 4][..], b"::/0", &[0x28, 5]].concat();

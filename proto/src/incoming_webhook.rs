@@ -29,6 +29,8 @@ crate::wire_struct! {
         6 => api_key: Option<CreatingKey>,
         /// The [`crate::accounts::password_mark`] of a person who created it. The webhook is valid only as long as that password.
         7 => password_mark: Option<u64>,
+        /// The session of that person. Since version 9.
+        40 => issuer: Option<Box<crate::credentials::Issuer>>,
     }
 }
 

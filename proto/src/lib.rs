@@ -19,6 +19,7 @@ pub mod channel_reads;
 pub mod channel_wake;
 pub mod command;
 mod command_result;
+pub mod credentials;
 pub mod custom_emoji;
 pub mod delivery;
 pub mod device_list;

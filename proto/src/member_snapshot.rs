@@ -51,6 +51,8 @@ crate::wire_struct! {
         2 => suspended: bool,
         /// In order of name, at most [`crate::limits::SUSPENDED_DEVICES_MAX`].
         3 => suspended_devices: Vec<DeviceId>,
+        /// Which of the user's invite links are still valid. Since version 9.
+        40 => standing: Option<Box<crate::credentials::Standing>>,
     }
 }
 

@@ -87,6 +87,8 @@ mod tests {
                 created_at: crate::ids::Millis(0),
                 expires_at: None,
                 used_at: None,
+                issuer: None,
+                by_operator: false,
             };
             let (user, device) = (UserId::new("bot").unwrap(), "key-1".parse().unwrap());
             Op::CreateApiKey(CreateApiKey { user, device, key: key.into() }).since()

@@ -48,6 +48,8 @@ crate::wire_struct! {
         8 => requires_approval: bool,
         /// The API key that created it, with which it ends.
         9 => api_key: Option<Bearer>,
+        /// The session that created it, if a user with an account did. Since version 9.
+        40 => issuer: Option<Box<crate::credentials::Issuer>>,
     }
 }
 

@@ -197,13 +197,13 @@ crate::wire_enum! {
 }
 
 crate::wire_struct! {
-    /// Adds a passkey, or sets the authenticator app. The first factor invalidates the refresh tokens of the other devices.
+    /// Adds a passkey, or sets the authenticator app. The first factor signs out the other devices.
     pub struct AddFactor {
         1 => factor: Box<Factor>,
         2 => challenge: Challenge,
         /// The hashes of the recovery codes, if this is the first factor.
         3 => recovery_codes: Vec<SecretBytes>,
-        /// The signed-in device that adds the factor.
+        /// The device that adds the factor.
         4 => device: Option<DeviceId>,
     }
 }
@@ -223,6 +223,6 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// Removes all factors, and invalidates the refresh tokens of all devices.
+    /// Removes all factors, and signs out all devices.
     pub struct ResetFactors {}
 }

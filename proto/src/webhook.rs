@@ -142,6 +142,8 @@ crate::wire_struct! {
         17 => notices: Notices,
         /// The owner's [`crate::accounts::password_mark`], if the webhook depends on a password instead of an API key.
         18 => password_mark: Option<u64>,
+        /// The session that entered that password. Since version 9.
+        40 => issuer: Option<Box<crate::credentials::Issuer>>,
     }
 }
 
@@ -221,8 +223,12 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// A new API key, or none and a [`Webhook::password_mark`].
-    pub struct KeyChange { 1 => to: Option<DeviceId>, 2 => password_mark: Option<u64> }
+    /// A new API key, or none and a [`Webhook::password_mark`] with its [`Webhook::issuer`].
+    pub struct KeyChange {
+        1 => to: Option<DeviceId>,
+        2 => password_mark: Option<u64>,
+        40 => issuer: Option<Box<crate::credentials::Issuer>>,
+    }
 }
 
 crate::wire_struct! {

@@ -136,7 +136,8 @@ pub(crate) fn of_member_snapshot(snapshot: &MemberSnapshot) -> usize {
 }
 
 fn of_access(access: &Access) -> usize {
-    (access.deleted.len() + access.suspended_devices.len()) * ITEM
+    let revoked = access.standing.as_ref().map_or(0, |standing| standing.revoked.len());
+    (access.deleted.len() + access.suspended_devices.len() + revoked) * ITEM
 }
 
 /// Bytes of a profile.

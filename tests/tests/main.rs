@@ -26,6 +26,7 @@ mod cli;
 mod commands;
 mod console;
 mod copies;
+mod credentials;
 mod deploy;
 mod deploy_run;
 mod disappear;

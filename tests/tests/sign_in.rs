@@ -5,6 +5,7 @@ use messenger_tests::cluster::{Cluster, Size, binary};
 use messenger_tests::device::{Device, text, unique};
 use messenger_tests::http::{Answer, Http};
 use messenger_tests::servers::{Provider, Returned};
+use messenger_tests::two_factor::{add_totp, challenge_in, confirm, recovery_codes, with_code};
 use messenger_tests::wait;
 use serde_json::{Value, json};
 use std::fs;
@@ -275,6 +276,25 @@ async fn an_app_signs_in_by_a_token_of_its_platform_on_one_device() {
     assert_eq!((&again["is_new_user"], &again["user"]), (&json!(false), &first["user"]));
     let problem = world.post(3, path, &body(&token, "n-1", "tablet")).await.expect_problem(403, "invalid_sign_in");
     assert!(text(&problem, "detail").contains("another device"), "{problem}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_identity_is_linked_by_its_address_only_after_the_second_factor() {
+    let Some(world) = World::shared() else { return };
+    let ann = name("ann");
+    let address = format!("{ann}@example.com");
+    for provider in [&world.office, &world.google] {
+        provider.know(&json!({ "sub": ann, "email": address, "email_verified": true })).await;
+    }
+    let device = world.device(&world.enter("office", &ann).await);
+    let codes = recovery_codes(&add_totp(&device, &confirm(&device).await).await.1);
+    let linked = async || device.get("/v1/users/me/identities").await.expect(200)["identities"][1]["provider"].clone();
+
+    let challenge = challenge_in(&world.post(2, "/v1/auth/oauth/google", &world.go(1, "google", &ann).await).await);
+    world.post(3, "/v1/auth/two-factor", &with_code(&challenge, "12345")).await.expect_problem(403, "invalid_code");
+    assert_eq!(linked().await, Value::Null);
+    let _ = world.post(3, "/v1/auth/two-factor", &with_code(&challenge, &codes[0])).await.expect(200);
+    assert_eq!(linked().await, "google");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const SINGLE: Size = Size { nodes: 1, shards: 1 };
 
 /// Starts a cluster whose `[webhooks]` section has these settings.
-fn cluster_with(size: Size, settings: &str) -> Cluster {
+pub fn cluster_with(size: Size, settings: &str) -> Cluster {
     let cluster = Cluster::start(size);
     let section: toml::Table = format!("allowed_hosts = [\"127.0.0.1\"]\n{settings}").parse().expect("TOML");
     for node in cluster.nodes() {

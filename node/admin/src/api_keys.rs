@@ -125,7 +125,7 @@ async fn create(
         None => meant(&context, &asked.user).await?,
     };
     let new = read(asked, user, context.now())?;
-    let key = api_keys::create(&context.router, new, AdminContext::deadline()).await?;
+    let key = api_keys::create(&context.router, new, None, AdminContext::deadline()).await?;
     let (user_id, device_id) = (key.user.to_string(), key.device.to_string());
     json_about(&key.user, &ApiKeyMade { user_id, device_id, key: Hidden(key.text()) })
 }

@@ -14,8 +14,6 @@ mod retention;
 mod tasks;
 
 use messenger_admin::jobs::{CHECK, check};
-use messenger_proto::api_key::END_API_KEY;
-use messenger_proto::app::END_APP_GRANTS;
 use messenger_proto::asset::{ASSET, PROCESS_ASSET, RELEASED_ASSETS};
 use messenger_proto::export::EXPORT;
 use messenger_proto::leaving::ERASE_USER;
@@ -47,7 +45,7 @@ pub(crate) fn kinds(
         let pushes = pushes.clone();
         kinds.with(push_kind(*platform), wake::PUSH_POLICY, move |task| pushes.clone().push(task))
     });
-    let kinds = retention::register(kinds, &cross);
+    let kinds = grants::register(retention::register(kinds, &cross), &cross);
     let kinds = imports::register(kinds, mails.clone(), webhooks.sender().clone(), media.clone(), scratch);
     tasks::register(kinds, &mails, webhooks.sender().clone())
         .with(WAKE, wake::WAKE_POLICY, {
@@ -88,14 +86,6 @@ pub(crate) fn kinds(
         .with(RELEASED_ASSETS, assets::POLICY, {
             let cross = Arc::clone(&cross);
             move |task| assets::release(Arc::clone(&cross), task)
-        })
-        .with(END_APP_GRANTS, grants::POLICY, {
-            let cross = Arc::clone(&cross);
-            move |task| grants::end_app(Arc::clone(&cross), task)
-        })
-        .with(END_API_KEY, grants::POLICY, {
-            let cross = Arc::clone(&cross);
-            move |task| grants::end_api_key(Arc::clone(&cross), task)
         })
         .with(messenger_proto::channel::JOIN_DEFAULT_CHANNELS, channels::POLICY, {
             let cross = Arc::clone(&cross);

@@ -11,6 +11,7 @@
 //! Not checked here: taking other users' keys, whose shard knows nothing of the taker; and acknowledgements, which say what
 //! a device took while it might.
 
+use super::accounts;
 use super::deletion;
 use super::outbox;
 use super::rows::device_past::{DevicePastKey, DevicePastRow};
@@ -110,6 +111,7 @@ pub(crate) fn of(tables: &impl Tables, user: &UserId) -> Result<Access, TableErr
         deleted: pasts.into_iter().filter_map(deleted).collect(),
         suspended: suspension.since.is_some() || deletion::is_deleted(tables, user)?,
         suspended_devices: suspension.devices.into_iter().map(|suspended| suspended.device).collect(),
+        standing: accounts::of(tables, user)?.and_then(|account| account.standing),
     })
 }
 

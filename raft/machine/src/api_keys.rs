@@ -4,6 +4,7 @@
 //! Must not know: how a key is written down or verified.
 //! Invariants: a key goes with its device, and the device with its key, so that nothing that the key let in outlives it.
 
+use super::accounts;
 use super::apply::Outcome;
 use super::deletion;
 use super::jobs;
@@ -20,7 +21,7 @@ use messenger_proto::api_key::{
     API_KEY_USE_EVERY_MS, API_KEYS_MAX, API_KEYS_PAGE_MAX, ApiKey, ApiKeyAnswer, ApiKeyPlace, ApiKeyQuery,
     ApiKeysAnswer, ApiKeysQuery, CreateApiKey, DeleteApiKey, END_API_KEY, ListedApiKey, NoteApiKeyUse,
 };
-use messenger_proto::command::Command;
+use messenger_proto::command::{Command, OutboxBarrier};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{CommandId, DeviceId, Millis, UserId};
 use messenger_proto::job::NewJob;
@@ -30,6 +31,19 @@ use messenger_proto::version::Version;
 fn of_user(tables: &impl Tables, user: &UserId) -> Result<Vec<(ApiKeyKey, ApiKey)>, TableError> {
     let mut all = KeyWriter::of::<ApiKeyKey>();
     rows::collect::<ApiKeyKey>(tables, &all.slotted_user(user).range(), Direction::Forward, API_KEYS_MAX)
+}
+
+/// Deletes some of a user's keys with their devices. The reply must wait for the returned barrier.
+pub(crate) fn delete_where<T: Tables>(
+    step: &mut Step<'_, T>,
+    user: &UserId,
+    matches: impl Fn(&ApiKey) -> bool,
+) -> Result<Option<OutboxBarrier>, Stop> {
+    let mut barrier = None;
+    for (ApiKeyKey { user, device }, _) in of_user(&step.rows, user)?.into_iter().filter(|(_, key)| matches(key)) {
+        barrier = keys::delete(step, &DeleteDevice { user, device })?.reply.barrier.or(barrier);
+    }
+    Ok(barrier)
 }
 
 /// Schedules the deletion of a device that belongs to an expiring API key. Otherwise senders would keep encrypting for it.
@@ -55,6 +69,12 @@ impl Rule for CreateApiKey {
         }
         if deletion::is_deleted(&step.rows, &self.user)? {
             return refuse(ErrorCode::UserDeleted, "the user was deleted");
+        }
+        // The bot may have received a password since the gateway checked.
+        if self.key.issuer.as_ref().is_some_and(|issuer| issuer.user != self.user)
+            && accounts::of(&step.rows, &self.user)?.is_some_and(|account| account.has_sign_in_method())
+        {
+            return refuse(ErrorCode::Forbidden, "an admin cannot create an API key for another person");
         }
         let key = ApiKeyKey { user: self.user.clone(), device: self.device.clone() };
         let past = DevicePastKey { user: self.user.clone(), device: self.device.clone() };

@@ -81,7 +81,7 @@ impl Rule for DeleteUser {
         if step.get(&key)?.is_some() {
             return Ok(Outcome::done(member_snapshot::outstanding(step, user)?));
         }
-        let names = accounts::abandon(step, user)?;
+        let names = accounts::abandon(step, user, command.id)?;
         step.put(&key, &DeletedUserRow { at: step.now, messages: self.messages, names });
         erase(step, of_user::at_once(user), usize::MAX)?;
         profiles::put(step, user, Profile { deleted: true, ..Profile::default() })?;

@@ -3,8 +3,8 @@
 //! Owns: who may create, list and revoke an invite, when it admits a user, and the decision about a request.
 //! Must not know: codes, or the limits on a thread's members, which [`membership::admit`] checks.
 //! Invariants: the creator of a stored invite is a member who may add members. An invite is also rejected while its creator is
-//! suspended, and after the API key that created it has ended. A pending request reserves a use, so approvals never exceed the
-//! limit. Unknown, expired, exhausted and revoked invites produce the same error.
+//! suspended, and after the API key or the session that created it has ended. A pending request reserves a use, so approvals never
+//! exceed the limit. Unknown, expired, exhausted and revoked invites produce the same error.
 
 use super::apply::Outcome;
 use super::query::view::View;
@@ -35,12 +35,27 @@ use std::slice::from_ref;
 
 /// A thread's invites and requests, without those that have ended by `now`.
 fn load(tables: &impl Tables, thread: ThreadId, now: Millis) -> Result<ThreadInvitesRow, TableError> {
-    let ThreadInvitesRow { mut invites, mut requests } =
+    let ThreadInvitesRow { invites: all, mut requests } =
         rows::get(tables, &ThreadInvitesKey { thread })?.unwrap_or_default();
+    let mut invites = Vec::with_capacity(all.len());
+    for invite in all {
+        if is_honored(tables, &invite)? {
+            invites.push(invite);
+        } else {
+            requests.retain(|request| request.invite != invite.id);
+        }
+    }
     requests.retain(|request| now.0 < request.at.0.saturating_add(JOIN_REQUEST_LIFETIME_MS));
     // An expired invite is kept for its pending requests, which an admin can still approve.
     invites.retain(|invite| has_uses(invite, 0, now) || requests.iter().any(|request| request.invite == invite.id));
     Ok(ThreadInvitesRow { invites, requests })
+}
+
+/// Whether the creator's standing honors an invite. One that an API key created depends on that key instead.
+fn is_honored(tables: &impl Tables, invite: &ThreadInvite) -> Result<bool, TableError> {
+    let known = rows::get(tables, &MemberAccessKey { user: invite.creator.clone() })?;
+    let standing = known.and_then(|known| known.access.standing);
+    Ok(invite.api_key.is_some() || standing.is_none_or(|standing| standing.honors(invite.issuer.as_deref())))
 }
 
 /// Stores the lists, without the requests of invites that were deleted.

@@ -3,8 +3,9 @@
 //! Owns: what an operator's switch does, and what is said of it.
 //! Must not know: tokens, sockets; others end them by what is said here; who tells the user's threads.
 //! Invariants: what is suspended stays so until it is lifted, and since when it was suspended first; a user of whom nothing
-//! is suspended has no row. Nothing else changes: its threads go on, and messages to it are kept.
+//! is suspended has no row. The user stays in all threads, and messages to the user are kept.
 
+use super::accounts::standing;
 use super::apply::Outcome;
 use super::member_snapshot;
 use super::rows::suspension::SuspensionKey;
@@ -24,7 +25,15 @@ use messenger_proto::webhook::EventType;
 
 impl Rule for Suspend {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
-        let was_suspended = of(&step.rows, &self.user)?.since.is_some();
+        let before = of(&step.rows, &self.user)?;
+        let was_suspended = before.since.is_some();
+        match &self.device {
+            None if self.suspended && !was_suspended => standing::suspended(step, &self.user, command.id)?,
+            Some(device) if self.suspended && before.devices.iter().all(|known| known.device != *device) => {
+                standing::session_revoked(step, (&self.user, device), command.id)?;
+            }
+            _ => {}
+        }
         if self.device.is_none() && self.suspended != was_suspended {
             let kind = if self.suspended { EventType::UserSuspended } else { EventType::UserUnsuspended };
             webhooks::events::of_user(step, kind, &self.user, None, command.id)?;

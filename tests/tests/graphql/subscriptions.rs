@@ -4,6 +4,7 @@ use super::{PATH, SEND_MESSAGE, data, pair, readable_group, send};
 use futures_util::{SinkExt, StreamExt};
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, text, unique};
+use messenger_tests::two_factor::{add_totp, confirm};
 use messenger_tests::wait::PATIENCE;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -286,6 +287,19 @@ async fn a_socket_closes_when_its_token_expires_or_is_revoked() {
     // Tokens are accepted for 10 seconds after they expire.
     (claims["iat"], claims["exp"]) = (json!(key.now() - 60), json!(key.now() - 5));
     let mut socket = Socket::connect(&Device::new(ann.http.addr(), &ann.user, "phone", key.sign(&claims))).await;
+    assert_eq!(socket.next().await, Err(4403));
+}
+
+#[tokio::test]
+async fn a_socket_closes_when_its_api_key_expires_or_another_device_adds_a_factor() {
+    let cluster = Cluster::shared();
+    let admin = crate::administration::with_role(&cluster, "admin").await;
+    let (key, created) = (crate::credentials::key(&admin, &admin.user, Some(4)).await, std::time::Instant::now());
+    assert_eq!(Socket::connect(&key).await.next().await, Err(4403));
+    assert!(created.elapsed() < Duration::from_secs(12), "a key does not have the 10 seconds of leeway of a token");
+
+    let (mut socket, other) = (Socket::connect(&admin).await, cluster.device(2, &admin.user, "other"));
+    add_totp(&other, &confirm(&other).await).await;
     assert_eq!(socket.next().await, Err(4403));
 }
 

@@ -36,7 +36,7 @@ const en = {
   addDefault: "Add new accounts automatically", removeDefault: "Stop adding new accounts", makePrivate: "Make private", makePublic: "Make public", archive: "Archive", unarchive: "Unarchive",
   publicAsk: (name: string) => `Make ${name} public?`, publicHint: "Everyone on this server will be able to join and read its whole history.",
 
-  keysHint: "Programs use an API key to read and send messages as its owner. Keys can’t use these administration pages.", keyName: "Purpose", owner: "Owner", ownerBot: "A bot", ownerMe: "My account",
+  keysHint: "Programs use an API key to read and send messages as its owner. Keys can’t use these administration pages. A key that you create stops working when you change your password, lose the admin role, or sign this device out from another one.", keyName: "Purpose", owner: "Owner", ownerBot: "A bot", ownerMe: "My account",
   botName: "Bot’s username", botHint: "The bot is created if it doesn’t exist.", permissions: "Permissions", scopes: { "chat.read": "Read messages", "chat.write": "Send messages", webhooks: "Manage webhooks" } as Record<string, string>,
   never: "Never", createKey: "Create key", key: "API key", existingKeys: "Existing keys", noKeys: "There are no API keys.", unnamedKey: "Unnamed key", lastUsed: (at: string) => `Last used ${at}`, neverUsed: "Never used",
   revokeKeyAsk: "Revoke this key?", revokeKeyHint: "Programs that use it are disconnected immediately.",
@@ -85,7 +85,7 @@ const de: typeof en = {
   addDefault: "Neue Konten automatisch hinzufügen", removeDefault: "Neue Konten nicht mehr hinzufügen", makePrivate: "Privat machen", makePublic: "Öffentlich machen", archive: "Archivieren", unarchive: "Aus dem Archiv holen",
   publicAsk: (name) => `${name} öffentlich machen?`, publicHint: "Alle auf diesem Server können dann beitreten und den ganzen Verlauf lesen.",
 
-  keysHint: "Mit einem API-Schlüssel lesen und senden Programme Nachrichten im Namen seines Inhabers. Für die Verwaltung gilt er nicht.", keyName: "Zweck", owner: "Inhaber", ownerBot: "Ein Bot", ownerMe: "Mein Konto",
+  keysHint: "Mit einem API-Schlüssel lesen und senden Programme Nachrichten im Namen seines Inhabers. Für die Verwaltung gilt er nicht. Ein Schlüssel, den du erstellst, endet, wenn du dein Passwort änderst, die Admin-Rolle verlierst oder dieses Gerät von einem anderen aus abmeldest.", keyName: "Zweck", owner: "Inhaber", ownerBot: "Ein Bot", ownerMe: "Mein Konto",
   botName: "Benutzername des Bots", botHint: "Der Bot wird erstellt, falls es ihn nicht gibt.", permissions: "Berechtigungen", scopes: { "chat.read": "Nachrichten lesen", "chat.write": "Nachrichten senden", webhooks: "Webhooks verwalten" },
   never: "Nie", createKey: "Schlüssel erstellen", key: "API-Schlüssel", existingKeys: "Vorhandene Schlüssel", noKeys: "Es gibt keine API-Schlüssel.", unnamedKey: "Schlüssel ohne Namen", lastUsed: (at) => `Zuletzt genutzt: ${at}`, neverUsed: "Nie genutzt",
   revokeKeyAsk: "Diesen Schlüssel widerrufen?", revokeKeyHint: "Programme, die ihn nutzen, werden sofort getrennt.",

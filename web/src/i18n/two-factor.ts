@@ -4,7 +4,7 @@ import { language } from ".";
 
 const en = {
   title: "Two-factor sign-in",
-  off: "Protect your account with a second step at sign-in: a passkey, or a code from an authenticator app. When you turn this on, your other devices must sign in again.",
+  off: "Protect your account with a second step at sign-in: a passkey, or a code from an authenticator app. When you turn this on, your other devices and apps must sign in again, and the links and keys that they created stop working.",
   on: "Two-factor sign-in is on.", required: "Your administrator requires it for your account.",
   mustEnroll: "Your administrator requires two-factor sign-in. Set it up to continue.",
   passkey: "Passkey", app: "Authenticator app", addPasskey: "Add a passkey", usePasskey: "Use a passkey", signInWithPasskey: "Sign in with a passkey", addApp: "Set up an authenticator app", replaceApp: "Replace the authenticator app",
@@ -33,7 +33,7 @@ const en = {
 
 const de: typeof en = {
   title: "Zwei-Faktor-Anmeldung",
-  off: "Schütze dein Konto mit einem zweiten Schritt bei der Anmeldung: einem Passkey oder einem Code aus einer Authenticator-App. Wenn du das einschaltest, musst du dich auf deinen anderen Geräten neu anmelden.",
+  off: "Schütze dein Konto mit einem zweiten Schritt bei der Anmeldung: einem Passkey oder einem Code aus einer Authenticator-App. Wenn du das einschaltest, musst du dich auf deinen anderen Geräten und in Apps neu anmelden, und dort erstellte Links und Schlüssel werden ungültig.",
   on: "Die Zwei-Faktor-Anmeldung ist eingeschaltet.", required: "Die Betreiber verlangen sie für dein Konto.",
   mustEnroll: "Die Betreiber verlangen eine Zwei-Faktor-Anmeldung. Richte sie ein, um fortzufahren.",
   passkey: "Passkey", app: "Authenticator-App", addPasskey: "Passkey hinzufügen", usePasskey: "Passkey verwenden", signInWithPasskey: "Mit Passkey anmelden", addApp: "Authenticator-App einrichten", replaceApp: "Authenticator-App ersetzen",

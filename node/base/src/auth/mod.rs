@@ -191,10 +191,12 @@ impl Identity {
         Bearer { device: self.device.clone(), issued_at: self.issued_at }
     }
 
-    /// When a connection opened with the token must end: its `exp` and the leeway.
+    /// When a connection opened with the token must end: its `exp` and the leeway. An API key has no leeway, because the
+    /// cluster's own clock set its expiry.
     #[must_use]
     pub fn valid_until(&self) -> Millis {
-        Millis(self.expires_at.0.saturating_add(leeway_ms()))
+        let is_key = matches!(self.holder, Holder::Key { .. } | Holder::ActsBy(_));
+        Millis(self.expires_at.0.saturating_add(if is_key { 0 } else { leeway_ms() }))
     }
 }
 

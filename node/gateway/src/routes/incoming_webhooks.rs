@@ -189,7 +189,8 @@ struct WebhookView<'a> {
     /// The API key that created it. The webhook stops working when that key is revoked or expires.
     api_key_id: Option<&'a DeviceId>,
     created_at: Rfc3339,
-    /// Whether the webhook has stopped working because its creator's password was changed or reset.
+    /// Whether the webhook has stopped working because its creator's password was changed or reset, or because the session
+    /// that created it was revoked.
     ended_by_password_change: bool,
 }
 

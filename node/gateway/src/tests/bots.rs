@@ -29,7 +29,9 @@ async fn create(creator: &Client<'_>, thread: &str) -> Value {
 async fn api_key<'a>(world: &'a World, user: &str) -> Client<'a> {
     let (user, scopes) = (UserId::new(user).unwrap(), vec![KeyScope::Write]);
     let new = NewApiKey { user, name: None, scopes, networks: Vec::new(), expires_at: None };
-    world.bearing(&api_keys::create(&world.router, new, Instant::now() + Duration::from_secs(30)).await.unwrap().text())
+    world.bearing(
+        &api_keys::create(&world.router, new, None, Instant::now() + Duration::from_secs(30)).await.unwrap().text(),
+    )
 }
 
 async fn post_raw(world: &World, path: &str, headers: &[(&str, &str)], body: &str) -> Answer {
@@ -145,7 +147,7 @@ async fn a_webhook_does_not_outlive_the_api_key_that_created_it() {
     let key = async |expires_at| {
         let (user, scopes) = (UserId::new("bot").unwrap(), vec![KeyScope::Write, KeyScope::Act]);
         let new = NewApiKey { user, name: None, scopes, networks: Vec::new(), expires_at };
-        let key = api_keys::create(&world.router, new, Instant::now() + Duration::from_secs(30)).await.unwrap();
+        let key = api_keys::create(&world.router, new, None, Instant::now() + Duration::from_secs(30)).await.unwrap();
         world.bearing(&key.text())
     };
     let (expiring, revoked) = (key(Some(Millis(START + 60_000))).await, key(None).await);

@@ -30,7 +30,7 @@ fn column(list: &Value, member: &str) -> Vec<String> {
 async fn key<'a>(world: &'a World, user: &str, scopes: &[KeyScope]) -> Client<'a> {
     let user = UserId::new(user).unwrap();
     let new = NewApiKey { user, name: None, scopes: scopes.to_vec(), networks: Vec::new(), expires_at: None };
-    world.bearing(&api_keys::create(&world.router, new, deadline()).await.unwrap().text())
+    world.bearing(&api_keys::create(&world.router, new, None, deadline()).await.unwrap().text())
 }
 
 async fn bot<'a>(world: &'a World, name: &str) -> Client<'a> {

@@ -28,6 +28,7 @@ pub use passwords::{Authenticated, Candidate};
 pub use second_step::{Consent, FactorAnswer};
 pub use upgrade::upgrade_names;
 
+use super::credentials;
 use super::idempotency::IdempotencyKey;
 use crate::access::revocations::Revocations;
 use crate::accounts::{AccessToken, Accounts, Email, Password, RefreshToken, Username};
@@ -171,6 +172,17 @@ impl AccountContext<'_> {
         let id = CommandId(rand::random());
         let header = CommandHeader { id, retention: Retention::Minted, body_hash: 0, bearer };
         Ok(self.router.run(header, op, self.deadline).await?.body)
+    }
+
+    /// Deletes the API keys that have ended with a session or the role of the admin who created them.
+    async fn standing_changed(&self, user: &UserId) {
+        credentials::standing_changed((self.router, self.revocations), user, self.deadline).await;
+    }
+
+    /// Returns when every node rejects the tokens and keys that a new password or a change of factors may have ended.
+    async fn sessions_ended(&self, user: &UserId) {
+        self.revocations.forget_user_everywhere(user).await;
+        self.standing_changed(user).await;
     }
 
     /// The account of somebody.
@@ -335,6 +347,7 @@ impl AccountContext<'_> {
         let signed_in = self.run(RefreshSignIn { user, device, id, generation }).await?;
         let Some(generation) = signed_in.generation else {
             self.revocations.forget_everywhere(&token.user, &token.device).await;
+            self.standing_changed(&token.user).await;
             let detail = "The refresh token was already used and may have been stolen, so the device was signed out.";
             return refused(ErrorCode::InvalidRefreshToken, detail);
         };
@@ -350,6 +363,9 @@ impl AccountContext<'_> {
         let end = EndSignIns { user: user.clone(), device: Some(device.clone()), keep: None };
         let done = self.run_once(Some(who.bearer()), end).await;
         self.revocations.forget_everywhere(&user, device).await;
+        if *device != who.device {
+            self.standing_changed(&user).await;
+        }
         done.map(drop)
     }
 
@@ -390,6 +406,7 @@ impl AccountContext<'_> {
             return refused(ErrorCode::NotFound, "No account has this name.");
         };
         self.change(None, &user, account.version, AccountChange::Role(NewRole { role })).await?;
+        self.standing_changed(&user).await;
         let known = self.ask(AccountQuery { user: user.clone() }).await?;
         let profile = known.profile.map(|profile| *profile).unwrap_or_default();
         Ok(ListedAccount {

@@ -4,8 +4,10 @@
 //! Must not know: who may; how a request for any of it looks.
 //! Invariants: a key's text is given to who makes it, once; once a revocation is answered, no node goes by the key.
 
+use super::Actor;
+use super::credentials::CreatingSession;
 use crate::access::revocations::Revocations;
-use messenger_base::auth::ApiKeyText;
+use messenger_base::auth::{ApiKeyText, Identity};
 use messenger_base::config::Network;
 use messenger_proto::api_key::{
     API_KEYS_PAGE_MAX, ApiKey, ApiKeysQuery, CreateApiKey, DeleteApiKey, KeyScope, ListedApiKey,
@@ -15,6 +17,7 @@ use messenger_proto::error::Refusal;
 use messenger_proto::ids::{CommandId, DeviceId, Millis, UserId};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
 use messenger_router::Router;
 use tokio::time::Instant;
 
@@ -37,11 +40,20 @@ fn once(bearer: Option<Bearer>) -> CommandHeader {
     CommandHeader { id: CommandId(rand::random()), retention: Retention::Minted, body_hash: 0, bearer }
 }
 
-/// Makes a key.
+/// Creates a key for an operator, or for `admin`, with whose session and role it then ends.
 ///
 /// # Errors
 /// [`messenger_proto::error::ErrorCode::Conflict`] when the user has too many; the shard's refusal.
-pub async fn create(router: &Router, new: NewApiKey, deadline: Instant) -> Result<ApiKeyText, Refusal> {
+pub async fn create(
+    router: &Router,
+    new: NewApiKey,
+    admin: Option<&Identity>,
+    deadline: Instant,
+) -> Result<ApiKeyText, Refusal> {
+    let issuer = match admin {
+        Some(identity) => CreatingSession::of_admin(Actor { identity, router, deadline }).await?.issuer,
+        None => None,
+    };
     let NewApiKey { user, name, scopes, networks, expires_at } = new;
     let text = ApiKeyText::draw(user);
     let key = ApiKey {
@@ -52,6 +64,8 @@ pub async fn create(router: &Router, new: NewApiKey, deadline: Instant) -> Resul
         created_at: Millis(0),
         expires_at,
         used_at: None,
+        issuer,
+        by_operator: admin.is_none() && router.version() >= Version::NINE,
     };
     let create = CreateApiKey { user: text.user.clone(), device: text.device.clone(), key: key.into() };
     router.run(once(None), create, deadline).await?;

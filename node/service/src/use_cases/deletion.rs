@@ -4,6 +4,7 @@
 //! Must not know: who may delete whom; when the rest is done, or how often it is tried.
 //! Invariants: the user's shard keeps what is left to do, so whoever dies in between leaves the rest to the next run.
 
+use super::credentials;
 use super::idempotency::Origin;
 use crate::access::revocations::Revocations;
 use messenger_proto::accounts::ReleaseName;
@@ -30,11 +31,15 @@ pub async fn delete(
     messages: LeftMessages,
     deadline: Instant,
 ) -> Result<(), Refusal> {
+    let may_have_issued_keys = credentials::may_have_issued_keys(router, user, deadline).await;
     let Origin { id, retention } = Origin::minted();
     let header = CommandHeader { id, retention, body_hash: 0, bearer };
     let done = router.run(header, DeleteUser { user: user.clone(), messages }, deadline).await;
     // Whether or not it is known to be done: what nodes know of the user is out of date.
     revocations.forget_user_everywhere(user).await;
+    if may_have_issued_keys {
+        credentials::try_delete_ended_keys((router, revocations), user, deadline).await;
+    }
     done.map(drop)
 }
 

@@ -18,7 +18,9 @@ use tokio::time::Instant;
 /// The time limit for one query or command.
 const STEP_WITHIN: Duration = Duration::from_secs(10);
 
-fn deadline() -> Instant {
+/// The deadline of a step that starts now.
+#[must_use]
+pub fn deadline() -> Instant {
     Instant::now() + STEP_WITHIN
 }
 

@@ -8,11 +8,11 @@
 
 use super::Actor;
 use super::bot_commands::require_version;
+use super::credentials::CreatingSession;
 use super::idempotency::{BodyHash, IdempotencyKey};
 use super::messages::{self, Draft, Sealed};
 use super::screening::Source;
 use super::send_hook::SendHook;
-use super::webhooks::password_mark;
 use crate::access::rates::Rates;
 use crate::access::revocations::{Decides, Revocations};
 use base64::Engine;
@@ -89,10 +89,9 @@ pub async fn create(
     let Identity { user, device, issued_at, expires_at, holder, .. } = actor.identity;
     let key = CreatingKey { device: device.clone(), issued_at: *issued_at, expires_at: *expires_at };
     let api_key = matches!(holder, Holder::Key { .. }).then_some(key);
-    let account = actor.ask(AccountQuery { user: user.clone() }).await?.account;
-    let password_mark = password_mark((actor.identity, account.as_deref()), actor.router, actor.deadline).await?;
+    let CreatingSession { password_mark, issuer } = CreatingSession::of(actor).await?;
     let (sender, hash) = (user.clone(), secret.hash());
-    let webhook = IncomingWebhook { id, sender, name, hash, created_at: now, api_key, password_mark };
+    let webhook = IncomingWebhook { id, sender, name, hash, created_at: now, api_key, password_mark, issuer };
     actor.do_once(CreateIncomingWebhook { thread, webhook: Box::new(webhook.clone()) }).await?;
     Ok((webhook, secret))
 }
@@ -101,7 +100,7 @@ pub async fn create(
 async fn is_outdated(router: &Router, webhook: &IncomingWebhook, deadline: Instant) -> Result<bool, Refusal> {
     let Some(mark) = webhook.password_mark else { return Ok(false) };
     let account = router.ask(AccountQuery { user: webhook.sender.clone() }, deadline).await?.account;
-    Ok(account.is_none_or(|account| account.password_mark() != mark))
+    Ok(account.is_none_or(|account| account.password_mark() != mark || !account.honors(webhook.issuer.as_deref())))
 }
 
 /// An incoming webhook in a list.
@@ -168,7 +167,7 @@ pub async fn authenticate(
     };
     revocations.check(&identity, Decides::Shard).await?;
     if is_outdated(router, &webhook, deadline).await? {
-        let detail = "The incoming webhook ended when its creator's password was changed. Create a new one.";
+        let detail = "The incoming webhook ended with its creator's password or session. Create a new one.";
         return Err(Refusal::new(ErrorCode::Unauthenticated, detail).into());
     }
     if let Some(CreatingKey { device, issued_at, expires_at }) = webhook.api_key {

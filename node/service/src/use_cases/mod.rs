@@ -12,6 +12,7 @@ pub mod assets;
 pub mod bot_commands;
 pub mod channels;
 pub mod contacts;
+pub mod credentials;
 pub mod deletion;
 pub mod exports;
 pub mod grants;

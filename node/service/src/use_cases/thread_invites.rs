@@ -5,13 +5,14 @@
 //! Invariants: a code is returned once, and only its hash is sent to a shard.
 
 use super::bot_commands::require_version;
+use super::credentials::CreatingSession;
 use super::{Actor, threads};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use messenger_base::auth::Holder;
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{Millis, ThreadId, UserId};
+use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
 use messenger_proto::model::Thread;
 use messenger_proto::query::ThreadCapacityQuery;
 use messenger_proto::slot::Slot;
@@ -74,16 +75,21 @@ pub async fn create(
 ) -> Result<(ThreadInvite, InviteCode), Refusal> {
     require_version(actor)?;
     let code = InviteCode { thread, random: rand::random() };
+    let api_key = matches!(actor.identity.holder, Holder::Key { .. }).then(|| actor.identity.bearer());
+    // The thread's shard does not know when a key expires.
+    let key_expiry = Some(actor.identity.expires_at).filter(|at| api_key.is_some() && at.0 < MessageId::MS_MAX);
+    let own_expiry = limits.lifetime_s.map(|seconds| Millis(now.0.saturating_add(u64::from(seconds) * 1_000)));
     let invite = ThreadInvite {
         id: ThreadInviteId(rand::random()),
         creator: actor.identity.user.clone(),
         hash: code.hash(),
         created_at: now,
-        expires_at: limits.lifetime_s.map(|seconds| Millis(now.0.saturating_add(u64::from(seconds) * 1_000))),
+        expires_at: own_expiry.into_iter().chain(key_expiry).min(),
         max_uses: limits.max_uses,
         uses: 0,
         requires_approval: limits.requires_approval,
-        api_key: matches!(actor.identity.holder, Holder::Key { .. }).then(|| actor.identity.bearer()),
+        api_key,
+        issuer: CreatingSession::of(actor).await?.issuer,
     };
     actor.do_once(CreateThreadInvite { thread, invite: Box::new(invite.clone()) }).await?;
     Ok((invite, code))

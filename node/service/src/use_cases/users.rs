@@ -4,6 +4,7 @@
 //! Must not know: how those are told.
 
 use super::Actor;
+use super::credentials;
 use super::idempotency::Origin;
 use super::threads;
 use crate::access::revocations::Revocations;
@@ -173,6 +174,9 @@ pub async fn delete_device(actor: Actor<'_>, revocations: &Revocations, device: 
     let done = actor.do_once(DeleteDevice { user: user.clone(), device: device.clone() }).await;
     // Whether or not it is known to be done: what is known of the device is out of date.
     revocations.forget_everywhere(&user, &device).await;
+    if device != actor.identity.device {
+        credentials::standing_changed((actor.router, revocations), &user, actor.deadline).await;
+    }
     done.map(drop)
 }
 
@@ -193,5 +197,6 @@ pub async fn suspend(
     let done = router.run(header, Suspend { user: user.clone(), device, suspended }, deadline).await;
     // Whether or not it is known to be done: what nodes know of the user is out of date.
     revocations.forget_user_everywhere(user).await;
+    credentials::standing_changed((router, revocations), user, deadline).await;
     done.map(drop)
 }

@@ -7,6 +7,7 @@
 
 mod names;
 mod sign_ins;
+pub(crate) mod standing;
 mod two_factor;
 
 use super::apply::Outcome;
@@ -22,7 +23,8 @@ use super::tables::{Direction, TableError, Tables};
 use crate::webhooks;
 use messenger_proto::accounts::{
     ACCOUNT_NAMES_MAX, ACCOUNTS_PAGE_MAX, Account, AccountAnswer, AccountChange, AccountQuery, AccountsAnswer,
-    AccountsQuery, ChangeAccount, CreateAccount, ListedAccount, NameId, NameSettled, NewCode, NewEmail, SettleName,
+    AccountsQuery, ChangeAccount, CreateAccount, ListedAccount, NameId, NameSettled, NewCode, NewEmail, ServerRole,
+    SettleName,
 };
 use messenger_proto::command::{Command, OutboxBarrier, Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
@@ -56,8 +58,14 @@ fn put<T: Tables>(step: &mut Step<'_, T>, user: &UserId, account: Account) {
 }
 
 /// Has a user without an account for ever; gives the names that others may have now.
-pub(crate) fn abandon<T: Tables>(step: &mut Step<'_, T>, user: &UserId) -> Result<Vec<NameId>, TableError> {
-    let Account { mut names, invitation, .. } = of(&step.rows, user)?.unwrap_or_default();
+pub(crate) fn abandon<T: Tables>(
+    step: &mut Step<'_, T>,
+    user: &UserId,
+    command: CommandId,
+) -> Result<Vec<NameId>, Stop> {
+    let account = of(&step.rows, user)?.unwrap_or_default();
+    standing::end_issued_keys(step, (user, &account), command)?;
+    let Account { mut names, invitation, .. } = account;
     names.retain(|name| Some(*name) != invitation);
     step.put(&AccountKey { user: user.clone() }, &AccountRow::Abandoned(FormerAccount { invitation }));
     Ok(names)
@@ -149,34 +157,28 @@ fn change<T: Tables>(
 ) -> Result<Option<OutboxBarrier>, Stop> {
     let (mut barrier, former_email) = (None, account.email.clone());
     let was_welcomed = crate::channels::can_sign_in(&account);
-    let is_eighth = step.shard.version >= Version::EIGHT;
+    let (is_eighth, was_person) = (step.shard.version >= Version::EIGHT, account.has_sign_in_method());
     match change {
         AccountChange::Password(new) => {
-            (account.password, account.reset) = (Some(new.hash.clone()), None);
+            (account.password, account.reset, account.reset_issuer) = (Some(new.hash.clone()), None, None);
             barrier = sign_ins::end(step, user, |device| new.keep.as_ref() != Some(device))?;
+            barrier = standing::new_password(step, (user, &mut account), new.keep.as_ref(), command)?.or(barrier);
         }
         AccountChange::Username(new) => {
             rename(&mut account, new.name, new.old)?;
             let profile = profiles::of(&step.rows, user)?.unwrap_or_default();
             profiles::put(step, user, Profile { username: Some(new.username.clone()), ..profile })?;
         }
-        AccountChange::Email(new) => {
-            let never_verified = account.next_email.take().map(|next| next.name);
-            account.verification = None;
-            if !account.email_verified {
-                rename(&mut account, new.name, new.old)?;
-                account.email = Some(new.email.clone());
-            } else if new.old == Some(new.name) {
-                account.names.retain(|name| Some(*name) != never_verified);
-            } else {
-                rename(&mut account, new.name, never_verified)?;
-                account.next_email = Some(new.clone());
+        AccountChange::Email(new) => change_email(&mut account, new)?,
+        AccountChange::Role(new) => {
+            if new.role != ServerRole::Admin {
+                barrier = standing::lose_admin(step, (user, &mut account), command)?;
             }
+            account.role = Some(new.role);
         }
-        AccountChange::Role(new) => account.role = Some(new.role),
         AccountChange::Reset(code) => {
             mail(step, command, user, MailKind::ResetPassword, code)?;
-            account.reset = Some(code.challenge.clone());
+            (account.reset, account.reset_issuer) = (Some(code.challenge.clone()), code.issuer.clone());
             if code.mailed && is_eighth {
                 account.reset_mailed_at = Some(step.now);
             }
@@ -196,10 +198,12 @@ fn change<T: Tables>(
             rename(&mut account, identity.name, None)?;
             account.identities.retain(|known| known.issuer != identity.issuer);
             account.identities.push(identity.clone());
+            standing::note_link(step, &mut account, identity.name);
         }
         AccountChange::Unlink(unlink) => {
             account.names.retain(|name| *name != unlink.name);
             account.identities.retain(|known| known.name != unlink.name);
+            standing::note_link(step, &mut account, unlink.name);
         }
         AccountChange::Names(_) => {}
     }
@@ -213,11 +217,29 @@ fn change<T: Tables>(
         }
         account.names.clone_from(&list.names);
     }
+    if !was_person && account.has_sign_in_method() {
+        barrier = standing::became_person(step, (user, &account))?.or(barrier);
+    }
     if !was_welcomed {
         crate::channels::welcome(step, user, &account, command)?;
     }
     put(step, user, account);
     Ok(barrier)
+}
+
+fn change_email(account: &mut Account, new: &NewEmail) -> Result<(), Stop> {
+    let never_verified = account.next_email.take().map(|next| next.name);
+    account.verification = None;
+    if !account.email_verified {
+        rename(account, new.name, new.old)?;
+        account.email = Some(new.email.clone());
+    } else if new.old == Some(new.name) {
+        account.names.retain(|name| Some(*name) != never_verified);
+    } else {
+        rename(account, new.name, never_verified)?;
+        account.next_email = Some(new.clone());
+    }
+    Ok(())
 }
 
 /// Lists a name in place of another one, if there was one.

@@ -7,7 +7,7 @@
 //! when it receives the same reply. From version 8, a sign-in revokes the tokens of the sign-in that it replaces, and is
 //! rejected if the password has changed since the user was authenticated.
 
-use super::{check_version, said};
+use super::{check_version, said, standing};
 use crate::apply::Outcome;
 use crate::keys;
 use crate::member_snapshot;
@@ -85,6 +85,18 @@ pub(super) fn expire<T: Tables>(step: &mut Step<'_, T>, user: &UserId, keep: Opt
     Ok(())
 }
 
+/// Deletes the devices of apps, and revokes the access tokens of the user's own devices, except one.
+pub(super) fn revoke<T: Tables>(step: &mut Step<'_, T>, user: &UserId, keep: Option<&DeviceId>) -> Result<(), Stop> {
+    for (SignInKey { user, device }, row) in all(&step.rows, user)? {
+        if row.app.is_some() {
+            keys::delete(step, &DeleteDevice { user, device })?;
+        } else if keep != Some(&device) {
+            keys::revoke_tokens(step, &user, &device)?;
+        }
+    }
+    Ok(())
+}
+
 /// Whether a sign-in was authenticated with all that the account requires now.
 fn is_current(mark: Option<u64>, account: &Account) -> bool {
     if account.has_two_factor() {
@@ -145,7 +157,7 @@ impl Rule for SignIn {
 }
 
 impl Rule for RefreshSignIn {
-    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
         let key = SignInKey { user: self.user.clone(), device: self.device.clone() };
         let account = super::of(&step.rows, &self.user)?;
         let Some((row, account)) = step.get(&key)?.filter(|row| row.id == self.id).zip(account) else {
@@ -159,6 +171,7 @@ impl Rule for RefreshSignIn {
         let (generation, barrier) = if is_repeat {
             (Some(next), None)
         } else if self.generation < row.generation {
+            standing::session_revoked(step, (&self.user, &self.device), command.id)?;
             let ended = end(step, &self.user, |device| *device == self.device)?;
             (None, ended)
         } else {
@@ -175,9 +188,9 @@ impl Rule for EndSignIns {
         Some(&self.user)
     }
 
-    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
         match self.device.clone() {
-            Some(device) => keys::delete(step, &DeleteDevice { user: self.user.clone(), device }),
+            Some(device) => DeleteDevice { user: self.user.clone(), device }.carry_out(step, command),
             None => Ok(Outcome::done(end(step, &self.user, |device| self.keep.as_ref() != Some(device))?)),
         }
     }

@@ -5,7 +5,7 @@
 //! Invariants: during a lock, correct and incorrect codes get the same reply. Only an accepted factor or a reset clears the count
 //! of incorrect codes; a new password does not. Passkeys cannot be guessed, so they are never locked.
 
-use super::{said, sign_ins};
+use super::{said, standing};
 use crate::apply::Outcome;
 use crate::rows::account::{AccountKey, AccountRow};
 use crate::rule::Rule;
@@ -174,14 +174,15 @@ impl Rule for ChangeFactors {
         Some(&self.user)
     }
 
-    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
-        let (account, mut state) = load(step, &self.user, self.mark)?;
-        let was_on = !state.factors.is_empty();
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        let (mut account, mut state) = load(step, &self.user, self.mark)?;
+        let (was_on, mut barrier) = (!state.factors.is_empty(), None);
         match &self.change {
             FactorChange::Add(new) => {
                 add(&mut state, new, step.now)?;
                 if !was_on {
-                    sign_ins::expire(step, &self.user, new.device.as_ref())?;
+                    barrier =
+                        standing::factors_switched(step, (&self.user, &mut account), new.device.as_ref(), command.id)?;
                 }
             }
             FactorChange::Remove(old) => remove(&mut state, old)?,
@@ -191,11 +192,11 @@ impl Rule for ChangeFactors {
             }
             FactorChange::Reset(_) if was_on => {
                 turn_off(&mut state);
-                sign_ins::expire(step, &self.user, None)?;
+                barrier = standing::factors_reset(step, (&self.user, &mut account), command.id)?;
             }
             FactorChange::Reset(_) => return Ok(Outcome::done(None)),
         }
         store(step, &self.user, account, state);
-        Ok(Outcome::done(None))
+        Ok(Outcome::done(barrier))
     }
 }

@@ -3,7 +3,7 @@
 //! Owns: creating, revoking, redeeming and listing them.
 //! Must not know: codes, or how an account is created.
 //! Invariants: an invite is redeemed up to its limit, before it expires, and only while its creator is an admin who is not
-//! suspended. Deleting the creator deletes the invites.
+//! suspended and whose standing honors it. Deleting the creator deletes the invites.
 
 use super::check_version;
 use crate::apply::Outcome;
@@ -14,7 +14,7 @@ use crate::step::{Step, Stop, refuse};
 use crate::tables::{Direction, TableError, Tables};
 use crate::{accounts, jobs, rows, suspension};
 use bytes::Bytes;
-use messenger_proto::accounts::ServerRole;
+use messenger_proto::accounts::{Account, ServerRole};
 use messenger_proto::administration::{
     ACCOUNT_INVITES_MAX, AccountInvite, AccountInviteAnswer, AccountInvitePlace, AccountInviteQuery,
     AccountInvitesAnswer, AccountInvitesQuery, CreateAccountInvite, INVITE_MAIL, ListedAccountInvite,
@@ -25,23 +25,29 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::job::NewJob;
 use messenger_proto::limits::PAGE_MAX;
+use messenger_proto::version::Version;
 
 /// The length of [`AccountInvite::recent`].
 const RECENT_MAX: usize = 32;
 
-fn is_active_admin(tables: &impl Tables, user: &UserId) -> Result<bool, TableError> {
-    let is_admin = accounts::of(tables, user)?.is_some_and(|account| account.role() == ServerRole::Admin);
-    Ok(is_admin && suspension::of(tables, user)?.since.is_none())
+/// The user's account, if the user is an admin and is not suspended.
+fn active_admin(tables: &impl Tables, user: &UserId) -> Result<Option<Account>, TableError> {
+    let is_active = suspension::of(tables, user)?.since.is_none();
+    Ok(accounts::of(tables, user)?.filter(|account| is_active && account.role() == ServerRole::Admin))
+}
+
+fn is_backed(tables: &impl Tables, creator: &UserId, invite: &AccountInvite) -> Result<bool, TableError> {
+    Ok(active_admin(tables, creator)?.is_some_and(|account| account.honors_as_admin(invite.issuer.as_deref())))
 }
 
 /// The invite, unless it has expired or its creator can no longer invite.
 fn valid(tables: &impl Tables, key: &AccountInviteKey, now: Millis) -> Result<Option<AccountInvite>, TableError> {
-    let is_backed = is_active_admin(tables, &key.user)?;
-    Ok(rows::get(tables, key)?.filter(|invite| is_backed && now < invite.expires_at))
+    let Some(invite) = rows::get(tables, key)?.filter(|invite| now < invite.expires_at) else { return Ok(None) };
+    Ok(is_backed(tables, &key.user, &invite)?.then_some(invite))
 }
 
-/// Deletes the creator's expired invites, and at the limit also the oldest one that is used up.
-fn free_capacity<T: Tables>(step: &mut Step<'_, T>, user: &UserId) -> Result<(), Stop> {
+/// Deletes the creator's expired invites, and at the limit also the oldest one that is used up or has ended.
+fn free_capacity<T: Tables>(step: &mut Step<'_, T>, user: &UserId, account: &Account) -> Result<(), Stop> {
     let range = KeyWriter::of::<AccountInviteKey>().slotted_user(user).range();
     let own = rows::collect::<AccountInviteKey>(&step.rows, &range, Direction::Forward, ACCOUNT_INVITES_MAX)?;
     let now = step.now;
@@ -50,7 +56,9 @@ fn free_capacity<T: Tables>(step: &mut Step<'_, T>, user: &UserId) -> Result<(),
         step.delete(key);
     }
     if current.len() >= ACCOUNT_INVITES_MAX {
-        let spent = current.iter().filter(|(_, invite)| invite.is_spent(now));
+        let spent = current
+            .iter()
+            .filter(|(_, invite)| invite.is_spent(now) || !account.honors_as_admin(invite.issuer.as_deref()));
         let Some((key, _)) = spent.min_by_key(|(_, invite)| invite.created_at) else {
             return refuse(ErrorCode::QuotaExceeded, "an admin can have up to 500 active invites; revoke one");
         };
@@ -66,11 +74,14 @@ impl Rule for CreateAccountInvite {
 
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
         check_version(step)?;
-        if !is_active_admin(&step.rows, &self.user)? {
+        let Some(account) = active_admin(&step.rows, &self.user)? else {
             return refuse(ErrorCode::Forbidden, "only admins can create invites");
-        }
-        free_capacity(step, &self.user)?;
-        step.put(&AccountInviteKey { user: self.user.clone(), id: self.id }, &*self.invite);
+        };
+        free_capacity(step, &self.user, &account)?;
+        let bearer = command.bearer.as_ref().filter(|_| step.shard.version >= Version::NINE);
+        let issuer = bearer.map(|bearer| account.issuer(&self.user, &bearer.device));
+        let invite = AccountInvite { issuer, ..(*self.invite).clone() };
+        step.put(&AccountInviteKey { user: self.user.clone(), id: self.id }, &invite);
         if self.invite.mail.is_some() {
             let (subject, payload) = (self.user.clone().into(), Bytes::copy_from_slice(&self.id.0));
             jobs::add(step, NewJob { kind: INVITE_MAIL, subject, due: step.now, payload }, command.id)?;
@@ -136,7 +147,7 @@ impl Lookup for AccountInvitesQuery {
         let next = found.last().filter(|_| found.len() == limit).map(|(key, _)| place(key));
         let mut invites = Vec::new();
         for (key, invite) in found.into_iter().filter(|(_, invite)| now < invite.expires_at) {
-            let is_backed = is_active_admin(tables, &key.user)?;
+            let is_backed = is_backed(tables, &key.user, &invite)?;
             invites.push(ListedAccountInvite { place: place(&key), invite, is_backed });
         }
         Ok(AccountInvitesAnswer { invites, next })

@@ -7,6 +7,7 @@
 
 use super::publish::{give_up, retire};
 use super::{connected, devices, tell};
+use crate::accounts::standing;
 use crate::apply::Outcome;
 use crate::member_snapshot;
 use crate::push;
@@ -32,7 +33,8 @@ impl Rule for DeleteDevice {
         Some(&self.user)
     }
 
-    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        standing::session_revoked(step, (&self.user, &self.device), command.id)?;
         delete(step, self)
     }
 }

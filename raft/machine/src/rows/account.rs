@@ -97,7 +97,8 @@ mod tests {
                 verification: Some(challenge),
                 reset_mailed_at: verified.then_some(Millis(version)),
                 invitation: verified.then_some(NameId([2; 16])),
-                next_email: verified.then(|| NewEmail { email: "a@b".into(), name: NameId([2; 16]), old: None }), two_factor: None
+                next_email: verified.then(|| NewEmail { email: "a@b".into(), name: NameId([2; 16]), old: None }),
+                ..Account::default()
             }));
             let invitation = verified.then_some(NameId([2; 16]));
             row_round_trips(&AccountRow::Abandoned(FormerAccount { invitation }));

@@ -39,8 +39,16 @@ fn id(number: usize) -> NameId {
 
 fn new_invite(shard: &Shard, number: usize, max_uses: u32) -> Op {
     let (created_at, expires_at) = (Millis(shard.now), Millis(shard.now + HOUR));
-    let invite =
-        AccountInvite { role: ServerRole::User, created_at, expires_at, max_uses, uses: 0, recent: vec![], mail: None };
+    let invite = AccountInvite {
+        role: ServerRole::User,
+        created_at,
+        expires_at,
+        max_uses,
+        uses: 0,
+        recent: vec![],
+        mail: None,
+        issuer: None,
+    };
     CreateAccountInvite { user: user("root"), id: id(number), invite: invite.into() }.into()
 }
 

@@ -18,6 +18,8 @@ fn create(of: &str, on: &str) -> Op {
         created_at: Millis(0),
         expires_at: None,
         used_at: Some(Millis(1)),
+        issuer: None,
+        by_operator: false,
     };
     Op::CreateApiKey(CreateApiKey { user: user(of), device: device(on), key: key.into() })
 }

@@ -26,7 +26,8 @@ fn readable(kind: ThreadKind, others: &[&str]) -> Shard {
 fn create_webhook(sender: &str, id: &str) -> Op {
     let (hash, name) = (Bytes::from(format!("hash of {id}")), "CI".to_owned());
     let (id, sender, created_at) = (device(id), user(sender), Millis(1));
-    let webhook = IncomingWebhook { id, sender, name, hash, created_at, api_key: None, password_mark: None };
+    let webhook =
+        IncomingWebhook { id, sender, name, hash, created_at, api_key: None, password_mark: None, issuer: None };
     CreateIncomingWebhook { thread: GROUP, webhook: webhook.into() }.into()
 }
 

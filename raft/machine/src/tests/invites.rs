@@ -3,6 +3,7 @@
 use super::group_admin::{all_rules, ask, ban, channel, group, role};
 use super::*;
 use messenger_proto::command::Bearer;
+use messenger_proto::credentials::{Issuer, Standing};
 use messenger_proto::member_snapshot::{Access, DeletedDevice, MemberSnapshot, UpdateMemberSnapshot};
 use messenger_proto::model::Role;
 use messenger_proto::thread_invite::{
@@ -25,6 +26,7 @@ fn invite(creator: &str, id: u8) -> ThreadInvite {
         uses: 0,
         requires_approval: false,
         api_key: None,
+        issuer: None,
     }
 }
 
@@ -188,4 +190,25 @@ fn links_requests_rules_and_bans_survive_a_restore() {
     assert_eq!(accept(&mut shard, "cid", 1), Err(ErrorCode::Banned));
     shard.run(decide("ann", "dan", true)).unwrap();
     assert_eq!(shard.refused(send(GROUP, "dan", 1)), ErrorCode::Forbidden);
+}
+
+#[test]
+fn links_that_ended_with_their_session_lose_their_requests_and_free_their_quota() {
+    for mut shard in [group(), channel()] {
+        let api_key = Some(Bearer { device: device("key"), issued_at: Millis(5) });
+        shard.run(store(ThreadInvite { api_key, ..invite("ann", 0) })).unwrap();
+        for number in 1..THREAD_INVITES_MAX as u8 {
+            shard.run(store(ThreadInvite { requires_approval: true, ..invite("ann", number) })).unwrap();
+        }
+        assert_eq!(accept(&mut shard, "dan", 1), Ok(JoinStatus::Pending));
+        let standing = Some(Standing { generation: 7, valid_from: 7, ..Standing::default() }.into());
+        let access = Some(Access { standing, ..Access::default() });
+        let snapshot = MemberSnapshot { version: 1, access, ..MemberSnapshot::default() };
+        shard.run(UpdateMemberSnapshot { user: user("ann"), snapshot, threads: vec![GROUP] }.into()).unwrap();
+
+        assert_eq!(shard.refused(decide("ann", "dan", true)), ErrorCode::NotFound);
+        let issuer = Some(Issuer { user: user("ann"), device: device("phone"), generation: 7 }.into());
+        shard.run(store(ThreadInvite { issuer, ..invite("ann", 200) })).unwrap();
+        assert_eq!([0, 1, 200].map(|id| preview(&shard, "dan", id).is_ok()), [true, false, true]);
+    }
 }

@@ -58,6 +58,7 @@ mod search;
 mod sending;
 mod split;
 mod split_model;
+mod standing;
 mod suspension;
 mod tasks;
 mod thread_pictures;

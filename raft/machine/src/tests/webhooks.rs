@@ -39,6 +39,7 @@ pub(super) fn webhook(id: WebhookId, member: Option<&str>) -> Webhook {
         backlog_max: 1_000,
         notices: Notices::default(),
         password_mark: None,
+        issuer: None,
     }
 }
 

@@ -108,7 +108,7 @@ struct InviteView {
     uses: u32,
     /// The address that the invite was sent to. It is erased when the invite is used.
     email: Option<String>,
-    /// False if no uses are left, or if the creator is suspended or is no longer an admin.
+    /// False if no uses are left, or if the invite has ended with its creator's role, password or session.
     active: bool,
     /// Present only when the invite is created.
     #[serde(skip_serializing_if = "Option::is_none")]

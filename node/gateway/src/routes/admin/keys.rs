@@ -60,7 +60,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         handler: |method| on(method, create),
         id: "createApiKey",
         summary: "Create an API key",
-        about: "The owner is you or a bot, which is an account without a password, provider or email address.",
+        about: "The owner is you or a bot, which is an account without a password, provider or email address. \
+                The key ends when you lose the admin role, get a new password, or revoke this session.",
         body: body::<KeyRequest>(|| example!({ "user_id": "alerts", "name": "Monitoring", "scopes": ["chat.write"] })),
         successes: &[success::<CreatedKey>(201, "The key. It cannot be retrieved again.")],
         errors: &[E::Forbidden, E::NotFound, E::Conflict],
@@ -210,7 +211,7 @@ async fn create(
         networks: Vec::new(),
         expires_at: expires_in_seconds.map(|Count(seconds)| Millis(state.now().0 + u64::from(seconds) * 1_000)),
     };
-    let key = api_keys::create(state.router(), new, state.deadline()).await?;
+    let key = api_keys::create(state.router(), new, Some(&staff.who), state.deadline()).await?;
     let (user, device) = (Some(key.user.clone()), Some(key.device.clone()));
     staff.record(Target { user, device, detail: Some(detail), ..Target::default() });
     let view = CreatedKey { key: key.text(), user_id: key.user.clone(), device_id: key.device.clone() };

@@ -83,7 +83,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "createPasswordReset",
         summary: "Create a password reset code for an account",
         about: "The user sets a new password with `POST /v1/auth/password/reset`. Until then, the current password and \
-                sessions stay valid. Second factors are not changed.",
+                sessions stay valid. Second factors are not changed. The code ends when you lose the admin role, \
+                get a new password, or revoke this session.",
         successes: &[success::<ResetCode>(200, "The code. It replaces any earlier code.")],
         errors: OF_ACCOUNT,
         ..ADMIN_WRITE
@@ -237,7 +238,7 @@ async fn reset_password(
     Admin(staff): Admin,
     path: UserPath,
 ) -> Result<Response, ApiError> {
-    let (code, expires) = state.accounts()?.issue_reset(&other_user(&staff, path)?).await?;
+    let (code, expires) = state.accounts()?.issue_reset(&staff.who, &other_user(&staff, path)?).await?;
     json_done(&state, StatusCode::OK, &ResetCode { code, expires_at: Rfc3339(expires) }, 96)
 }
 

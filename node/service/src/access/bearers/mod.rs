@@ -11,8 +11,9 @@ use bytes::Bytes;
 use lru::LruCache;
 use messenger_base::auth::{ApiKeyText, AuthError, Authenticator, Clock, Holder, Identity, KeyMark, Scopes};
 use messenger_base::config::Network;
-use messenger_proto::accounts::ServerRole;
-use messenger_proto::api_key::{API_KEY_USE_EVERY_MS, ApiKey, ApiKeyQuery, KeyScope, NoteApiKeyUse};
+use messenger_proto::accounts::{AccountQuery, ServerRole};
+use messenger_proto::api_key::{API_KEY_USE_EVERY_MS, ApiKey, ApiKeyAnswer, ApiKeyQuery, KeyScope, NoteApiKeyUse};
+use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, MessageId, Millis, UserId};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::version::Version;
@@ -89,6 +90,18 @@ impl Known {
     }
 }
 
+/// Reads a key. One that has ended with the admin who created it counts as revoked, even if it has not been deleted yet.
+async fn look_up(router: &Router, key: &ApiKeyText, deadline: Instant) -> Result<ApiKeyAnswer, Refusal> {
+    let answer = router.ask(ApiKeyQuery { user: key.user.clone(), device: key.device.clone() }, deadline).await?;
+    if let Some(issuer) = answer.key.as_ref().and_then(|row| row.issuer.as_deref()) {
+        let admin = router.ask(AccountQuery { user: issuer.user.clone() }, deadline).await?.account;
+        if !admin.is_some_and(|account| account.honors_as_admin(Some(issuer))) {
+            return Ok(ApiKeyAnswer { key: None, revoked: true });
+        }
+    }
+    Ok(answer)
+}
+
 impl Bearers {
     /// Believes tokens as `authenticator` does, within these limits, and asks for keys by this way.
     #[must_use]
@@ -159,7 +172,7 @@ impl Bearers {
             return Err(AuthError::UnknownApiKey);
         }
         let (user, device, asked) = (key.user.clone(), key.device.clone(), Instant::now());
-        let answer = router.ask(ApiKeyQuery { user: user.clone(), device: device.clone() }, asked + PATIENCE).await;
+        let answer = look_up(router, key, asked + PATIENCE).await;
         let answer = answer.map_err(|refusal| {
             tracing::debug!(%refusal, "API key lookup failed");
             AuthError::Unconfirmed

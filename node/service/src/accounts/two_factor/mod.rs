@@ -10,7 +10,7 @@ pub mod passkeys;
 
 use super::tokens::Secrets;
 use bytes::Bytes;
-use messenger_proto::accounts::{Challenge, SignInId};
+use messenger_proto::accounts::{Challenge, LinkedIdentity, SignInId};
 use messenger_proto::app::AppId;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::meta::SecretBytes;
@@ -65,6 +65,8 @@ messenger_proto::wire_struct! {
         2 => device_type: Option<String>,
         3 => platform: Option<String>,
         4 => by_password: bool,
+        /// The provider identity that is linked to the account once the challenge is answered.
+        40 => link: Option<LinkedIdentity>,
     }
 }
 
@@ -84,6 +86,16 @@ impl Ticket {
     pub fn new(subject: Option<Subject>, now: Millis) -> Self {
         let expires = Millis(now.0.saturating_add(TICKET_SECONDS * 1_000));
         Self { challenge: Challenge { nonce: SignInId(rand::random()), expires }, subject, new_secret: None }
+    }
+
+    /// The device that the ticket was issued to, if it names one.
+    #[must_use]
+    pub fn device(&self) -> Option<&DeviceId> {
+        match &self.subject.as_ref()?.purpose {
+            TicketPurpose::SignIn(pending) => Some(&pending.device),
+            TicketPurpose::Confirm(on) | TicketPurpose::Confirmed(on) | TicketPurpose::Setup(on) => Some(&on.device),
+            TicketPurpose::Consent(_) => None,
+        }
     }
 
     /// The same ticket, for adding a factor.

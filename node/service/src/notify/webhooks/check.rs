@@ -70,8 +70,8 @@ async fn read(router: &Router) -> Result<(Statistics, Registry), Failure> {
 async fn is_authorized(router: &Router, webhook: &Webhook, now: Millis) -> Result<bool, Refusal> {
     let Some(user) = &webhook.owner else { return Ok(true) };
     let known = router.ask(AccountQuery { user: user.clone() }, deadline()).await?;
-    let password_mark = known.account.as_ref().map(|account| account.password_mark());
-    if webhook.password_mark.is_some() && webhook.password_mark != password_mark {
+    let trusted = known.account.as_ref().filter(|account| account.honors_as_admin(webhook.issuer.as_deref()));
+    if webhook.password_mark.is_some() && webhook.password_mark != trusted.map(|account| account.password_mark()) {
         return Ok(false);
     }
     let is_admin = known.account.is_some_and(|account| account.role() == ServerRole::Admin);

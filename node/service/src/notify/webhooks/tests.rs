@@ -51,6 +51,7 @@ pub(super) fn webhook(url: &str) -> Webhook {
         backlog_max: 100,
         notices: Notices::default(),
         password_mark: None,
+        issuer: None,
     }
 }
 

@@ -6,8 +6,9 @@
 
 use super::{AccountContext, Login, refused};
 use crate::accounts::{Password, Purpose, Secrets};
+use crate::use_cases::credentials;
 use messenger_base::auth::Identity;
-use messenger_proto::accounts::{AccountChange, Challenge, NewCode, NewPassword, SignInId};
+use messenger_proto::accounts::{Account, AccountChange, Challenge, NewCode, NewPassword, SignInId};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Millis, UserId};
 
@@ -32,6 +33,16 @@ impl AccountContext<'_> {
         Challenge { nonce: SignInId(rand::random()), expires }
     }
 
+    /// The account's reset code, unless it has ended with the session or the role of the admin who created it.
+    async fn reset_challenge(&self, account: &Account) -> Result<Option<Challenge>, Refusal> {
+        if let Some(issuer) = account.reset.as_ref().and(account.reset_issuer.as_deref())
+            && !credentials::is_honored(self.router, issuer, self.deadline).await?
+        {
+            return Ok(None);
+        }
+        Ok(account.reset.clone())
+    }
+
     /// Creates a password reset code for the account with this name, if there is one. A code is mailed only to a verified address,
     /// and up to once a minute. A recent code is mailed again, not replaced, so that a stranger's requests do not invalidate it.
     ///
@@ -39,10 +50,10 @@ impl AccountContext<'_> {
     /// A shard's refusal.
     pub async fn begin_reset(&self, login: &Login, mailed: bool) -> Result<Option<OneTimeCode>, Refusal> {
         let Some((user, account)) = self.find_login(login).await? else { return Ok(None) };
-        let mut challenge = self.challenge(RESET_WITHIN_MS);
+        let (mut challenge, mut issuer) = (self.challenge(RESET_WITHIN_MS), None);
         if mailed {
-            let now = self.accounts.now().0;
-            let created_at = account.reset.as_ref().map(|known| known.expires.0.saturating_sub(RESET_WITHIN_MS));
+            let (now, current) = (self.accounts.now().0, self.reset_challenge(&account).await?);
+            let created_at = current.as_ref().map(|known| known.expires.0.saturating_sub(RESET_WITHIN_MS));
             let last = created_at.max(account.reset_mailed_at.filter(|_| created_at.is_some()).map(|at| at.0));
             let is_too_soon = last.is_some_and(|last| now < last.saturating_add(RESET_EVERY_MS));
             if is_too_soon || !account.email_verified || !self.accounts.mails() {
@@ -50,10 +61,13 @@ impl AccountContext<'_> {
             }
             // Before version 8, the time of a repeated mail is not recorded, so it could not be limited.
             let is_recent = |known: &Challenge| self.is_eighth() && known.expires.0 > now + RESET_WITHIN_MS / 2;
-            challenge = account.reset.filter(is_recent).unwrap_or(challenge);
+            if let Some(recent) = current.filter(is_recent) {
+                // An admin who knows the code must not be able to make it outlive the role by having it mailed.
+                (challenge, issuer) = (recent, account.reset_issuer);
+            }
         }
         let code = self.accounts.secrets()?.code(Purpose::Reset, user.as_str(), &challenge);
-        self.change(None, &user, account.version, AccountChange::Reset(NewCode { challenge, mailed })).await?;
+        self.change(None, &user, account.version, AccountChange::Reset(NewCode { challenge, mailed, issuer })).await?;
         Ok(Some(OneTimeCode { user, code }))
     }
 
@@ -67,13 +81,13 @@ impl AccountContext<'_> {
         let Some((user, account)) = self.find_login(login).await? else { return invalid() };
         let (secrets, now): (Secrets, Millis) = (self.accounts.secrets()?, self.accounts.now());
         let is = |challenge: &Challenge| secrets.is_code(Purpose::Reset, user.as_str(), challenge, code, now);
-        if !account.reset.as_ref().is_some_and(is) {
+        if !account.reset.as_ref().is_some_and(is) || self.reset_challenge(&account).await?.is_none() {
             return invalid();
         }
         let hash = self.accounts.passwords().hash(new).await?;
         let change = AccountChange::Password(NewPassword { hash, keep: None });
         let done = self.change(None, &user, account.version, change).await;
-        self.revocations.forget_user_everywhere(&user).await;
+        self.sessions_ended(&user).await;
         done
     }
 
@@ -87,7 +101,7 @@ impl AccountContext<'_> {
             return refused(ErrorCode::Conflict, "The account has no unverified email address.");
         }
         let challenge = self.challenge(VERIFY_WITHIN_MS);
-        let change = AccountChange::Verification(NewCode { challenge, mailed: self.accounts.mails() });
+        let change = AccountChange::Verification(NewCode { challenge, mailed: self.accounts.mails(), issuer: None });
         self.change(None, who, account.version, change).await
     }
 

@@ -162,9 +162,13 @@ impl AccountContext<'_> {
             factor: Box::new(Factor { id, name, credential, counter, created_at: Millis(0), used_at: None }),
             challenge: ticket.challenge.clone(),
             recovery_codes: hashes.unwrap_or_default(),
-            device: who.map(|who| who.device.clone()),
+            device: ticket.device().cloned(),
         };
-        self.change_factors(who, (user, account), FactorChange::Add(new)).await?;
+        let done = self.change_factors(who, (user, account), FactorChange::Add(new)).await;
+        if is_first {
+            self.sessions_ended(user).await;
+        }
+        done?;
         Ok(AddedFactor { id, recovery_codes, mark: account.factor_mark_after(u64::from(is_first)) })
     }
 
@@ -230,6 +234,8 @@ impl AccountContext<'_> {
     pub async fn reset_two_factor(&self, user: &UserId) -> Result<(), Refusal> {
         self.require_eighth()?;
         let op = ChangeFactors { user: user.clone(), mark: None, change: FactorChange::Reset(ResetFactors {}) };
-        self.run_once(None, op).await.map(drop)
+        let done = self.run_once(None, op).await;
+        self.sessions_ended(user).await;
+        done.map(drop)
     }
 }

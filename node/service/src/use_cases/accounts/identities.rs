@@ -138,7 +138,13 @@ impl AccountContext<'_> {
                 return Ok((self.sign_in(Authenticated::by_provider(user), device).await?, false));
             }
             let got = match self.owner_of_address(person).await? {
-                Some((user, account)) => self.add_identity(None, &user, &account, person).await.map(|()| (user, false)),
+                Some((user, account)) if !self.admits_without_factor(&user, &account).await? => {
+                    let (first, link) = (Authenticated::by_provider(user), Some(person.identity.clone()));
+                    return Ok((self.sign_in_and_link(first, device, link).await?, false));
+                }
+                Some((user, account)) => {
+                    self.add_identity(None, &user, &account, &person.identity).await.map(|()| (user, false))
+                }
                 None => self.welcome(person, invitation).await.map(|user| (user, true)),
             };
             match got {
@@ -173,10 +179,26 @@ impl AccountContext<'_> {
         who: Option<&Identity>,
         user: &UserId,
         account: &Account,
-        person: &Person,
+        identity: &LinkedIdentity,
     ) -> Result<(), Refusal> {
-        self.claim_all(&[(person.identity.name, ErrorCode::IdentityTaken)], user).await?;
-        self.change(who, user, account.version, AccountChange::Link(person.identity.clone())).await
+        self.claim_all(&[(identity.name, ErrorCode::IdentityTaken)], user).await?;
+        self.change(who, user, account.version, AccountChange::Link(identity.clone())).await
+    }
+
+    /// Whether a provider alone can sign in to an account. Otherwise, its identity must not be linked yet.
+    async fn admits_without_factor(&self, user: &UserId, account: &Account) -> Result<bool, Refusal> {
+        Ok(!account.has_two_factor()
+            && !self.requires_two_factor(account.role())
+            && !self.listed(user).await?.suspended)
+    }
+
+    /// Links the identity of a sign-in whose second factor was accepted, unless the account has one of that provider.
+    pub(super) async fn link_after_factor(&self, user: &UserId, identity: &LinkedIdentity) -> Result<(), Refusal> {
+        let account = self.account(user).await?;
+        if account.identities.iter().any(|known| known.issuer == identity.issuer) {
+            return Ok(());
+        }
+        self.add_identity(None, user, &account, identity).await
     }
 
     /// Makes an account for somebody new, with what is free of what the provider says.
@@ -231,7 +253,7 @@ impl AccountContext<'_> {
                 ErrorCode::Conflict,
                 "Your account is linked to another identity from this provider; unlink it first.",
             ),
-            None => self.add_identity(Some(who), &who.user, &account, person).await,
+            None => self.add_identity(Some(who), &who.user, &account, &person.identity).await,
         }
     }
 

@@ -6,6 +6,9 @@
 
 use super::{AccountContext, refused};
 use crate::accounts::Purpose;
+use crate::use_cases::Actor;
+use crate::use_cases::credentials::CreatingSession;
+use messenger_base::auth::Identity;
 use messenger_proto::accounts::{
     AccountAnswer, AccountChange, AccountQuery, Challenge, ListedAccount, NewCode, NewRole, ServerRole, SignInId,
 };
@@ -70,19 +73,23 @@ impl AccountContext<'_> {
                 later.change_latest(user, AccountChange::Role(NewRole { role: former })).await?;
                 return refused(ErrorCode::Forbidden, "You are no longer an admin.");
             }
+            later.standing_changed(user).await;
         }
         changed
     }
 
-    /// Creates a password reset code for a user, and returns it with its expiry. It replaces any earlier code.
+    /// Creates a password reset code for a user, and returns it with its expiry. It replaces any earlier code, and ends
+    /// with the session and the role of `admin`.
     ///
     /// # Errors
     /// [`ErrorCode::NotFound`]; the shard's refusal.
-    pub async fn issue_reset(&self, user: &UserId) -> Result<(String, Millis), Refusal> {
+    pub async fn issue_reset(&self, admin: &Identity, user: &UserId) -> Result<(String, Millis), Refusal> {
+        let actor = Actor { identity: admin, router: self.router, deadline: self.deadline };
+        let issuer = CreatingSession::of_admin(actor).await?.issuer;
         let expires = Millis(self.accounts.now().0.saturating_add(RESET_VALID_MS));
         let challenge = Challenge { nonce: SignInId(rand::random()), expires };
         let code = self.accounts.secrets()?.code(Purpose::Reset, user.as_str(), &challenge);
-        self.change_latest(user, AccountChange::Reset(NewCode { challenge, mailed: false })).await?;
+        self.change_latest(user, AccountChange::Reset(NewCode { challenge, mailed: false, issuer })).await?;
         Ok((code, expires))
     }
 }

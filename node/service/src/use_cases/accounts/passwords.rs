@@ -103,7 +103,7 @@ impl AccountContext<'_> {
         let hash = self.accounts.passwords().hash(new).await?;
         let change = AccountChange::Password(NewPassword { hash, keep: Some(who.device.clone()) });
         let done = self.change(Some(who), &who.user, account.version, change).await;
-        self.revocations.forget_user_everywhere(&who.user).await;
+        self.sessions_ended(&who.user).await;
         done
     }
 

@@ -15,7 +15,7 @@ use crate::accounts::two_factor::{
 use messenger_base::api::error::ApiError;
 use messenger_base::api::two_factor::{TwoFactorChallenge, TwoFactorMethod};
 use messenger_base::config::TwoFactorPolicy;
-use messenger_proto::accounts::{Account, AccountAnswer, AccountQuery, ServerRole};
+use messenger_proto::accounts::{Account, AccountAnswer, AccountQuery, LinkedIdentity, ServerRole};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{DeviceId, UserId};
 use messenger_proto::two_factor::{Factor, FactorAttempt, FactorMatch, RecoveryAttempt, UseFactor};
@@ -188,11 +188,21 @@ impl AccountContext<'_> {
     /// [`ErrorCode::TwoFactorRequired`] with a challenge for [`Self::finish_sign_in`], [`ErrorCode::WrongCredentials`] if the
     /// password has changed since it was checked, [`ErrorCode::Suspended`]; a shard's refusal.
     pub async fn sign_in(&self, first: Authenticated, device: NewDevice) -> Result<Admitted, ApiError> {
+        self.sign_in_and_link(first, device, None).await
+    }
+
+    /// [`Self::sign_in`], whose second step also links a provider identity.
+    pub(super) async fn sign_in_and_link(
+        &self,
+        first: Authenticated,
+        device: NewDevice,
+        link: Option<LinkedIdentity>,
+    ) -> Result<Admitted, ApiError> {
         let Some(account) = self.needs_second_step(&first).await? else {
             return Ok(self.open_session(first, device).await?);
         };
         let NewDevice { id: device, device_type, platform } = device;
-        let pending = PendingSignIn { device, device_type, platform, by_password: first.password_mark.is_some() };
+        let pending = PendingSignIn { device, device_type, platform, by_password: first.password_mark.is_some(), link };
         let ticket = self.ticket(&first.user, account.factor_mark(), TicketPurpose::SignIn(pending));
         let challenge = if account.has_two_factor() {
             self.challenge_to_prove(&ticket, &account)?
@@ -232,11 +242,16 @@ impl AccountContext<'_> {
             let added = self.enroll(None, &ticket, (&user, &account), (answer, name)).await?;
             (Authenticated { user: user.clone(), password_mark: Some(added.mark) }, added.recovery_codes)
         };
-        let PendingSignIn { device, device_type, platform, by_password } = pending;
+        let PendingSignIn { device, device_type, platform, by_password, link } = pending;
         let id = other_device.unwrap_or(device);
         let (secrets, now) = (self.accounts.secrets()?, self.accounts.now());
         let device_token = by_password.then(|| secrets.device_token(&user, account.password_mark(), now));
         let admitted = self.open_verified(verified, NewDevice { id, device_type, platform }).await?;
+        if let Some(identity) = link
+            && let Err(refusal) = self.link_after_factor(&user, &identity).await
+        {
+            tracing::warn!(%refusal, "failed to link a provider identity; its next sign-in will retry");
+        }
         Ok((Admitted { device_token, ..admitted }, recovery_codes))
     }
 

@@ -48,6 +48,7 @@ pub async fn create(
         uses: 0,
         recent: Vec::new(),
         mail: new.mail.map(|(email, origin)| InviteMail { address: email.as_str().to_owned(), origin, nonce }),
+        issuer: None,
     };
     actor
         .do_once(CreateAccountInvite { user: place.user.clone(), id: place.id, invite: Box::new(invite.clone()) })

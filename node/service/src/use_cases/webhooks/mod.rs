@@ -9,15 +9,15 @@
 mod deliveries;
 mod listener;
 mod selection;
-mod session;
 mod status;
 
 pub use deliveries::{DeliveryPage, LoggedDelivery, REPLAY_MAX};
 pub use listener::{LISTENER_BATCH_MAX, ListenerRequest, ListenerResult};
 pub use selection::EventSelector;
-pub(super) use session::password_mark;
 pub use status::QueueStatus;
 
+use super::Actor;
+use super::credentials::CreatingSession;
 use super::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
 use crate::notify::webhooks::{WebhookSender, signing, sync};
 use messenger_base::auth::{Holder, Identity};
@@ -45,14 +45,15 @@ pub struct Authority {
     user: Option<UserId>,
     /// The API key of the request.
     key: Option<DeviceId>,
-    /// The password on which a person's session depends.
-    password_mark: Option<u64>,
+    /// The session of a person.
+    session: CreatingSession,
     is_admin: bool,
 }
 
 impl Authority {
     /// An operator with the `full` role.
-    pub const OPERATOR: Self = Self { user: None, key: None, password_mark: None, is_admin: true };
+    pub const OPERATOR: Self =
+        Self { user: None, key: None, session: CreatingSession { password_mark: None, issuer: None }, is_admin: true };
 
     /// The authority of a caller whose scopes have been checked. The role is read from the account and not from the token,
     /// so a role that was removed stops working immediately.
@@ -68,8 +69,8 @@ impl Authority {
             let detail = "Managing webhooks requires the admin role, or an API key with the webhooks scope.";
             return Err(Refusal::new(ErrorCode::Forbidden, detail));
         }
-        let password_mark = password_mark((identity, account.as_deref()), router, deadline).await?;
-        Ok(Self { user: Some(identity.user.clone()), key, password_mark, is_admin })
+        let session = CreatingSession::with_account(Actor { identity, router, deadline }, account.as_deref()).await?;
+        Ok(Self { user: Some(identity.user.clone()), key, session, is_admin })
     }
 
     fn manages(&self, webhook: &Webhook) -> bool {
@@ -172,7 +173,7 @@ impl WebhookManager<'_> {
     /// A refusal that names a field; [`ErrorCode::Forbidden`] for all threads, unless the caller is an admin;
     /// [`ErrorCode::Conflict`] at a limit; the registry's refusal.
     pub async fn create(&self, new: NewWebhook, key: Option<&IdempotencyKey>) -> Result<Replied<Webhook>, Refusal> {
-        let Authority { user, key: api_key, password_mark, is_admin } = self.authority.clone();
+        let Authority { user, key: api_key, session, is_admin } = self.authority.clone();
         let all_threads = new.all_threads.unwrap_or(is_admin);
         if all_threads && !is_admin {
             return Err(Refusal::new(ErrorCode::Forbidden, "Only an admin's webhook can receive all threads."));
@@ -203,7 +204,8 @@ impl WebhookManager<'_> {
             created_at: self.now,
             backlog_max: self.sender.backlog_max(),
             notices: Notices::default(),
-            password_mark,
+            password_mark: session.password_mark,
+            issuer: session.issuer,
         };
         let create = CreateWebhook { webhook: Box::new(webhook) };
         let replayed = self.router.run(header(origin, body_hash), create, self.deadline).await?.replayed;
@@ -246,7 +248,8 @@ impl WebhookManager<'_> {
             return Err(Refusal::new(ErrorCode::Forbidden, detail));
         }
         let rebinds = (self.authority.key.is_some() && !has_password) || is_redirected || is_confirmed;
-        let credential = KeyChange { to: self.authority.key.clone(), password_mark: self.authority.password_mark };
+        let CreatingSession { password_mark, issuer } = self.authority.session.clone();
+        let credential = KeyChange { to: self.authority.key.clone(), password_mark, issuer };
         self.check_url(url.as_deref())?;
         let current = version.unwrap_or(webhook.version);
         if next_version.as_ref().is_some_and(|next| next.to == Some(current)) {

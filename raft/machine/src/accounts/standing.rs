@@ -1,0 +1,183 @@
+//! The events that end what an account's sessions created.
+//!
+//! Owns: how a new password, a change of two-factor sign-in, a revoked session and the loss of the admin role change an account's
+//! [`Standing`], its linked identities and its API keys.
+//! Must not know: where a credential is compared with the standing.
+//! Invariants: nothing changes before version 9. The write that changes a standing also queues it for the user's threads, and
+//! enqueues the deletion of the keys that an admin created in other shards. The reply must wait for the returned barrier.
+
+use super::sign_ins;
+use crate::rows::account::{AccountKey, AccountRow};
+use crate::rows::api_key::ApiKeyKey;
+use crate::rows::sign_in::SignInKey;
+use crate::step::{Step, Stop};
+use crate::tables::Tables;
+use crate::{api_keys, jobs, member_snapshot};
+use bytes::Bytes;
+use messenger_proto::accounts::{Account, NameId, ServerRole};
+use messenger_proto::command::OutboxBarrier;
+use messenger_proto::credentials::{END_ISSUED_KEYS, SessionLink, Standing};
+use messenger_proto::ids::{CommandId, DeviceId, Millis, UserId};
+use messenger_proto::job::{JobSubject, NewJob};
+use messenger_proto::version::Version;
+
+/// The request deletes the keys itself and notifies all nodes. The job is delayed so that it does not preempt the request.
+const KEY_JOB_DELAY_MS: u64 = 5_000;
+/// More key jobs than run at once. If so many are queued, one has yet to read the standing, and another is not needed.
+const KEY_JOBS_MAX: u32 = 8;
+
+/// Enqueues the deletion of the keys that the account created, if it is an admin's.
+pub(crate) fn end_issued_keys<T: Tables>(
+    step: &mut Step<'_, T>,
+    (user, account): (&UserId, &Account),
+    command: CommandId,
+) -> Result<(), Stop> {
+    let subject: JobSubject = user.clone().into();
+    if step.shard.version < Version::NINE
+        || account.role() != ServerRole::Admin
+        || jobs::waiting(&step.rows, &subject, &END_ISSUED_KEYS)? >= KEY_JOBS_MAX
+    {
+        return Ok(());
+    }
+    let due = Millis(step.now.0.saturating_add(KEY_JOB_DELAY_MS));
+    jobs::add(step, NewJob { kind: END_ISSUED_KEYS, subject, due, payload: Bytes::new() }, command)
+}
+
+/// Changes the standing of an account, which the caller stores.
+fn change<T: Tables>(
+    step: &mut Step<'_, T>,
+    (user, account): (&UserId, &mut Account),
+    command: CommandId,
+    end: impl FnOnce(&mut Standing, Millis),
+) -> Result<Option<OutboxBarrier>, Stop> {
+    end_issued_keys(step, (user, account), command)?;
+    end(account.standing.get_or_insert_default(), step.now);
+    member_snapshot::changed(step, user, member_snapshot::Change::Access)
+}
+
+/// Unlinks the identities that the selected devices linked, unless that would leave no way to sign in.
+fn unlink(account: &mut Account, is_selected: impl Fn(&DeviceId) -> bool) {
+    let names: Vec<NameId> =
+        account.session_links.iter().filter(|link| is_selected(&link.device)).map(|link| link.name).collect();
+    let keeps_method = account.password.is_some() || account.identities.iter().any(|it| !names.contains(&it.name));
+    if names.is_empty() || !keeps_method {
+        return;
+    }
+    account.session_links.retain(|link| !names.contains(&link.name));
+    account.identities.retain(|identity| !names.contains(&identity.name));
+    account.names.retain(|name| !names.contains(name));
+    // A concurrent change may carry the former list of names.
+    account.version = account.version.saturating_add(1);
+}
+
+/// Records which device linked an identity, if a signed-in device did, and forgets identities that are not linked.
+pub(super) fn note_link<T: Tables>(step: &Step<'_, T>, account: &mut Account, name: NameId) {
+    let is_linked = |name: NameId| account.identities.iter().any(|identity| identity.name == name);
+    account.session_links.retain(|link| link.name != name && is_linked(link.name));
+    if let Some(bearer) = step.bearer.as_ref().filter(|_| step.shard.version >= Version::NINE && is_linked(name)) {
+        account.session_links.push(SessionLink { name, device: bearer.device.clone() });
+    }
+}
+
+/// Ends what any session created before a new password. `keep` is the device that changed the password.
+pub(super) fn new_password<T: Tables>(
+    step: &mut Step<'_, T>,
+    (user, account): (&UserId, &mut Account),
+    keep: Option<&DeviceId>,
+    command: CommandId,
+) -> Result<Option<OutboxBarrier>, Stop> {
+    if step.shard.version < Version::NINE {
+        return Ok(None);
+    }
+    unlink(account, |device| Some(device) != keep);
+    if account.next_email.take().is_some() {
+        account.verification = None;
+    }
+    change(step, (user, account), command, |standing, now| standing.end_all(None, now))
+}
+
+/// Deletes the keys that were created for a bot, when a person can first sign in to its account.
+pub(super) fn became_person<T: Tables>(
+    step: &mut Step<'_, T>,
+    (user, account): (&UserId, &Account),
+) -> Result<Option<OutboxBarrier>, Stop> {
+    if step.shard.version < Version::NINE {
+        return Ok(None);
+    }
+    // Older keys do not record their creator. An admin cannot have created one for an account that has an address.
+    api_keys::delete_where(step, user, |key| key.issuer.is_some() || (!key.by_operator && account.email.is_none()))
+}
+
+/// Signs out all apps and all devices except `keep`, and ends what they created, when two-factor sign-in is turned on or reset.
+pub(super) fn factors_switched<T: Tables>(
+    step: &mut Step<'_, T>,
+    (user, account): (&UserId, &mut Account),
+    keep: Option<&DeviceId>,
+    command: CommandId,
+) -> Result<Option<OutboxBarrier>, Stop> {
+    sign_ins::expire(step, user, keep)?;
+    if step.shard.version < Version::NINE {
+        return Ok(None);
+    }
+    sign_ins::revoke(step, user, keep)?;
+    // A concurrent provider sign-in must not link its identity without the new factor.
+    account.version = account.version.saturating_add(1);
+    change(step, (user, account), command, |standing, now| standing.end_all(keep, now))
+}
+
+/// [`factors_switched`] for a reset. It also unlinks what sessions linked, because an identity alone can then sign in.
+pub(super) fn factors_reset<T: Tables>(
+    step: &mut Step<'_, T>,
+    (user, account): (&UserId, &mut Account),
+    command: CommandId,
+) -> Result<Option<OutboxBarrier>, Stop> {
+    unlink(account, |_| true);
+    factors_switched(step, (user, account), None, command)
+}
+
+/// Ends what an admin created with that role. An account without the role is unchanged.
+pub(super) fn lose_admin<T: Tables>(
+    step: &mut Step<'_, T>,
+    (user, account): (&UserId, &mut Account),
+    command: CommandId,
+) -> Result<Option<OutboxBarrier>, Stop> {
+    if step.shard.version < Version::NINE || account.role() != ServerRole::Admin {
+        return Ok(None);
+    }
+    change(step, (user, account), command, Standing::end_admin)
+}
+
+/// Ends what a suspended admin created with that role, so that lifting the suspension revives none of it.
+pub(crate) fn suspended<T: Tables>(step: &mut Step<'_, T>, user: &UserId, command: CommandId) -> Result<(), Stop> {
+    if step.shard.version < Version::NINE {
+        return Ok(());
+    }
+    let is_admin = |account: &Account| account.role() == ServerRole::Admin;
+    let Some(mut account) = super::of(&step.rows, user)?.filter(is_admin) else { return Ok(()) };
+    lose_admin(step, (user, &mut account), command)?;
+    step.put(&AccountKey { user: user.clone() }, &AccountRow::There(account));
+    Ok(())
+}
+
+/// Ends what a device created, unless the device is signing itself out. It must be called before the device is deleted or
+/// suspended, whose barrier then covers this change.
+pub(crate) fn session_revoked<T: Tables>(
+    step: &mut Step<'_, T>,
+    (user, device): (&UserId, &DeviceId),
+    command: CommandId,
+) -> Result<(), Stop> {
+    if step.shard.version < Version::NINE || step.bearer.as_ref().is_some_and(|bearer| bearer.device == *device) {
+        return Ok(());
+    }
+    let Some(mut account) = super::of(&step.rows, user)? else { return Ok(()) };
+    let sign_in = step.get(&SignInKey { user: user.clone(), device: device.clone() })?;
+    let key = step.get(&ApiKeyKey { user: user.clone(), device: device.clone() })?;
+    // An app cannot create credentials, and those of a key name the key itself.
+    if key.is_some() || sign_in.is_some_and(|row| row.app.is_some()) {
+        return Ok(());
+    }
+    unlink(&mut account, |linked_on| linked_on == device);
+    change(step, (user, &mut account), command, |standing, now| standing.end_device(device, now))?;
+    step.put(&AccountKey { user: user.clone() }, &AccountRow::There(account));
+    Ok(())
+}
