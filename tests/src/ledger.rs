@@ -236,6 +236,7 @@ impl Watch {
         let id = answer.header("x-request-id").unwrap_or_default();
         assert!(id.len() == 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit()), "{what} has no X-Request-Id");
         assert!(answer.header("allow").is_some() || !(status == 405 || *method == Method::OPTIONS), "{what}: no Allow");
+        assert_eq!(answer.header("x-content-type-options"), Some("nosniff"), "{what}");
         assert_eq!(answer.header("retry-after").is_some(), matches!(status, 429 | 503), "{what}: Retry-After");
         if *method == Method::HEAD || *method == Method::OPTIONS {
             assert!(answer.body.is_empty(), "{what} has a body");
@@ -244,7 +245,9 @@ impl Watch {
         let cached = answer.header("cache-control").unwrap_or_default();
         let open = self.ledger.described.find(method, path).is_some_and(|operation| operation.is_open);
         let is_file = answer.header("accept-ranges").is_some();
-        let may_be: &[&str] = if is_file {
+        let may_be: &[&str] = if path.starts_with("/v1/admin/legal-holds/") && *method == Method::GET {
+            &["no-store"]
+        } else if is_file {
             &["private, max-age=31536000, immutable"]
         } else if open {
             &["public, max-age=300", "no-store"]
@@ -411,7 +414,9 @@ mod tests {
     fn answer(body: &Value) -> Answer {
         let pairs = [("x-request-id", "0123456789abcdef0123456789abcdef"), ("cache-control", "no-store")];
         let mut headers = HeaderMap::new();
-        for (name, value) in pairs.into_iter().chain([("content-type", "application/json")]) {
+        for (name, value) in
+            pairs.into_iter().chain([("content-type", "application/json"), ("x-content-type-options", "nosniff")])
+        {
             headers.insert(name, HeaderValue::from_static(value));
         }
         Answer { status: StatusCode::OK, headers, body: Bytes::from(body.to_string()) }

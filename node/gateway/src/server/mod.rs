@@ -253,6 +253,8 @@ impl hyper::service::Service<Request<Incoming>> for Front {
         let (answering, held, take) = (self.app.clone().call(request), Arc::clone(&self.held), self.take);
         Box::pin(async move {
             let mut response = answering.await?;
+            // Every listener's responses pass through here, so no browser interprets a body as another type.
+            response.headers_mut().insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
             // Where one connection has many answers at once, the system does not notice that some are never taken.
             let mut small = None;
             if let Some(holding) = response.extensions_mut().remove::<Holding>() {

@@ -68,7 +68,8 @@ async fn answer(mut connection: TcpStream) -> std::io::Result<Option<Returned>> 
     };
     let length = text.len();
     let answer = format!(
-        "HTTP/1.1 {status}\r\ncontent-type: text/plain; charset=utf-8\r\ncontent-length: {length}\r\nconnection: close\r\n\r\n{text}"
+        "HTTP/1.1 {status}\r\ncontent-type: text/plain; charset=utf-8\r\nx-content-type-options: nosniff\r\n\
+         content-length: {length}\r\nconnection: close\r\n\r\n{text}"
     );
     connection.write_all(answer.as_bytes()).await?;
     connection.shutdown().await?;

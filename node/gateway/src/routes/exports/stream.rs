@@ -17,6 +17,8 @@ use tokio_stream::wrappers::ReceiverStream;
 
 /// The media type of one JSON object per line.
 pub(crate) const JSON_LINES: &str = "application/x-ndjson";
+/// An export contains users' text, so it gets an origin of its own and may use nothing but its inline styles.
+const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; sandbox";
 /// The downloads that a node writes at once.
 static WRITERS: Semaphore = Semaphore::const_new(16);
 /// The minimum size of a chunk other than the last, in bytes.
@@ -92,5 +94,6 @@ pub(crate) fn download<F: Future<Output = Result<(), Broken>> + Send + 'static>(
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(media_type));
     headers.insert(header::CONTENT_DISPOSITION, disposition);
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
     Ok(response)
 }
