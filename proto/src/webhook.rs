@@ -107,6 +107,8 @@ crate::wire_code! {
         2 => Failing = "failing",
         /// Its owner or API key may no longer receive its events.
         3 => Unauthorized = "unauthorized",
+        /// Its endpoint returned 410. Since version 9.
+        60 => Gone = "gone",
     }
 }
 

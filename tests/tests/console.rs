@@ -161,9 +161,9 @@ async fn an_operator_manages_a_webhook_in_the_console() {
     act(&mut browser, "submit({ next_api_version: '' })", "saved").await;
     act(&mut browser, "press('toggle')", "enabled").await;
 
-    receiver.respond("/crm", 410, EVIL);
+    receiver.respond("/crm", 403, EVIL);
     act(&mut browser, "press('test')", "test event").await;
-    browser.wait("shows('dead (rejected) · HTTP 410')").await;
+    browser.wait("shows('dead (rejected) · HTTP 403')").await;
     let is_text = format!("page.textContent.split({EVIL:?}).length === 3 && !page.querySelector('img, .evil')");
     assert_eq!(browser.evaluate(&is_text).await, json!(true), "the description and the response are text");
     assert_eq!(browser.evaluate("page.textContent.includes('whsec_')").await, json!(false));

@@ -81,7 +81,12 @@ async fn a_signed_callback_reports_the_end_of_a_task_and_is_retried() {
     assert_eq!(failed.headers["webhook-id"], delivered.headers["webhook-id"]);
     let (callback, ready) = (delivered.json(), task_when(&ann, &task, has_ended).await);
     assert_eq!((&callback["type"], &callback["data"]), (&json!("task.ready"), &ready));
-    assert!(String::from_utf8_lossy(&get(&ann, &text(&ready, "url")).await.body).contains("a &lt;b&gt; c"));
+    assert_eq!(text(&callback, "timestamp"), text(&callback, "created_at"));
+    let page = get(&ann, &text(&ready, "url")).await;
+    assert!(String::from_utf8_lossy(&page.body).contains("a &lt;b&gt; c"));
+    assert_eq!(page.header("x-content-type-options"), Some("nosniff"));
+    let policy = page.header("content-security-policy").expect("a policy");
+    assert!(policy.starts_with("default-src 'none';") && policy.ends_with("sandbox"), "{policy}");
 
     let path = format!("/v1/exports?{}", form(&[("callback_url", &receiver.url("/account"))]));
     let account = call(&ann, Method::POST, &path, &Value::Null).await.expect(202);

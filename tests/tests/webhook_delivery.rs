@@ -105,6 +105,7 @@ async fn the_standard_libraries_accept_both_secrets_during_a_rotation() {
     let event = before.json();
     assert_eq!((&event["type"], &event["api_version"]), (&json!("message.created"), &json!("2026-12-26")));
     assert_eq!((&event["data"]["message_id"], &event["data"]["message"]["content"]), (&sent["id"], &sent["content"]));
+    assert_eq!(text(&event, "timestamp"), text(&event, "created_at"));
     assert_eq!(before.headers["webhook-id"], text(&event, "id"));
 
     let secret = text(&post(&admin, &format!("{}/rotate-secret", hook.path), &json!({}), 200).await, "secret");
@@ -205,12 +206,39 @@ async fn a_redirect_is_a_failure_and_a_failing_webhook_is_disabled_after_an_aler
 }
 
 #[tokio::test]
+async fn a_410_disables_the_webhook_until_it_is_enabled_and_a_deleted_messages_reaction_is_not_replayed() {
+    let (receiver, address) = (Receiver::start(), "owner@example.org");
+    let cluster = cluster_with(Size { nodes: 1, shards: 2 }, "");
+    let (admin, (ann, thread)) = (admin(&cluster, Some(address)).await, author(&cluster).await);
+    let message = format!("/v1/messages/{}", send(&ann, &thread, 1).await[0]);
+    receiver.respond("/crm", 410, "");
+    let hook = subscribe(&admin, &receiver.url("/crm")).await;
+    let _ = admin.patch(&hook.path, &json!({ "events": ["reaction.added"] })).await.expect(200);
+    post(&ann, &format!("{message}/reactions"), &json!({ "emoji": "🦩" }), 200).await;
+    assert_eq!(receiver.wait_for("/crm", |_| true).json()["data"]["emoji"], "🦩");
+    let is_settled = |it: &Value| it["enabled"] == false && it["status"]["dead_letters"] == 1;
+    assert_eq!(once(&admin, &hook.path, is_settled).await["disabled_reason"], "gone");
+    mail_about(&cluster, address, &hook, "returned 410");
+
+    let _ = ann.delete(&message).await.expect(204);
+    let letters = once(&admin, &format!("{}/dead-letters", hook.path), |_| true).await;
+    assert!(!letters.to_string().contains('🦩'), "{letters}");
+    receiver.respond("/crm", 204, "");
+    assert_eq!(admin.patch(&hook.path, &json!({ "enabled": true })).await.expect(200)["enabled"], true);
+    let ids = json!({ "delivery_ids": [letters["deliveries"][0]["id"]] });
+    post(&admin, &format!("{}/dead-letters/replay", hook.path), &ids, 200).await;
+    let replayed = receiver.wait_for("/crm", |request| request.status == Some(204)).json();
+    assert_eq!(replayed["data"].get("emoji"), Some(&Value::Null));
+}
+
+#[tokio::test]
 async fn a_deleted_messages_text_leaves_the_delivery_log_and_the_dead_letters() {
     let (receiver, address) = (Receiver::start(), "owner@example.org");
     let cluster = cluster_with(SINGLE, "check_every_ms = 200");
     let (admin, (ann, thread)) = (admin(&cluster, Some(address)).await, author(&cluster).await);
     let mut hooks = Vec::new();
-    for (path, status, state) in [("/ok", 200, "delivered"), ("/broken", 500, "retrying"), ("/gone", 410, "dead")] {
+    for (path, status, state) in [("/ok", 200, "delivered"), ("/broken", 500, "retrying"), ("/rejecting", 403, "dead")]
+    {
         receiver.behave(path, Behavior::Echo(status));
         hooks.push((subscribe(&admin, &receiver.url(path)).await, state));
     }
@@ -233,7 +261,7 @@ async fn a_deleted_messages_text_leaves_the_delivery_log_and_the_dead_letters() 
     }
     let id = once(&admin, &dead_letters, |_| true).await["deliveries"][0]["id"].take();
     post(&admin, &format!("{dead_letters}/replay"), &json!({ "delivery_ids": [id] }), 200).await;
-    let replayed = receiver.wait_for("/gone", |request| request.json()["data"]["message"]["deleted"] == true);
+    let replayed = receiver.wait_for("/rejecting", |request| request.json()["data"]["message"]["deleted"] == true);
     assert!(!replayed.body.contains(&words) && !cluster.log(1).contains(&words));
 }
 

@@ -63,7 +63,7 @@ async fn an_operator_and_an_admin_manage_a_webhook_and_its_secret_is_never_logge
         call(&Http::new(cluster.admin_addr(1)), &bearer(name), method, &format!("/admin/webhooks{path}"), &body).await
     };
     let (ann, ben) = (register(&cluster, "ann", None).await, register(&cluster, "ben", None).await);
-    receiver.respond("/crm", 410, "moved away");
+    receiver.respond("/crm", 403, "moved away");
     let url = receiver.url("/crm");
     let first = run(&cluster, &["webhooks", "create", "--url", &url, "--events", "message.*", "--payload", "fat"]);
     let listed: Value = serde_json::from_str(&run(&cluster, &["webhooks", "list", "--output", "json"])).unwrap();
@@ -81,7 +81,7 @@ async fn an_operator_and_an_admin_manage_a_webhook_and_its_secret_is_never_logge
     let rejected = receiver.wait_for("/crm", |_| true);
     assert!(is_signed_with(&rejected, &first) && rejected.json()["data"]["message"]["content"] == "hello");
     assert_eq!(letter["request"]["body"], json!(rejected.body));
-    assert_eq!(letter["response"], json!({ "status": 410, "body": "moved away" }));
+    assert_eq!(letter["response"], json!({ "status": 403, "body": "moved away" }));
 
     // The role takes effect without a new token.
     let path = format!("/v1/webhooks/{id}");

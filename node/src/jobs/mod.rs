@@ -41,7 +41,7 @@ pub(crate) fn kinds(
     scratch: PathBuf,
 ) -> Kinds {
     let cross = Arc::clone(&mails.cross);
-    let kinds = PushPlatform::ALL.iter().fold(webhooks.register(Kinds::new(runtime)), |kinds, platform| {
+    let kinds = PushPlatform::ALL.iter().fold(webhooks.register(runtime), |kinds, platform| {
         let pushes = pushes.clone();
         kinds.with(push_kind(*platform), wake::PUSH_POLICY, move |task| pushes.clone().push(task))
     });

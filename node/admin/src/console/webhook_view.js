@@ -8,6 +8,7 @@ const FILTERS = { "": "All", pending: "Pending", retrying: "Retrying", delivered
 const DISABLED = {
   requested: "Disabled",
   failing: "Disabled because its deliveries kept failing",
+  gone: "Disabled because its endpoint returned 410 Gone",
   unauthorized: "Disabled because its owner or API key lost access",
 };
 

@@ -87,6 +87,7 @@ impl Proposed<'_> {
             "id": id,
             "type": if self.edit.is_some() { "message.editing" } else { "message.sending" },
             "created_at": Rfc3339(now),
+            "timestamp": Rfc3339(now),
             "data": {
                 "thread_id": self.thread.to_string(),
                 "sender_id": self.sender.as_str(),

@@ -4,7 +4,7 @@ use super::*;
 use messenger_proto::accounts::{Account, CreateAccount};
 use messenger_proto::command::SetBlock;
 use messenger_proto::delivery::{BATCH_MAX, DeliveriesQuery, Delivery, DeliveryStatus, Parcel, ParcelQuery};
-use messenger_proto::leaving::{DeleteUser, LeftMessages};
+use messenger_proto::leaving::{DeleteUser, EraseMember, LeftMessages};
 use messenger_proto::model::DeletionReason;
 use messenger_proto::moderation::{FileReport, ReportReason, ReportSubject, ReportedUser, Suspend};
 use messenger_proto::profile::UpdateProfile;
@@ -134,6 +134,28 @@ fn every_change_of_a_thread_is_one_event_with_an_increasing_sequence() {
     assert_eq!(parcel(&shard, ALL, Kind::ThreadUpdated).thread.unwrap().title.as_deref(), Some("Plans"));
     assert_eq!(parcel(&shard, ALL, Kind::MessageCreated).message.unwrap().ciphertext, None);
     assert_eq!(kinds(&shard, BOT), []);
+}
+
+#[test]
+fn the_reactions_of_a_deleted_expired_or_erased_message_leave_the_log() {
+    for way in ["deleted", "expired", "erased"] {
+        let mut shard = watched();
+        let id = message(shard.run(send_for("bob", 1, 60))).id;
+        shard.run(react("ann", id, "👍", true)).unwrap();
+        shard.run(react("ann", id, "👍", false)).unwrap();
+        let shown = |shard: &Shard| {
+            [Kind::ReactionAdded, Kind::ReactionRemoved]
+                .map(|kind| parcel(shard, ALL, kind).delivery.event.emoji.is_some())
+        };
+        assert_eq!(shown(&shard), [true; 2]);
+        let erase = EraseMember { thread: GROUP, user: user("bob"), messages: LeftMessages::Erase };
+        match way {
+            "deleted" => drop(shard.run(delete("bob", id)).unwrap()),
+            "erased" => drop(shard.run(erase.into()).unwrap()),
+            _ => shard.now += 60_000,
+        }
+        assert_eq!(shown(&shard), [false; 2], "{way}");
+    }
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //!
 //! Owns: reading the current message, thread, profile or report of an event.
 //! Must not know: the JSON of a payload.
-//! Invariants: deleted or expired text is never returned. A webhook of one member sees what that member sees now.
+//! Invariants: the text and the reactions of a deleted or expired message are never returned. A webhook of one member sees what that member sees now.
 
 use crate::disappear;
 use crate::profiles;
@@ -13,19 +13,30 @@ use crate::rows::report::ReportKey;
 use crate::rows::thread::ThreadKey;
 use crate::rows::{self};
 use crate::tables::{TableError, Tables};
-use messenger_proto::delivery::{Delivery, Parcel};
+use messenger_proto::delivery::{Delivery, Parcel, WebhookEvent};
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::model::{Message, Thread};
 use messenger_proto::moderation::KeptReport;
 use messenger_proto::webhook::{EventType, Webhook};
 
+/// Whether a message is neither deleted nor expired.
+pub(super) fn is_present(tables: &impl Tables, key: MessageKey, now: Millis) -> Result<bool, TableError> {
+    let message = rows::get(tables, &key)?;
+    Ok(message.is_some_and(|message| !message.meta.deleted && !disappear::is_over(message.expires_at, now)))
+}
+
 /// A delivery with its resource, if the webhook's payloads include it.
 pub(super) fn of(
     tables: &impl Tables,
     webhook: &Webhook,
-    delivery: Delivery,
+    mut delivery: Delivery,
     now: Millis,
 ) -> Result<Parcel, TableError> {
+    if let WebhookEvent { emoji: Some(_), thread: Some(thread), message: Some(subject), .. } = &delivery.event
+        && !is_present(tables, MessageKey { thread: *thread, seq: subject.seq }, now)?
+    {
+        delivery.event.emoji = None;
+    }
     let mut parcel = Parcel { delivery, message: None, thread: None, profile: None, report: None };
     let event = &parcel.delivery.event;
     let is_receipt = matches!(event.kind, EventType::ReceiptDelivered | EventType::ReceiptRead);

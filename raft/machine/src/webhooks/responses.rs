@@ -5,7 +5,7 @@
 //! Invariants: an endpoint may echo its request, so the response to an event about a message is stored beside that message and
 //! is deleted with it. The response to an event about a user is not stored. Any other is stored in its delivery.
 
-use crate::disappear::is_over;
+use super::parcels::is_present;
 use crate::rows::delivery_response::{DeliveryResponseKey, DeliveryResponseRow};
 use crate::rows::key::KeyWriter;
 use crate::rows::message::MessageKey;
@@ -27,8 +27,7 @@ fn key_of(webhook: WebhookId, delivery: &Delivery) -> Option<DeliveryResponseKey
 }
 
 fn has_text(tables: &impl Tables, key: &DeliveryResponseKey, now: Millis) -> Result<bool, TableError> {
-    let message = rows::get(tables, &MessageKey { thread: key.thread, seq: key.seq })?;
-    Ok(message.is_some_and(|message| !message.meta.deleted && !is_over(message.expires_at, now)))
+    is_present(tables, MessageKey { thread: key.thread, seq: key.seq }, now)
 }
 
 fn has_capacity(tables: &impl Tables, key: &DeliveryResponseKey) -> Result<bool, TableError> {

@@ -36,7 +36,7 @@ pub struct WebhookView {
     /// Null if an operator created the webhook.
     owner_id: Option<UserId>,
     enabled: bool,
-    /// `requested`, `failing` or `unauthorized`.
+    /// `requested`, `failing`, `unauthorized`, or `gone` if the endpoint returned 410.
     disabled_reason: Option<&'static str>,
     /// Since when nearly all deliveries have failed. The webhook is disabled a day later.
     failing_since: Option<Rfc3339>,

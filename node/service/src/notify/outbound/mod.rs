@@ -7,9 +7,11 @@
 
 mod guard;
 mod lookup;
+mod retry_after;
 
 pub(crate) use guard::{HostSetting, PrivateHosts};
 pub(crate) use lookup::SystemNames;
+pub(crate) use retry_after::retry_after;
 
 use guard::{Guard, NotPublic};
 use messenger_base::files;

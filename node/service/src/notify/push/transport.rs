@@ -7,9 +7,7 @@
 
 use super::PushError;
 use crate::notify::outbound::{self, Response, explained};
-use jiff::fmt::rfc2822::DateTimeParser;
 use messenger_proto::ids::Millis;
-use reqwest::header::{HeaderMap, RETRY_AFTER};
 use reqwest::{Client, ClientBuilder, Request, StatusCode};
 use serde::de::DeserializeOwned;
 use std::collections::HashMap;
@@ -22,8 +20,6 @@ const ANSWER_MAX: usize = 16 << 10;
 pub(super) const AT_ONCE: usize = 16;
 /// What a request waits that is one too many.
 const ROOM_AFTER: Duration = Duration::from_secs(1);
-/// What a service may have us wait.
-const WAIT_MAX: Duration = Duration::from_hours(1);
 /// Bytes of an answer that an error repeats.
 const SAID_MAX: usize = 200;
 /// Letters and digits in a row that may be a token, and are not repeated.
@@ -79,7 +75,7 @@ impl Transport {
             return Err(PushError::Failed { why, wait: Some(ROOM_AFTER) });
         };
         let response = self.client.execute(request).await.map_err(|error| failure(&host, error))?;
-        let (status, wait) = (response.status(), wait(response.headers(), now));
+        let (status, wait) = (response.status(), outbound::retry_after(response.headers(), now));
         Ok(Answer { status, wait, body: Response::read(response, ANSWER_MAX).await.body, host })
     }
 }
@@ -88,17 +84,6 @@ fn failure(host: &str, error: reqwest::Error) -> PushError {
     let error = error.without_url();
     let why = format!("{host}: {}", explained(&error));
     if outbound::is_forbidden(&error) { PushError::Refused(why) } else { PushError::Failed { why, wait: None } }
-}
-
-/// How long a service wants to be left alone: seconds or a date (RFC 9110, section 10.2.3).
-fn wait(headers: &HeaderMap, now: Millis) -> Option<Duration> {
-    let text = headers.get(RETRY_AFTER)?.to_str().ok()?.trim();
-    let date = || DateTimeParser::new().parse_timestamp(text).ok().map(|at| at.as_millisecond().max(0).unsigned_abs());
-    let wait = match text.parse() {
-        Ok(seconds) => Duration::from_secs(seconds),
-        Err(_) => Duration::from_millis(date()?.saturating_sub(now.0)),
-    };
-    Some(wait.min(WAIT_MAX))
 }
 
 /// What a service answers.
@@ -150,28 +135,6 @@ mod tests {
 
     fn answer(body: &[u8]) -> Answer {
         Answer { status: StatusCode::BAD_REQUEST, wait: None, body: body.to_owned(), host: "push.example".into() }
-    }
-
-    #[test]
-    fn a_service_may_have_us_wait_an_hour_at_most() {
-        // 2026-01-10T21:00:00Z
-        let now = Millis(1_768_078_800_000);
-        for (said, seconds) in [
-            ("120", Some(120)),
-            (" 7 ", Some(7)),
-            ("86400", Some(3_600)),
-            ("99999999999999999999", None),
-            ("Sat, 10 Jan 2026 21:01:30 GMT", Some(90)),
-            ("Sat, 10 Jan 2026 20:00:00 GMT", Some(0)),
-            ("Sun, 11 Jan 2026 21:00:00 GMT", Some(3_600)),
-            ("Mon, 01 Jan 1900 00:00:00 GMT", Some(0)),
-            ("soon", None),
-            ("-5", None),
-        ] {
-            let headers = HeaderMap::from_iter([(RETRY_AFTER, said.parse().unwrap())]);
-            assert_eq!(wait(&headers, now), seconds.map(Duration::from_secs), "{said}");
-        }
-        assert_eq!(wait(&HeaderMap::new(), now), None);
     }
 
     #[test]

@@ -29,6 +29,7 @@ pub(super) enum AlertKind {
     Unauthorized,
     Rejected,
     Overflow,
+    Gone,
 }
 
 impl AlertKind {
@@ -38,6 +39,7 @@ impl AlertKind {
             Self::Failing => "is failing",
             Self::Disabled => "was disabled because it kept failing",
             Self::Unauthorized => "was disabled because it is no longer authorized",
+            Self::Gone => "was disabled because its endpoint returned 410",
             Self::Rejected => "is rejecting deliveries",
             Self::Overflow => "is losing events because its backlog is full",
         }
@@ -71,7 +73,7 @@ fn letter(kind: AlertKind, webhook: &Webhook, disabled_at: Millis) -> (String, S
              To see the errors: GET {path}/deliveries",
             http_date(disabled_at)
         ),
-        AlertKind::Disabled => format!(
+        AlertKind::Disabled | AlertKind::Gone => format!(
             "New events are not queued while it is disabled.\n\nFix the endpoint, and then enable the webhook: {enable}\n\
              To see the deliveries that you can replay: GET {path}/dead-letters"
         ),
@@ -137,7 +139,7 @@ mod tests {
     fn an_alert_names_the_host_but_not_the_rest_of_the_url() {
         use AlertKind as A;
         let webhook = webhook("https://crm.example/hooks/s3cret?token=s3cret");
-        for kind in [A::Failing, A::Disabled, A::Unauthorized, A::Rejected, A::Overflow] {
+        for kind in [A::Failing, A::Disabled, A::Unauthorized, A::Rejected, A::Overflow, A::Gone] {
             let (subject, text) = letter(kind, &webhook, NOW);
             assert!(subject.starts_with("The webhook for crm.example ") && text.contains(&webhook.id.to_string()));
             assert!(!subject.contains("s3cret") && !text.contains("s3cret"), "{text}");

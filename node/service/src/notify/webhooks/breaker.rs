@@ -1,6 +1,7 @@
 //! The circuit breaker of one endpoint.
 //!
-//! Owns: the decision to pause attempts after many failures, and to resume after a successful trial.
+//! Owns: the decision to pause attempts after many failures, and to resume after a successful trial; the pause
+//! that an endpoint requests.
 //! Must not know: the clock, which callers pass in, or what an attempt is.
 //! Invariants: an open breaker admits one trial at a time. A trial that never reports its result does not keep the breaker open
 //! forever. Memory does not grow with the number of attempts.
@@ -51,20 +52,30 @@ pub(super) struct Breaker {
     buckets: VecDeque<Bucket>,
     /// When the next trial is admitted. `None` while the breaker is closed.
     next_trial: Option<Instant>,
+    /// The end of the pause that the endpoint requested.
+    paused_until: Option<Instant>,
 }
 
 impl Breaker {
     pub(super) fn new(timings: Timings) -> Self {
-        Self { timings, buckets: VecDeque::new(), next_trial: None }
+        Self { timings, buckets: VecDeque::new(), next_trial: None, paused_until: None }
+    }
+
+    /// Admits no attempt before `until`, whether the breaker is open or closed.
+    pub(super) fn pause(&mut self, until: Instant) {
+        self.paused_until = self.paused_until.max(Some(until));
     }
 
     /// The time until an attempt can be admitted.
     pub(super) fn wait(&self, now: Instant) -> Duration {
-        self.next_trial.map_or(Duration::ZERO, |at| at.saturating_duration_since(now))
+        self.next_trial.max(self.paused_until).map_or(Duration::ZERO, |at| at.saturating_duration_since(now))
     }
 
     /// Admits an attempt, or returns `None` if it has to wait.
     pub(super) fn admit(&mut self, now: Instant) -> Option<Admission> {
+        if self.paused_until.is_some_and(|until| now < until) {
+            return None;
+        }
         let Some(at) = &mut self.next_trial else { return Some(Admission::Normal) };
         (now >= *at).then(|| {
             *at = now + self.timings.attempt + self.timings.pause;
@@ -149,6 +160,15 @@ mod tests {
         assert_eq!([96, 97].map(|second| breaker.admit(at(second))), [None, Some(Admission::Trial)]);
         assert_eq!(breaker.record(Admission::Trial, true, at(98)), Some(Transition::Closed));
         assert!(!opens(&mut breaker, 9, false, at(98)), "earlier failures are forgotten");
+    }
+
+    #[test]
+    fn a_requested_pause_ends_without_a_trial_and_is_never_shortened() {
+        let (mut breaker, start) = (Breaker::new(TIMINGS), Instant::now());
+        breaker.pause(start + 9 * SECOND);
+        breaker.pause(start + SECOND);
+        assert_eq!((breaker.wait(start), breaker.admit(start + 8 * SECOND)), (9 * SECOND, None));
+        assert_eq!(breaker.admit(start + 9 * SECOND), Some(Admission::Normal));
     }
 
     proptest! {

@@ -21,13 +21,16 @@ use metrics::{counter, histogram};
 use std::num::NonZeroUsize;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-use tokio::sync::Semaphore;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout_at};
 
 /// No attempt begins later than this after its batch was loaded, which bounds the age of the resource in a payload.
 const BEGIN_WITHIN: Duration = Duration::from_secs(5);
 /// Endpoints whose state is kept. The state of deleted webhooks is evicted first, because it is not used.
 const ENDPOINTS_MAX: NonZeroUsize = NonZeroUsize::new(2 * WEBHOOKS_MAX).unwrap();
+
+/// Starts to disable a webhook whose endpoint returned 410. No attempt begins until the permit is dropped.
+pub(super) type OnGone = Arc<dyn Fn(&Webhook, OwnedSemaphorePermit) + Send + Sync>;
 
 /// What an endpoint's state depends on. The state is replaced when any of it changes.
 #[derive(PartialEq, Eq)]
@@ -42,11 +45,17 @@ struct Endpoint {
     settings: EndpointSettings,
     permits: Semaphore,
     breaker: Mutex<Breaker>,
+    /// Its only permit is held while the webhook is being disabled.
+    disabling: Arc<Semaphore>,
 }
 
 impl Endpoint {
     fn breaker(&self) -> MutexGuard<'_, Breaker> {
         self.breaker.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_disabling(&self) -> bool {
+        self.disabling.available_permits() == 0
     }
 }
 
@@ -56,11 +65,17 @@ pub(super) struct HttpCourier {
     sender: WebhookSender,
     clock: HybridClock,
     endpoints: Arc<Mutex<LruCache<WebhookId, Arc<Endpoint>>>>,
+    on_gone: OnGone,
 }
 
 impl HttpCourier {
     pub(super) fn new(sender: WebhookSender, clock: HybridClock) -> Self {
-        Self { sender, clock, endpoints: Arc::new(Mutex::new(LruCache::new(ENDPOINTS_MAX))) }
+        let endpoints = Arc::new(Mutex::new(LruCache::new(ENDPOINTS_MAX)));
+        Self { sender, clock, endpoints, on_gone: Arc::new(|_, _| {}) }
+    }
+
+    pub(super) fn on_gone(self, on_gone: OnGone) -> Self {
+        Self { on_gone, ..self }
     }
 
     /// Returns `None` if sending is disabled, and for a listener, which fetches its deliveries itself.
@@ -75,7 +90,7 @@ impl HttpCourier {
             return Some(Arc::clone(endpoint));
         }
         let (permits, breaker) = (Semaphore::new(concurrency), Mutex::new(Breaker::new(timings)));
-        let endpoint = Arc::new(Endpoint { settings, permits, breaker });
+        let endpoint = Arc::new(Endpoint { settings, permits, breaker, disabling: Arc::new(Semaphore::new(1)) });
         endpoints.put(webhook.id, Arc::clone(&endpoint));
         Some(endpoint)
     }
@@ -90,11 +105,21 @@ impl HttpCourier {
     ) -> Option<Attempted> {
         let _permit = timeout_at(latest, endpoint.permits.acquire()).await.ok()?.ok()?;
         // A free permit is granted even after the deadline.
-        let now = Some(Instant::now()).filter(|now| *now < latest)?;
+        let now = Some(Instant::now()).filter(|now| *now < latest && !endpoint.is_disabling())?;
         let admission = endpoint.breaker().admit(now)?;
         let (at, body) = (self.clock.agreed(), payload(webhook, &parcel));
         let headers = request_headers(webhook, &parcel.delivery, &body, at);
-        let exchange = self.sender.send(&endpoint.settings.url, headers, body, None).await;
+        let exchange = self.sender.send(&endpoint.settings.url, (headers, body), at, None).await;
+        match (exchange.status(), exchange.retry_after) {
+            // These statuses concern the endpoint and not one event, so the other deliveries also wait.
+            (Some(429 | 503), Some(wait)) => endpoint.breaker().pause(Instant::now() + wait),
+            (Some(410), _) => {
+                if let Ok(permit) = Arc::clone(&endpoint.disabling).try_acquire_owned() {
+                    (self.on_gone)(webhook, permit);
+                }
+            }
+            _ => {}
+        }
         let verdict = exchange.verdict();
         counter!(WEBHOOK_ATTEMPTS, RESULT => label(verdict)).increment(1);
         histogram!(WEBHOOK_ATTEMPT_SECONDS).record(exchange.duration);
@@ -135,7 +160,7 @@ impl WebhookSender {
         let (retry_at, dead) = match exchange.verdict() {
             Verdict::Delivered => (None, None),
             Verdict::Rejected => (None, Some(DeadReason::Rejected)),
-            Verdict::Failed => match self.retry_delay(earlier.saturating_add(1)) {
+            Verdict::Failed => match self.retry_delay(exchange, earlier.saturating_add(1)) {
                 Some(delay) => (Some(Millis(at.0.saturating_add(millis(exchange.duration + delay)))), None),
                 None => (None, Some(DeadReason::Exhausted)),
             },

@@ -2,8 +2,8 @@
 //!
 //! When Ann sends a message, her thread's shard queues a delivery for each subscribed webhook. The shard's leader passes a batch
 //! to the `courier`, which waits for the endpoint's concurrency limit and `breaker`, renders the `payload`, adds the headers from
-//! [`signing`], and posts it through the `sender`. A failure gets its next attempt from the `schedule`. Once a minute, `check`
-//! judges each webhook's `health` from the statistics of all shards, and queues `alerts`.
+//! [`signing`], and posts it through the `sender`. A failure gets its next attempt from the `schedule`, and `gone` disables
+//! a webhook after a 410. Once a minute, `check` judges each webhook's `health` from the statistics of all shards, and queues `alerts`.
 //!
 //! Owns: signatures, payloads, the retry schedule, the limits that protect each endpoint, and the webhook jobs.
 //! Must not know: routes, or how the delivery queue is stored.
@@ -13,6 +13,7 @@ mod alerts;
 mod breaker;
 mod check;
 mod courier;
+mod gone;
 mod health;
 mod payload;
 mod registry;
@@ -35,6 +36,7 @@ use messenger_raft::group::jobs::kinds::{Failure, Kinds};
 use messenger_router::Router;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -68,12 +70,13 @@ impl Webhooks {
         Self { sender, mails, gauge_reset: Arc::default() }
     }
 
-    /// Adds the courier and the webhook jobs to a node's job kinds.
+    /// Returns job kinds with the courier and the webhook jobs, which run on `runtime`.
     #[must_use]
-    pub fn register(&self, kinds: Kinds) -> Kinds {
+    pub fn register(&self, runtime: Handle) -> Kinds {
         let (syncing, checking, alerting) = (self.clone(), self.clone(), self.clone());
-        kinds
-            .with_courier(Arc::new(HttpCourier::new(self.sender.clone(), self.mails.clock.clone())))
+        let courier = HttpCourier::new(self.sender.clone(), self.mails.clock.clone());
+        Kinds::new(runtime.clone())
+            .with_courier(Arc::new(courier.on_gone(self.on_gone(runtime))))
             .with(WEBHOOK_SYNC, check::POLICY, move |_| syncing.clone().run_sync())
             .with(WEBHOOK_CHECK, check::POLICY, move |task| checking.clone().run_check(task))
             .with(alerts::WEBHOOK_NOTICE, mail::POLICY, move |task| alerting.clone().send_alert(task))

@@ -2,8 +2,8 @@
 //!
 //! Owns: the JSON of each event type in each payload version, the value of `webhook-id`, and the list of deprecated versions.
 //! Must not know: how resources are loaded, or who may see them.
-//! Invariants: a thin payload contains no text that a user wrote, except the name of a command. The members of a released
-//! version are never removed or changed.
+//! Invariants: a thin payload contains no text that a user wrote, except an emoji or the name of a command. The members
+//! of a released version are never removed or changed.
 
 use super::signing;
 use messenger_base::api::time::{Rfc3339, http_date};
@@ -34,12 +34,14 @@ struct Envelope<'a> {
     id: String,
     r#type: &'static str,
     created_at: Rfc3339,
+    /// The name that Standard Webhooks gives to `created_at`.
+    timestamp: Rfc3339,
     sequence: u64,
     api_version: &'static str,
     data: Data<'a>,
 }
 
-/// A resource in a fat payload, which is null if it is no longer available.
+/// A resource or a user's text, which is null if it is no longer available.
 #[derive(Serialize)]
 struct Resource<T>(Option<T>);
 
@@ -57,7 +59,7 @@ struct Data<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     actor_id: Option<&'a UserId>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    emoji: Option<&'a Emoji>,
+    emoji: Option<Resource<&'a Emoji>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -84,13 +86,14 @@ impl<'a> Data<'a> {
     fn thin(webhook: &'a Webhook, parcel: &'a Parcel) -> Self {
         let event = &parcel.delivery.event;
         let is_command = event.kind == EventType::CommandInvoked;
+        let is_reaction = matches!(event.kind, EventType::ReactionAdded | EventType::ReactionRemoved);
         Self {
             thread_id: event.thread,
             message_id: event.message.as_ref().map(|message| message.id),
             seq: event.message.as_ref().map(|message| message.seq),
             user_id: event.user.as_ref(),
             actor_id: event.actor.as_ref(),
-            emoji: event.emoji.as_ref(),
+            emoji: is_reaction.then_some(Resource(event.emoji.as_ref())),
             reason: event.reason.map(messenger_proto::model::DeletionReason::as_str),
             report_id: event.report.map(|id| id.to_string()),
             webhook_id: (event.kind == EventType::Test).then(|| webhook.id.to_string()),
@@ -157,6 +160,7 @@ pub fn payload(webhook: &Webhook, parcel: &Parcel) -> String {
             id: id.to_string(),
             r#type: kind.as_str(),
             created_at: Rfc3339(at),
+            timestamp: Rfc3339(at),
             sequence,
             api_version: version.as_str(),
             data,
@@ -209,7 +213,7 @@ mod tests {
         let (event, message) = (&parcel.delivery.event, parcel.message.as_ref().unwrap());
         let expected = json!({
             "id": event.id.to_string(), "type": "message.created", "created_at": "2027-01-15T08:00:00.000Z",
-            "sequence": 1, "api_version": "2026-12-26",
+            "timestamp": "2027-01-15T08:00:00.000Z", "sequence": 1, "api_version": "2026-12-26",
             "data": {"thread_id": message.thread, "message_id": message.id, "seq": 1, "actor_id": "ann"},
         });
         assert_eq!(serde_json::from_str::<Value>(&payload(&webhook(""), &parcel)).unwrap(), expected);

@@ -63,17 +63,24 @@ pub struct Exchange {
     pub result: Result<Response, OutboundError>,
     /// The time from the start of the request to the end of the response.
     pub duration: Duration,
+    /// The wait that the response requested with `Retry-After`.
+    pub retry_after: Option<Duration>,
 }
 
 impl Exchange {
     /// Classifies the result.
     #[must_use]
     pub fn verdict(&self) -> Verdict {
-        match self.result.as_ref().map(|response| response.status) {
-            Ok(200..=299) => Verdict::Delivered,
-            Ok(400 | 401 | 403 | 410) => Verdict::Rejected,
+        match self.status() {
+            Some(200..=299) => Verdict::Delivered,
+            Some(400 | 401 | 403 | 410) => Verdict::Rejected,
             _ => Verdict::Failed,
         }
+    }
+
+    /// The status of the response, if there was one.
+    pub(super) fn status(&self) -> Option<u16> {
+        self.result.as_ref().ok().map(|response| response.status)
     }
 
     /// One line for logs and error messages. It contains neither the URL nor the response body.
@@ -186,7 +193,7 @@ impl WebhookSender {
     pub async fn post(&self, request: SignedRequest<'_>) -> Exchange {
         let SignedRequest { url, id, body, secrets, now, timeout } = request;
         let headers = signing::headers(id, now, &body, secrets);
-        self.send(url, headers, body, timeout).await
+        self.send(url, (headers, body), now, timeout).await
     }
 
     /// Makes one attempt for a job with [`CALLBACK_POLICY`] that has failed `failures` times before.
@@ -198,7 +205,7 @@ impl WebhookSender {
             return Err(Failure::for_good("webhooks.enabled is false"));
         }
         let exchange = self.post(request).await;
-        match (exchange.verdict(), self.retry_delay(failures.saturating_add(1))) {
+        match (exchange.verdict(), self.retry_delay(&exchange, failures.saturating_add(1))) {
             (Verdict::Delivered, _) => Ok(()),
             (Verdict::Failed, Some(delay)) => Err(Failure::not_before(exchange.summary(), delay)),
             _ => Err(Failure::for_good(exchange.summary())),
@@ -212,26 +219,32 @@ impl WebhookSender {
         Ok(settings.client()?.get(settings.checked(url)?).timeout(limit).send().await?)
     }
 
-    /// The delay after `failures` failed attempts, with jitter, or `None` if no attempt remains.
-    pub(super) fn retry_delay(&self, failures: u32) -> Option<Duration> {
-        schedule::delay_after(Duration::from_millis(self.config().retry_base_ms), failures, rand::random())
+    /// The delay after `failures` failed attempts, or `None` if no attempt remains. `Retry-After` can only lengthen it.
+    pub(super) fn retry_delay(&self, last: &Exchange, failures: u32) -> Option<Duration> {
+        let delay =
+            schedule::delay_after(Duration::from_millis(self.config().retry_base_ms), failures, rand::random())?;
+        Some(delay.max(last.retry_after.unwrap_or_default()))
     }
 
     pub(super) async fn send(
         &self,
         url: &str,
-        headers: Vec<(&'static str, String)>,
-        body: String,
+        (headers, body): (Vec<(&'static str, String)>, String),
+        now: Millis,
         timeout: Option<Duration>,
     ) -> Exchange {
         let (settings, started) = (self.settings.load_full(), Instant::now());
+        let mut retry_after = None;
         let result = async {
             let url = settings.checked(url)?;
             let timeout = timeout.unwrap_or(Duration::from_millis(settings.config.timeout_ms));
             let request = settings.client()?.post(url).timeout(timeout).body(body);
             let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
-            Ok(Response::read(request.send().await?, RESPONSE_MAX).await)
+            let response = request.send().await?;
+            retry_after = outbound::retry_after(response.headers(), now);
+            Ok(Response::read(response, RESPONSE_MAX).await)
         };
-        Exchange { result: result.await, duration: started.elapsed() }
+        let result = result.await;
+        Exchange { result, duration: started.elapsed(), retry_after }
     }
 }

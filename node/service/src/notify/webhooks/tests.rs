@@ -137,7 +137,7 @@ struct Traffic {
     is_released: watch::Sender<bool>,
 }
 
-/// Responds to `/STATUS` with that status, to `/large` with a large body, and to `/held` once it is released.
+/// Responds to `/STATUS?WAIT` with that status and `Retry-After`, to `/large` with a large body, and to `/held` once it is released.
 struct TestEndpoint {
     port: u16,
     traffic: Arc<Traffic>,
@@ -153,7 +153,8 @@ impl TestEndpoint {
                 traffic.is_released.subscribe().wait_for(|is_released| *is_released).await.unwrap();
             }
             let body = if path == "large" { "€".repeat(100_000) } else { String::new() };
-            (path.parse().unwrap_or(StatusCode::OK), [("location", "/200")], body)
+            let wait = uri.query().unwrap_or_default().replace('+', " ");
+            (path.parse().unwrap_or(StatusCode::OK), [("location", "/200".to_owned()), ("retry-after", wait)], body)
         };
         let (listener, traffic) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::<Traffic>::default());
         let port = listener.local_addr().unwrap().port();
@@ -201,6 +202,38 @@ async fn only_2xx_succeeds_and_four_statuses_stop_at_once() {
         assert_eq!(delay.map(|ms| (30_000..=36_001).contains(&ms)), (status > 299 && !is_rejected).then_some(true));
     }
     assert_eq!(endpoint.count("200"), 0, "a redirect was followed");
+}
+
+#[tokio::test]
+async fn retry_after_delays_the_delivery_and_with_429_or_503_the_whole_endpoint() {
+    let endpoint = TestEndpoint::start().await;
+    for (path, delay_s, pauses) in [
+        ("429?600", 600..=600, true),
+        ("503?99999", 3_600..=3_600, true),
+        ("500?600", 600..=600, false),
+        ("503?0", 30..=36, false),
+    ] {
+        let (courier, webhook) =
+            (HttpCourier::new(sender("concurrency = 1"), HybridClock::system()), endpoint.webhook(path));
+        let outcomes = courier.deliver(Arc::clone(&webhook), parcels(3)).await;
+        assert_eq!((outcomes.len(), courier.wait(&webhook).is_zero()), (if pauses { 1 } else { 3 }, !pauses), "{path}");
+        let Attempt { at, duration_ms, .. } = outcomes[0].attempt;
+        let delay_ms = outcomes[0].retry_at.unwrap().0 - at.0 - u64::from(duration_ms);
+        assert!(delay_s.contains(&(delay_ms / 1_000)), "{path}: {delay_ms}");
+    }
+    let in_ten_minutes = endpoint.url("503?Fri,+15+Jan+2027+08:10:00+GMT");
+    let expected = Failure::not_before("the endpoint returned 503", Duration::from_mins(10));
+    assert_eq!(sender("").callback(request(&in_ten_minutes), 0).await, Err(expected));
+}
+
+#[tokio::test]
+async fn no_attempt_begins_while_a_gone_webhook_is_being_disabled() {
+    let (endpoint, (gone, permits)) = (TestEndpoint::start().await, std::sync::mpsc::channel());
+    let courier = HttpCourier::new(sender("concurrency = 1"), HybridClock::system())
+        .on_gone(Arc::new(move |_, permit| gone.send(permit).unwrap()));
+    assert_eq!(courier.deliver(endpoint.webhook("410"), parcels(3)).await.len(), 1);
+    drop(permits.try_recv().unwrap());
+    assert_eq!(courier.deliver(endpoint.webhook("410"), parcels(3)).await.len(), 1);
 }
 
 #[tokio::test]

@@ -29,6 +29,7 @@ struct Body<'a> {
     id: &'a str,
     r#type: String,
     created_at: Rfc3339,
+    timestamp: Rfc3339,
     data: TaskView<'a>,
 }
 
@@ -81,11 +82,12 @@ pub async fn send_callback(
     if sender.is_exempt(&callback.url) && !manages_webhooks(router, &user, now).await.map_err(Failure::new)? {
         return Err(Failure::for_good(format!("the callback URL {RESTRICTED}")));
     }
-    let id = format!("task_{id}");
+    let (id, ended_at) = (format!("task_{id}"), Rfc3339(task.ended_at.unwrap_or(now)));
     let body = serde_json::to_string(&Body {
         id: &id,
         r#type: format!("task.{}", task.state.as_str()),
-        created_at: Rfc3339(task.ended_at.unwrap_or(now)),
+        created_at: ended_at,
+        timestamp: ended_at,
         data: TaskView::of(&task),
     });
     let (body, secrets) = (body.map_err(Failure::for_good)?, [&callback.secret[..]]);
