@@ -386,3 +386,35 @@ async fn mutations_are_audited_even_if_invalid_and_queries_are_not() {
     assert_eq!(records.iter().map(summary).collect::<Vec<_>>(), expected);
     assert!(!json!(records).to_string().contains("canary"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_user_follows_a_reply_thread_marks_as_unread_and_deletes_for_themselves() {
+    let cluster = Cluster::shared();
+    let (ann, bob) = pair(&cluster);
+    let thread = readable_group(&ann, &[&bob]).await;
+    let (root, other) = (send(&ann, &thread, "root").await, send(&ann, &thread, "other").await);
+    let run = async |field: String| data(&bob, &format!("mutation {{ it: {field} }}"), json!({})).await["it"].take();
+    for (name, following) in [("followReplyThread", true), ("unfollowReplyThread", false)] {
+        assert_eq!(run(format!("{name}(rootId: {root:?}) {{ rootId }}")).await["rootId"], json!(root));
+        assert_eq!(bob.get(&format!("/v1/messages/{root}/reply-thread")).await.expect(200)["following"], following);
+    }
+    let state = async |device: &Device| {
+        let query = "query($id: ID!) { conversation(id: $id) { markedUnread lastMessage { id } } }";
+        data(device, query, json!({"id": thread})).await["conversation"].take()
+    };
+    for (argument, marked) in [("", true), ("unread: false", false)] {
+        run(format!("markUnread(conversationId: {thread:?} {argument}) {{ conversationId }}")).await;
+        assert_eq!(state(&bob).await["markedUnread"], marked);
+    }
+    let delete = |ids: Value| {
+        format!(
+            "deleteMessagesForMe(conversationId: {thread:?}, messageIds: {ids}) {{ messageIds errors {{ field }} }}"
+        )
+    };
+    for invalid in [json!([]), json!([other, "x"]), json!(vec![&other; 101])] {
+        assert_eq!(run(delete(invalid)).await["errors"], json!([{"field": "messageIds"}]));
+    }
+    assert_eq!(run(delete(json!([other]))).await["messageIds"], json!([other]));
+    assert_eq!(state(&bob).await["lastMessage"]["id"], json!(root));
+    assert_eq!(state(&ann).await["lastMessage"]["id"], json!(other));
+}

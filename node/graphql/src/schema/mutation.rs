@@ -7,9 +7,10 @@ use super::conversation::Conversation;
 use super::inputs::{CreateConversationInput, EncryptedContentInput, SendMessageInput};
 use super::message::Message;
 use super::payloads::{
-    AddReactionPayload, Applied, CreateConversationPayload, DeleteMessagePayload, EditMessagePayload,
-    JoinChannelPayload, LeaveConversationPayload, MarkReadPayload, RemoveReactionPayload, SendMessagePayload,
-    SetTypingPayload, UpdatePresencePayload, mutate,
+    AddReactionPayload, Applied, CreateConversationPayload, DeleteMessagePayload, DeleteMessagesForMePayload,
+    EditMessagePayload, FollowReplyThreadPayload, JoinChannelPayload, LeaveConversationPayload, MarkReadPayload,
+    MarkUnreadPayload, RemoveReactionPayload, SendMessagePayload, SetTypingPayload, UnfollowReplyThreadPayload,
+    UpdatePresencePayload, mutate,
 };
 use super::scalars::{DateTime, PresenceStatus, parse_id};
 use crate::failure::Failure;
@@ -21,11 +22,12 @@ use messenger_gateway::parse::send::SendRequest;
 use messenger_gateway::routes::graphql as rest;
 use messenger_proto::emoji::Emoji;
 use messenger_proto::ids::{Millis, ThreadId};
+use messenger_proto::own_deletions::OWN_DELETIONS_MAX;
 use messenger_proto::request::Replied;
 use messenger_realtime::PRESENCE_LEASE;
 use messenger_service::audit::Target;
 use messenger_service::use_cases::idempotency::{IdempotencyKey, Origin, PostPath};
-use messenger_service::use_cases::{channels, messages, threads};
+use messenger_service::use_cases::{channels, inbox, messages, own_deletions, replies, threads};
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
@@ -118,6 +120,55 @@ impl Mutation {
             Ok(Applied::new(conversation_id.clone(), 204, false))
         };
         Ok(mutate(ctx, in_thread(&conversation_id), work).await?.into())
+    }
+
+    /// Sets or clears `markedUnread`. Reading does not clear it, so clear it when the user opens the conversation.
+    async fn mark_unread(
+        &self,
+        ctx: &Context<'_>,
+        conversation_id: ID,
+        #[graphql(default = true)] unread: bool,
+    ) -> Result<MarkUnreadPayload, Failure> {
+        let work = async {
+            let change = inbox::Change { marked_unread: Some(unread), ..inbox::Change::default() };
+            // Only accepting a message request notifies other nodes.
+            inbox::change(Run::of(ctx).actor(), |_| {}, parse_id("conversationId", &conversation_id)?, change).await?;
+            Ok(Applied::new(conversation_id.clone(), 200, false))
+        };
+        Ok(mutate(ctx, in_thread(&conversation_id), work).await?.into())
+    }
+
+    /// Permanently hides 1 to 100 messages from you. Other participants still see them.
+    async fn delete_messages_for_me(
+        &self,
+        ctx: &Context<'_>,
+        conversation_id: ID,
+        message_ids: Vec<ID>,
+    ) -> Result<DeleteMessagesForMePayload, Failure> {
+        let work = async {
+            let thread = parse_id("conversationId", &conversation_id)?;
+            if !(1..=OWN_DELETIONS_MAX).contains(&message_ids.len()) {
+                return Err(ApiError::field("messageIds", "must have 1 to 100 elements"));
+            }
+            let messages = message_ids.iter().map(|id| parse_id("messageIds", id)).collect::<Result<_, _>>()?;
+            own_deletions::delete(Run::of(ctx).actor(), thread, messages).await?;
+            Ok(Applied::new(message_ids.clone(), 204, false))
+        };
+        Ok(mutate(ctx, in_thread(&conversation_id), work).await?.into())
+    }
+
+    /// New replies under this message then notify you, and count in `unreadReplyCount`.
+    async fn follow_reply_thread(&self, ctx: &Context<'_>, root_id: ID) -> Result<FollowReplyThreadPayload, Failure> {
+        Ok(mutate(ctx, of_message(&root_id), follow(Run::of(ctx), &root_id, true)).await?.into())
+    }
+
+    /// Reverses `followReplyThread`, or the automatic following of a reply thread that you take part in.
+    async fn unfollow_reply_thread(
+        &self,
+        ctx: &Context<'_>,
+        root_id: ID,
+    ) -> Result<UnfollowReplyThreadPayload, Failure> {
+        Ok(mutate(ctx, of_message(&root_id), follow(Run::of(ctx), &root_id, false)).await?.into())
     }
 
     /// Two users have one direct conversation of each `encryption`. Creating it again returns the existing one.
@@ -251,4 +302,9 @@ async fn edit(run: &Run, id: &ID, body: String) -> Result<Applied<Message>, ApiE
     let id = parse_id("id", id)?;
     let message = rest::edit_message(&run.api.gateway, &run.client.identity, id, body.as_bytes()).await?;
     Ok(Applied::new(Message::of(&message)?, 200, false))
+}
+
+async fn follow(run: &Run, root: &ID, following: bool) -> Result<Applied<ID>, ApiError> {
+    replies::update(run.actor(), parse_id("rootId", root)?, Some(following), None).await?;
+    Ok(Applied::new(root.clone(), 200, false))
 }

@@ -77,6 +77,10 @@ const FIELDS: &[MutationField] = fields! {
     "addReaction" => "addReaction",
     "removeReaction" => "removeReaction",
     "markRead" => "markRead",
+    "markUnread" => "updateThreadSettings",
+    "deleteMessagesForMe" => "deleteMessagesForMe",
+    "followReplyThread" => "updateReplyThread",
+    "unfollowReplyThread" => "updateReplyThread",
     "createConversation" => "createThread",
     "joinChannel" => "joinChannel",
     "leaveConversation" => "removeParticipant",
@@ -202,6 +206,10 @@ payload!(DeleteMessagePayload { message_id: ID });
 payload!(AddReactionPayload { message: Message, replayed });
 payload!(RemoveReactionPayload { message_id: ID });
 payload!(MarkReadPayload { conversation_id: ID });
+payload!(MarkUnreadPayload { conversation_id: ID });
+payload!(DeleteMessagesForMePayload { message_ids: Vec<ID> });
+payload!(FollowReplyThreadPayload { root_id: ID });
+payload!(UnfollowReplyThreadPayload { root_id: ID });
 payload!(JoinChannelPayload { conversation: Conversation });
 payload!(LeaveConversationPayload { conversation_id: ID });
 payload!(SetTypingPayload { conversation_id: ID });

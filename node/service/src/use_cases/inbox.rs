@@ -10,7 +10,7 @@ use messenger_proto::ids::ThreadId;
 use messenger_proto::inbox::{SetThreadSettings, ThreadSettings, ThreadState, TimeChange};
 
 /// What is to be changed; what is `None` stays as it is.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Change {
     /// Until when there are no notifications.
     pub muted_until: Option<TimeChange>,
