@@ -62,6 +62,11 @@ struct Page<'a> {
     next_cursor: NextCursor,
     /// Whether `next_cursor` is set.
     has_more: bool,
+    /// The number of matches on all pages, up to 100.
+    #[schemars(with = "u32")]
+    total_count: usize,
+    /// False if the count stopped at a limit, so that there may be more matches than `total_count`.
+    total_count_is_exact: bool,
 }
 
 /// A user who matches a search.
@@ -87,7 +92,13 @@ pub(crate) async fn search(
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
     params.finish()?;
     let words = words.ok_or_else(|| ApiError::internal("query string passed validation but was not parsed"))?;
-    let (found, next) = read_page(&state, &viewer, words, cursor, limit).await?;
+    let is_first = cursor.is_none();
+    let (found, next) = read_page(&state, &viewer, words.clone(), cursor, limit).await?;
+    let (total_count, total_count_is_exact) = if is_first && next.is_none() {
+        (found.len(), true)
+    } else {
+        profiles::count_matches(state.actor(&viewer), words).await?
+    };
     let ids: Vec<_> = found.iter().map(|seen| seen.user.clone()).collect();
     let mutual = profiles::mutual_contacts(state.actor(&viewer), &state.secret()?, &ids).await;
     let users: Vec<_> = found
@@ -95,7 +106,9 @@ pub(crate) async fn search(
         .map(|seen| FoundUser { user: view(seen), mutual_contacts: mutual.get(&seen.user).copied() })
         .collect();
     let size = 256 + users.iter().map(|found| 32 + found.user.size_hint()).sum::<usize>();
-    json(&state, StatusCode::OK, &Page { users, has_more: next.is_some(), next_cursor: NextCursor(next) }, size)
+    let page =
+        Page { users, has_more: next.is_some(), next_cursor: NextCursor(next), total_count, total_count_is_exact };
+    json(&state, StatusCode::OK, &page, size)
 }
 
 /// Returns a page of the users who match the text `q`, and the cursor of the next page.

@@ -77,3 +77,30 @@ async fn a_full_last_page_has_no_more() {
     world.client("zed2").patch("/v1/users/me", &json!({"display_name": "Zed"})).await.expect(200);
     assert_eq!(page().await, (1, json!(true), true));
 }
+
+#[tokio::test]
+async fn the_total_count_is_the_same_on_every_page_and_stops_at_100() {
+    let world = world();
+    let ann = world.client("ann");
+    let name = async |number: u32| {
+        world.client(&format!("u{number}")).patch("/v1/users/me", &json!({"display_name": "Zed"})).await.expect(200);
+    };
+    let count = async |query: &str| {
+        let page = ann.get(&format!("/v1/users/search?q=zed{query}")).await.expect(200);
+        (json!([page["total_count"], page["total_count_is_exact"]]), page["next_cursor"].as_str().map(str::to_owned))
+    };
+    assert_eq!(count("").await.0, json!([0, true]));
+    for number in 0..4 {
+        name(number).await;
+    }
+    put(&world.client("u0"), "/v1/users/me/privacy", &json!({"search": "nobody"})).await;
+    let (first, cursor) = count("&page_size=2").await;
+    let last = count(&format!("&page_size=2&cursor={}", cursor.unwrap())).await.0;
+    assert_eq!([count("").await.0, first, last], [(); 3].map(|()| json!([3, true])));
+    for number in 4..=100 {
+        name(number).await;
+    }
+    assert_eq!(count("").await.0, json!([100, true]));
+    name(101).await;
+    assert_eq!(count("").await.0, json!([100, false]));
+}

@@ -14,7 +14,7 @@ pub use claims::{begin, introduce, is_picture, of_claims};
 pub use messenger_text::legacy::words as legacy_words;
 pub use messenger_text::names::name;
 pub use mutual_contacts::mutual_contacts;
-pub use search::{NamePlace, Search, SearchWords, search};
+pub use search::{NamePlace, Search, SearchWords, count_matches, search};
 pub use text::tidy;
 
 use super::{Actor, assets, threads, users};

@@ -8,7 +8,8 @@
 use super::{SeenUser, check_version, several};
 use crate::use_cases::Actor;
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::Millis;
+use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::profile::{NameWord, SearchUsers, SearchUsersAnswer};
 use messenger_text::{legacy, names};
 use std::cmp::Reverse;
@@ -66,6 +67,20 @@ pub async fn search(
     search: Search,
     now: Millis,
 ) -> Result<(Vec<SeenUser>, Option<NamePlace>), Refusal> {
+    let (users, next) = find(actor, search).await?;
+    Ok((several(actor, &users, now).await?, next))
+}
+
+/// The number of matches, up to [`PAGE_MAX`], and whether that is all of them.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn count_matches(actor: Actor<'_>, words: SearchWords) -> Result<(usize, bool), Refusal> {
+    let (users, next) = find(actor, Search { words, after: None, limit: PAGE_MAX }).await?;
+    Ok((users.len(), next.is_none()))
+}
+
+async fn find(actor: Actor<'_>, search: Search) -> Result<(Vec<UserId>, Option<NamePlace>), Refusal> {
     check_version(actor)?;
     let Search { words: SearchWords { words, terms }, after, limit } = search;
     // One more than the page holds, so that a full page is known to be the last one.
@@ -74,8 +89,7 @@ pub async fn search(
     let answers = actor.router.ask_all(&query, actor.deadline).await;
     let answers = answers.into_iter().map(|(_, answer)| answer).collect::<Result<Vec<_>, _>>()?;
     let (found, next) = merge(answers, limit as usize);
-    let users: Vec<_> = found.into_iter().map(|place| place.user).collect();
-    Ok((several(actor, &users, now).await?, next))
+    Ok((found.into_iter().map(|place| place.user).collect(), next))
 }
 
 /// The first matches of all, and where to go on.
@@ -96,7 +110,6 @@ fn merge(answers: Vec<SearchUsersAnswer>, limit: usize) -> (Vec<NamePlace>, Opti
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_proto::ids::UserId;
     use proptest::prelude::*;
 
     fn place((word, user): &(String, String)) -> NamePlace {
