@@ -1,7 +1,9 @@
 //! Profiles and the search for people: each of their rows, frames and refusals.
 
+use crate::surface::rows::{get_with, unchanged};
 use crate::surface::scene::{Scene, online};
 use messenger_tests::device::{text, unique};
+use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
 
 const ME: &str = "/v1/users/me";
@@ -21,6 +23,17 @@ pub async fn all(scene: &Scene) {
     hers.get(&format!("/v1/users/{}", scene.user("nobody"))).await.expect_problem(404, "not_found");
     let both = hers.get(&format!("/v1/users?ids={},{}", his.user, hers.user)).await.expect(200);
     assert_eq!(users(&both), [his.user.as_str(), &hers.user]);
+    for path in [ME, &format!("/v1/users/{}", his.user), &format!("/v1/users?ids={}", his.user)] {
+        unchanged(&his, path).await;
+    }
+    // A connected user's `last_active_at` advances, and changes the tag once a minute.
+    let connected = format!("/v1/users/{}", hers.user);
+    eventually("a connected user's profile is not sent again", async || {
+        let first = his.get(&connected).await;
+        let again = get_with(&his, &connected, ("if-none-match", first.header("etag")?)).await;
+        (first.json()["last_active_at"].is_string() && again.status == 304).then_some(())
+    })
+    .await;
     hers.get("/v1/users").await.expect_problem(400, "invalid_request");
 
     let typed = name.replace('ë', "e").to_uppercase();

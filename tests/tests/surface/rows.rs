@@ -7,12 +7,12 @@ use messenger_tests::device::{Device, base64, number, text, text_of};
 use messenger_tests::http::Answer;
 use serde_json::{Value, json};
 
-async fn get_with(device: &Device, path: &str, header: (&str, &str)) -> Answer {
+pub async fn get_with(device: &Device, path: &str, header: (&str, &str)) -> Answer {
     device.try_call(Method::GET, path, &[header], Bytes::new()).await.expect("an answer")
 }
 
 /// Reads, and then reads again what has not changed.
-async fn unchanged(device: &Device, path: &str) {
+pub async fn unchanged(device: &Device, path: &str) {
     let first = device.get(path).await;
     let _whole = first.expect(200);
     let tag = first.header("etag").unwrap_or_else(|| panic!("{path} has no ETag")).to_owned();
@@ -53,6 +53,11 @@ pub async fn threads(scene: &Scene) {
     let row = &listed["threads"][0];
     assert_eq!((&row["last_read_msg_id"], &row["unread_count"]), (&json!(first), &json!(1)));
     assert_eq!(row["last_message"]["id"], json!(second));
+    for path in
+        ["/v1/threads?page_size=1", &format!("{at}/messages?page_size=1"), &format!("/v1/users/{alice}/messages")]
+    {
+        unchanged(&his, path).await;
+    }
 }
 
 /// What a user makes of a thread for itself, on one device for all.

@@ -68,5 +68,6 @@ async fn users(scene: &Scene) {
     let _ = scene.device(1, "batch", "phone").patch("/v1/users/me", &json!({ "display_name": "B" })).await.expect(200);
     for node in [1, 2] {
         assert_eq!(scene.phone(node, "eve").get(USERS).await.expect(200)["user_id"], "batch");
+        super::rows::unchanged(&scene.phone(node, "eve"), USERS).await;
     }
 }

@@ -7,14 +7,14 @@
 mod direct;
 mod filter;
 
-use super::operation::{CURSOR, Operation, PAGE_SIZE, Parameter, READ, Shape, parameter, success};
-use super::respond::json;
+use super::operation::{CURSOR, Operation, PAGE_SIZE, Parameter, READ, Shape, UNCHANGED, parameter, success};
+use super::respond::json_tagged;
 use crate::GatewayState;
 use crate::parse::cursor::{CursorSeal, List, NextCursor, invalid_cursor};
 use crate::parse::extract::{Caller, Params, ThreadPath};
 use crate::parse::input::Complaint;
 use axum::extract::State;
-use axum::http::{StatusCode, Uri};
+use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use axum::routing::on;
 use messenger_base::api::error::ApiError;
@@ -189,7 +189,7 @@ const OPERATION: Operation = Operation {
             is_required: false,
         },
     ],
-    successes: &[success::<Page>(200, "A page of messages.")],
+    successes: &[success::<Page>(200, "A page of messages."), UNCHANGED],
     errors: &[E::NotFound, E::NotAMember, E::InvalidCursor],
     ..READ
 };
@@ -208,6 +208,7 @@ pub(crate) async fn history(
     Caller(viewer): Caller,
     path: ThreadPath,
     uri: Uri,
+    headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let mut params = Params::of(&uri)?;
     let thread = path.among(&mut params);
@@ -219,7 +220,7 @@ pub(crate) async fn history(
     let (messages, next_cursor) = read_page(&state, &viewer, thread, bounds, cursor, limit).await?;
     let size = 128 + messages.iter().map(MessageView::size_hint).sum::<usize>();
     let messages = messages.iter().map(MessageView::of).collect();
-    json(&state, StatusCode::OK, &Page { messages, next_cursor }, size)
+    json_tagged(&state, &headers, &Page { messages, next_cursor }, size)
 }
 
 /// Reads the first page of a list, or the page that a cursor leads to.

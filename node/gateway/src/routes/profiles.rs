@@ -3,8 +3,8 @@
 //! Owns: `GET` and `PATCH /v1/users/me`, `GET /v1/users/{id}` and `GET /v1/users?ids=`.
 //! Must not know: who is shown what of a user; its shard does.
 
-use super::operation::{Operation, Parameter, READ, Shape, Verb, WRITE, body, success};
-use super::respond::{json, json_done};
+use super::operation::{Operation, Parameter, READ, Shape, UNCHANGED, Verb, WRITE, body, success};
+use super::respond::{json_done, json_tagged_by};
 use crate::GatewayState;
 use crate::middleware::programs;
 use crate::parse::extract::{Caller, Params, UserPath, json_body};
@@ -13,13 +13,14 @@ use crate::parse::metadata::MetadataInput;
 use crate::parse::read::{Members, request};
 use crate::parse::values::{Bounded, Change, Picture};
 use axum::extract::{Request, State};
-use axum::http::{StatusCode, Uri};
+use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::Response;
 use axum::routing::on;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::UserView;
+use messenger_proto::ephemeral::PresenceStatus;
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::UserId;
+use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::limits::{PROFILE_NAME_MAX, PROFILES_MAX, STATUS_MESSAGE_MAX};
 use messenger_service::accounts::Username;
 use messenger_service::use_cases::profiles;
@@ -45,7 +46,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             shape: Shape::inline(|_| json_schema!({ "type": "string", "pattern": USER_IDS })),
             is_required: true,
         }],
-        successes: &[success::<Users>(200, "The users.")],
+        successes: &[success::<Users>(200, "The users."), UNCHANGED],
         ..READ
     },
     Operation {
@@ -54,7 +55,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "getMe",
         tag: "users",
         summary: "Retrieve your profile",
-        successes: &[success::<UserView>(200, "Your profile.")],
+        successes: &[success::<UserView>(200, "Your profile."), UNCHANGED],
         ..READ
     },
     Operation {
@@ -81,7 +82,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Retrieve a user",
         about: "For a user whose tokens come from an external issuer, the profile is created on their first request \
             from the token's standard claims.",
-        successes: &[success::<UserView>(200, "The user.")],
+        successes: &[success::<UserView>(200, "The user."), UNCHANGED],
         errors: &[E::NotFound],
         ..READ
     },
@@ -120,11 +121,25 @@ pub(crate) fn view(seen: &SeenUser) -> UserView<'_> {
     UserView::of(&seen.user, &seen.profile, seen.last_active_at)
 }
 
+/// The view that the `ETag` is computed from. A connected user's `last_active_at` is the current time, which would change the tag
+/// on every request, so only its minute counts.
+fn tagged_view(seen: &SeenUser) -> UserView<'_> {
+    let is_connected = seen.status.is_some_and(|status| status != PresenceStatus::Offline);
+    let last_active_at = seen.last_active_at.map(|at| if is_connected { Millis(at.0 - at.0 % 60_000) } else { at });
+    UserView::of(&seen.user, &seen.profile, last_active_at)
+}
+
+fn respond(state: &GatewayState, headers: &HeaderMap, seen: &SeenUser) -> Result<Response, ApiError> {
+    let view = view(seen);
+    json_tagged_by(state, headers, &tagged_view(seen), &view, view.size_hint())
+}
+
 /// `GET /v1/users`
 pub(crate) async fn several(
     State(state): State<GatewayState>,
     Caller(viewer): Caller,
     uri: Uri,
+    headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let mut params = Params::of(&uri)?;
     let ids = params.take("ids", |text| {
@@ -142,14 +157,18 @@ pub(crate) async fn several(
     let seen = profiles::several(state.actor(&viewer), &ids, state.now()).await?;
     let users: Vec<UserView> = seen.iter().map(view).collect();
     let size = 16 + users.iter().map(UserView::size_hint).sum::<usize>();
-    json(&state, StatusCode::OK, &Users { users }, size)
+    let tagged: Vec<UserView> = seen.iter().map(tagged_view).collect();
+    json_tagged_by(&state, &headers, &tagged, &Users { users }, size)
 }
 
 /// `GET /v1/users/me`
-pub(crate) async fn own(State(state): State<GatewayState>, Caller(viewer): Caller) -> Result<Response, ApiError> {
+pub(crate) async fn own(
+    State(state): State<GatewayState>,
+    Caller(viewer): Caller,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
     let seen = profiles::own(state.actor(&viewer), state.now()).await?;
-    let view = view(&seen);
-    json(&state, StatusCode::OK, &view, view.size_hint())
+    respond(&state, &headers, &seen)
 }
 
 /// `GET /v1/users/{id}`
@@ -157,10 +176,10 @@ pub(crate) async fn one(
     State(state): State<GatewayState>,
     Caller(viewer): Caller,
     path: UserPath,
+    headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let seen = profiles::one(state.actor(&viewer), path.id(&viewer)?, state.now()).await?;
-    let view = view(&seen);
-    json(&state, StatusCode::OK, &view, view.size_hint())
+    respond(&state, &headers, &seen)
 }
 
 /// `PATCH /v1/users/me`: members that are left out stay as they are, null takes them away.

@@ -37,12 +37,29 @@ pub(crate) fn json_tagged(
     size: usize,
 ) -> Result<Response, ApiError> {
     let bytes = written(view, size)?;
-    let tag = EntityTag::of(&bytes);
-    let mut response = if tag.is_held(asked) {
-        StatusCode::NOT_MODIFIED.into_response()
-    } else {
-        response(StatusCode::OK, state.admission().answer(bytes)?)
-    };
+    conditional(asked, &EntityTag::of(&bytes), || Ok(response(StatusCode::OK, state.admission().answer(bytes)?)))
+}
+
+/// The same as [`json_tagged`], for a body that is equivalent whenever `identity` is equal.
+///
+/// # Errors
+/// As for [`json`].
+pub(crate) fn json_tagged_by(
+    state: &GatewayState,
+    asked: &HeaderMap,
+    identity: &impl Serialize,
+    view: &impl Serialize,
+    size: usize,
+) -> Result<Response, ApiError> {
+    conditional(asked, &EntityTag::of(&written(identity, size)?), || json(state, StatusCode::OK, view, size))
+}
+
+fn conditional(
+    asked: &HeaderMap,
+    tag: &EntityTag,
+    full: impl FnOnce() -> Result<Response, ApiError>,
+) -> Result<Response, ApiError> {
+    let mut response = if tag.is_held(asked) { StatusCode::NOT_MODIFIED.into_response() } else { full()? };
     if let Some(value) = tag.header() {
         response.headers_mut().insert(header::ETAG, value);
     }

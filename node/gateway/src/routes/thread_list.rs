@@ -7,13 +7,13 @@
 mod filter;
 mod order;
 
-use super::operation::{CURSOR, Operation, PAGE_SIZE, READ, parameter, success};
-use super::respond::json;
+use super::operation::{CURSOR, Operation, PAGE_SIZE, READ, UNCHANGED, parameter, success};
+use super::respond::json_tagged;
 use crate::GatewayState;
 use crate::parse::cursor::{CursorSeal, NextCursor, invalid_cursor};
 use crate::parse::extract::{Caller, Params};
 use axum::extract::State;
-use axum::http::{StatusCode, Uri};
+use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use axum::routing::on;
 use messenger_base::api::error::ApiError;
@@ -47,7 +47,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
         PAGE_SIZE,
         CURSOR,
     ],
-    successes: &[success::<Page>(200, "A page of threads.")],
+    successes: &[success::<Page>(200, "A page of threads."), UNCHANGED],
     errors: &[E::InvalidCursor],
     ..READ
 }];
@@ -68,6 +68,7 @@ pub(crate) async fn list(
     State(state): State<GatewayState>,
     Caller(viewer): Caller,
     uri: Uri,
+    headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let mut params = Params::of(&uri)?;
     let limit = params.page_size() as usize;
@@ -79,7 +80,7 @@ pub(crate) async fn list(
     let (rows, next) = filtered_page(&state, &viewer, (list, filter.as_ref()), cursor, limit).await?;
     let page = Page { threads: rows.iter().map(SummaryView::of).collect(), next_cursor: NextCursor(next) };
     let size = 128 + rows.iter().map(|row| 1536 + 128 * row.thread.participants.len()).sum::<usize>();
-    json(&state, StatusCode::OK, &page, size)
+    json_tagged(&state, &headers, &page, size)
 }
 
 /// Returns a page of one of the viewer's lists, and the cursor of the next page.
@@ -106,12 +107,11 @@ async fn filtered_page(
         None => None,
     };
     let actor = state.actor(viewer);
-    let begun = state.now();
     let threads = threads::of_user(actor, &viewer.user).await?;
     let activity =
         groups::active_matching(actor, selection, &threads, place.as_ref().map_or(NOW, |place| place.as_of)).await?;
     let chosen = match place {
-        None => order::first_page(&activity, begun, limit),
+        None => order::first_page(&activity, limit),
         Some(place) => {
             let unsure = place.unsure(&activity);
             let earlier = groups::active_matching(actor, selection, &unsure, place.recent_from).await?;

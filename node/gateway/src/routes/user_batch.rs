@@ -7,7 +7,7 @@
 
 use super::accounts::values::NewPasswordText;
 use super::batch::{BatchRequest, Invalid, Item};
-use super::operation::{Key, Operation, READ, Verb, WRITE, body, located, success};
+use super::operation::{Key, Operation, READ, UNCHANGED, Verb, WRITE, body, located, success};
 use super::respond::json_done;
 use super::tasks::{self, CallbackUrl};
 use crate::GatewayState;
@@ -17,7 +17,7 @@ use crate::parse::input::{Object, text};
 use crate::parse::read::{FromJson, Members, Wrong, request};
 use crate::parse::values::{Bounded, List};
 use axum::extract::{Request, State};
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use axum::routing::on;
 use messenger_base::api::error::{AnyProblem, ApiError, FieldError, Problem};
@@ -74,7 +74,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         tag: "users",
         summary: "Retrieve the user whose id is batch",
         about: "`batch` is a valid user id, so this request behaves like `GET /v1/users/{user_id}`.",
-        successes: &[success::<UserView>(200, "The user.")],
+        successes: &[success::<UserView>(200, "The user."), UNCHANGED],
         errors: &[E::NotFound],
         ..READ
     },
@@ -272,7 +272,11 @@ async fn create_all(
 }
 
 /// `GET /v1/users/batch`
-async fn user_named_batch(state: State<GatewayState>, caller: Caller) -> Result<Response, ApiError> {
+async fn user_named_batch(
+    state: State<GatewayState>,
+    caller: Caller,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
     let user = UserId::new("batch").map_err(ApiError::internal)?;
-    super::profiles::one(state, caller, UserPath::of(user)).await
+    super::profiles::one(state, caller, UserPath::of(user), headers).await
 }

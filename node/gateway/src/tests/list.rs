@@ -1,6 +1,8 @@
 //! Tests of the thread list.
 
 use super::harness::{Client, Fault, world};
+use axum::body::Body;
+use axum::http::Method;
 use serde_json::{Value, json};
 
 fn ids(page: &Value) -> Vec<String> {
@@ -113,4 +115,36 @@ async fn a_list_with_a_shard_missing_is_no_list() {
     }
     let fields = alice.get("/v1/threads?cursor=x&cursor=y&page_size=0").await.bad_fields();
     assert_eq!(fields, ["cursor", "page_size"]);
+}
+
+#[tokio::test]
+async fn unchanged_lists_and_profiles_are_not_sent_again_even_with_a_cursor() {
+    let world = world();
+    let (alice, bob) = (world.client("alice"), world.client("bob"));
+    alice.group(&["bob"]).await;
+    let thread = alice.pair("bob").await;
+    let change = async |number: u64| {
+        bob.say(&thread, number).await;
+        for client in [&alice, &bob] {
+            client.patch("/v1/users/me", &json!({"status_message": number.to_string()})).await.expect(200);
+        }
+    };
+    change(1).await;
+    let history = format!("/v1/threads/{thread}/messages?page_size=1");
+    let paths = [
+        "/v1/threads?page_size=1",
+        &history,
+        "/v1/users/bob/messages",
+        "/v1/users/me",
+        "/v1/users/bob",
+        "/v1/users?ids=bob",
+    ];
+    for (number, path) in (2..).zip(paths) {
+        let tag = alice.get(path).await.header("etag").unwrap_or_else(|| panic!("{path} has no ETag")).to_owned();
+        let again = async || alice.request(Method::GET, path, &[("if-none-match", &tag)], Body::empty()).await;
+        world.advance(20_000);
+        again().await.expect_empty(304);
+        change(number).await;
+        again().await.expect(200);
+    }
 }

@@ -9,10 +9,10 @@ use crate::GatewayState;
 use crate::parse::cursor::NextCursor;
 use crate::parse::extract::{Caller, Params, UserPath};
 use crate::parse::input::Complaint;
-use crate::routes::operation::{CURSOR, Operation, PAGE_SIZE, Parameter, READ, parameter, success};
-use crate::routes::respond::json;
+use crate::routes::operation::{CURSOR, Operation, PAGE_SIZE, Parameter, READ, UNCHANGED, parameter, success};
+use crate::routes::respond::json_tagged;
 use axum::extract::State;
-use axum::http::{StatusCode, Uri};
+use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use axum::routing::on;
 use messenger_base::api::error::{ApiError, FieldError};
@@ -44,7 +44,7 @@ pub(super) const OPERATION: Operation = Operation {
             only that exists.",
         ),
     ],
-    successes: &[success::<Page>(200, "A page of messages.")],
+    successes: &[success::<Page>(200, "A page of messages."), UNCHANGED],
     errors: &[E::NotFound, E::InvalidCursor],
     ..READ
 };
@@ -65,6 +65,7 @@ async fn list(
     Caller(viewer): Caller,
     path: UserPath,
     uri: Uri,
+    headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let mut params = Params::of(&uri)?;
     let other = path.among(&viewer, &mut params);
@@ -84,7 +85,7 @@ async fn list(
     let size = 256 + messages.iter().map(MessageView::size_hint).sum::<usize>();
     let messages = messages.iter().map(MessageView::of).collect();
     let page = Page { thread_id: thread.id, encryption: thread.encryption, messages, next_cursor };
-    json(&state, StatusCode::OK, &page, size)
+    json_tagged(&state, &headers, &page, size)
 }
 
 fn limit(text: &str) -> Result<u32, Complaint> {

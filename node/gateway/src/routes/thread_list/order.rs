@@ -27,7 +27,7 @@ type Rank = (Reverse<Millis>, ThreadId);
 /// Where a page ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Place {
-    /// The instant the list was begun.
+    /// The time of the latest activity when the list was begun.
     pub(super) as_of: Millis,
     /// Activity up to here is settled.
     pub(super) recent_from: Millis,
@@ -55,9 +55,9 @@ fn mark(thread: ThreadId) -> [u8; 4] {
 }
 
 /// The first page, from every thread's activity as of now.
-pub(super) fn first_page(activity: &[ThreadActivity], begun: Millis, limit: usize) -> Chosen {
-    // Whatever was seen is part of the list, by whichever clock it was stamped.
-    let as_of = activity.iter().map(|row| row.at).fold(begun, Millis::max);
+pub(super) fn first_page(activity: &[ThreadActivity], limit: usize) -> Chosen {
+    // The latest activity, unlike the current time, gives an unchanged list the same cursor and therefore the same `ETag`.
+    let as_of = activity.iter().map(|row| row.at).max().unwrap_or(Millis(0));
     let recent_from = Millis(as_of.0.saturating_sub(SETTLED_AFTER));
     let nowhere = (Millis(u64::MAX), ThreadId([0; 16]));
     let place = Place { as_of, recent_from, last: nowhere, shown: Vec::new() };
@@ -179,7 +179,7 @@ mod tests {
     /// Reads the whole list, with time going on between pages.
     fn read(world: &World, limit: usize, step: u64) -> Vec<ThreadId> {
         let (mut moment, mut seen) = (BEGUN, Vec::new());
-        let mut chosen = first_page(&ask(world, moment, u64::MAX), Millis(BEGUN), limit);
+        let mut chosen = first_page(&ask(world, moment, u64::MAX), limit);
         loop {
             assert!(chosen.threads.len() <= limit);
             seen.extend(chosen.threads);
@@ -262,7 +262,7 @@ mod tests {
     fn a_place_stays_small_however_much_is_going_on() {
         let world: World = (0..3_000).map(|n| vec![(0, BEGUN - n)]).collect();
         assert_eq!(read(&world, 100, 1).len(), 3_000);
-        let chosen = first_page(&ask(&world, BEGUN, u64::MAX), Millis(BEGUN), 2_000);
+        let chosen = first_page(&ask(&world, BEGUN, u64::MAX), 2_000);
         assert!(chosen.next.unwrap().bytes().len() <= 40 + 4 * REMEMBERED_MAX);
     }
 
