@@ -57,6 +57,7 @@ pub mod node_settings;
 pub mod node_stats;
 pub mod own_deletions;
 pub mod pins;
+pub mod preserved;
 pub mod privacy;
 pub mod private_data;
 pub mod profile;

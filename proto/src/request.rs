@@ -98,6 +98,8 @@ macro_rules! query_table {
             344 => ClusterMaxAge($crate::retention::ClusterMaxAgeQuery) -> ClusterMaxAge($crate::thread_policy::MaxAge), webhooks;
             345 => OverdueThreads($crate::retention::OverdueThreadsQuery) -> OverdueThreads($crate::retention::OverdueThreads), for_shard;
             346 => LegalHolds($crate::retention::LegalHoldsQuery) -> LegalHolds($crate::retention::LegalHolds), for_shard;
+            580 => PreservedVersions($crate::preserved::PreservedVersionsQuery) -> PreservedVersions($crate::preserved::PreservedVersions), thread;
+            581 => PreservedFile($crate::preserved::PreservedFileQuery) -> PreservedFile($crate::preserved::PreservedFile), thread;
             300 => Extent($crate::split::ExtentQuery) -> Extent($crate::split::ExtentAnswer), for_shard;
             310 => Channels($crate::channel::ChannelsQuery) -> Channels($crate::channel::ChannelsAnswer), for_shard, |query| query.words.len() * ITEM;
             311 => DefaultChannels($crate::channel::DefaultChannelsQuery) -> DefaultChannels($crate::channel::DefaultChannels), for_shard;
@@ -258,6 +260,7 @@ macro_rules! command_table {
             349 => EraseOldMessages($crate::retention::EraseOldMessages) -> $crate::retention::RetentionProgress, thread;
             350 => ContinueRetention($crate::retention::ContinueRetention) -> Done, webhooks;
             351 => SetLegalHold($crate::retention::SetLegalHold) -> Done, thread, |op| of_text(op.reason.as_ref());
+            580 => ErasePreserved($crate::preserved::ErasePreserved) -> $crate::retention::RetentionProgress, thread;
             300 => PrepareSplit($crate::split::PrepareSplit) -> Done, for_shard;
             301 => CommitSplit($crate::split::CommitSplit) -> Done, for_shard;
             302 => AbortSplit($crate::split::AbortSplit) -> Done, for_shard;

@@ -85,3 +85,70 @@ async fn the_clusters_maximum_age_spares_a_held_thread_and_outlives_a_node() {
     let _ = call(&admin, &Method::DELETE, &hold_path, &Value::Null).await.expect(204);
     erased(&ann, &held).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_hold_preserves_edited_deleted_and_expired_messages_and_files_for_admins_only() {
+    let cluster = Cluster::start(Size { nodes: 1, shards: 2 });
+    let (admin, moderator) = (with_role(&cluster, "admin").await, with_role(&cluster, "moderator").await);
+    let [ann, bob] = ["ann", "bob"].map(|name| cluster.device(1, &unique(name), "phone"));
+    let thread = ann.readable_group("Team", &[&bob.user]).await;
+    let hold = format!("/v1/admin/legal-holds/{thread}");
+    let _ = call(&admin, &Method::PUT, &hold, &json!({})).await.expect(204);
+    let upload = async |bytes: &'static str| {
+        ann.try_call(Method::POST, "/v1/assets", &[], bytes).await.expect("a response").expect(201)
+    };
+    let (file, live) = (upload("evidence").await, upload("other").await);
+    let sent = ann.send_body(&thread, json!({"content": "secret draft", "attachments": [{"id": file["id"]}]})).await;
+    let message = format!("/v1/messages/{}", text(&sent, "id"));
+    let _ = call(&ann, &Method::PATCH, &message, &json!({"content": "secret final"})).await.expect(200);
+    let _ = call(&ann, &Method::DELETE, &message, &Value::Null).await.expect(204);
+    bob.send_body(&thread, json!({"content": "secret whisper", "ttl_seconds": 1})).await;
+    ann.send_body(&thread, json!({"content": "public", "attachments": [{"id": live["id"]}]})).await;
+
+    let list = format!("{hold}/messages?page_size=2");
+    let (first, second) = eventually("the expired message is preserved", async || {
+        let first = admin.get(&list).await.expect(200);
+        let second = admin.get(&format!("{list}&cursor={}", first["next_cursor"].as_str()?)).await.expect(200);
+        Some((first, second))
+    })
+    .await;
+    let found = [&first["versions"][0], &first["versions"][1], &second["versions"][0]]
+        .map(|it| json!([it["message"]["content"], it["version"], it["removal_reason"]]));
+    let expected =
+        json!([["secret draft", 0, "edit"], ["secret final", 1, "sender"], ["secret whisper", 0, "expired"]]);
+    assert_eq!((json!(found), &second["next_cursor"]), (expected, &Value::Null));
+    let download = format!("{hold}/files/{}", text(&file, "id"));
+    assert_eq!(admin.get(&download).await.body, "evidence");
+    admin.get(&format!("{hold}/files/{}", text(&live, "id"))).await.expect_problem(404, "not_found");
+
+    let url = text(&file, "url");
+    for device in [&ann, &bob, &moderator] {
+        device.get(&list).await.expect_problem(403, "forbidden");
+        device.get(&download).await.expect_problem(403, "forbidden");
+        device.get(&url).await.expect_problem(404, "not_found");
+    }
+    ann.delete(&url).await.expect_problem(404, "not_found");
+    for path in [format!("/v1/threads/{thread}/messages"), format!("{message}/edits")] {
+        assert!(!ann.get(&path).await.expect(200).to_string().contains("secret"), "{path}");
+    }
+    let (http, operator) = (Http::new(cluster.admin_addr(1)), bearer("dana"));
+    let operate = async |path: &str| http.request(Method::GET, path, &[("authorization", operator.as_str())], "").await;
+    eventually("the reads are audited", async || {
+        let page = operate(&format!("/admin/audit?user={}&page_size=100", admin.user)).await.ok()?;
+        assert_eq!(page.header("x-content-type-options"), Some("nosniff"));
+        let records = page.json().to_string();
+        (records.contains("versions=2") && records.contains(&format!("file={}", text(&file, "id")))).then_some(())
+    })
+    .await;
+
+    let _ = call(&admin, &Method::DELETE, &hold, &Value::Null).await.expect(204);
+    admin.get(&list).await.expect_problem(404, "not_found");
+    admin.get(&download).await.expect_problem(404, "not_found");
+    eventually("the versions are erased", async || {
+        let _ = call(&admin, &Method::PUT, &hold, &json!({})).await.expect(204);
+        let left = admin.get(&list).await.expect(200);
+        let _ = call(&admin, &Method::DELETE, &hold, &Value::Null).await.expect(204);
+        (left["versions"] == json!([])).then_some(())
+    })
+    .await;
+}

@@ -4,7 +4,8 @@
 //! Must not know: what a ciphertext says.
 //! Invariants: a change is one event, and the message's row names the latest; what changes nothing is none. The row alone
 //! holds what the message says, so a deleted message says nothing anywhere, and keeps its place and its recipients. Whoever
-//! may not see the message is not told of its changes, nor whoever blocks the one that made them.
+//! may not see the message is not told of its changes, nor whoever blocks the one that made them. Under a legal hold,
+//! [`preserved`] first copies the content for server admins.
 
 use super::access;
 use super::apply::Outcome;
@@ -17,6 +18,7 @@ use super::envelopes::{self, Viewer};
 use super::membership::members;
 use super::named_assets;
 use super::pins;
+use super::preserved;
 use super::query::view::View;
 use super::query::{message, receipts};
 use super::readable::Form;
@@ -86,6 +88,7 @@ fn edit<T: Tables>(step: &mut Step<'_, T>, op: &EditMessage) -> Result<Outcome, 
             Some(sent) => Some(envelopes::check(step, key.thread, actor, sent)?),
             None => None,
         };
+        preserved::keep(step, key, &row, None)?;
         if step.hides_changes() {
             versions::keep(step, key, &mut row)?;
         }
@@ -191,6 +194,7 @@ pub(crate) fn take_away<T: Tables>(
     mut row: MessageRow,
     reason: DeletionReason,
 ) -> Result<(), Stop> {
+    preserved::keep(step, key, &row, Some(reason))?;
     clear(step, key, &mut row)?;
     versions::forget(step, key, &mut row)?;
     edit_history::forget(step, key, &mut row)?;

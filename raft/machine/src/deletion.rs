@@ -252,6 +252,9 @@ fn erase_messages<T: Tables>(step: &mut Step<'_, T>, MemberKey { thread, user }:
         }
         // Nobody sends it again.
         step.delete(number);
+        if super::preserved::is_command_full(step) {
+            return Ok(true);
+        }
     }
     Ok(own.len() == ERASED_MESSAGES_MAX)
 }

@@ -53,6 +53,10 @@ fn expire<T: Tables>(step: &mut Step<'_, T>, op: &ExpireMessages) -> Result<Outc
         let key = MessageKey { thread, seq };
         let row = rows::expect(&step.rows, &key)?;
         changes::take_away(step, key, row, DeletionReason::Expired)?;
+        if super::preserved::is_command_full(step) {
+            // The others keep their due rows, so the leader proposes them again.
+            break;
+        }
     }
     Ok(Outcome::done(None))
 }

@@ -24,8 +24,13 @@ use messenger_proto::version::Version;
 use std::ops::ControlFlow;
 
 /// The number of a message's current version. Edits from before version 8 were not counted, and count as one.
-fn current_number(row: &MessageRow) -> u32 {
+pub(crate) fn current_number(row: &MessageRow) -> u32 {
     row.last_edit.as_ref().map_or(u32::from(row.edited_at.is_some()), |edit| edit.number)
+}
+
+/// The rows with the envelopes of an earlier version.
+pub(crate) fn envelopes_of(MessageKey { thread, seq }: MessageKey, number: u32) -> KeyRange {
+    KeyWriter::of::<VersionEnvelopesKey>().thread(thread).seq(seq).number(number.into()).range()
 }
 
 /// Keeps the version that the thread's next event replaces, and records that edit in `row`.
@@ -43,8 +48,7 @@ pub(crate) fn keep<T: Tables>(
     let next = EditRecord { number: version.number.saturating_add(1), event: step.head(thread)?.seq.next(), reason };
     if let Some(number) = next.number.checked_sub(VERSIONS_MAX) {
         step.delete(&MessageVersionKey { thread, seq, number });
-        let envelopes = KeyWriter::of::<VersionEnvelopesKey>().thread(thread).seq(seq).number(number.into()).range();
-        delete_all::<VersionEnvelopesKey, T>(step, &envelopes)?;
+        delete_all::<VersionEnvelopesKey, T>(step, &envelopes_of(key, number))?;
     }
     let kept = MessageVersionRow {
         edited_at: row.edited_at,

@@ -172,15 +172,20 @@ pub(crate) fn all(tables: &impl Tables, key: MessageKey) -> Result<Vec<Envelope>
     for (key, row) in
         rows::collect::<EnvelopesKey>(tables, &of_message::<EnvelopesKey>(key), Direction::Forward, usize::MAX)?
     {
-        envelopes.extend(row.devices.into_iter().map(|stored| Envelope {
-            user: key.user.clone(),
-            device: stored.device,
-            registration: None,
-            kind: stored.kind,
-            ciphertext: stored.ciphertext,
-        }));
+        envelopes.extend(of_row(key.user, row));
     }
     Ok(envelopes)
+}
+
+/// The envelopes in one user's row.
+pub(crate) fn of_row(user: UserId, row: EnvelopesRow) -> impl Iterator<Item = Envelope> {
+    row.devices.into_iter().map(move |stored| Envelope {
+        user: user.clone(),
+        device: stored.device,
+        registration: None,
+        kind: stored.kind,
+        ciphertext: stored.ciphertext,
+    })
 }
 
 /// Whether a message has these envelopes already.

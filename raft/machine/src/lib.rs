@@ -54,6 +54,7 @@ mod named_assets;
 mod outbox;
 mod own_deletions;
 mod pins;
+mod preserved;
 mod privacy;
 mod private_data;
 mod processed_assets;

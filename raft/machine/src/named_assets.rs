@@ -44,9 +44,19 @@ pub(crate) fn release<T: Tables>(
     message: MessageId,
     assets: &[AssetId],
 ) -> Result<(), Stop> {
+    recount(step, (thread, message), assets, |row| row.messages = row.messages.saturating_sub(1))
+}
+
+/// Changes the counts of a message's assets, and releases the assets that the thread then does not need.
+pub(crate) fn recount<T: Tables>(
+    step: &mut Step<'_, T>,
+    (thread, message): (ThreadId, MessageId),
+    assets: &[AssetId],
+    change: fn(&mut ThreadAssetRow),
+) -> Result<(), Stop> {
     let mut is_last = false;
     for asset in assets.iter().copied().collect::<BTreeSet<_>>() {
-        is_last |= need(step, ThreadAssetKey { thread, asset }, |row| row.messages = row.messages.saturating_sub(1))?;
+        is_last |= need(step, ThreadAssetKey { thread, asset }, change)?;
     }
     if is_last { tell(step, thread, CommandId(message.0.to_be_bytes())) } else { Ok(()) }
 }
@@ -114,7 +124,7 @@ impl Lookup for NamesAssetQuery {
         let member = rows::get(tables, &MemberKey { thread: self.thread, user: viewer.clone() })?;
         // Everybody there may have the picture, whenever it was set.
         let sees = |member: MemberRow| member.present() && (row.is_picture || member.sees(row.last));
-        Ok(NamesAssetAnswer { is_named: member.is_some_and(sees) })
+        Ok(NamesAssetAnswer { is_named: row.is_visible() && member.is_some_and(sees) })
     }
 }
 

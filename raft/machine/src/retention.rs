@@ -19,7 +19,7 @@ use super::rows::{self};
 use super::rule::{Lookup, Rule};
 use super::step::{Step, Stop, refuse_field};
 use super::tables::{Direction, TableError, Tables};
-use super::{changes, group_admin, jobs, thread_policy};
+use super::{changes, group_admin, jobs, preserved, thread_policy};
 use messenger_proto::command::{Command, Reply, ReplyBody};
 use messenger_proto::ids::{CommandId, Millis, Seq, ThreadId};
 use messenger_proto::job::{JobSubject, NewJob, WebhooksSubject};
@@ -242,6 +242,7 @@ impl Rule for SetLegalHold {
             }
             (Some(_), false) => {
                 step.delete(&key);
+                preserved::schedule_erasure(step, thread, command.id)?;
                 // The thread's job added no successor during the hold.
                 if own.is_some() {
                     schedule_thread(step, thread, step.now, command.id)?;

@@ -23,6 +23,7 @@ use messenger_machine::rows::envelopes::EnvelopesKey;
 use messenger_machine::rows::member::SeqRange;
 use messenger_machine::rows::message;
 use messenger_machine::rows::message_version::MessageVersionKey;
+use messenger_machine::rows::preserved_version::PreservedVersionKey;
 use messenger_machine::rows::seen_version::SeenVersionKey;
 use messenger_machine::rows::version_envelopes::VersionEnvelopesKey;
 use messenger_machine::{of_messages, places_of_user};
@@ -75,6 +76,7 @@ impl Due {
                 of_messages::<MessageVersionKey>(*thread, span()),
                 of_messages::<VersionEnvelopesKey>(*thread, span()),
                 of_messages::<DeliveryResponseKey>(*thread, span()),
+                of_messages::<PreservedVersionKey>(*thread, span()),
             ];
             places.map(|range| range.from..range.to)
         };
@@ -135,6 +137,12 @@ impl Erasures {
         if gone != Due::default() {
             self.lock().entry(group).or_default().merge(gone);
         }
+    }
+
+    /// Any message of a thread may have deleted rows on the disk.
+    pub(super) fn note_thread(&self, group: GroupId, thread: ThreadId) {
+        let spans = Spans::from([(thread, (Seq(0), Seq(u64::MAX)))]);
+        self.lock().entry(group).or_default().merge(Due { spans, ..Due::default() });
     }
 
     /// Any row of a group may have an older version on the disk.

@@ -18,8 +18,8 @@ use messenger_proto::event::Event;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::query::{Answer, ClusterStateQuery, Query};
 use messenger_proto::split::Split;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, PoisonError};
 use tokio::sync::watch;
 
 /// The hook of a shard's group.
@@ -41,6 +41,9 @@ impl ApplyHook for ShardHook {
         self.erasures.note(self.group, &events);
         if self.news.said_again.swap(false, Ordering::Relaxed) {
             self.erasures.note_log(self.group);
+        }
+        for thread in self.news.erased_threads.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
+            self.erasures.note_thread(self.group, thread);
         }
         let restored = self.news.restored.swap(false, Ordering::Relaxed);
         if let Some(shard) = self.group.shard() {

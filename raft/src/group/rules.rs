@@ -11,10 +11,11 @@ use messenger_machine::Applied;
 use messenger_machine::tables::{Overlay, TableError};
 use messenger_proto::command::{Command, CommandBatch, CommandResult, Op};
 use messenger_proto::event::Event;
+use messenger_proto::ids::ThreadId;
 use messenger_proto::version::Version;
 use messenger_proto::wire::Wire;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 fn decode(batch: &Bytes, position: LogPosition) -> Result<CommandBatch, TableError> {
     CommandBatch::decode_from(batch.clone())
@@ -36,6 +37,8 @@ pub(super) struct BatchEffects {
     pub(super) restored: AtomicBool,
     /// What a message said that is gone was said again, and so is in the log.
     pub(super) said_again: AtomicBool,
+    /// The threads whose preserved versions were erased, which emits no event.
+    pub(super) erased_threads: Mutex<Vec<ThreadId>>,
 }
 
 /// The rules of a shard.
@@ -80,6 +83,11 @@ impl Machine for ShardRules {
             .any(|(command, result)| messenger_machine::says_again(&command.op, result))
         {
             self.news.said_again.store(true, Ordering::Relaxed);
+        }
+        for command in &batch.commands {
+            if let Op::ErasePreserved(op) = &command.op {
+                self.news.erased_threads.lock().unwrap_or_else(PoisonError::into_inner).push(op.thread);
+            }
         }
         let Applied { results, events, reshaped, split } = applied;
         Ok(Outcome { results, events, reshaped, split })

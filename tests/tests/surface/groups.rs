@@ -1,5 +1,6 @@
 //! Roles, rules, invite links, bans, metadata and retention: their responses, frames and errors.
 
+use crate::surface::rows::get_with;
 use crate::surface::scene::{Scene, ids_of, online, post};
 use http::Method;
 use messenger_proto::limits::THREAD_MEMBERS_MAX;
@@ -166,6 +167,7 @@ async fn retention(scene: &Scene, ann: &Device, thread: &str, socket: &mut Socke
     let _ = admin.put(&format!("/v1/admin/retention/threads/{thread}"), &age(Value::Null)).await.expect(204);
     assert_eq!(changed(socket, "max_age_seconds").await, Value::Null);
 
+    preserved(scene, ann, &admin).await;
     let mut threads = vec![thread.to_owned(), ann.group("another", &[&admin.user]).await];
     for thread in &threads {
         let _ = admin.put(&format!("/v1/admin/legal-holds/{thread}"), &json!({"reason": "Case"})).await.expect(204);
@@ -193,6 +195,32 @@ async fn retention(scene: &Scene, ann: &Device, thread: &str, socket: &mut Socke
     ann.put("/v1/admin/retention", &json!({})).await.expect_problem(403, "forbidden");
     for path in ["/v1/admin/retention", "/v1/admin/legal-holds"] {
         ann.get(path).await.expect_problem(403, "forbidden");
+    }
+}
+
+async fn preserved(scene: &Scene, ann: &Device, admin: &Device) {
+    let thread = scene.group(ann, &[&admin.user]).await;
+    let hold = format!("/v1/admin/legal-holds/{thread}");
+    let _ = admin.put(&hold, &json!({})).await.expect(204);
+    let file = ann.try_call(Method::POST, "/v1/assets", &[], "bytes").await.expect("a response").expect(201);
+    let sent = ann.send_body(&thread, json!({"ciphertext": "aGk=", "attachments": [{"id": file["id"]}]})).await;
+    let _ = ann.delete(&format!("/v1/messages/{}", text(&sent, "id"))).await.expect(204);
+    let (list, download) = (format!("{hold}/messages"), format!("{hold}/files/{}", text(&file, "id")));
+    assert_eq!(admin.get(&list).await.expect(200)["versions"][0]["message"]["ciphertext"], "aGk=");
+    admin.get(&format!("{list}?cursor=x")).await.expect_problem(400, "invalid_cursor");
+    admin.get(&format!("{list}?page_size=0")).await.expect_problem(400, "invalid_request");
+    for (header, status) in [
+        (("accept", "*/*"), 200),
+        (("range", "bytes=1-"), 206),
+        (("if-none-match", "*"), 304),
+        (("range", "bytes=9-"), 416),
+    ] {
+        assert_eq!(get_with(admin, &download, header).await.status, status);
+    }
+    let _ = admin.delete(&hold).await.expect(204);
+    for path in [list, download] {
+        admin.get(&path).await.expect_problem(404, "not_found");
+        ann.get(&path).await.expect_problem(403, "forbidden");
     }
 }
 

@@ -53,6 +53,8 @@ pub(crate) enum List {
     Bans(ThreadId),
     /// The threads under a legal hold.
     LegalHolds,
+    /// The message versions that a thread's legal hold preserves.
+    Preserved(ThreadId),
     /// One of the viewer's lists of threads with a filter, identified by the hash of both.
     FilteredThreads(u64),
     /// A list for admins, identified by the hash of its name and filters.
@@ -86,6 +88,7 @@ impl CursorSeal {
             List::Threads(ThreadList::Requested) => mac.update(b"requests"),
             List::Reports => mac.update(b"reports"),
             List::LegalHolds => mac.update(b"holds"),
+            List::Preserved(thread) => mac.update(&[&b"preserved"[..], &thread.0[..]].concat()),
             List::Bans(thread) => mac.update(&[&b"bans"[..], &thread.0[..]].concat()),
             List::FilteredThreads(filter) => mac.update(&[&b"filtered"[..], &filter.to_be_bytes()[..]].concat()),
             List::Channels(filter) => {

@@ -48,6 +48,7 @@ pub(crate) mod pins;
 pub(crate) mod prekey_batch;
 pub(crate) mod prekeys;
 pub(crate) mod presence;
+pub(crate) mod preserved;
 pub(crate) mod privacy;
 pub(crate) mod private_data;
 pub(crate) mod profiles;
@@ -131,6 +132,7 @@ const FEATURES: &[&[Operation]] = &[
     reports::OPERATIONS,
     moderation::OPERATIONS,
     retention::OPERATIONS,
+    preserved::OPERATIONS,
     admin::OPERATIONS,
     admin::users::OPERATIONS,
     admin::invites::OPERATIONS,

@@ -111,8 +111,9 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         handler: |method| on(method, place_hold),
         id: "placeLegalHold",
         summary: "Place a legal hold",
-        about: "Exempts the thread from every maximum age until the hold is released. Participants are not notified. \
-            Placing the hold again replaces its reason.",
+        about: "Until the hold is released, the thread is exempt from every maximum age, and messages that are edited, \
+            deleted or expire are preserved for admins. Participants are not notified. Placing the hold again replaces \
+            its reason.",
         body: body::<NewLegalHold>(|| json!({ "reason": "Case 2031-17" })),
         ..SET
     },
@@ -122,7 +123,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         handler: |method| on(method, release_hold),
         id: "releaseLegalHold",
         summary: "Release a legal hold",
-        about: "Messages that exceeded a maximum age during the hold are then erased.",
+        about: "The preserved messages, and messages that exceeded a maximum age during the hold, are then erased.",
         body: None,
         ..SET
     },

@@ -10,6 +10,7 @@ use super::{Actor, threads};
 use futures_util::future::try_join_all;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{ShardId, ThreadId};
+use messenger_proto::preserved::{ErasePreserved, PreservedVersions, PreservedVersionsQuery};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::retention::{
     ClusterMaxAgeQuery, ContinueRetention, EraseOldMessages, HeldThread, LegalHoldsQuery, OverdueThreadsQuery,
@@ -17,6 +18,7 @@ use messenger_proto::retention::{
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::thread_policy::MaxAge;
+use messenger_proto::version::Version;
 use messenger_router::Router;
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -98,6 +100,29 @@ pub async fn holds(actor: Actor<'_>, after: Option<ThreadId>, limit: u32) -> Res
     let more = held.len() > limit as usize;
     held.truncate(limit as usize);
     Ok((held, more))
+}
+
+/// Rejects a request for preserved content before version 9.
+pub(super) fn require_preservation(actor: Actor<'_>) -> Result<(), Refusal> {
+    if actor.router.version() < Version::NINE { Err(Refusal::needs_version(Version::NINE)) } else { Ok(()) }
+}
+
+/// Returns a page of the message versions that a thread's hold preserves.
+///
+/// # Errors
+/// `unavailable` before version 9; `not_found` without a hold; the shard's refusal.
+pub async fn preserved(actor: Actor<'_>, query: PreservedVersionsQuery) -> Result<PreservedVersions, Refusal> {
+    require_preservation(actor)?;
+    actor.ask(query).await
+}
+
+/// Erases the versions that a released hold preserved, one batch at a time.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn erase_preserved(router: &Router, thread: ThreadId) -> Result<(), Refusal> {
+    while router.run(CommandHeader::INTERNAL, ErasePreserved { thread }, deadline()).await?.body.more {}
+    Ok(())
 }
 
 /// Runs a thread's job: one batch, which also schedules the next run.

@@ -96,6 +96,7 @@ families! {
     suspension: SuspensionKey => Prefix,
     report: ReportKey => Derived(division::reporter),
     user_report: UserReportKey => Prefix,
+    preserved_version: PreservedVersionKey => Prefix,
     login_name: LoginNameKey => Prefix,
     account: AccountKey => Prefix,
     sign_in: SignInKey => Prefix,

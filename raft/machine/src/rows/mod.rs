@@ -66,6 +66,7 @@
 //! | 60 | [`suspension`] | user | prefix | one per user that is suspended, or has devices that are |
 //! | 61 | [`report`] | report | by reporter | one per report that is kept |
 //! | 62 | [`user_report`] | user, report | prefix | one per report that is kept, 100 of a user at most |
+//! | 64 | [`preserved_version`] | thread, seq, seq | prefix | one per message version that a legal hold preserves |
 //! | 70 | [`login_name`] | name | prefix | one per name that an account has, or that somebody is about to take |
 //! | 71 | [`account`] | user | prefix | one per account, and per registration that came to nothing |
 //! | 72 | [`sign_in`] | user, device | prefix | one per device that is signed in, 64 of a user at most |
@@ -193,6 +194,7 @@ pub mod own_deletion;
 pub mod own_deletion_log;
 pub mod position;
 pub mod prekey;
+pub mod preserved_version;
 pub mod privacy;
 pub mod private_data;
 pub mod private_data_size;

@@ -3,7 +3,7 @@
 //! Layout: `a2 | slot BE16 | thread | id BE128`.
 //! Owns: how many messages do, and whether it is the picture.
 //! Must not know: when the row is written or read, or where the asset lies.
-//! Invariants: the tag and the layout never change; the value only gains fields; no row is of an asset that is neither.
+//! Invariants: the tag and the layout never change; the value only gains fields; a row exists only while the thread needs the asset.
 
 use super::key::{Key, KeyReader, KeyWriter};
 use messenger_proto::asset::AssetId;
@@ -41,6 +41,8 @@ messenger_proto::wire_struct! {
         2 => last: Seq,
         /// It is the thread's picture.
         3 => is_picture: bool,
+        /// The number of [preserved versions](super::preserved_version) that reference it. Since version 9.
+        60 => preserved: u32,
     }
 }
 
@@ -48,6 +50,12 @@ impl ThreadAssetRow {
     /// Whether the thread needs it.
     #[must_use]
     pub fn is_needed(&self) -> bool {
+        self.is_visible() || self.preserved > 0
+    }
+
+    /// Whether members can see a reference to it.
+    #[must_use]
+    pub fn is_visible(&self) -> bool {
         self.messages > 0 || self.is_picture
     }
 }
@@ -67,8 +75,8 @@ mod tests {
         }
 
         #[test]
-        fn rows_round_trip(messages: u32, last: u64, is_picture: bool) {
-            row_round_trips(&ThreadAssetRow { messages, last: Seq(last), is_picture });
+        fn rows_round_trip(messages: u32, last: u64, is_picture: bool, preserved: u32) {
+            row_round_trips(&ThreadAssetRow { messages, last: Seq(last), is_picture, preserved });
         }
     }
 

@@ -75,7 +75,7 @@ pub(super) fn sweep(shard: &mut Shard) {
     panic!("sweeping does not end");
 }
 
-fn stores(shard: &Shard, text: &str) -> bool {
+pub(super) fn stores(shard: &Shard, text: &str) -> bool {
     shard.tables.0.values().any(|row| row.windows(text.len()).any(|part| part == text.as_bytes()))
 }
 

@@ -15,7 +15,7 @@ use proptest::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a user's shard tells: the devices it has, and their registrations.
-fn told(name: &str, version: u64, devices: &[(&str, u64)]) -> Op {
+pub(super) fn told(name: &str, version: u64, devices: &[(&str, u64)]) -> Op {
     let device = |(name, registration): &(&str, u64)| SnapshotDevice {
         device: device(name),
         registration: RegistrationId(*registration),

@@ -37,6 +37,7 @@ mod meta;
 mod model;
 mod pages;
 mod pins;
+mod preserved;
 mod privacy;
 mod private_data;
 mod private_reads;

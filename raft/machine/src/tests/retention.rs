@@ -17,7 +17,7 @@ fn max_age(actor: &str, seconds: Option<u32>) -> SetThreadMaxAge {
     SetThreadMaxAge { thread: GROUP, actor: user(actor), max_age: MaxAge { seconds }, as_server_admin: false }
 }
 
-fn hold(held: bool) -> Op {
+pub(super) fn hold(held: bool) -> Op {
     SetLegalHold { thread: GROUP, actor: user("root"), held, reason: Some("case".into()) }.into()
 }
 

@@ -14,7 +14,8 @@ use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::hex;
-use messenger_proto::asset::{Asset, Processing};
+use messenger_base::auth::Identity;
+use messenger_proto::asset::{Asset, KeptAsset, Processing};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::file_name;
 use messenger_service::use_cases::assets;
@@ -103,13 +104,22 @@ pub(super) async fn download(
     path: AssetPath,
     asked: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let media = state.media()?;
-    let file = assets::find_download(state.actor(&who), media, path.id()?).await?;
-    let asset = &file.asset;
+    let file = assets::find_download(state.actor(&who), state.media()?, path.id()?).await?;
+    send_file(&state, &who, &file, &asked).await
+}
+
+/// Responds with a file that the caller may download, or with the requested range of it.
+pub(crate) async fn send_file(
+    state: &GatewayState,
+    who: &Identity,
+    file: &KeptAsset,
+    asked: &HeaderMap,
+) -> Result<Response, ApiError> {
+    let (media, asset) = (state.media()?, &file.asset);
     let digest = asset.sha256.as_deref().map(hex).unwrap_or_default();
     let tag = format!("\"{digest}\"");
     let text = |name: &HeaderName| asked.get(name).and_then(|value| value.to_str().ok());
-    let mut response = if is_held(&asked, &digest) {
+    let mut response = if is_held(asked, &digest) {
         StatusCode::NOT_MODIFIED.into_response()
     } else {
         let range = text(&header::RANGE).filter(|_| text(&header::IF_RANGE).is_none_or(|held| held == tag));
@@ -124,7 +134,7 @@ pub(super) async fn download(
             }
         };
         let room = media.room_to_send(&who.user, range.end - range.start)?;
-        let body = assets::read(state.actor(&who), media, &file, range.clone()).await?;
+        let body = assets::read(state.actor(who), media, file, range.clone()).await?;
         // The room is taken until all is sent.
         let body = body.scan(room, |_, block| future::ready(Some(block)));
         let mut response = Response::new(Body::from_stream(body));

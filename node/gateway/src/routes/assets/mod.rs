@@ -5,7 +5,7 @@
 //! Invariants: a file that is too large is refused before it is read; nothing that was uploaded is shown as a page of the cluster's.
 
 mod about;
-mod download;
+pub(crate) mod download;
 pub(crate) mod resumable;
 
 use super::operation::{DONE, Operation, READ, UNCHANGED, Verb, WRITE, bare, located};

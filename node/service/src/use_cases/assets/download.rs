@@ -20,7 +20,11 @@ use std::ops::Range;
 /// [`ErrorCode::NotFound`], [`ErrorCode::AssetProcessing`], [`ErrorCode::MetadataNotRemoved`], [`ErrorCode::FileMissing`]; a
 /// shard's refusal.
 pub async fn find_download(actor: Actor<'_>, media: &Media, id: AssetId) -> Result<KeptAsset, Refusal> {
-    let kept = find_visible(actor, id).await?;
+    check_download(actor, media, find_visible(actor, id).await?).await
+}
+
+/// The checks of a download that remain once the actor is known to have access to the file.
+pub(super) async fn check_download(actor: Actor<'_>, media: &Media, kept: KeptAsset) -> Result<KeptAsset, Refusal> {
     // A thumbnail that was created before version 8 does not record the hash of its picture.
     let picture = match kept.asset.made_of.filter(|_| kept.asset.source_hashes.is_empty()) {
         Some(asset) => actor.ask(AssetQuery { asset }).await?.asset,
@@ -35,7 +39,7 @@ pub async fn find_download(actor: Actor<'_>, media: &Media, id: AssetId) -> Resu
     check_shareable(&kept.asset)?;
     if kept.asset.processing == Some(Processing::Due) {
         // The processing of a lost file never ends.
-        confirm_missing(actor, &kept, media.check_parts(id, &kept.asset).await).await?;
+        confirm_missing(actor, &kept, media.check_parts(kept.id, &kept.asset).await).await?;
         return Err(still_processing());
     }
     Ok(kept)

@@ -6,11 +6,13 @@
 
 mod download;
 mod large_picture;
+mod preserved;
 mod processing;
 mod release;
 mod upload;
 
 pub use download::{find_download, read};
+pub use preserved::find_preserved;
 pub use processing::process_due;
 pub use release::{release, tend};
 pub use upload::{Check, Ended, Upload, begin, own};
@@ -23,6 +25,7 @@ use messenger_proto::asset::{
 };
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::ThreadId;
+use preserved::check_not_hidden;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -65,6 +68,7 @@ async fn find_visible(actor: Actor<'_>, id: AssetId) -> Result<KeptAsset, Refusa
         return Err(missing());
     }
     if kept.asset.owner == actor.identity.user {
+        check_not_hidden(actor, &kept, &threads).await?;
         return Ok(kept);
     }
     if !kept.asset.is_shown && !is_named(actor, id, threads).await? {
@@ -105,8 +109,10 @@ pub async fn attach(
 ) -> Result<BTreeSet<AssetId>, Refusal> {
     let mut thumbnails = BTreeSet::new();
     for asset in &assets {
+        let (found, threads) = look_up(actor, *asset).await?;
+        check_not_hidden(actor, &found, &threads).await?;
         attach_one(actor, thread, *asset).await?;
-        let kept = look_up(actor, *asset).await?.0.asset;
+        let kept = found.asset;
         check_shareable(&kept)?;
         // What the cluster made of it goes with it anyway.
         thumbnails.extend(kept.about.thumbnail.filter(|_| !kept.has_made));
@@ -171,5 +177,6 @@ async fn attach_one(actor: Actor<'_>, thread: ThreadId, asset: AssetId) -> Resul
 /// # Errors
 /// [`ErrorCode::Conflict`] while one does, [`ErrorCode::NotFound`]; the shard's refusal.
 pub async fn delete(actor: Actor<'_>, id: AssetId) -> Result<(), Refusal> {
+    own(actor, id).await?;
     actor.do_once(DeleteAsset { asset: id, by: actor.identity.user.clone() }).await.map(drop)
 }

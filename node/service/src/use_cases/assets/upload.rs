@@ -68,7 +68,8 @@ pub async fn begin(actor: Actor<'_>, media: &Media, about: AssetAbout, size: u64
 /// # Errors
 /// [`ErrorCode::NotFound`]; the shard's refusal.
 pub async fn own(actor: Actor<'_>, id: AssetId) -> Result<KeptAsset, Refusal> {
-    let (kept, _) = look_up(actor, id).await?;
+    let (kept, threads) = look_up(actor, id).await?;
+    super::check_not_hidden(actor, &kept, &threads).await?;
     if kept.asset.owner == actor.identity.user { Ok(kept) } else { Err(missing()) }
 }
 
