@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { attach, composer, message, photo, PLACE, programOf, signUp, stageWithStore, writeTo } from "./harness.mjs";
+import { attach, composer, message, photo, PLACE, programOf, saved, signUp, stageWithStore, writeTo } from "./harness.mjs";
 
 const all = stageWithStore("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream");
 
@@ -32,11 +32,6 @@ async function give(page, how, files) {
 }
 
 const shown = (picture) => picture.evaluate((image) => image.decode().then(() => [image.naturalWidth, image.naturalHeight]));
-const saved = async (page, click) => {
-  const download = page.waitForEvent("download");
-  await click();
-  return { name: (await download).suggestedFilename(), bytes: await readFile(await (await download).path()) };
-};
 
 /** Everything that the cluster has on its disks. */
 async function* stored(folder) {

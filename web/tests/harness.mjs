@@ -318,6 +318,13 @@ export async function photo(page, width, height) {
   return Buffer.concat([bytes.subarray(0, 2), head, note, bytes.subarray(2)]);
 }
 
+/** The name and bytes of the file that a click downloads. */
+export const saved = async (page, click) => {
+  const download = page.waitForEvent("download");
+  await click();
+  return { name: (await download).suggestedFilename(), bytes: await readFile(await (await download).path()) };
+};
+
 /** Chooses files by an entry of the menu. */
 export async function attach(page, entry, files) {
   await page.getByRole("button", { name: "Attach" }).click();

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { composer, idOf, message, openBrowser, programOf, signUp, stage } from "./harness.mjs";
+import { attach, composer, idOf, message, openBrowser, programOf, saved, signUp, stage } from "./harness.mjs";
 import { HOSTILE, look, PHONE } from "./look.mjs";
 import { absent, button, closeDialogs, confirm, createLink, details, dialog, memberMenu, openChat, post, register, row } from "./team.mjs";
 
@@ -191,6 +191,20 @@ test("an admin sets a maximum age, and only a server admin sees a legal hold", a
   await details(ben.page, "Message retention");
   await retention.getByRole("combobox").waitFor();
   await absent(retention.getByText(/legal hold/i));
+  await closeDialogs(ben.page);
+  await attach(ben.page, "File", [{ name: "terms.txt", mimeType: "text/plain", buffer: Buffer.from("the terms") }]);
+  await post(ben.page, `Draft ${HOSTILE}`);
+  await message(ann.page, "Draft").waitFor();
+  const { messages: [draft] } = await asBen("GET", `/v1/threads/${id}/messages`);
+  await asBen("DELETE", `/v1/messages/${draft.id}`);
+  await button(seen, "Preserved messages").click();
+  const preserved = dialog(ann.page, "Preserved messages");
+  await preserved.getByText(`Draft ${HOSTILE}`).waitFor();
+  await preserved.getByText("Deleted by the sender").waitFor();
+  const file = await saved(ann.page, () => preserved.getByRole("button", { name: "terms.txt" }).click());
+  assert.equal(file.bytes.toString(), "the terms");
+  await look(ann.page, "preserved-messages");
+  await button(preserved, "Back").click();
   await button(seen, "Release hold").click();
   await confirm(ann.page, "Release hold");
   await button(seen, "Place hold").waitFor();

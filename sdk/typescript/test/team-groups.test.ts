@@ -77,4 +77,6 @@ void test("metadata selects threads, and a maximum age is reported", async (cont
   await assert.rejects(retention.setForThread(tagged, Number.NaN), RangeError);
   assert.equal((await retention.ofThread(tagged)).effective_max_age_seconds, 86_400);
   await assert.rejects(retention.placeHold(tagged), { code: "forbidden" });
+  await assert.rejects(all(retention.preserved(tagged)), { code: "forbidden" });
+  await assert.rejects(retention.preservedFile(tagged, "asset-01KT0ABCDEFGHJKMNPQRSTVWXY"), { code: "forbidden" });
 });

@@ -48,9 +48,12 @@ const en = {
   erase: "Erase older messages", eraseAsk: (age: string) => `Erase messages older than ${age}?`, eraseHint: "This also applies to the existing messages and files in this chat, for all members. It can’t be undone.",
   serverRetention: "Retention on this server", serverAge: "Maximum age on this server", serverAgeHint: "Messages and files are erased when they reach this age. A chat can have a shorter limit, and a legal hold exempts it from both.",
   eraseServerHint: "This also applies to the existing messages and files in every chat without a legal hold. It can’t be undone.",
-  legalHold: "Legal hold", legalHolds: "Legal holds", holdHint: "A hold exempts this chat from every maximum age. Only server admins can see it.", holdReason: "Reason (optional)", placeHold: "Place hold",
+  legalHold: "Legal hold", legalHolds: "Legal holds", holdHint: "A hold exempts this chat from every maximum age, and preserves messages that are edited or deleted. Only server admins can see the hold and those messages.", holdReason: "Reason (optional)", placeHold: "Place hold",
   held: "This chat is on legal hold", holdBy: (name: string, at: string) => `Placed by ${name}, ${at}`, noHolds: "No chat is on legal hold. Place one in a chat’s details, under Message retention.",
-  release: "Release hold", releaseAsk: "Release this legal hold?", releaseHint: "Messages and files that are older than the maximum age will be erased. This can’t be undone.",
+  release: "Release hold", releaseAsk: "Release this legal hold?", releaseHint: "The preserved messages will be erased, as will messages and files that are older than the maximum age. This can’t be undone.",
+  preserved: "Preserved messages", preservedHint: "Messages that were edited, deleted or disappeared during the hold. Your access is recorded in the audit log.", nothingPreserved: "No message has been edited or deleted during this hold.",
+  preservedEncrypted: "End-to-end encrypted. The server can’t read this message.", editReason: (reason: string) => `Reason for the edit: ${reason}`, versionAt: (version: number, at: string) => `${version === 0 ? "Original" : `Edit ${version}`}, ${at}`,
+  removals: { edit: "Replaced by an edit", sender: "Deleted by the sender or with their account", moderator: "Deleted by an admin or moderator", expired: "Disappeared" } as Record<string, string>,
 
   /** These replace the general sentences, by error code. */
   errors: {
@@ -99,9 +102,12 @@ const de: typeof en = {
   erase: "Ältere Nachrichten löschen", eraseAsk: (age) => `Nachrichten löschen, die älter als ${age} sind?`, eraseHint: "Das gilt auch für die vorhandenen Nachrichten und Dateien in diesem Chat, bei allen Mitgliedern. Es lässt sich nicht rückgängig machen.",
   serverRetention: "Aufbewahrung auf diesem Server", serverAge: "Höchstalter auf diesem Server", serverAgeHint: "Nachrichten und Dateien werden gelöscht, wenn sie dieses Alter erreichen. Ein Chat kann eine kürzere Frist haben. Eine Löschsperre nimmt ihn von beiden aus.",
   eraseServerHint: "Das gilt auch für die vorhandenen Nachrichten und Dateien in jedem Chat ohne Löschsperre. Es lässt sich nicht rückgängig machen.",
-  legalHold: "Löschsperre", legalHolds: "Löschsperren", holdHint: "Eine Löschsperre nimmt diesen Chat von jedem Höchstalter aus. Nur Server-Admins sehen sie.", holdReason: "Grund (optional)", placeHold: "Sperre setzen",
+  legalHold: "Löschsperre", legalHolds: "Löschsperren", holdHint: "Eine Löschsperre nimmt diesen Chat von jedem Höchstalter aus und bewahrt bearbeitete und gelöschte Nachrichten auf. Nur Server-Admins sehen die Sperre und diese Nachrichten.", holdReason: "Grund (optional)", placeHold: "Sperre setzen",
   held: "Für diesen Chat gilt eine Löschsperre", holdBy: (name, at) => `Gesetzt von ${name}, ${at}`, noHolds: "Für keinen Chat gilt eine Löschsperre. Du setzt sie in den Details eines Chats unter „Aufbewahrung“.",
-  release: "Sperre aufheben", releaseAsk: "Diese Löschsperre aufheben?", releaseHint: "Nachrichten und Dateien, die das Höchstalter überschritten haben, werden dann gelöscht. Das lässt sich nicht rückgängig machen.",
+  release: "Sperre aufheben", releaseAsk: "Diese Löschsperre aufheben?", releaseHint: "Die aufbewahrten Nachrichten werden dann gelöscht, ebenso Nachrichten und Dateien, die das Höchstalter überschritten haben. Das lässt sich nicht rückgängig machen.",
+  preserved: "Aufbewahrte Nachrichten", preservedHint: "Nachrichten, die während der Sperre bearbeitet oder gelöscht wurden oder verschwunden sind. Dein Zugriff wird im Audit-Log festgehalten.", nothingPreserved: "Während dieser Sperre wurde keine Nachricht bearbeitet oder gelöscht.",
+  preservedEncrypted: "Ende-zu-Ende-verschlüsselt. Der Server kann diese Nachricht nicht lesen.", editReason: (reason) => `Grund der Bearbeitung: ${reason}`, versionAt: (version, at) => `${version === 0 ? "Original" : `Bearbeitung ${version}`}, ${at}`,
+  removals: { edit: "Durch eine Bearbeitung ersetzt", sender: "Vom Absender oder mit dessen Konto gelöscht", moderator: "Von einem Admin oder Moderator gelöscht", expired: "Verschwunden" },
 
   errors: {
     invalid_invitation: "Dieser Einladungslink ist ungültig, abgelaufen oder wurde widerrufen. Bitte um einen neuen.", thread_full: "Dieser Chat hat die Höchstzahl an Mitgliedern erreicht.",

@@ -386,15 +386,55 @@ export interface paths {
         get?: never;
         /**
          * Place a legal hold
-         * @description Exempts the thread from every maximum age until the hold is released. Participants are not notified. Placing the hold again replaces its reason.
+         * @description Until the hold is released, the thread is exempt from every maximum age, and messages that are edited, deleted or expire are preserved for admins. Participants are not notified. Placing the hold again replaces its reason.
          */
         put: operations["placeLegalHold"];
         post?: never;
         /**
          * Release a legal hold
-         * @description Messages that exceeded a maximum age during the hold are then erased.
+         * @description The preserved messages, and messages that exceeded a maximum age during the hold, are then erased.
          */
         delete: operations["releaseLegalHold"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/legal-holds/{thread_id}/files/{asset_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Download a preserved file
+         * @description Returns an attachment of a preserved message, as `downloadAsset` does.
+         */
+        get: operations["downloadPreservedFile"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/legal-holds/{thread_id}/messages": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List preserved messages
+         * @description Returns every version that was replaced or deleted in the messages that changed during the thread's legal hold. The oldest message is first, and each message's versions are in order.
+         */
+        get: operations["listPreservedMessages"];
+        put?: never;
+        post?: never;
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -4928,6 +4968,34 @@ export interface components {
             /** @enum {string} */
             t: "presence";
         };
+        /** @description The ciphertext that one device was sent. */
+        PreservedEnvelope: {
+            ciphertext: components["schemas"]["Ciphertext"];
+            device_id: components["schemas"]["DeviceId"];
+            envelope_type?: components["schemas"]["EnvelopeType"];
+            user_id: components["schemas"]["UserId"];
+        };
+        /** @description One version of a message, as it was before it was replaced or deleted. */
+        PreservedMessage: {
+            edit_reason: string | null;
+            /** @description The ciphertexts for individual devices, if the message was sent with `envelopes`. */
+            envelopes: components["schemas"]["PreservedEnvelope"][];
+            message: components["schemas"]["Message"];
+            /** @description `edit`, or the reason for the deletion: `sender`, `moderator` or `expired`. */
+            removal_reason: string;
+            /** @description When this version was replaced or deleted. */
+            removed_at: components["schemas"]["Time"];
+            /**
+             * Format: int32
+             * @description 0 for the original, and one more for each edit.
+             */
+            version: number;
+        };
+        /** @description A page of preserved versions. */
+        PreservedMessagePage: {
+            next_cursor: components["schemas"]["Cursor"];
+            versions: components["schemas"]["PreservedMessage"][];
+        };
         /** @description Your privacy settings. */
         Privacy: {
             /**
@@ -6039,6 +6107,13 @@ export interface components {
             /** @description Whether `next_cursor` is set. */
             has_more: boolean;
             next_cursor: components["schemas"]["Cursor"];
+            /**
+             * Format: uint
+             * @description The number of matches on all pages, up to 100.
+             */
+            total_count: number;
+            /** @description False if the count stopped at a limit, so that there may be more matches than `total_count`. */
+            total_count_is_exact: boolean;
             users: components["schemas"]["FoundUser"][];
         };
         /** @description A user id, or `me`. */
@@ -6417,6 +6492,9 @@ export type PrekeysLowFrame = components['schemas']['PrekeysLowFrame'];
 export type Presence = components['schemas']['Presence'];
 export type PresenceFrame = components['schemas']['PresenceFrame'];
 export type PresenceStateFrame = components['schemas']['PresenceStateFrame'];
+export type PreservedEnvelope = components['schemas']['PreservedEnvelope'];
+export type PreservedMessage = components['schemas']['PreservedMessage'];
+export type PreservedMessagePage = components['schemas']['PreservedMessagePage'];
 export type Privacy = components['schemas']['Privacy'];
 export type PrivacyChange = components['schemas']['PrivacyChange'];
 export type Problem = components['schemas']['Problem'];
@@ -7095,6 +7173,67 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    downloadPreservedFile: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                /** @description The file id. */
+                asset_id: string;
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The file. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description The requested range of the file. */
+            206: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    listPreservedMessages: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of versions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PreservedMessagePage"];
+                };
             };
         };
     };
@@ -9277,7 +9416,10 @@ export interface operations {
                 /** @description Lists only threads of this type. */
                 type?: "1_TO_1" | "GROUP" | "CHANNEL";
             };
-            header?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
             path?: never;
             cookie?: never;
         };
@@ -9892,7 +10034,10 @@ export interface operations {
                 /** @description Return messages before this message id or RFC 3339 timestamp. */
                 until?: string;
             };
-            header?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
             path: {
                 /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
@@ -10373,7 +10518,10 @@ export interface operations {
                 /** @description Up to 100 user ids, separated by commas. */
                 ids: string;
             };
-            header?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
             path?: never;
             cookie?: never;
         };
@@ -10393,7 +10541,10 @@ export interface operations {
     getUser: {
         parameters: {
             query?: never;
-            header?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
             path: {
                 /** @description The user id, or `me` for the authenticated user. */
                 user_id: components["schemas"]["UserRef"];
@@ -10448,7 +10599,10 @@ export interface operations {
                 /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 limit?: number;
             };
-            header?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
             path: {
                 /** @description The user id, or `me` for the authenticated user. */
                 user_id: components["schemas"]["UserRef"];
@@ -10589,7 +10743,10 @@ export interface operations {
     getMe: {
         parameters: {
             query?: never;
-            header?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
             path?: never;
             cookie?: never;
         };

@@ -1,9 +1,9 @@
 /** The maximum age of messages, and legal holds. A maximum age also erases existing messages, permanently. */
 import type { Api } from "../api.js";
-import type { ClusterRetention, LegalHold, ThreadRetention } from "../generated/schema.js";
+import type { ClusterRetention, LegalHold, PreservedMessage, ThreadRetention } from "../generated/schema.js";
 import { call, items, route } from "./json-calls.js";
 
-export type { ClusterRetention, LegalHold, ThreadRetention };
+export type { ClusterRetention, LegalHold, PreservedMessage, ThreadRetention };
 
 export class Retention {
   readonly #api: Api;
@@ -39,11 +39,22 @@ export class Retention {
     return items(this.#api, "/v1/admin/legal-holds", "legal_holds");
   }
 
-  /** Exempts a thread from every maximum age. */
+  /** Exempts a thread from every maximum age, and preserves the messages that are edited, deleted or expire. */
   placeHold(threadId: string, reason?: string): Promise<void> {
     return call(this.#api, "PUT", route`/v1/admin/legal-holds/${threadId}`, { reason });
   }
 
+  /** The versions that were replaced or deleted in a held thread, in order of message and version. Each request is audited. */
+  preserved(threadId: string): AsyncGenerator<PreservedMessage, void> {
+    return items(this.#api, route`/v1/admin/legal-holds/${threadId}/messages`, "versions");
+  }
+
+  /** Downloads an attachment of a preserved message. */
+  preservedFile(threadId: string, fileId: string): Promise<Blob> {
+    return this.#api.download("/v1/admin/legal-holds/{thread_id}/files/{asset_id}", { path: { thread_id: threadId, asset_id: fileId } });
+  }
+
+  /** Also erases the preserved messages and their files. */
   releaseHold(threadId: string): Promise<void> {
     return call(this.#api, "DELETE", route`/v1/admin/legal-holds/${threadId}`);
   }

@@ -5,8 +5,9 @@
 // Invariant: after a request that changes a thread, the engine has the new state before the promise resolves.
 
 import type { Message } from "messenger-sdk";
+import type { PreservedMessage } from "messenger-sdk/team";
 import type { Action, Kind, Member } from "../../model";
-import { rest } from "../../state/api";
+import { api, rest } from "../../state/api";
 import { call } from "../../state/store";
 
 export type Visibility = "public" | "private";
@@ -209,6 +210,12 @@ export const holds = {
     } while (cursor !== null);
     return null;
   },
+  async preserved(id: string, cursor: string | null): Promise<Page<PreservedMessage>> {
+    const page = await api.get("/v1/admin/legal-holds/{thread_id}/messages", { path: { thread_id: id }, query: { page_size: PAGE_SIZE, ...(cursor === null ? {} : { cursor }) } });
+    introduce(page.versions.map(({ message }) => message.sender_id));
+    return { items: page.versions, next: page.next_cursor };
+  },
+  file: (id: string, file: string) => api.download("/v1/admin/legal-holds/{thread_id}/files/{asset_id}", { path: { thread_id: id, asset_id: file } }),
   place: (id: string, reason: string) => rest("PUT", "/v1/admin/legal-holds/{id}", { path: { id }, body: reason === "" ? {} : { reason } }),
   release: (id: string) => rest("DELETE", "/v1/admin/legal-holds/{id}", { path: { id } }),
 };

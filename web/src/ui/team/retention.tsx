@@ -16,6 +16,7 @@ import { typed, useForm, Wrong } from "../shared/form";
 import { Icon } from "../shared/icons";
 import { ListEnd, perform, Progress, usePaged, useThreadChanges, useValue } from "./loading";
 import { isAdminOf } from "./members";
+import { PreservedLink } from "./preserved";
 import { holds, isServerAdmin, retention, type LegalHold } from "./requests";
 
 const DAY = 86_400;
@@ -73,7 +74,8 @@ export function Hold({ id }: { id: string }): JSX.Element {
             <strong>{tt().held}</strong>
             {value.reason !== null && <bdi class="description">{value.reason}</bdi>}
             <span class="small">{originOf(value)}</span>
-            <button type="button" class="link" onClick={() => release(value, hold.reload)}>{tt().release}</button>
+            <PreservedLink id={id} />
+            <span><button type="button" class="link" onClick={() => release(value, hold.reload)}>{tt().release}</button></span>
           </span>
         </p>
       )}
@@ -106,6 +108,7 @@ export function ServerRetention(): JSX.Element {
                 <bdi class="clip name">{hold.title ?? hold.thread_id}</bdi>
                 {hold.reason !== null && <bdi class="description small">{hold.reason}</bdi>}
                 <span class="quiet small">{originOf(hold)}</span>
+                <PreservedLink id={hold.thread_id} />
               </span>
               <button type="button" class="button" aria-label={`${tt().release}: ${hold.title ?? hold.thread_id}`} onClick={() => release(hold, list.reload)}>{tt().release}</button>
             </li>
