@@ -6108,7 +6108,7 @@ export interface components {
             has_more: boolean;
             next_cursor: components["schemas"]["Cursor"];
             /**
-             * Format: uint
+             * Format: int32
              * @description The number of matches on all pages, up to 100.
              */
             total_count: number;
@@ -10677,7 +10677,10 @@ export interface operations {
     getUserNamedBatch: {
         parameters: {
             query?: never;
-            header?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
             path?: never;
             cookie?: never;
         };
