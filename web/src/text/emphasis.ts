@@ -33,8 +33,8 @@ export function runAt(text: string, at: number, run: string): Run {
   const [after = " "] = text.slice(at + length, at + length + 2);
   const flanks = (inner: string, outer: string): boolean =>
     /\S/.test(inner) && !(WORD.test(outer) && (run[0] === "_" || PUNCTUATION.test(inner)));
-  // CommonMark would remove the delimiters of `2*3*4` and `src/*/lib/*.rs`.
-  const isOperator = run === "*" && WORD.test(before) && WORD.test(after);
+  // CommonMark would remove the delimiters of `2*3*4` and `src/*/lib/*.rs`. Imports put a zero-width space beside a real one.
+  const isOperator = run === "*" && [before, after].every((char) => char !== "\u200b" && WORD.test(char));
   const isWildcard = run[0] === "*" && before === "/" && "/.".includes(after);
   const isDelimiter = !isOperator && !isWildcard && (run[0] !== "~" || length === 2);
   const [canOpen, canClose] = [isDelimiter && flanks(after, before), isDelimiter && flanks(before, after)];

@@ -35,6 +35,10 @@ test.each([
   ["**a _b_ c** ~~**d**~~ **e *f***", "b(a )bi(b)b( c) bs(d) b(e )bi(f)"],
   ["(**a**), **b**! un**c**ed **d**/**e**", "(b(a)), b(b)! unb(c)ed b(d)/b(e)"],
   ["**https://a.example/x** _https://a.example_ *`c`*", "b(link(https://a.example/x)) i(link(https://a.example)) i(code(c))"],
+  // The converter of imports and incoming webhooks writes a zero-width space beside a delimiter that touches a word.
+  ["un*\u200bdo\u200b*ne", "uni(\u200bdo\u200b)ne"],
+  ["**a**\u200b*b* c*\u200b(d)*", "b(a)\u200bi(b) ci(\u200b(d))"],
+  ["a**\u200b*b*\u200b**c", "ab(\u200b)bi(b)b(\u200b)c"],
   ["これは**「重要」**です", "これはb(「重要」)です"],
   ["_@[*a*](u1)_ **@all** _@here_", "i(mention(@*a*)) b(mention(@all)) i(mention(@here))"],
   ["**a\nb** *c\n\nd*", "b(a\nb) *c\n\nd*"],

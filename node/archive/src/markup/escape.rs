@@ -5,6 +5,8 @@
 //! Invariants: not every client renders Markdown, so a character is escaped only if it could be markup in this message.
 
 const DELIMITERS: [char; 4] = ['*', '_', '~', '`'];
+/// A longer number does not start a list item, so the web client would display a backslash after it.
+const DIGITS_MAX: usize = 9;
 
 /// Escapes the text of one message. It must observe all of that text first.
 #[derive(Default)]
@@ -97,7 +99,9 @@ impl Escaper {
         let is_block = match first {
             '0'..='9' => {
                 let rest = text.trim_start_matches(|c: char| c.is_ascii_digit());
-                return rest.strip_prefix(['.', ')']).is_some_and(is_end).then_some(line.len() - rest.len());
+                let is_item =
+                    text.len() - rest.len() <= DIGITS_MAX && rest.strip_prefix(['.', ')']).is_some_and(is_end);
+                return is_item.then_some(line.len() - rest.len());
             }
             '>' => true,
             '#' => repeats <= 6 && is_end(&text[repeats..]),

@@ -156,6 +156,8 @@ pub(super) fn write(runs: &[Run], escaper: &Escaper) -> Output {
             Kind::Code => code_span(text),
             Kind::Url if stands_alone(runs, at, escaper) => text.to_owned(),
             Kind::Url => format!("<{text}>"),
+            // Clients do not recognize these two words of Slack.
+            Kind::Mention(Mentioned::Everyone) if matches!(text, "@everyone" | "@group") => "@all".to_owned(),
             Kind::Text | Kind::Mention(_) => escaper.inline(text, at + 1 == runs.len() && run.style == 0),
         };
         let space = |text: &str| Run { style: run.style, ..Run::text(text) };
@@ -233,14 +235,16 @@ impl Markers {
         let is_tight = |markers: &[&str], outside| {
             has_both || !is_boundary(outside) || (markers.len() > 1 && markers.contains(&"*"))
         };
+        // The web client displays a single asterisk inside a word, as in `2*3*4`, unless a separator is next to it.
+        let is_operator = |marker: &str| marker == "*" && before.is_alphanumeric() && after.is_alphanumeric();
         for (at, marker) in self.closing.iter().rev().enumerate() {
-            let needs_word = at > 0 || !before.is_alphanumeric();
+            let needs_word = at > 0 || !before.is_alphanumeric() || is_operator(marker);
             text.extend((needs_word && is_tight(&self.closing, after)).then_some(SEPARATOR));
             text.push_str(marker);
         }
         text.extend(has_both.then_some(SEPARATOR));
         for (at, marker) in self.opening.iter().enumerate() {
-            let needs_word = at + 1 < self.opening.len() || !after.is_alphanumeric();
+            let needs_word = at + 1 < self.opening.len() || !after.is_alphanumeric() || is_operator(marker);
             text.push_str(marker);
             text.extend((needs_word && is_tight(&self.opening, before)).then_some(SEPARATOR));
         }

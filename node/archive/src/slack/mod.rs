@@ -111,7 +111,7 @@ pub(crate) fn read(zip: &Zip, root: &str, builder: &mut Builder<'_>) -> Result<(
             Some((folder, file)) if is_day(file) && !folder.starts_with("__uploads") => days.push((folder, index)),
             // Slack writes `[]` if a workspace has no canvases or lists.
             _ if is_unread(path) && entry.size() > EMPTY_LIST_MAX => {
-                reader.builder.skipped.add(Reason::UnsupportedRecord, path)
+                reader.builder.skipped.add(Reason::UnsupportedRecord, path);
             }
             _ => {}
         }

@@ -69,11 +69,27 @@ fn styles_keep_their_meaning() {
 }
 
 #[test]
+fn italics_inside_a_word_are_distinct_from_literal_asterisks() {
+    let run = |text: &str, is_italic: bool| json!({"type": "text", "text": text, "style": {"italic": is_italic}});
+    let word = json!({"type": "rich_text_section", "elements": [run("un", false), run("do", true), run("ne", false)]});
+    assert_eq!(webhook_text(&json!({"blocks": rich(&json!([word]))})), "un*\u{200b}do\u{200b}*ne");
+}
+
+#[test]
+fn every_broadcast_becomes_a_mention_that_clients_recognize() {
+    assert_converted(&[(
+        "<!here> <!channel> <!everyone> <!group> `<!everyone>`",
+        "@here @channel @all @all `@everyone`",
+    )]);
+}
+
+#[test]
 fn literal_text_is_escaped_only_where_it_would_be_markup() {
     for text in [
         "2 * 3 * 4, snake_case_name, *.rs and *.py, ~5 to ~10 min, C:\\dir, [x] (y), #7, a | b, R&D, it`s",
         "Vec<u8> 1 < 2 > 0 <> <a|b> <!-- c --> <\u{e9}>",
         "10:100:3 a::x::b a:b:c",
+        "5551234567. Call me",
     ] {
         assert_converted(&[(text, text)]);
     }
