@@ -5,10 +5,10 @@
 //! Invariants: any arguments give an answer or a failure, which is JSON too.
 
 use crate::arguments::{Arguments, id};
+use crate::folding::fold;
 use crate::host::{Disk, Host};
 use crate::shown::{Failure, Shown, ShownNews};
 use crate::taking::{Taken, Taking, tell};
-use js_sys::JsString;
 use messenger_client::e2e::{Asked, Asking, BackupState, E2e, E2eError, KeyStore, Offering};
 use messenger_client::files::MessageFile;
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, ThreadId, UserId};
@@ -224,9 +224,9 @@ impl Device {
             "versions" => json(&Shown::all(store, store.versions(arguments.id()?, arguments.id()?)?)?),
             "latest" => json(&Shown::all(store, store.latest()?)?),
             "search" => {
-                let wanted = String::from(JsString::from(arguments.text()?).to_lower_case());
+                let wanted = fold(&arguments.text()?);
                 let (count, thread) = (arguments.value()?, arguments.optional_id()?);
-                let says = |said: &str| JsString::from(said).to_lower_case().includes(&wanted, 0);
+                let says = |said: &str| fold(said).contains(wanted.as_str());
                 json(&Shown::all(store, store.search_by(thread, count, says)?)?)
             }
             "readUpTo" => {

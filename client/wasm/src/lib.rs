@@ -9,6 +9,7 @@
 mod arguments;
 mod device;
 mod files;
+mod folding;
 mod host;
 mod shown;
 mod taking;

@@ -188,6 +188,15 @@ void test("a message that was deleted for oneself does not return from a backup"
   assert.deepEqual(await laptop.encryption.search("unwanted", 9), []);
 });
 
+void test("the search of encrypted messages ignores spelling variants", async (context) => {
+  const [ann, ben] = await users(context, "ann", "ben");
+  const thread = await ann.messenger.open(ben.userId);
+  await thread.send("İzmir Straße U\u0308bung \u06a9تاب がき");
+  const count = async (text: string): Promise<number> => (await ann.encryption.search(text, 9)).length;
+  for (const text of ["izmir", "STRASSE", "Übung", "\u0643تاب", "がき"]) assert.equal(await count(text), 1, text);
+  assert.equal(await count("か"), 0);
+});
+
 void test("a channel is used like any readable thread, with metadata", async (context) => {
   const [ann, ben] = await readableUsers(context, "ann", "ben");
   await ben.connect();

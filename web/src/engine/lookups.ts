@@ -27,9 +27,10 @@ export function lookupHandlers(engine: Engine, stores: Stores): Pick<Handlers, L
   async function findEncrypted(terms: readonly string[], thread: string | null): Promise<KeptMessage[]> {
     if (thread !== null && isReadable(thread)) return [];
     // That store matches one substring. The whole query comes first, because a common word alone can exceed the limit.
-    const longest = terms.reduce((a, b) => (b.length > a.length ? b : a));
+    // A single word is the last resort, and finds a phrase that spans a mention.
+    const longest = [terms, terms.join(" ").split(/\s+/)].map((parts) => parts.reduce((a, b) => (b.length > a.length ? b : a)));
     const found: KeptMessage[] = [];
-    for (const text of new Set([terms.join(" "), longest])) found.push(...(await stores.search(text, LOCAL_MAX, thread ?? undefined)));
+    for (const text of new Set([terms.join(" "), ...longest])) found.push(...(await stores.search(text, LOCAL_MAX, thread ?? undefined)));
     return found.filter(({ threadId }) => !isReadable(threadId));
   }
 

@@ -19,6 +19,11 @@ test("all terms must match, whatever their case and accents", () => {
   expect(hasAll("οδοσήμανση", ["ΟΔΟΣ"])).toBe(true);
 });
 
+test("a phrase matches across a mention", () => {
+  expect(hasAll("Thanks @[Ben](u1) for this", ["thanks ben for", "u1"])).toBe(true);
+  expect(hasAll("Thanks @[Ben](u1) for this", ["thanks for"])).toBe(false);
+});
+
 test("highlights are offsets in the original text", () => {
   expect(marked("😀 Cafe\u0301 in 東京", "café 東京")).toEqual(["Cafe\u0301", "東京"]);
   expect(marked("o\ufb03ce İstanbul", "off istanbul")).toEqual(["o\ufb03", "İstanbul"]);

@@ -22,9 +22,9 @@ export function serverQuery(query: string): string {
   return /[\p{L}\p{N}][\p{L}\p{M}\p{N}]$/u.test(text) ? `${text}*` : text;
 }
 
-/** Whether a text contains all terms, ignoring case and accents. */
+/** Whether a text contains all terms, ignoring case and accents. A mention also counts as its name. */
 export function hasAll(text: string, terms: readonly string[]): boolean {
-  const within = normal(text);
+  const within = normal(text.includes("@[") ? `${text}\n${text.replace(MENTION, "$1")}` : text);
   return terms.every((term) => within.includes(normal(term)));
 }
 

@@ -316,7 +316,7 @@ export interface Encryption {
   versions?(threadId: string, messageId: string): Promise<KeptMessage[]>;
   /** Returns the latest locally stored message of each thread. */
   latest(): Promise<KeptMessage[]>;
-  /** Searches locally stored messages for `text`, ignoring case. Returns the newest first. */
+  /** Searches locally stored messages for `text`, ignoring case, accents and character width. Returns the newest first. */
   search(text: string, count: number, threadId?: string): Promise<KeptMessage[]>;
   /**
    * Returns the read marker to report once all messages up to `shownTo` have been displayed. The marker stops before the first message
