@@ -155,6 +155,8 @@ crate::wire_struct! {
         41 => reset_issuer: Option<Box<Issuer>>,
         /// Which of `identities` a signed-in device linked. Since version 9.
         42 => session_links: Vec<SessionLink>,
+        /// It was imported from a guest's account, and joins no default channel. Since version 9.
+        50 => is_guest: bool,
         /// The second factors. Since version 8.
         48 => two_factor: Option<Box<crate::two_factor::TwoFactor>>,
     }

@@ -296,6 +296,8 @@ crate::wire_struct! {
         6 => thumbnail: Option<Box<MadeAsset>>,
         /// Its metadata could not be removed. Since version 8.
         7 => is_withheld: bool,
+        /// An import uploaded it, so the owner's devices are not notified. Since version 9.
+        50 => is_quiet: bool,
     }
 }
 

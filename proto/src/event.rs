@@ -34,6 +34,7 @@ crate::wire_enum! {
         168 => Asset(KeptAsset),
         370 => ReplyThread(crate::replies::ReplyThreadChanged),
         330 => ChannelRead(crate::channel_reads::ChannelRead),
+        540 => Imported(crate::import::MessagesImported),
     }
 }
 
@@ -74,6 +75,8 @@ crate::wire_enum! {
         12 => Shown(Shown),
         /// Has no `seq`, like a receipt: the member's row says so, too.
         120 => Settings(SettingsChanged),
+        /// Since version 9.
+        540 => Imported(crate::import::HistoryImported),
     }
 }
 
@@ -188,6 +191,7 @@ impl ThreadEventBody {
             | Self::Receipt(_)
             | Self::Updated(_)
             | Self::Shown(_)
+            | Self::Imported(_)
             | Self::Settings(_) => None,
         }
     }

@@ -2,12 +2,15 @@
 //!
 //! Owns: the commands that store history with its original times, and the query by which an import finds what is already stored.
 //! Must not know: archive formats, or how an import is scheduled.
-//! Invariants: every command is idempotent. All of this requires version 8.
+//! Invariants: every command is idempotent. All of this requires version 8, and the parts that are marked require version 9.
 
 use crate::accounts::CreateAccount;
 use crate::asset::AssetId;
-use crate::ids::{MessageId, Millis, ThreadId, UserId};
+use crate::channel::ChannelSettings;
+use crate::ids::{MessageId, Millis, Seq, ThreadId, UserId};
 use crate::model::{ContentType, Reaction, ThreadKind};
+use crate::pins::Pin;
+use crate::replies::Audience;
 use crate::weight::{BASE, ITEM};
 use bytes::Bytes;
 
@@ -17,8 +20,8 @@ pub const IMPORT_DEVICE: &str = "~import";
 pub const IMPORT_BATCH_MAX: usize = 100;
 
 crate::wire_struct! {
-    /// Creates a server-readable thread for imported history, unless it exists. A group has no members until
-    /// [`PublishImportedThread`], so no live message can get ahead of its history.
+    /// Creates a server-readable thread for imported history, unless it exists. A group or a channel has no members until
+    /// [`PublishImportedThread`], so no live message can get ahead of its history. A channel (version 9) is private until then.
     pub struct CreateImportedThread {
         1 => thread: ThreadId,
         2 => kind: ThreadKind,
@@ -32,12 +35,17 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// Gives an imported group its members, who see all of its history as read. It does nothing if the group ever had a member.
+    /// Gives an imported group or channel up to 250 members. It does nothing if the group ever had a member, or if the channel has
+    /// received its last members.
     pub struct PublishImportedThread {
         1 => thread: ThreadId,
         2 => members: Vec<UserId>,
-        /// If none of them is a member, the first member is the admin.
+        /// If none of them is a member, the first member of the thread is the admin.
         3 => admins: Vec<UserId>,
+        /// The settings that a channel gets together with its first members. Since version 9.
+        50 => channel: Option<ChannelSettings>,
+        /// Another command follows with more members of the channel. Since version 9.
+        51 => has_more: bool,
     }
 }
 
@@ -57,6 +65,11 @@ crate::wire_struct! {
         7 => reply_to: Option<MessageId>,
         8 => edited_at: Option<Millis>,
         9 => reactions: Vec<Reaction>,
+        /// The root is ignored unless the thread has a message with that time and counter. An export does not always name a root's
+        /// author, from whom the rest of the id is derived. Since version 9.
+        50 => audience: Option<Box<Audience>>,
+        /// Ignored if the thread has no capacity for another pin. Since version 9.
+        51 => pin: Option<Pin>,
     }
 }
 
@@ -65,7 +78,8 @@ impl ImportedMessage {
     #[must_use]
     pub fn weight(&self) -> usize {
         let reactions: usize = self.reactions.iter().map(|reaction| (1 + reaction.by.len()) * ITEM).sum();
-        BASE + self.text.len() + self.attachments.iter().map(String::len).sum::<usize>() + reactions
+        let mentions = self.audience.as_ref().map_or(0, |audience| audience.mentions.len() * ITEM);
+        BASE + self.text.len() + self.attachments.iter().map(String::len).sum::<usize>() + reactions + mentions
     }
 }
 
@@ -77,7 +91,41 @@ crate::wire_struct! {
         /// Identifies the import, so that it recognizes its own messages when it resumes.
         2 => run: u64,
         3 => messages: Vec<ImportedMessage>,
+        /// Devices receive the messages neither live nor in a replay, and they never count as unread. [`AnnounceImport`] notifies the
+        /// devices instead. Every import since version 9 sets it.
+        50 => quiet: bool,
     }
+}
+
+crate::wire_struct! {
+    /// Notifies a thread's members of the quiet messages since the last announcement, if there are any. Since version 9.
+    pub struct AnnounceImport { 1 => thread: ThreadId, 2 => by: UserId }
+}
+
+crate::wire_struct! {
+    /// A part of a thread's history that contains imported messages.
+    #[derive(Copy)]
+    pub struct ImportedSpan {
+        /// The thread's last message before them.
+        1 => after: Option<MessageId>,
+        /// The last of them.
+        2 => last: MessageId,
+    }
+}
+
+crate::wire_struct! {
+    /// The event of [`AnnounceImport`].
+    pub struct HistoryImported { 1 => by: UserId, 2 => span: ImportedSpan }
+}
+
+crate::wire_struct! {
+    /// An event for the search index: the thread's events `first..=last` are quiet messages. No session receives it.
+    pub struct MessagesImported { 1 => thread: ThreadId, 2 => first: Seq, 3 => last: Seq }
+}
+
+crate::wire_struct! {
+    /// Marks an account that an earlier import created as a guest. Since version 9.
+    pub struct MarkImportedGuest { 1 => user: UserId }
 }
 
 crate::wire_struct! {
@@ -93,17 +141,42 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Finds which of these messages a thread has. Answer: [`ImportStatus`].
-    pub struct ImportStatusQuery { 1 => thread: ThreadId, 2 => ids: Vec<MessageId> }
+    pub struct ImportStatusQuery {
+        1 => thread: ThreadId,
+        2 => ids: Vec<MessageId>,
+        /// Up to 250 users, for [`ImportStatus::strangers`]. Since version 9.
+        50 => users: Vec<UserId>,
+        /// Up to 100 ids, for [`ImportStatus::roots`]. Since version 9.
+        51 => roots: Vec<MessageId>,
+    }
+}
+
+impl ImportStatusQuery {
+    /// The query for a thread alone.
+    #[must_use]
+    pub fn of(thread: ThreadId) -> Self {
+        Self { thread, ids: Vec::new(), users: Vec::new(), roots: Vec::new() }
+    }
 }
 
 crate::wire_struct! {
     /// See [`ImportStatusQuery`].
+    #[derive(Default)]
     pub struct ImportStatus {
         /// The thread exists.
         1 => exists: bool,
         /// The thread's newest message.
         2 => last: Option<MessageId>,
         3 => stored: Vec<StoredImport>,
+        /// Set for a channel. Since version 9, like the following fields.
+        50 => channel: Option<ChannelSettings>,
+        /// The channel has not received its last members.
+        51 => awaits_members: bool,
+        52 => pins: Vec<MessageId>,
+        /// The users of the query who have never been members.
+        53 => strangers: Vec<UserId>,
+        /// The `roots` of the query that the thread has; see [`ImportedMessage::audience`].
+        54 => roots: Vec<MessageId>,
     }
 }
 

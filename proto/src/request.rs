@@ -90,7 +90,7 @@ macro_rules! query_table {
             252 => Parcel($crate::delivery::ParcelQuery) -> Parcel(Box<$crate::delivery::Parcel>), job;
             253 => DueParcels($crate::delivery::DueParcelsQuery) -> DueParcels($crate::delivery::Parcels), for_shard;
             254 => Queues($crate::delivery::QueuesQuery) -> Queues($crate::delivery::Queues), for_shard;
-            290 => ImportStatus($crate::import::ImportStatusQuery) -> ImportStatus($crate::import::ImportStatus), thread, |query| query.ids.len() * ITEM;
+            290 => ImportStatus($crate::import::ImportStatusQuery) -> ImportStatus($crate::import::ImportStatus), thread, |query| (query.ids.len() + query.users.len() + query.roots.len()) * ITEM;
             340 => Bans($crate::thread_policy::BansQuery) -> Bans($crate::thread_policy::BansAnswer), thread;
             341 => ThreadInvites($crate::thread_invite::ThreadInvitesQuery) -> ThreadInvites($crate::thread_invite::ThreadInvites), thread;
             342 => JoinRequests($crate::thread_invite::JoinRequestsQuery) -> JoinRequests($crate::thread_invite::JoinRequests), thread;
@@ -227,6 +227,8 @@ macro_rules! command_table {
             };
             293 => ImportAccount($crate::import::ImportAccount) -> Done, user, |_| BASE;
             294 => RecordImportedAuthors($crate::import::RecordImportedAuthors) -> Done, for_shard, |op| op.users.len() * ITEM;
+            540 => AnnounceImport($crate::import::AnnounceImport) -> Done, thread;
+            541 => MarkImportedGuest($crate::import::MarkImportedGuest) -> Done, user;
             160 => BeginAsset(BeginAsset) -> KeptAsset, user, |_| BASE;
             161 => ExtendAsset(ExtendAsset) -> KeptAsset, asset, |op| BASE + op.parts.len() * ITEM;
             162 => AttachAsset(AttachAsset) -> Done, asset;

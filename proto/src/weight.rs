@@ -47,12 +47,14 @@ pub fn of_event(event: &Event) -> usize {
                     | ThreadEventBody::Reacted(_)
                     | ThreadEventBody::Pinned(_)
                     | ThreadEventBody::Resent(_)
+                    | ThreadEventBody::Imported(_)
                     | ThreadEventBody::Settings(_) => 0,
                 }
         }
         Event::Profile(event) => of_profile(&event.profile) + (event.away.len() + event.hidden_from.len()) * ITEM,
         Event::Asset(kept) => of_text(kept.asset.about.name.as_ref()),
         Event::ChannelRead(_)
+        | Event::Imported(_)
         | Event::ReplyThread(_)
         | Event::User(_)
         | Event::Device(_)

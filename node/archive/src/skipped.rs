@@ -45,6 +45,21 @@ pub enum Reason {
     FileMissing,
     FileLinked,
     FileRejected,
+    EmptyConversation,
+    MentionLimit,
+    PinLimit,
+    NameTruncated,
+    InactiveMember,
+    MemberNotAdded,
+    SettingsKept,
+    VisibilityChanged,
+    KeptAsGroup,
+    Guest,
+    InactiveUser,
+    EmailTakenOver,
+    UsernameChanged,
+    ProfilePictureSkipped,
+    EmojiRejected,
 }
 
 impl Reason {
@@ -82,15 +97,15 @@ impl Reason {
             Self::ReplyUnlinked => "These replies were imported without a link, because their parent was not.",
             Self::ReactionLimit => "These reactions exceed the limits of a message, or belong to deleted users.",
             Self::MemberLimit => {
-                "These users were not added, because a group has up to 250 members and a user up to 10,000 threads. \
-                 Their messages were imported."
+                "These users were not added, because a channel has up to 10,000 members, a group up to 250, and a user \
+                 up to 10,000 threads. Their messages were imported."
             }
             Self::SeparateThread => {
-                "These conversations already had newer messages, so the rest was imported into a separate group."
+                "These conversations already had newer messages, so the rest was imported into a separate thread."
             }
             Self::EmailNotSet => {
-                "These users got a new account without an email address, because theirs is invalid or belongs to an \
-                 account that has not verified it."
+                "These users got a new account without an email address, because theirs is invalid or another account \
+                 has verified it."
             }
             Self::MappingIgnored => {
                 "These entries of the user map name no user of the export, or one whom an earlier import assigned."
@@ -101,6 +116,36 @@ impl Reason {
                  their names."
             }
             Self::FileRejected => "These files could not be read or stored. Their messages show their names.",
+            Self::EmptyConversation => "These direct conversations have no messages.",
+            Self::MentionLimit => {
+                "These mentions exceed 50 users or name deleted users, so they were imported as text."
+            }
+            Self::PinLimit => {
+                "These pins exceed the 3 of a thread, or their messages were skipped or imported earlier."
+            }
+            Self::NameTruncated => "The names or descriptions of these users and channels were truncated.",
+            Self::InactiveMember => {
+                "These members are bots, or are deactivated, external or deleted, and were not added."
+            }
+            Self::MemberNotAdded => "These users were not added, because an earlier import set the thread's members.",
+            Self::SettingsKept => {
+                "These channels keep their visibility and archived state, which differ from the export."
+            }
+            Self::VisibilityChanged => {
+                "These public channels were made private, because the export has them as private."
+            }
+            Self::KeptAsGroup => "These channels remain groups, because an earlier release imported them as groups.",
+            Self::Guest => {
+                "These users were guests. Their imported accounts join no default channel, but can find people and join \
+                 public channels."
+            }
+            Self::InactiveUser => "These users are inactive, so their accounts have no email address.",
+            Self::EmailTakenOver => {
+                "Other accounts had entered these users' addresses without verifying them, and lost those addresses."
+            }
+            Self::UsernameChanged => "These usernames are taken or invalid, so the accounts have other usernames.",
+            Self::ProfilePictureSkipped => "The profile pictures of these users were not imported.",
+            Self::EmojiRejected => "These custom emoji were not imported.",
         }
     }
 }

@@ -98,6 +98,9 @@ fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
         ThreadEventBody::Updated(updated) => {
             (EventKind::Thread { removed: None, hidden_from }, events::updated(head, updated))
         }
+        ThreadEventBody::Imported(imported) => {
+            (EventKind::Thread { removed: None, hidden_from }, events::imported(head, imported))
+        }
         ThreadEventBody::Shown(shown) => (EventKind::Shown { to: shown.to.clone() }, Bytes::new()),
         ThreadEventBody::Edited(edited) => (EventKind::Change { hidden_from }, events::edited(&head, edited, sealed)),
         ThreadEventBody::Deleted(deleted) => (EventKind::Change { hidden_from }, events::deleted(head, deleted)),

@@ -196,7 +196,8 @@ impl Rule for EraseMember {
         let Some(member) = step.get(&key)? else {
             // The author of an imported message need not be a member.
             let erases = self.messages == LeftMessages::Erase && step.shard.version >= Version::EIGHT;
-            let more = erases && erase_messages(step, &key)?;
+            let mut more = super::replies::erase_member(step, thread, &self.user)?;
+            more |= erases && erase_messages(step, &key)?;
             return Ok(answer(ReplyBody::MemberErased(MemberErased { more }), None));
         };
         if member.present() {

@@ -104,8 +104,10 @@ impl Rule for ProcessedAsset {
         }
         record_source_of_thumbnail(step, self.asset, &asset)?;
         step.put(&AssetKey { asset: self.asset }, &asset);
-        let told = Asset { parts: Vec::new(), ..asset.clone() };
-        step.emit_event(Event::Asset(KeptAsset { id: self.asset, asset: Box::new(told) }));
+        if !self.is_quiet {
+            let told = Asset { parts: Vec::new(), ..asset.clone() };
+            step.emit_event(Event::Asset(KeptAsset { id: self.asset, asset: Box::new(told) }));
+        }
         Ok(kept(self.asset, asset))
     }
 }

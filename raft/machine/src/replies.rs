@@ -102,6 +102,44 @@ pub(crate) fn sent<T: Tables>(
     Ok((stored != RowExtras::default()).then(|| Box::new(stored)))
 }
 
+/// Lists a reply under its root. Returns the root's row, and the reply thread as it was before.
+fn link<T: Tables>(
+    step: &mut Step<'_, T>,
+    MessageKey { thread, seq: root }: MessageKey,
+    reply: &LastMessage,
+) -> Result<(MessageRow, Option<ReplyThreadRow>), TableError> {
+    let before = step.get(&ReplyThreadKey { thread, root })?;
+    let replies = ReplySummary { count: next_number(before.as_ref()), last: reply.id };
+    let mut row = rows::expect(&step.rows, &MessageKey { thread, seq: root })?;
+    step.put(&ReplyThreadKey { thread, root }, &ReplyThreadRow { root: row.meta.id, replies, last_seq: reply.seq });
+    step.put(&ReplyKey { thread, root, seq: reply.seq }, &Nothing {});
+    row.extras.get_or_insert_default().replies = Some(replies);
+    step.put(&MessageKey { thread, seq: root }, &row);
+    Ok((row, before))
+}
+
+fn next_number(before: Option<&ReplyThreadRow>) -> u64 {
+    before.map_or(0, |row| row.replies.count).saturating_add(1)
+}
+
+/// Records an imported reply, and returns its number. Its sender and the root's sender follow the root unless they have unfollowed
+/// it. They need not be members, because an imported thread gets its members after its history.
+pub(crate) fn add_imported<T: Tables>(
+    step: &mut Step<'_, T>,
+    root: MessageKey,
+    sender: &UserId,
+    reply: &LastMessage,
+) -> Result<u64, TableError> {
+    let (row, before) = link(step, root, reply)?;
+    for user in [sender].into_iter().chain((!row.meta.deleted).then_some(&row.meta.sender)) {
+        let key = FollowedRootKey { thread: root.thread, user: user.clone(), root: root.seq };
+        if step.get(&key)?.is_none() {
+            store(step, key, &FollowedRootRow { following: true, read: Some(reply.clone()) });
+        }
+    }
+    Ok(next_number(before.as_ref()))
+}
+
 /// Returns the reply's number.
 fn add_reply<T: Tables>(
     step: &mut Step<'_, T>,
@@ -111,14 +149,8 @@ fn add_reply<T: Tables>(
     reply: &LastMessage,
 ) -> Result<u64, TableError> {
     let (thread, root) = (op.thread, rows::expect(&step.rows, &MessageIdKey { id: root_id })?.seq);
-    let before = step.get(&ReplyThreadKey { thread, root })?;
-    let count = before.as_ref().map_or(0, |row| row.replies.count).saturating_add(1);
-    let replies = ReplySummary { count, last: reply.id };
-    step.put(&ReplyThreadKey { thread, root }, &ReplyThreadRow { root: root_id, replies, last_seq: reply.seq });
-    step.put(&ReplyKey { thread, root, seq: reply.seq }, &Nothing {});
-    let mut row = rows::expect(&step.rows, &MessageKey { thread, seq: root })?;
-    row.extras.get_or_insert_default().replies = Some(replies);
-    step.put(&MessageKey { thread, seq: root }, &row);
+    let (row, before) = link(step, MessageKey { thread, seq: root }, reply)?;
+    let count = next_number(before.as_ref());
 
     let mut authors = vec![row.meta.sender];
     if !head.channel && rows::expect(&step.rows, &ThreadKey { thread })?.kind == ThreadKind::OneToOne {

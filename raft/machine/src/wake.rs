@@ -7,6 +7,7 @@
 //! which nobody can be woken costs nothing. No message waits for any of this, or is refused because of it.
 
 use super::apply::Outcome;
+use super::imports::quiet;
 use super::query::view::View;
 use super::rows::head::{HeadKey, HeadRow};
 use super::rows::key::KeyWriter;
@@ -111,7 +112,9 @@ pub(crate) fn arrived<T: Tables>(
     command: CommandId,
 ) -> Result<(), Stop> {
     let head = step.head(thread)?;
-    let Some(last) = head.last.as_ref().filter(|last| last.seq > joined) else { return Ok(()) };
+    let Some(last) = head.last.as_ref().filter(|last| last.seq > joined && !quiet::contains(&head, last.seq)) else {
+        return Ok(());
+    };
     // No later than the bursts that have these messages, so that nobody else is woken again.
     let until = Millis(last.id.created_at().0.saturating_add(1));
 
@@ -171,7 +174,7 @@ impl Lookup for ToWakeQuery {
     }
 }
 
-/// The burst's wanted messages, oldest first and without control messages.
+/// The burst's wanted messages, oldest first and without control messages and quiet imported ones.
 pub(crate) fn messages_of(
     tables: &impl Tables,
     thread: ThreadId,
@@ -179,19 +182,22 @@ pub(crate) fn messages_of(
     wanted: impl Fn(&MessageMeta) -> bool,
 ) -> Result<Vec<(Seq, MessageMeta)>, Stop> {
     let range = SeqRange { first: Seq(burst.after.0.saturating_add(1)), last: Seq(u64::MAX) };
+    let head = rows::get(tables, &HeadKey { thread })?.unwrap_or_default();
     let (mut said, mut scanned) = (Vec::new(), 0);
-    rows::scan::<MessageKey>(tables, &message::messages(thread, range), Direction::Forward, |key, row| {
-        let meta = message::meta_of(row)?;
-        scanned += 1;
-        if meta.id.created_at() >= burst.until || said.len() >= BURST_WITH_MENTIONS_MAX || scanned > BURST_SCANNED {
-            return Ok(ControlFlow::Break(()));
-        }
-        let has_mentions = meta.audience.as_ref().is_some_and(|to| to.everyone || !to.mentions.is_empty());
-        if wanted(&meta) && !meta.control && (said.len() < BURST_MAX || has_mentions) {
-            said.push((key.seq, meta));
-        }
-        Ok(ControlFlow::Continue(()))
-    })?;
+    for range in quiet::exclude(&head, vec![range]) {
+        rows::scan::<MessageKey>(tables, &message::messages(thread, range), Direction::Forward, |key, row| {
+            let meta = message::meta_of(row)?;
+            scanned += 1;
+            if meta.id.created_at() >= burst.until || said.len() >= BURST_WITH_MENTIONS_MAX || scanned > BURST_SCANNED {
+                return Ok(ControlFlow::Break(()));
+            }
+            let has_mentions = meta.audience.as_ref().is_some_and(|to| to.everyone || !to.mentions.is_empty());
+            if wanted(&meta) && !meta.control && (said.len() < BURST_MAX || has_mentions) {
+                said.push((key.seq, meta));
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+    }
     Ok(said)
 }
 

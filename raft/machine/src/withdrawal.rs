@@ -150,13 +150,15 @@ impl Lookup for ToWithdrawQuery {
     }
 }
 
-/// A thread's newest messages, newest first.
+/// A thread's newest messages, newest first, without quiet imported ones.
 pub(crate) fn newest_messages(tables: &impl Tables, thread: ThreadId) -> Result<Vec<(Seq, MessageMeta)>, TableError> {
     let mut newest = Vec::new();
     message::newest_first(tables, thread, SeqRange { first: Seq(1), last: Seq(u64::MAX) }, |key, row| {
         newest.push((key.seq, message::meta_of(row)?));
         Ok(if newest.len() < SEARCHED_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
     })?;
+    let head = rows::get(tables, &HeadKey { thread })?.unwrap_or_default();
+    newest.retain(|(seq, _)| !crate::imports::quiet::contains(&head, *seq));
     Ok(newest)
 }
 

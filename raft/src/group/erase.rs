@@ -129,6 +129,7 @@ impl Erasures {
                 | Event::MemberDevices(_)
                 | Event::ReplyThread(_)
                 | Event::ChannelRead(_)
+                | Event::Imported(_)
                 | Event::Profile(_)
                 | Event::Asset(_)
                 | Event::Suspension(_) => {}

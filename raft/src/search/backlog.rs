@@ -13,17 +13,21 @@ use std::collections::BTreeMap;
 /// An upper bound on the memory of one listed thread.
 pub(super) const THREAD_BYTES: usize = 128;
 
-/// An event that may have changed the text in a readable thread.
+/// Consecutive events that may have changed the text in a readable thread.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Change {
     thread: ThreadId,
-    seq: Seq,
-    /// It is a new message, and the thread is known to be readable.
+    first: Seq,
+    last: Seq,
+    /// They are new messages, and the thread is known to be readable.
     is_send: bool,
 }
 
 impl Change {
     pub(super) fn of(event: &Event) -> Option<Self> {
+        if let Event::Imported(imported) = event {
+            return Some(Self { thread: imported.thread, first: imported.first, last: imported.last, is_send: true });
+        }
         let Event::Thread(event) = event else { return None };
         let seq = event.seq?;
         let is_send = match &event.body {
@@ -32,7 +36,7 @@ impl Change {
             ThreadEventBody::Edited(edited) => edited.readable.then_some(false)?,
             other => rewritten(other).map(|_| false)?,
         };
-        Some(Self { thread: event.thread, seq, is_send })
+        Some(Self { thread: event.thread, first: seq, last: seq, is_send })
     }
 }
 
@@ -105,18 +109,18 @@ impl Backlog {
         self.shards.values().filter(|shard| shard.scan.is_some() && !shard.is_removed).count()
     }
 
-    pub(super) fn note(&mut self, id: ShardId, Change { thread, seq, is_send }: Change) {
+    pub(super) fn note(&mut self, id: ShardId, Change { thread, first, last, is_send }: Change) {
         let shard = self.shards.entry(id).or_default();
         shard.has_readable |= is_send;
         if let Some(pending) = shard.pending.get_mut(&thread) {
-            pending.last = pending.last.max(seq);
+            pending.last = pending.last.max(last);
             pending.only_sends &= is_send;
         } else if shard.has_readable || shard.scan.is_some() {
             if self.threads >= self.threads_max {
                 return self.rescan(id);
             }
-            let after = shard.scan.is_none().then_some(Seq(seq.0.saturating_sub(1)));
-            shard.pending.insert(thread, Pending { after, last: seq, only_sends: is_send && after.is_some() });
+            let after = shard.scan.is_none().then_some(Seq(first.0.saturating_sub(1)));
+            shard.pending.insert(thread, Pending { after, last, only_sends: is_send && after.is_some() });
             self.threads += 1;
         }
     }
@@ -254,8 +258,9 @@ mod tests {
                         model.backlog.restart();
                     }
                     2..6 => {
-                        model.applied[at] += 1;
-                        let change = Change { thread: THREADS[at], seq: Seq(model.applied[at]), is_send: step < 5 };
+                        let first = Seq(model.applied[at] + 1);
+                        model.applied[at] += if step == 2 { 2 } else { 1 };
+                        let change = Change { thread: THREADS[at], first, last: Seq(model.applied[at]), is_send: step < 5 };
                         model.backlog.note(SHARD, change);
                     }
                     _ => model.advance(),
@@ -264,7 +269,7 @@ mod tests {
                 prop_assert!((0..4).all(|at| model.indexed[at] == model.applied[at] || behind.contains(&THREADS[at])));
                 prop_assert!(model.backlog.threads() <= 3);
             }
-            (0..500).for_each(|_| model.advance());
+            (0..1_000).for_each(|_| model.advance());
             prop_assert_eq!(model.indexed, model.applied);
             prop_assert!(model.backlog.behind(SHARD, &THREADS).is_empty());
         }
@@ -275,7 +280,7 @@ mod tests {
         let mut backlog = Backlog::new(1 << 20);
         backlog.rescan(SHARD);
         backlog.settle(SHARD, Progress::Scanned { last: None, is_complete: true });
-        backlog.note(SHARD, Change { thread: THREADS[0], seq: Seq(9), is_send: false });
+        backlog.note(SHARD, Change { thread: THREADS[0], first: Seq(9), last: Seq(9), is_send: false });
         assert!(backlog.tasks(10).is_empty());
     }
 }

@@ -1,21 +1,21 @@
 //! Tests of imports from Slack and Mattermost, through real nodes.
 
+mod channels;
+mod released;
 mod support;
 
 use http::Method;
-use messenger_tests::accounts::{register, verify};
+use messenger_tests::accounts::{register, signs_in_as, verify};
 use messenger_tests::device::{ids, text};
 use messenger_tests::servers::{Behavior, Receiver};
 use serde_json::{Value, json};
-use support::{call, cluster, contents, file, finish, get, ids_of, import, jsonl, skipped, start, zip};
+use support::{call, cluster, contents, file, finish, get, ids_of, import, jsonl, picture, skipped, start, zip};
 
 /// A small workspace, zipped on Windows.
 fn workspace() -> Vec<u8> {
     let person = |id, name: &str| json!({"id": id, "name": name, "profile": {"email": format!("{name}@example.org")}});
     let mut gone = person("U4", "gone");
     gone["deleted"] = true.into();
-    let mut picture = std::io::Cursor::new(Vec::new());
-    image::RgbImage::new(3, 2).write_to(&mut picture, image::ImageFormat::Png).expect("it encodes");
     let root = "1600000000.000100";
     let day = json!([
         {"user": "U1", "ts": root, "text": "quarterly plan for <@U3>", "reactions": [{"name": "tada", "users": ["U2"]}],
@@ -42,7 +42,7 @@ fn workspace() -> Vec<u8> {
         (b"Acme\\mpdm-1\\2020-09-13.json", said("U2", "lunch?")),
         (b"Acme\\D1\\2020-09-13.json", said("U3", "psst")),
         (b"Acme\\__uploads\\F1\\plan.txt", b"grow".to_vec()),
-        (b"Acme\\__uploads\\F2\\chart.png", picture.into_inner()),
+        (b"Acme\\__uploads\\F2\\chart.png", picture()),
     ])
 }
 
@@ -59,27 +59,41 @@ async fn a_slack_export_is_imported_once_silently_and_for_the_right_users() {
     let (result, output) = import(&admin, &workspace(), json!({})).await;
     let counts = ["users_created", "users_matched", "threads", "messages", "files"].map(|name| result[name].clone());
     assert_eq!(counts, [3, 1, 4, 6, 2], "{result}");
-    let expected = json!({"system_message": 1, "future_message": 1, "file_linked": 1, "email_not_set": 1});
+    let expected = json!({"system_message": 1, "future_message": 1, "file_linked": 1, "empty_conversation": 1,
+        "email_taken_over": 1, "username_changed": 1, "inactive_user": 1, "inactive_member": 1});
     assert_eq!(skipped(&result), expected);
     assert!(!json!([result, output]).to_string().contains("secret"), "a link may contain a token");
     let [first, bob, cy, gone] = ["U1", "U2", "U3", "U4"].map(|id| ids_of(&output, "user", id).remove(0));
     assert!(first == ann.user && bob != impostor.user);
     assert_eq!(get(&impostor, "/v1/threads").await["threads"], json!([]));
+    assert_eq!(signs_in_as(&cluster, "bob@example.org").await, None, "the address belongs to the imported account");
+    let bob_alone = json!([{"id": "U9", "name": "b", "profile": {"email": "bob@example.org"}}]);
+    let (_, other) = import(
+        &admin,
+        &zip(&[(b"users.json", file(&bob_alone)), (b"channels.json", file(&json!([])))]),
+        json!({"source": "other"}),
+    )
+    .await;
+    assert_eq!(ids_of(&other, "user", "U9"), [bob.as_str()], "the address counts as verified");
 
     let [channel, board, trio, pair] = ["C1", "G1", "G2", "D1"].map(|id| ids_of(&output, "thread", id).remove(0));
     let history = ann.history(&channel).await;
-    assert_eq!(contents(&history), ["quarterly plan for @cy", "agreed", "[File not imported: far.pdf]"]);
+    assert_eq!(history[0]["mentions"], json!([cy]));
+    assert_eq!(
+        contents(&history),
+        [&format!("quarterly plan for @[cy]({cy})"), "agreed", "[File not imported: far.pdf]"]
+    );
     assert_eq!(history.iter().map(|one| text(one, "sender_id")).collect::<Vec<_>>(), [first, gone, cy.clone()]);
     assert_eq!(history[0]["created_at"], "2020-09-13T12:26:40.000Z");
     assert_eq!(history[1]["edited_at"], "2020-09-13T12:27:50.000Z");
-    assert_eq!(history[1]["reply_to_msg_id"], history[0]["id"]);
+    assert_eq!(history[1]["root_id"], history[0]["id"]);
     assert!(history[0]["reactions"][0]["emoji"] == "🎉" && history[0]["reactions"].to_string().contains(&bob));
     let (reader, files) = (cluster.device(1, &cy, "phone"), &history[0]["attachments"]);
     let plan = format!("/v1/assets/{}", text(&files[0], "id"));
     assert_eq!((&reader.get(&plan).await.body[..], &files[1]["mime_type"]), (&b"grow"[..], &json!("image/png")));
     assert_eq!(admin.get(&plan).await.status, 404, "the admin is not a member");
     let thread = ann.thread(&channel).await;
-    assert_eq!((&thread["title"], thread["participants"].as_array().map(Vec::len)), (&json!("café"), Some(3)));
+    assert_eq!((&thread["title"], &thread["member_count"]), (&json!("café"), &json!(3)));
     ann.get(&format!("/v1/threads/{board}/messages")).await.expect_problem(403, "not_a_member");
     assert_eq!(contents(&reader.history(&trio).await), ["lunch?"]);
     let direct = get(&ann, &format!("/v1/users/{cy}/messages?encryption=server")).await;
@@ -125,7 +139,7 @@ async fn an_import_resumes_after_a_kill_and_downloads_only_permitted_links() {
     // Two batches are stored when the import requests this file.
     receiver.wait_for("/held", |_| true);
     let ann = cluster.device(1, "ann", "phone");
-    assert_eq!(get(&ann, "/v1/threads").await["threads"], json!([]), "an incomplete group is not visible");
+    assert_eq!(get(&ann, "/v1/threads").await["threads"], json!([]), "an incomplete channel is not visible");
     cluster.kill(1);
     receiver.respond("/held", 200, "remember");
     cluster.start_node(1);
@@ -161,7 +175,7 @@ async fn a_cancelled_import_keeps_its_data_and_a_second_one_completes_it() {
     let cancelled = call(&admin, Method::DELETE, &task, Vec::new()).await;
     assert_eq!((&cancelled["state"], &cancelled["result"]["users_matched"]), (&json!("cancelled"), &json!(1)));
     let ann = cluster.device(1, "ann", "phone");
-    assert_eq!(get(&ann, "/v1/threads").await["threads"], json!([]), "an incomplete group is not visible");
+    assert_eq!(get(&ann, "/v1/threads").await["threads"], json!([]), "an incomplete channel is not visible");
 
     let (result, output) = import(&admin, &archive, json!({})).await;
     assert_eq!([&result["messages_already_imported"], &result["messages"]], [200, 50], "{result}");
@@ -208,7 +222,7 @@ async fn users_are_matched_by_the_first_rule_that_applies() {
 }
 
 #[tokio::test]
-async fn a_large_channel_keeps_its_most_active_members_and_late_history_gets_a_separate_thread() {
+async fn a_large_channel_keeps_all_members_and_late_history_gets_a_separate_thread() {
     let (cluster, admin) = cluster().await;
     let names: Vec<String> = (0..252).map(|at| format!("p{at}")).collect();
     let post = |user: &str, at: u64| {
@@ -219,9 +233,15 @@ async fn a_large_channel_keeps_its_most_active_members_and_late_history_gets_a_s
     let map: Vec<Value> = names.iter().map(|name| json!({"name": name, "user_id": name})).collect();
     let archive = jsonl(&[&people[..], &[post("p251", 5_000), post("p0", 4_000)]].concat());
     let (result, output) = import(&admin, &archive, json!({"users": map})).await;
-    assert_eq!(skipped(&result), json!({"member_limit": 2}));
+    assert_eq!(skipped(&result), json!({}));
     let (writer, thread) = (cluster.device(1, "p251", "phone"), ids_of(&output, "thread", "t/all").remove(0));
-    assert_eq!(writer.thread(&thread).await["participants"].as_array().map(Vec::len), Some(250));
+    assert_eq!(writer.thread(&thread).await["member_count"], 252);
+    let replay = cluster.device(1, "p99", "phone").connect().await.catch_up().await;
+    assert_eq!(
+        replay.iter().filter(|frame| frame["thread_id"] == thread && frame["t"] != "presence").count(),
+        2,
+        "{replay:?}"
+    );
 
     // The earlier assignments hold without the map.
     let later = jsonl(&[people[251].clone(), post("p251", 1_000), post("p251", 5_000), post("p251", 6_000)]);

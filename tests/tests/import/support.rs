@@ -39,6 +39,13 @@ pub fn jsonl(records: &[(&str, Value)]) -> Vec<u8> {
     [vec![json!({"type": "version", "version": 1}).to_string()], lines.collect()].concat().join("\n").into_bytes()
 }
 
+/// A small PNG image.
+pub fn picture() -> Vec<u8> {
+    let mut picture = std::io::Cursor::new(Vec::new());
+    image::RgbImage::new(3, 2).write_to(&mut picture, image::ImageFormat::Png).expect("it encodes");
+    picture.into_inner()
+}
+
 /// A cluster of one node, and its admin.
 pub async fn cluster() -> (Cluster, Device) {
     let cluster = Cluster::start(Size { nodes: 1, shards: 2 });

@@ -236,8 +236,8 @@ frame! {
     /// `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id`
     /// and `promoted` (the user who became admin as a result, or null). `updated` has whichever of `title`,
     /// `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. An `updated`
-    /// frame may instead have one of `rules`, `max_age_seconds`, `metadata`, `ban`, `join_request` and `participant` (a
-    /// new role).
+    /// frame may instead have one of `rules`, `max_age_seconds`, `metadata`, `ban`, `join_request`, `imported` and
+    /// `participant` (a new role).
     "thread" => ThreadFrame<'a> {
         op: ThreadOp,
         #[serde(flatten)]
@@ -271,9 +271,23 @@ frame! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "super::view::ChannelSettingsView")]
         channel: Option<super::view::ChannelSettingsView>,
+        /// An import has added history, which is not sent as `msg` frames. Fetch the thread, and its messages as you need them.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "ImportedView")]
+        imported: Option<ImportedView>,
         #[serde(flatten)]
         policy: super::view::PolicyUpdateView<'a>,
     }
+}
+
+/// The part of a thread's history that contains the imported messages.
+#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
+#[schemars(rename = "ImportedHistory")]
+pub struct ImportedView {
+    /// The last message before them, or null if they begin the thread.
+    pub after_id: Option<MessageId>,
+    /// The last of them.
+    pub last_id: MessageId,
 }
 
 impl<'a> ThreadFrame<'a> {
@@ -284,6 +298,7 @@ impl<'a> ThreadFrame<'a> {
         let (title, description, picture, message_id) = (None, None, None, None);
         Self {
             channel: None,
+            imported: None,
             policy: super::view::PolicyUpdateView::default(),
             op,
             head,

@@ -29,10 +29,11 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
     tag: "accounts",
     summary: "Import a Slack or Mattermost export",
     about: "Requires the admin role. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its \
-        conversations into server-readable threads, with their authors, times, replies, reactions and files. It sends \
-        no notifications or webhook events, and importing the same archive again creates nothing twice. The task's \
-        `result` has the counts and lists what was skipped. A damaged archive fails the task before anything is \
-        stored, with an error that names the file and the line.",
+        conversations into channels and other server-readable threads, with their authors, times, replies, mentions, \
+        pins, reactions and files. Imported messages are not sent to devices, notifications or webhooks, and importing \
+        the same archive again creates nothing twice. The task's `result` has the counts, and lists the guests and \
+        what was skipped or changed. A damaged archive fails the task before anything is stored, with an error that \
+        names the file and the line.",
     key: Key::Honoured,
     body: body::<NewImport>(|| json!({ "asset_id": "asset-01ARZ3NDEKTSV4RRFFQ69G5FAV" })),
     successes: &[located::<TaskView>(202, "The import task. Poll it until it has ended.")],

@@ -6,10 +6,12 @@
 use super::members;
 use bytes::Bytes;
 use messenger_base::api::frames::{
-    DelFrame, DeliveredFrame, EditFrame, Head, MeFrame, ReactionFrame, ReactionOp, ReadFrame, ThreadFrame, ThreadOp,
+    DelFrame, DeliveredFrame, EditFrame, Head, ImportedView, MeFrame, ReactionFrame, ReactionOp, ReadFrame,
+    ThreadFrame, ThreadOp,
 };
 use messenger_base::api::view::{ContentView, KindView, ParticipantView, SettingsView, ThreadView, Told};
 use messenger_proto::event::{Created, Deleted, Edited, ParticipantAdded, ParticipantRemoved, Reacted, Receipt};
+use messenger_proto::import::HistoryImported;
 use messenger_proto::inbox::SettingsChanged;
 use messenger_proto::model::ReceiptKind;
 use messenger_proto::pins::Pinned;
@@ -43,6 +45,12 @@ pub(super) fn updated(head: Head, updated: &Updated) -> Bytes {
     let description = updated.description.as_ref().map(|description| description.to.as_deref());
     let picture = updated.picture.as_ref().map(|picture| picture.to.as_deref());
     members(&ThreadFrame { title, description, picture, ..frame })
+}
+
+/// It is an `updated` frame, so that clients that do not know imports can ignore it.
+pub(super) fn imported(head: Head, HistoryImported { by, span }: &HistoryImported) -> Bytes {
+    let imported = Some(ImportedView { after_id: span.after, last_id: span.last });
+    members(&ThreadFrame { imported, ..ThreadFrame::new(ThreadOp::Updated, head, by) })
 }
 
 /// What an edited message says now is left out of what devices with envelopes share.

@@ -266,6 +266,7 @@ fn deliver(routes: &Mutex<Routes>, held: &mut HeldReads, event: &Event) {
             let mail = || Mail::ReplyThread(encode::reply_thread(&changed.state));
             return lock(routes).deliver_to_user(&Topic::Thread(changed.state.thread), &changed.user, mail);
         }
+        Event::Imported(_) => return,
         Event::ChannelRead(read) => {
             let mail = || Mail::Read(Arc::new(encode::own_read(read)));
             return lock(routes).deliver_to_user(&Topic::Thread(read.thread), &read.user, mail);

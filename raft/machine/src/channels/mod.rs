@@ -59,14 +59,15 @@ pub(crate) fn can_sign_in(account: &Account) -> bool {
     account.password.is_some() || account.email.is_some() || !account.identities.is_empty()
 }
 
-/// Enqueues the job that adds an account to the default channels, in the write that first lets a person sign in to it.
+/// Enqueues the job that adds an account to the default channels, in the write that first lets a person sign in to it. A guest
+/// joins none.
 pub(crate) fn welcome<T: Tables>(
     step: &mut Step<'_, T>,
     user: &UserId,
     account: &Account,
     command: CommandId,
 ) -> Result<(), Stop> {
-    if step.shard.version < Version::EIGHT || !can_sign_in(account) {
+    if step.shard.version < Version::EIGHT || !can_sign_in(account) || account.is_guest {
         return Ok(());
     }
     let subject = user.clone().into();

@@ -1,32 +1,42 @@
 //! Imported messages.
 //!
-//! Owns: appending messages whose ids carry their original times, and marking them as read.
+//! Owns: appending messages whose ids carry their original times, with their replies and pins.
 //! Must not know: how the ids are derived.
 //! Invariants: ids increase with `seq`, because a message is stored only if its id is above the thread's last one and its time is
 //! before the shard's, from which all later ids are made. A message that was stored once is never stored again, even after it was
 //! deleted.
 
+use super::quiet;
 use crate::apply::Outcome;
+use crate::query::locate;
 use crate::rows::client_seq::{ClientSeqKey, ClientSeqRow};
 use crate::rows::head::{HeadKey, HeadRow, LastMessage};
 use crate::rows::history::{HistoryKey, HistoryRow};
-use crate::rows::message::{MessageKey, MessageMeta, MessageRow};
+use crate::rows::member::MemberKey;
+use crate::rows::message::{MessageKey, MessageMeta, MessageRow, RowExtras};
 use crate::rows::message_id::{MessageIdKey, MessageIdRow};
+use crate::rows::thread::{PinnedMessage, ThreadKey};
 use crate::rows::watermark::{Mark, WatermarkKey};
 use crate::rule::{Lookup, Rule};
 use crate::step::{Step, Stop, refuse};
-use crate::tables::Tables;
-use crate::{blocks, membership, named_assets, rows};
+use crate::tables::{TableError, Tables};
+use crate::{blocks, membership, named_assets, replies, rows};
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{Event, Receipt, ThreadEvent, ThreadEventBody};
-use messenger_proto::ids::{ClientSeq, DeviceId, Millis, Seq, ThreadId, UserId};
+use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::import::{
     IMPORT_BATCH_MAX, IMPORT_DEVICE, ImportMessages, ImportStatus, ImportStatusQuery, ImportedMessage, StoredImport,
 };
-use messenger_proto::limits::{ATTACHMENTS_MAX, CIPHERTEXT_MAX, MESSAGE_REACTIONS_MAX};
+use messenger_proto::limits::{ATTACHMENTS_MAX, CIPHERTEXT_MAX, MESSAGE_REACTIONS_MAX, PINS_MAX, THREAD_MEMBERS_MAX};
 use messenger_proto::model::{Message, ReceiptCounts, ReceiptKind};
+use messenger_proto::pins::Pin;
+use messenger_proto::replies::{Audience, MENTIONS_MAX};
 use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
+
+/// The bits of a message id that follow its time, slot and counter.
+const ENTROPY: u128 = (1 << 48) - 1;
 
 /// The row by which a deleted user's messages are found. An imported message uses its `seq` as its `client_seq`.
 fn number(thread: ThreadId, user: &UserId, seq: Seq) -> ClientSeqKey {
@@ -36,13 +46,16 @@ fn number(thread: ThreadId, user: &UserId, seq: Seq) -> ClientSeqKey {
 
 impl Rule for ImportMessages {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
-        super::begin(step)?;
+        super::begin(step, if self.quiet { Version::NINE } else { Version::EIGHT })?;
         let thread = self.thread;
         let mut head = step.head(thread)?;
         if !head.readable || self.messages.len() > IMPORT_BATCH_MAX {
             return refuse(ErrorCode::InvalidRequest, "an import stores up to 100 messages, in a readable thread");
         }
-        let before = head.last.clone();
+        if head.channel && !self.quiet {
+            return refuse(ErrorCode::InvalidRequest, "a channel accepts only quiet imported messages");
+        }
+        let (before, after) = (head.last.clone(), head.seq);
         for message in &self.messages {
             if step.get(&MessageIdKey { id: message.id })?.is_none_or(|stored| stored.thread != thread) {
                 check(step, thread, &head, message)?;
@@ -52,8 +65,12 @@ impl Rule for ImportMessages {
         if head.last == before {
             return Ok(Outcome::done(None));
         }
-        for user in up_to_date(step, thread, before.as_ref())? {
-            mark_read(step, thread, &mut head, &user)?;
+        if self.quiet {
+            quiet::record(step, thread, &mut head, (after, before.map(|last| last.id)));
+        } else {
+            for user in up_to_date(step, thread, before.as_ref())? {
+                mark_read(step, thread, &mut head, &user)?;
+            }
         }
         step.put(&HeadKey { thread }, &head);
         Ok(Outcome::done(None))
@@ -71,10 +88,11 @@ fn check<T: Tables>(
         && message.text.len() <= CIPHERTEXT_MAX
         && !(message.text.is_empty() && message.attachments.is_empty())
         && message.attachments.len() <= ATTACHMENTS_MAX
+        && message.audience.as_ref().is_none_or(|audience| audience.mentions.len() <= MENTIONS_MAX)
         && message.reactions.iter().all(|reaction| !reaction.by.is_empty())
         && message.reactions.iter().map(|reaction| reaction.by.len()).sum::<usize>() <= MESSAGE_REACTIONS_MAX;
     if !is_valid {
-        return refuse(ErrorCode::InvalidRequest, "an imported message has an invalid id, text or reaction");
+        return refuse(ErrorCode::InvalidRequest, "an imported message has an invalid id, text, mention or reaction");
     }
     if message.id.created_at() >= step.now {
         return refuse(ErrorCode::Unavailable, "an imported message is not older than the shard's clock");
@@ -92,11 +110,22 @@ fn append<T: Tables>(
     message: &ImportedMessage,
 ) -> Result<(), Stop> {
     let (thread, id, sender) = (op.thread, message.id, &message.sender);
-    let reply_to = match message.reply_to {
-        Some(parent) if step.get(&MessageIdKey { id: parent })?.is_some_and(|at| at.thread == thread) => Some(parent),
-        _ => None,
-    };
-    let (seq, rev) = head.next_event()?;
+    let reply_to = position(&step.rows, thread, message.reply_to)?.and(message.reply_to);
+    let (seq, mut rev) = (head.seq.next(), head.rev);
+    head.seq = seq;
+    if !op.quiet {
+        rev = head.next_rev()?;
+    }
+    let mut audience = message.audience.as_deref().cloned().unwrap_or_default();
+    let root = audience.root.map(|parent| root_of(&step.rows, (thread, head), parent)).transpose()?.flatten();
+    audience.root = root.as_ref().map(|root| root.id);
+    let mut extras = None;
+    if let Some(root) = root {
+        head.has_replies = true;
+        let root = MessageKey { thread, seq: root.seq };
+        let reply_number = replies::add_imported(step, root, sender, &LastMessage { id, seq })?;
+        extras = Some(Box::new(RowExtras { reply_number, ..RowExtras::default() }));
+    }
     let (key, number) = (MessageKey { thread, seq }, number(thread, sender, seq));
     let sender = sender.clone();
     let row = MessageRow {
@@ -108,7 +137,7 @@ fn append<T: Tables>(
             changed: Seq(0),
             control: false,
             notify: None,
-            audience: None,
+            audience: (audience != Audience::default()).then(|| Box::new(audience)),
         },
         device: number.device.clone(),
         client_seq: number.client_seq,
@@ -125,18 +154,57 @@ fn append<T: Tables>(
         assets: message.assets.clone(),
         readable: true,
         last_edit: None,
-        extras: None,
+        extras,
     };
     head.last = Some(LastMessage { id, seq });
     step.put(&key, &row);
     named_assets::name(step, key, &message.assets)?;
     step.put(&MessageIdKey { id }, &MessageIdRow { thread, seq });
     step.put(&number, &ClientSeqRow { seq, body_hash: op.run });
+    if let Some(pin) = &message.pin {
+        add_pin(step, key, Pin { message: id, ..pin.clone() })?;
+    }
+    if op.quiet {
+        return Ok(());
+    }
     let hidden_from = blocks::keeping_away(&step.rows, head, thread, &message.sender)?;
     let receipts = ReceiptCounts { of: head.members.saturating_sub(1), delivered: 0, read: 0 };
     let body = ThreadEventBody::Message(Message { receipts: Some(receipts), ..row.into_message(key) });
     let event = ThreadEvent::new(thread, rev, Some(seq), id.created_at(), body);
     step.emit_event(Event::Thread(ThreadEvent { hidden_from, ..event }));
+    Ok(())
+}
+
+/// The position of a message, if the thread has it.
+fn position(tables: &impl Tables, thread: ThreadId, id: Option<MessageId>) -> Result<Option<Seq>, TableError> {
+    let Some(id) = id else { return Ok(None) };
+    Ok(rows::get(tables, &MessageIdKey { id })?.filter(|at| at.thread == thread).map(|at| at.seq))
+}
+
+/// The root of a reply to `parent`, or else to a message with the same time and counter. A root is never a reply, so a reply to a
+/// reply gets that reply's root.
+fn root_of(
+    tables: &impl Tables,
+    (thread, head): (ThreadId, &HeadRow),
+    parent: MessageId,
+) -> Result<Option<LastMessage>, TableError> {
+    let seq = match position(tables, thread, Some(parent))? {
+        Some(seq) => seq,
+        None => locate::last_below(tables, thread, head, MessageId((parent.0 | ENTROPY).saturating_add(1)))?.seq,
+    };
+    let found = rows::get(tables, &MessageKey { thread, seq })?.map(|row| row.meta);
+    let Some(meta) = found.filter(|meta| meta.id.0 | ENTROPY == parent.0 | ENTROPY) else { return Ok(None) };
+    let id = meta.root().unwrap_or(meta.id);
+    Ok(position(tables, thread, Some(id))?.map(|seq| LastMessage { id, seq }))
+}
+
+fn add_pin<T: Tables>(step: &mut Step<'_, T>, message: MessageKey, pin: Pin) -> Result<(), TableError> {
+    let key = ThreadKey { thread: message.thread };
+    let mut row = rows::expect(&step.rows, &key)?;
+    if row.pins.len() < PINS_MAX {
+        row.pins.push(PinnedMessage { seq: message.seq, pin });
+        step.put(&key, &row);
+    }
     Ok(())
 }
 
@@ -159,8 +227,8 @@ fn up_to_date<T: Tables>(
     Ok(users)
 }
 
-/// Marks the whole thread as read by a member. The read is private, because the export does not record who read what. The caller
-/// stores `head`.
+/// Marks the whole thread as read by a member, for messages that are not quiet. The read is private, because the export does not
+/// record who read what. The caller stores `head`.
 pub(super) fn mark_read<T: Tables>(
     step: &mut Step<'_, T>,
     thread: ThreadId,
@@ -194,9 +262,9 @@ impl Lookup for ImportStatusQuery {
     fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<ImportStatus, Stop> {
         let thread = self.thread;
         let Some(head) = rows::get(tables, &HeadKey { thread })? else {
-            return Ok(ImportStatus { exists: false, last: None, stored: Vec::new() });
+            return Ok(ImportStatus::default());
         };
-        let last = head.last.map(|last| last.id);
+        let last = head.last.as_ref().map(|last| last.id);
         let mut stored = Vec::new();
         for id in self.ids.iter().copied().take(IMPORT_BATCH_MAX).filter(|id| Some(*id) <= last) {
             let Some(at) = rows::get(tables, &MessageIdKey { id })?.filter(|at| at.thread == thread) else { continue };
@@ -204,6 +272,18 @@ impl Lookup for ImportStatusQuery {
             let run = rows::get(tables, &number(thread, &row.meta.sender, at.seq))?.map_or(0, |row| row.body_hash);
             stored.push(StoredImport { id, run, attachments: row.attachments.len() as u32 });
         }
-        Ok(ImportStatus { exists: true, last, stored })
+        let mut roots = Vec::new();
+        for id in self.roots.iter().take(IMPORT_BATCH_MAX) {
+            roots.extend(root_of(tables, (thread, &head), *id)?.map(|_| *id));
+        }
+        let mut strangers = Vec::new();
+        for user in self.users.iter().take(THREAD_MEMBERS_MAX) {
+            if rows::get(tables, &MemberKey { thread, user: user.clone() })?.is_none() {
+                strangers.push(user.clone());
+            }
+        }
+        let row = rows::expect(tables, &ThreadKey { thread })?;
+        let (pins, awaits_members) = (row.pins.iter().map(|pinned| pinned.pin.message).collect(), head.awaits_members);
+        Ok(ImportStatus { exists: true, last, stored, channel: row.channel, awaits_members, pins, strangers, roots })
     }
 }

@@ -2,13 +2,16 @@
 //!
 //! Owns: creating and publishing imported threads, and the rules that an import runs in users' shards.
 //! Must not know: archive formats, or how messages are assigned to threads.
-//! Invariants: no rule here queues a webhook event or a notification. An imported group has no member rows until it is published,
-//! and its members then join at its first event.
+//! Invariants: no rule here queues a webhook event or a notification. An imported group or channel has no member rows until it is
+//! published, and its members then join at its first event, so that they receive no event about each other.
 
 mod messages;
+pub(crate) mod quiet;
 
 use crate::apply::Outcome;
+use crate::channels::{directory, roster};
 use crate::outbox::{self, Word};
+use crate::rows::account::{AccountKey, AccountRow};
 use crate::rows::client_seq::ClientSeqKey;
 use crate::rows::event::{EventKey, EventRow};
 use crate::rows::former_thread::{FormerThreadKey, FormerThreadRow};
@@ -21,23 +24,29 @@ use crate::rows::user_thread::UserThreadKey;
 use crate::rule::Rule;
 use crate::step::{Step, Stop, refuse};
 use crate::tables::{Direction, TableError, Tables};
-use crate::{access, deletion, rows};
+use crate::{access, accounts, deletion, rows};
+use messenger_proto::accounts::Account;
+use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, ChannelInfo, ChannelSettings, ChannelVisibility};
 use messenger_proto::command::Command;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::event::{Created, ThreadEventBody};
 use messenger_proto::ids::{Seq, ThreadId, UserId};
 use messenger_proto::import::{
-    CreateImportedThread, IMPORT_DEVICE, ImportAccount, PublishImportedThread, RecordImportedAuthors,
+    CreateImportedThread, IMPORT_DEVICE, ImportAccount, MarkImportedGuest, PublishImportedThread, RecordImportedAuthors,
 };
 use messenger_proto::limits::{DESCRIPTION_MAX, THREAD_MEMBERS_MAX, TITLE_MAX};
 use messenger_proto::model::{Encryption, Participant, Role, Thread, ThreadKind};
 use messenger_proto::version::Version;
 use std::collections::BTreeSet;
 
+/// The settings of a channel until it is published.
+const UNPUBLISHED: ChannelSettings =
+    ChannelSettings { visibility: ChannelVisibility::Private, is_default: false, archived: false };
+
 /// Checks the version, and suppresses webhook events.
-fn begin<T: Tables>(step: &mut Step<'_, T>) -> Result<(), Stop> {
-    if step.shard.version < Version::EIGHT {
-        return Err(Refusal::needs_version(Version::EIGHT).into());
+fn begin<T: Tables>(step: &mut Step<'_, T>, needed: Version) -> Result<(), Stop> {
+    if step.shard.version < needed {
+        return Err(Refusal::needs_version(needed).into());
     }
     step.mute_webhooks();
     Ok(())
@@ -50,8 +59,8 @@ fn when_listed(thread: ThreadId, head: &HeadRow) -> Outcome {
 
 impl Rule for CreateImportedThread {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
-        begin(step)?;
-        let thread = self.thread;
+        let (thread, is_channel) = (self.thread, self.kind == ThreadKind::Channel);
+        begin(step, if is_channel { Version::NINE } else { Version::EIGHT })?;
         if let Some(head) = step.get(&HeadKey { thread })? {
             if !head.readable || rows::expect(&step.rows, &ThreadKey { thread })?.kind != self.kind {
                 return refuse(ErrorCode::Conflict, "the thread id is taken");
@@ -66,7 +75,11 @@ impl Rule for CreateImportedThread {
         if (self.kind == ThreadKind::OneToOne) != partner.is_some() {
             return refuse(ErrorCode::InvalidRequest, "a 1_TO_1 thread must have exactly two participants");
         }
+        if is_channel && self.title.as_ref().is_none_or(|title| title.trim_ascii().is_empty()) {
+            return refuse(ErrorCode::InvalidRequest, "a channel must have a title");
+        }
         let mut head = HeadRow { seq: Seq(step.shard.ahead), readable: true, ..HeadRow::default() };
+        (head.channel, head.awaits_members) = (is_channel, is_channel);
         let (seq, rev) = head.next_event()?;
         head.changes_hidden_from = Some(seq);
         let at = self.created_at.min(step.now);
@@ -82,7 +95,7 @@ impl Rule for CreateImportedThread {
             described: None,
             picture: None,
             pictured: None,
-            channel: None,
+            channel: is_channel.then_some(UNPUBLISHED),
         };
         let mut created = Thread {
             id: thread,
@@ -99,7 +112,7 @@ impl Rule for CreateImportedThread {
             settings: None,
             picture: None,
             encryption: Encryption::Server,
-            channel: None,
+            channel: row.channel.map(|settings| ChannelInfo { settings, members: 0 }),
             policy: None,
         };
         if let Some(partner) = partner {
@@ -107,6 +120,7 @@ impl Rule for CreateImportedThread {
         }
         step.put(&ThreadKey { thread }, &row);
         step.put(&HeadKey { thread }, &head);
+        directory::insert(step, thread, &row);
         step.put(&ReadableThreadKey { thread }, &rows::Nothing {});
         let body = ThreadEventBody::Created(Created { thread: created });
         step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone() });
@@ -132,9 +146,10 @@ fn join<T: Tables>(
             spans: vec![span],
             look_up_to: access::of_newcomer(step),
             settings: None,
-            sees_history: false,
+            sees_history: head.channel,
         };
         step.put(&MemberKey { thread, user: user.clone() }, &row);
+        roster::insert(step, thread, user, &row);
         outbox::post(step, thread, created.last_seq, user, Word::Joined { requested: false });
         created.participants.push(Participant { user: user.clone(), role, joined_at, requested: false });
         head.members += 1;
@@ -143,18 +158,19 @@ fn join<T: Tables>(
 
 impl Rule for PublishImportedThread {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
-        begin(step)?;
+        begin(step, Version::EIGHT)?;
         let thread = self.thread;
         let mut head = step.head(thread)?;
-        if rows::any(&step.rows, &KeyWriter::of::<MemberKey>().thread(thread).range())? {
+        let is_first = !rows::any(&step.rows, &KeyWriter::of::<MemberKey>().thread(thread).range())?;
+        if !is_first && !head.awaits_members {
             return Ok(when_listed(thread, &head));
         }
-        let users: BTreeSet<&UserId> = self.members.iter().collect();
+        let mut users: BTreeSet<&UserId> = self.members.iter().collect();
         if users.is_empty() || users.len() > THREAD_MEMBERS_MAX {
             return refuse(ErrorCode::InvalidRequest, "a thread must have between 1 and 250 participants");
         }
         let mut admins: Vec<&UserId> = self.admins.iter().filter(|admin| users.contains(admin)).collect();
-        if admins.is_empty() {
+        if admins.is_empty() && is_first {
             admins.extend(self.members.first());
         }
         let events = KeyWriter::of::<EventKey>().thread(thread).range();
@@ -162,27 +178,71 @@ impl Rule for PublishImportedThread {
         let Some((key, EventRow { rev, at, body: ThreadEventBody::Created(mut created) })) = first else {
             return Err(TableError("a thread has no creation event".into()).into());
         };
-        // No device has received this event, because the thread had no members.
+        if head.channel {
+            users = newcomers(step, self, &head)?;
+            head.awaits_members = self.has_more;
+        }
         join(step, &mut head, &mut created.thread, &users, &admins);
-        step.put(&key, &EventRow { rev, at, body: ThreadEventBody::Created(created) });
-        for user in users {
-            messages::mark_read(step, thread, &mut head, user)?;
+        if !head.channel {
+            // No device has received this event, because the thread had no members.
+            step.put(&key, &EventRow { rev, at, body: ThreadEventBody::Created(created) });
+            if !quiet::contains(&head, key.seq.next()) {
+                users.into_iter().try_for_each(|user| messages::mark_read(step, thread, &mut head, user))?;
+            }
+        } else if let Some(settings) = self.channel.filter(|_| is_first) {
+            let mut row = rows::expect(&step.rows, &ThreadKey { thread })?;
+            directory::remove(step, thread, &row);
+            row.channel = Some(settings);
+            directory::insert(step, thread, &row);
+            step.put(&ThreadKey { thread }, &row);
         }
         step.put(&HeadKey { thread }, &head);
         Ok(when_listed(thread, &head))
     }
 }
 
+/// Those of a command's users who have never been members of the channel and are not banned, as far as it has capacity.
+fn newcomers<'a, T: Tables>(
+    step: &Step<'_, T>,
+    op: &'a PublishImportedThread,
+    head: &HeadRow,
+) -> Result<BTreeSet<&'a UserId>, Stop> {
+    let (mut users, capacity) = (BTreeSet::new(), CHANNEL_MEMBERS_MAX.saturating_sub(head.members as usize));
+    for user in &op.members {
+        if users.len() < capacity && step.get(&MemberKey { thread: op.thread, user: user.clone() })?.is_none() {
+            match crate::bans::check(step, op.thread, user) {
+                Ok(()) => users.extend([user]),
+                Err(Stop::Refused(_)) => {}
+                Err(failed) => return Err(failed),
+            }
+        }
+    }
+    Ok(users)
+}
+
 impl Rule for ImportAccount {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
-        begin(step)?;
+        begin(step, if self.create.account.is_guest { Version::NINE } else { Version::EIGHT })?;
         self.create.carry_out(step, command)
+    }
+}
+
+impl Rule for MarkImportedGuest {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        begin(step, Version::NINE)?;
+        if let Some(account) = accounts::of(&step.rows, &self.user)? {
+            step.put(
+                &AccountKey { user: self.user.clone() },
+                &AccountRow::There(Account { is_guest: true, ..account }),
+            );
+        }
+        Ok(Outcome::done(None))
     }
 }
 
 impl Rule for RecordImportedAuthors {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
-        begin(step)?;
+        begin(step, Version::EIGHT)?;
         for user in &self.users {
             let former = FormerThreadKey { user: user.clone(), thread: self.thread };
             let is_known = step.get(&UserThreadKey { user: user.clone(), thread: self.thread })?.is_some()

@@ -22,6 +22,7 @@ use crate::arrival;
 use crate::contacts;
 use crate::deletion;
 use crate::disappear;
+use crate::imports::quiet;
 use crate::rule::Lookup;
 use messenger_proto::ids::{DeviceId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::inbox::Contacts;
@@ -203,7 +204,7 @@ pub(super) fn last_read<T: Tables>(view: &View<'_, T>, viewer: &UserId) -> Resul
     let marked = marks.own_read().map(|mark| LastMessage { id: mark.id, seq: mark.seq });
     // Reads of a request are kept in the member's row until the request is accepted.
     let kept = view.member.settings.as_ref().and_then(|settings| settings.read.clone());
-    Ok(kept.or(marked))
+    quiet::extend_read(view, kept.or(marked))
 }
 
 fn last_message<T: Tables>(
@@ -256,7 +257,7 @@ fn is_mention<T: Tables>(
 /// The viewer's mentions among the newest messages after `after`, and the number of rows that were read.
 fn newest_mentions<T: Tables>(view: &View<'_, T>, viewer: &UserId, after: Seq) -> Result<(u32, u32), TableError> {
     let (mut mentions, mut rows) = (0, 0);
-    for range in view.member.visible(after, view.head.seq).into_iter().rev() {
+    for range in quiet::exclude(&view.head, view.member.visible(after, view.head.seq)).into_iter().rev() {
         message::newest_first(view.tables, view.id, range, |key, row| {
             mentions += u32::from(is_mention(view, viewer, key.seq, &message::meta_of(row)?)?);
             rows += 1;
@@ -273,7 +274,7 @@ fn newest_mentions<T: Tables>(view: &View<'_, T>, viewer: &UserId, after: Seq) -
 /// separately, against the read marks of their roots.
 pub(super) fn unread<T: Tables>(view: &View<'_, T>, viewer: &UserId, read: Seq) -> Result<UnreadCount, TableError> {
     let (mut unread, mut mentions, mut looked_at, mut counted_to) = (0, 0, 0, read);
-    for range in view.member.visible(read, view.head.seq) {
+    for range in quiet::exclude(&view.head, view.member.visible(read, view.head.seq)) {
         let range = message::messages(view.id, range);
         rows::scan::<MessageKey>(view.tables, &range, Direction::Forward, |key, row| {
             let meta = message::meta_of(row)?;

@@ -111,7 +111,9 @@ impl<T: Tables> Missed<'_, T> {
                 bytes += text_bytes(edited.ciphertext.as_ref());
             }
             ThreadEventBody::Created(Created { thread })
-                if self.visibility.hides_change(self.tables, &thread.created_by, key.seq)? =>
+                // The event of an imported channel was stored before the channel had its members and its settings.
+                if (self.head.channel && thread.participants.is_empty())
+                    || self.visibility.hides_change(self.tables, &thread.created_by, key.seq)? =>
             {
                 if let Some(now) = self.thread_now()? {
                     *thread = now;

@@ -8,9 +8,11 @@
 use super::message::look;
 use super::view::View;
 use super::{locate, receipts};
+use crate::imports::quiet;
 use crate::membership::is_arriving;
 use crate::rows::followed_root::{FollowedRootKey, FollowedRootRow};
 use crate::rows::key::KeyWriter;
+use crate::rows::member::SeqRange;
 use crate::rows::message::MessageKey;
 use crate::rows::reply::ReplyKey;
 use crate::rows::reply_thread::{ReplyThreadKey, ReplyThreadRow};
@@ -46,17 +48,23 @@ fn count_unread<T: Tables>(
     if !state.following || replies.last_seq <= read || *budget == 0 {
         return Ok(unread);
     }
-    let range = KeyWriter::of::<ReplyKey>().thread(view.id).seq(root).numbers(read.next(), replies.last_seq);
-    rows::scan::<ReplyKey>(view.tables, &range, Direction::Backward, |ReplyKey { thread, seq, .. }, _| {
-        let meta = rows::expect(view.tables, &MessageKey { thread, seq })?.meta;
-        let counts = meta.sender != *viewer && !meta.deleted && view.member.sees(seq);
-        if counts && !view.visibility.hides(view.tables, &meta.sender, seq)? {
-            unread.replies += 1;
-            unread.mentions += u32::from(meta.mentions(viewer));
+    let live = quiet::exclude(&view.head, vec![SeqRange { first: read.next(), last: replies.last_seq }]);
+    for range in live.into_iter().rev() {
+        let range = KeyWriter::of::<ReplyKey>().thread(view.id).seq(root).numbers(range.first, range.last);
+        rows::scan::<ReplyKey>(view.tables, &range, Direction::Backward, |ReplyKey { thread, seq, .. }, _| {
+            let meta = rows::expect(view.tables, &MessageKey { thread, seq })?.meta;
+            let counts = meta.sender != *viewer && !meta.deleted && view.member.sees(seq);
+            if counts && !view.visibility.hides(view.tables, &meta.sender, seq)? {
+                unread.replies += 1;
+                unread.mentions += u32::from(meta.mentions(viewer));
+            }
+            *budget -= 1;
+            Ok(if *budget == 0 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+        })?;
+        if *budget == 0 {
+            break;
         }
-        *budget -= 1;
-        Ok(if *budget == 0 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
-    })?;
+    }
     Ok(unread)
 }
 

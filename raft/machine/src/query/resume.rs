@@ -3,7 +3,7 @@
 //! Owns: where a device resumes each thread, and collecting the events and receipts from there.
 //! Must not know: sockets, frames, the live stream.
 //! Invariants: a device that follows `position` until no `more` is told has every event in its user's sight after its
-//! place, in order, but for those a gap names; receipts come as state, the latest step of each member's marks; memory
+//! place, in order, but for quiet imported messages and those a gap names; receipts come as state, the latest step of each member's marks; memory
 //! is bounded by `max_bytes`, one event, and the members' marks.
 //!
 //! The place is what the session names, or else the *earlier* of what the device acknowledged and where `last_seen`
@@ -34,6 +34,7 @@ use super::missed_receipts;
 use super::receipts::Standings;
 use crate::arrival;
 use crate::disappear;
+use crate::imports::quiet;
 use crate::rule::Lookup;
 use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::event::{ThreadEvent, ThreadEventBody};
@@ -197,7 +198,7 @@ impl<'a, T: Tables> Missed<'a, T> {
             return Ok(answer);
         }
         answer.gap = self.gap(&mut answer.position)?;
-        let ranges = self.member.followed(answer.position.seq, self.end.seq);
+        let ranges = quiet::exclude(&self.head, self.member.followed(answer.position.seq, self.end.seq));
         let (mut items, all) = missed_events::collect(&self, &ranges, budget)?;
         items.extend(missed_receipts::collect(&self)?.into_iter().map(|event| (event, EVENT_OVERHEAD)));
         items.sort_by_key(|(event, _)| event.rev);
@@ -264,7 +265,7 @@ impl<'a, T: Tables> Missed<'a, T> {
     fn gap(&self, position: &mut Position) -> Result<Option<Gap>, TableError> {
         let count = |range: &SeqRange| (range.last.0 - range.first.0).saturating_add(1);
         // Numbers that no event has are none that were missed.
-        let visible = self.member.followed(self.start.seq, self.end.seq);
+        let visible = quiet::exclude(&self.head, self.member.followed(self.start.seq, self.end.seq));
         let without =
             |ranges: Vec<SeqRange>, hole: &Skipped| ranges.into_iter().flat_map(|range| hole.cut(range)).collect();
         let ranges = self.head.skipped.iter().fold(visible, without);

@@ -91,6 +91,7 @@ mod tests {
                 password: email.clone().map(PasswordHash),
                 email,
                 email_verified: verified,
+                is_guest: verified,
                 role: verified.then_some(ServerRole::Moderator),
                 version,
                 reset: verified.then_some(challenge.clone()),

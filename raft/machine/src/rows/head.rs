@@ -9,6 +9,7 @@ use super::key::{Key, KeyReader, KeyWriter};
 use super::member::SeqRange;
 use crate::tables::TableError;
 use messenger_proto::ids::{MessageId, Millis, Position, Rev, Seq, ThreadId};
+use messenger_proto::import::ImportedSpan;
 
 /// The key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -71,19 +72,31 @@ messenger_proto::wire_struct! {
         140 => deserted: bool,
         /// Numbers that no event has, in order: one for each time the thread was restored.
         95 => skipped: Vec<Skipped>,
+        /// The numbers of quiet imported messages, in order; see `imports::quiet`. Since version 9.
+        50 => quiet: Vec<Skipped>,
+        /// The quiet messages that the members have not been notified of. Since version 9.
+        51 => unannounced: Option<ImportedSpan>,
+        /// The thread is an imported channel that has not received its last members. Since version 9.
+        52 => awaits_members: bool,
     }
 }
 
 messenger_proto::wire_struct! {
-    /// Numbers that were passed over when the thread was restored, as events may have had them that are lost.
+    /// Consecutive event numbers that a replay skips.
     pub struct Skipped { 1 => after: Seq, 2 => numbers: u64 }
 }
 
 impl Skipped {
+    /// The last of the numbers.
+    #[must_use]
+    pub fn last(&self) -> Seq {
+        Seq(self.after.0.saturating_add(self.numbers))
+    }
+
     /// What is left of a range without them.
     pub fn cut(&self, range: SeqRange) -> impl Iterator<Item = SeqRange> + use<> {
         let before = SeqRange { last: range.last.min(self.after), ..range };
-        let next = Seq(self.after.0.saturating_add(self.numbers).saturating_add(1));
+        let next = Seq(self.last().0.saturating_add(1));
         let behind = SeqRange { first: range.first.max(next), ..range };
         [before, behind].into_iter().filter(|range| range.first <= range.last)
     }
@@ -160,6 +173,9 @@ mod tests {
                 burst_until: Some(Millis(seq)).filter(|_| resent),
                 withdrawal_due: resent.then_some(Millis(seq)),
                 deserted: resent,
+                quiet: skipped.clone(),
+                unannounced: resent.then_some(ImportedSpan { after: None, last: MessageId(seq.into()) }),
+                awaits_members: resent,
                 skipped, channel: false, has_policy: false, has_replies: false, has_own_deletions: false
             });
         }

@@ -1,5 +1,7 @@
 //! Tests of imported history.
 
+mod quiet;
+
 use super::*;
 use crate::outbox_scan;
 use messenger_proto::command::{IndexMembership, OutboxDelivered};
@@ -29,12 +31,14 @@ fn imported(thread: ThreadId, sender: &str, ms: u64) -> ImportedMessage {
         reply_to: None,
         edited_at: None,
         reactions: Vec::new(),
+        audience: None,
+        pin: None,
     }
 }
 
 fn store(thread: ThreadId, messages: &[(&str, u64)]) -> Op {
     let messages = messages.iter().map(|(sender, ms)| imported(thread, sender, *ms)).collect();
-    ImportMessages { thread, run: 5, messages }.into()
+    ImportMessages { thread, run: 5, messages, quiet: false }.into()
 }
 
 fn open(thread: ThreadId, partner: Option<&str>) -> Op {
@@ -44,7 +48,14 @@ fn open(thread: ThreadId, partner: Option<&str>) -> Op {
 }
 
 fn publish(members: &[&str]) -> Op {
-    PublishImportedThread { thread: GROUP, members: users(members), admins: users(&["gone"]) }.into()
+    PublishImportedThread {
+        thread: GROUP,
+        members: users(members),
+        admins: users(&["gone"]),
+        channel: None,
+        has_more: false,
+    }
+    .into()
 }
 
 fn live(thread: ThreadId, sender: &str, client_seq: u64) -> Op {
@@ -68,9 +79,13 @@ fn group() -> Shard {
     shard.run(open(GROUP, None)).unwrap();
     shard.run(store(GROUP, &[("ann", 100), ("gone", 200), ("bob", 300)])).unwrap();
     shard.run(publish(&["bob", "ann"])).unwrap();
-    let rows = outbox_scan(&shard.tables, None, 10).unwrap().into_iter().map(|(key, _)| key).collect();
-    shard.run(OutboxDelivered { rows, members: Vec::new() }.into()).unwrap();
+    deliver_outbox(&mut shard);
     shard
+}
+
+fn deliver_outbox(shard: &mut Shard) {
+    let rows = outbox_scan(&shard.tables, None, 1_000).unwrap().into_iter().map(|(key, _)| key).collect();
+    shard.run(OutboxDelivered { rows, members: Vec::new() }.into()).unwrap();
 }
 
 #[test]
@@ -125,7 +140,8 @@ fn repeating_an_import_changes_nothing_even_after_a_deletion_or_a_departure() {
     assert_eq!((shard.history(GROUP, "bob").unwrap(), shard.events.len()), (history, events));
     assert!(shard.thread(GROUP, "ann").is_err() && shard.thread(GROUP, "eve").is_err());
     let ids = vec![id_at(GROUP, 150), id_at(GROUP, 200)];
-    let Ok(Answer::ImportStatus(status)) = shard.ask(&ImportStatusQuery { thread: GROUP, ids }.into()) else {
+    let Ok(Answer::ImportStatus(status)) = shard.ask(&ImportStatusQuery { ids, ..ImportStatusQuery::of(GROUP) }.into())
+    else {
         panic!()
     };
     assert_eq!(status.last, Some(id_at(GROUP, 300)));
@@ -140,7 +156,7 @@ fn a_batch_that_would_break_the_order_of_ids_stores_nothing() {
     let mut shard = group();
     assert_eq!(shard.refused(store(GROUP, &[("ann", 400), ("ann", 350)])), ErrorCode::Conflict);
     assert_eq!(shard.refused(store(GROUP, &[("ann", 400), ("ann", shard.now)])), ErrorCode::Unavailable);
-    let elsewhere = ImportMessages { thread: GROUP, run: 5, messages: vec![imported(PAIR, "ann", 400)] };
+    let elsewhere = ImportMessages { thread: GROUP, run: 5, messages: vec![imported(PAIR, "ann", 400)], quiet: false };
     assert_eq!(shard.refused(elsewhere.into()), ErrorCode::InvalidRequest);
     shard.run(live(GROUP, "ann", 1)).unwrap();
     assert_eq!(shard.refused(store(GROUP, &[("ann", 400)])), ErrorCode::Conflict);
@@ -175,7 +191,7 @@ fn replies_and_reactions_are_kept_and_a_reply_to_a_missing_message_is_unlinked()
         ImportedMessage { reply_to: Some(id_at(GROUP, 100)), reactions, ..imported(GROUP, "bob", 400) },
         ImportedMessage { reply_to: Some(id_at(GROUP, 150)), ..imported(GROUP, "bob", 500) },
     ];
-    shard.run(ImportMessages { thread: GROUP, run: 6, messages }.into()).unwrap();
+    shard.run(ImportMessages { thread: GROUP, run: 6, messages, quiet: false }.into()).unwrap();
     shard.run(react("ann", id_at(GROUP, 400), "👍", true)).unwrap();
     let history = shard.history(GROUP, "ann").unwrap();
     assert_eq!((history[3].reply_to, history[4].reply_to), (Some(id_at(GROUP, 100)), None));

@@ -51,6 +51,7 @@ fn processed(asset: AssetId, part: u64, small: Option<AssetId>) -> Op {
         size: 8_000,
         whole,
         has_failed: false,
+        is_quiet: false,
         thumbnail,
         is_withheld: false,
     })

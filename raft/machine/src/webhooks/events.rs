@@ -235,6 +235,6 @@ fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
                 Some(&receipt.by),
             )
         },
-        Body::Receipt(_) | Body::Resent(_) | Body::Shown(_) | Body::Settings(_) => return None,
+        Body::Receipt(_) | Body::Resent(_) | Body::Shown(_) | Body::Settings(_) | Body::Imported(_) => return None,
     })
 }

@@ -45,7 +45,11 @@ impl AccountContext<'_> {
     ///
     /// # Errors
     /// [`ErrorCode::EmailTaken`] if another account has verified it; a shard's refusal.
-    async fn unverified_holders(&self, email: &Email, user: &UserId) -> Result<Vec<(UserId, Account)>, Refusal> {
+    pub(super) async fn unverified_holders(
+        &self,
+        email: &Email,
+        user: &UserId,
+    ) -> Result<Vec<(UserId, Account)>, Refusal> {
         let found = try_join_all(email.ids().into_iter().map(|id| self.find(id))).await?;
         let mut holders: Vec<_> = found.into_iter().flatten().filter(|(holder, _)| holder != user).collect();
         holders.dedup_by(|a, b| a.0 == b.0);

@@ -2,7 +2,7 @@
 //!
 //! Owns: finding an account by its verified address, and creating one without a password.
 //! Must not know: archive formats, or which account an imported user is assigned to.
-//! Invariants: no existing account is changed, and no mail or webhook event is queued.
+//! Invariants: no mail or webhook event is queued. An existing account changes only by losing its claim to an unverified address.
 
 use super::{AccountContext, Login};
 use crate::accounts::{Email, Username};
@@ -31,14 +31,16 @@ impl AccountContext<'_> {
         }
     }
 
-    /// Creates an account with the first free username, and with the address as verified unless another account lists it.
+    /// Creates an account with the first free username, and with the address as verified unless another account has verified it.
+    /// Returns whether the address was taken over from an account that had not verified it.
     pub(crate) async fn create_imported(
         &self,
         user: &UserId,
         (usernames, email): (&[Username], Option<&Email>),
         mut profile: Profile,
-    ) -> Result<(), Refusal> {
-        let mut account = Account::default();
+        is_guest: bool,
+    ) -> Result<bool, Refusal> {
+        let mut account = Account { is_guest, ..Account::default() };
         for username in usernames {
             if self.try_claim(&username.ids(), user).await? {
                 account.names = username.ids();
@@ -46,13 +48,28 @@ impl AccountContext<'_> {
                 break;
             }
         }
-        if let Some(email) = email
-            && self.try_claim(&email.ids(), user).await?
-        {
-            account.names.extend(email.ids());
-            (account.email, account.email_verified) = (Some(email.as_str().to_owned()), true);
+        let mut is_taken_over = false;
+        if let Some(email) = email {
+            let claimed = async {
+                let was_listed = !self.unverified_holders(email, user).await?.is_empty();
+                Ok::<_, Refusal>((self.claim_address(email, true, user).await?, was_listed))
+            };
+            match claimed.await {
+                Ok((ids, was_listed)) => {
+                    account.names.extend(ids);
+                    (account.email, account.email_verified) = (Some(email.as_str().to_owned()), true);
+                    is_taken_over = was_listed;
+                }
+                Err(refusal) if refusal.code == ErrorCode::EmailTaken => {}
+                // The other account changed meanwhile. Unlike a conflict of the creation itself, this is temporary.
+                Err(refusal) if refusal.code == ErrorCode::Conflict => {
+                    return Err(Refusal::new(ErrorCode::Unavailable, refusal.detail));
+                }
+                Err(refusal) => return Err(refusal),
+            }
         }
         let create = CreateAccount { user: user.clone(), account: account.into(), profile: profile.into() };
-        self.run_once(None, ImportAccount { user: user.clone(), create: create.into() }).await.map(drop)
+        self.run_once(None, ImportAccount { user: user.clone(), create: create.into() }).await?;
+        Ok(is_taken_over)
     }
 }

@@ -41,15 +41,16 @@ pub(super) fn expect(mut about: AssetAbout) -> (AssetAbout, bool) {
     (about, treatment.is_some())
 }
 
-/// Looks into a file that has just come, for as long as who sent it may be kept waiting. What is left is done by a job.
-pub(super) async fn at_once(router: &Router, media: &Media, kept: KeptAsset) -> KeptAsset {
+/// Looks into a file that has just come, for as long as who sent it may be kept waiting. What is left is done by a job. If
+/// `is_quiet`, the owner's devices are not notified.
+pub(super) async fn at_once(router: &Router, media: &Media, kept: KeptAsset, is_quiet: bool) -> KeptAsset {
     let until = Instant::now() + WAITED;
     let Some(treatment) = Treatment::of(&kept.asset.about.file_type) else { return kept };
     let treatment = treatment.for_size(kept.asset.size);
     let Ok(room) = timeout_at(until, media.pictures().enter(treatment)).await else { return kept };
     let (router, media, due) = (router.clone(), media.clone(), kept.clone());
     // What was begun is ended, whether or not anybody waits.
-    let work = tokio::spawn(async move { process(&router, &media, &room, treatment, due).await });
+    let work = tokio::spawn(async move { process(&router, &media, &room, treatment, due, is_quiet).await });
     match timeout_at(until, work).await {
         Ok(Ok(Ok(done))) => return done,
         Ok(Ok(Err(refusal))) => tracing::debug!(%refusal, "file processing failed; a job will retry it"),
@@ -71,7 +72,7 @@ pub async fn process_due(router: &Router, media: Option<&Media>, id: AssetId) ->
     let (media, treatment) = (media.ok_or_else(unknown)?, Treatment::of(&asset.about.file_type));
     let treatment = treatment.unwrap_or(Treatment::Unknown).for_size(asset.size);
     let room = media.pictures().enter(treatment).await;
-    let processed = process(router, media, &room, treatment, KeptAsset { id, asset }).await;
+    let processed = process(router, media, &room, treatment, KeptAsset { id, asset }, false).await;
     let asset = router.ask(AssetQuery { asset: id }, Instant::now() + STEP_WITHIN).await?.asset;
     // Who took it in may have been quicker, and have replaced what was read here.
     if asset.is_some_and(|asset| is_due(&asset)) { processed.map(drop) } else { Ok(()) }
@@ -120,6 +121,7 @@ async fn process(
     room: &Room,
     treatment: Treatment,
     KeptAsset { id, asset }: KeptAsset,
+    is_quiet: bool,
 ) -> Result<KeptAsset, Refusal> {
     let outcome = match treatment {
         Treatment::Picture(format) => picture(media, room, format, id, &asset).await?,
@@ -144,7 +146,8 @@ async fn process(
     let whole = Box::new(WholeAsset { sha256, about: Box::new(about), process: false });
     let ours = parts.clone();
     let processed =
-        run(router, ProcessedAsset { asset: id, parts, size, whole, has_failed, thumbnail, is_withheld }).await;
+        run(router, ProcessedAsset { asset: id, parts, size, whole, has_failed, thumbnail, is_withheld, is_quiet })
+            .await;
     if processed.as_ref().is_err_and(|refusal| refusal.code == ErrorCode::NotFound) {
         // It was deleted meanwhile, and nobody comes for what was made. What fails now is left over.
         let _ = media.drop_all(id).await;

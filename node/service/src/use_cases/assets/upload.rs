@@ -366,8 +366,12 @@ impl<'a> Upload<'a> {
         }
         let (about, process) = processing::expect(about(&beginning));
         self.tell(Some(WholeAsset { sha256, about: Box::new(about), process })).await?;
-        let kept =
-            if process { processing::at_once(self.actor.router, self.media, self.kept).await } else { self.kept };
+        let is_quiet = self.actor.identity.device.as_str() == messenger_proto::import::IMPORT_DEVICE;
+        let kept = if process {
+            processing::at_once(self.actor.router, self.media, self.kept, is_quiet).await
+        } else {
+            self.kept
+        };
         // The list may have the hash of the copy without metadata, which is the one that recipients can report.
         if !self.media.allows_asset(&kept.asset) {
             return Err(reject_forbidden(self.actor, kept.id).await);

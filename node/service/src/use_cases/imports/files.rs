@@ -1,4 +1,4 @@
-//! The files of imported messages.
+//! The files of an import: attachments, profile pictures and the images of emoji.
 //!
 //! Owns: streaming a file from the archive or from its link into the store, and which failures skip it.
 //! Must not know: which message has the file.
@@ -6,10 +6,10 @@
 //! apply. Links are requested only if the admin asked for it, and only through the address guard. No link is logged or reported,
 //! because it may contain a token.
 
-use super::{Import, deadline};
+use super::Import;
 use crate::media::file_type;
 use crate::notify::outbound::OutboundError;
-use crate::use_cases::{Actor, assets};
+use crate::use_cases::assets;
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream, StreamExt};
 use messenger_archive::{Attachment, Export, Reason};
@@ -58,11 +58,7 @@ pub(super) async fn store(import: &Import, owner: &UserId, file: &Attachment) ->
     if let Some(reason) = absence(import, file) {
         return Ok(Err((reason, String::new())));
     }
-    let source = match file.entry {
-        Some(entry) => Ok((extract(Arc::clone(&import.export), entry), file.size.unwrap_or_default())),
-        None => download(import, file).await,
-    };
-    let why = match source {
+    let why = match open(import, file).await {
         Ok((body, size)) => match upload(import, owner, name(file), (body, size)).await {
             Ok(kept) => return Ok(Ok(kept)),
             Err(refusal) if refusal.code.retryable() || refusal.code == ErrorCode::Conflict => return Err(refusal),
@@ -71,6 +67,38 @@ pub(super) async fn store(import: &Import, owner: &UserId, file: &Attachment) ->
         Err(why) => why,
     };
     Ok(Err((Reason::FileRejected, why)))
+}
+
+/// Reads a file of up to `limit` bytes, or returns why it cannot be read.
+pub(super) async fn read(import: &Import, file: &Attachment, limit: usize) -> Result<Vec<u8>, String> {
+    if let Some(reason) = absence(import, file) {
+        return Err(explain((reason, String::new())));
+    }
+    let ((mut body, _), mut bytes) = (open(import, file).await?, Vec::new());
+    while let Some(block) = body.next().await {
+        bytes.extend_from_slice(&block?);
+        if bytes.len() > limit {
+            return Err(format!("it is larger than {} KiB", limit >> 10));
+        }
+    }
+    Ok(bytes)
+}
+
+/// Why a file was skipped, as a clause.
+pub(super) fn explain((reason, why): (Reason, String)) -> String {
+    match reason {
+        Reason::FileMissing => "it is not in the archive".to_owned(),
+        Reason::FileLinked => "it is a link, and downloading was not requested".to_owned(),
+        _ => why,
+    }
+}
+
+/// The bytes and the size of a file that has a source.
+async fn open(import: &Import, file: &Attachment) -> Result<(Body, u64), String> {
+    match file.entry {
+        Some(entry) => Ok((extract(Arc::clone(&import.export), entry), file.size.unwrap_or_default())),
+        None => download(import, file).await,
+    }
 }
 
 fn extract(export: Arc<Export>, entry: u32) -> Body {
@@ -133,7 +161,7 @@ async fn upload(
     (body, size): (Body, u64),
 ) -> Result<KeptAsset, Refusal> {
     let (identity, media) = (import.node.identity(owner), &import.node.media);
-    let actor = || Actor { identity: &identity, router: &import.router, deadline: deadline() };
+    let actor = || import.actor(&identity);
     let is_text = name.rsplit_once('.').is_some_and(|(_, extension)| extension.eq_ignore_ascii_case("txt"));
     let about = AssetAbout { name: Some(name), file_type: file_type::UNKNOWN.to_owned(), ..AssetAbout::default() };
     let begun = assets::begin(actor(), media, about.clone(), size).await?;
@@ -167,8 +195,7 @@ pub(super) async fn attach(import: &Import, thread: ThreadId, message: &mut Impo
         return Ok(());
     }
     let identity = import.node.identity(&message.sender);
-    let actor = Actor { identity: &identity, router: &import.router, deadline: deadline() };
-    match assets::attach(actor, thread, message.assets.iter().copied().collect()).await {
+    match assets::attach(import.actor(&identity), thread, message.assets.iter().copied().collect()).await {
         Ok(attached) => message.assets = attached.into_iter().collect(),
         // The file changed after its upload. The next attempt uploads it again, or skips it.
         Err(refusal) => return Err(Refusal::new(ErrorCode::Conflict, refusal.to_string())),

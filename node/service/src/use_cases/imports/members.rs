@@ -4,10 +4,9 @@
 //! Must not know: how a thread is created.
 //! Invariants: only members of the original conversation are chosen, except that the importing admin gets a channel that has none.
 
-use super::report::Notes;
 use super::users::Users;
 use super::{Import, deadline};
-use messenger_archive::{ConversationKind, Reason, UserIndex};
+use messenger_archive::{ConversationKind, UserIndex};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::limits::THREAD_MEMBERS_MAX;
@@ -18,11 +17,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The users of a conversation.
 pub(super) struct Cast {
-    /// Those who should be members: admins first, then by the number of their messages.
+    /// Those who should be members: admins first, guests last, and otherwise by the number of their messages.
     pub(super) members: Vec<UserId>,
     pub(super) admins: Vec<UserId>,
     /// Those who wrote messages.
     pub(super) authors: Vec<UserId>,
+    /// The number of members who are left out because they are inactive or deleted.
+    pub(super) inactive: usize,
     /// It is a direct conversation of two users, one of whom was deleted.
     pub(super) is_deserted: bool,
 }
@@ -43,7 +44,9 @@ impl Cast {
             members.clone_from(&authors);
         }
         let admins: BTreeSet<&UserIndex> = conversation.admins.iter().collect();
-        members.sort_by_key(|member| (!admins.contains(member), Reverse(written.get(member).copied())));
+        let is_guest = |member: &UserIndex| import.export.users[*member as usize].is_guest;
+        members
+            .sort_by_key(|member| (!admins.contains(member), is_guest(member), Reverse(written.get(member).copied())));
         let assigned = |people: &[UserIndex]| {
             let mut seen = BTreeSet::new();
             let present = people.iter().filter_map(|person| users[*person as usize].as_ref());
@@ -52,26 +55,33 @@ impl Cast {
         let deleted = members.iter().filter(|member| users[**member as usize].is_none()).count();
         Self {
             is_deserted: is_direct && (deleted == members.len() || (deleted > 0 && members.len() == 2)),
+            inactive: conversation.members.len().saturating_sub(members.len()) + deleted,
             members: assigned(&members),
             admins: assigned(&conversation.admins),
             authors: assigned(&authors),
         }
     }
 
-    /// The members who fit into a group.
+    /// The members who fit into a thread with up to `limit` members.
     pub(super) async fn admitted(
         &self,
         import: &Import,
-        (thread, name): (ThreadId, &str),
-        notes: &mut Notes,
+        thread: ThreadId,
+        limit: usize,
     ) -> Result<Vec<UserId>, Refusal> {
-        let mut members: Vec<UserId> = self.members.iter().take(THREAD_MEMBERS_MAX).cloned().collect();
-        let query = |users| ThreadCapacityQuery { users, thread, creates: false, pair: false };
-        for answer in import.router.ask_grouped(members.clone(), Slot::of_user, query, deadline()).await {
-            let answer = answer?;
-            members.retain(|user| !answer.full.contains(user) && !answer.deleted.contains(user));
+        let (mut members, mut refused) = (Vec::new(), BTreeSet::new());
+        for users in self.members.chunks(THREAD_MEMBERS_MAX) {
+            if members.len() >= limit {
+                break;
+            }
+            let query = |users| ThreadCapacityQuery { users, thread, creates: false, pair: false };
+            for answer in import.router.ask_grouped(users.to_vec(), Slot::of_user, query, deadline()).await {
+                let answer = answer?;
+                refused.extend(answer.full.into_iter().chain(answer.deleted));
+            }
+            members.extend(users.iter().filter(|user| !refused.contains(*user)).cloned());
         }
-        notes.skip(Reason::MemberLimit, self.members.len() - members.len(), name);
+        members.truncate(limit);
         Ok(members)
     }
 }

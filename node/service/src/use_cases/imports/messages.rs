@@ -1,31 +1,52 @@
 //! Converting a post to a message.
 //!
-//! Owns: fitting its text, reactions and attachments into the limits of a message, and reporting what does not fit.
+//! Owns: fitting its text, mentions, reactions and attachments into the limits of a message, and reporting what does not fit.
 //! Must not know: which thread a post belongs in.
 
 use super::conversation::Target;
 use super::report::Notes;
 use super::{clipped, files};
-use messenger_archive::{Post, Reason};
+use messenger_archive::{Mentioned, Post, Reason};
 use messenger_proto::asset::KeptAsset;
 use messenger_proto::emoji::Emoji;
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{Millis, ThreadId};
+use messenger_proto::ids::{MessageId, Millis, UserId};
 use messenger_proto::import::{ImportedMessage, StoredImport};
-use messenger_proto::limits::{ATTACHMENTS_MAX, CIPHERTEXT_MAX, MESSAGE_REACTIONS_MAX, USER_REACTIONS_MAX};
+use messenger_proto::limits::{ATTACHMENTS_MAX, CIPHERTEXT_MAX, MESSAGE_REACTIONS_MAX, PINS_MAX, USER_REACTIONS_MAX};
 use messenger_proto::model::{ContentType, Reaction};
+use messenger_proto::pins::Pin;
+use messenger_proto::replies::{Audience, MENTIONS_MAX};
 use serde_json::json;
+
+/// The characters of a name in a mention, as in the bundled clients.
+const MENTION_NAME_MAX: usize = 64;
+
+/// A post in the thread that stores it.
+pub(super) struct Placed<'a> {
+    pub(super) post: &'a Post,
+    pub(super) is_reply: bool,
+    pub(super) id: MessageId,
+    /// Its root, if the thread has it.
+    pub(super) root: Option<MessageId>,
+}
+
+/// The parts of a message that do not depend on its files.
+struct Parts {
+    text: String,
+    audience: Audience,
+    reactions: Vec<Reaction>,
+}
 
 /// Converts a post and uploads its files. Returns `None` if its author was deleted.
 pub(super) async fn convert(
     target: &Target<'_>,
-    thread: ThreadId,
-    loaded: &(Post, bool),
+    placed: &Placed<'_>,
     notes: &mut Notes,
 ) -> Result<Option<ImportedMessage>, Refusal> {
-    let Post { stamp, parent, content, .. } = &loaded.0;
+    let Post { stamp, content, .. } = placed.post;
     let Some(sender) = target.users[stamp.author as usize].clone() else { return Ok(None) };
-    let (mut text, mut stored) = (content.text.clone(), Vec::new());
+    let Parts { text, audience, reactions } = parts(target, placed, notes);
+    let (mut stored, mut missing) = (Vec::new(), String::new());
     for file in &content.attachments {
         let outcome = if stored.len() < ATTACHMENTS_MAX {
             files::store(target.import, &sender, file).await?
@@ -38,31 +59,44 @@ pub(super) async fn convert(
                 let name = files::name(file);
                 let place = format!("{}: {name} ({why})", target.place(*stamp));
                 notes.skip(reason, 1, place.trim_end_matches(" ()"));
-                text.extend([if text.is_empty() { "" } else { "\n" }, "[File not imported: ", &name, "]"]);
+                missing.extend(["\n[File not imported: ", &name, "]"]);
             }
         }
     }
     notes.counts.files += stored.len() as u64;
-    let reactions = count(target, loaded, notes);
+    let whole = if text.is_empty() { missing.trim_start().to_owned() } else { format!("{text}{missing}") };
+    if text.len() <= CIPHERTEXT_MAX && whole.len() > CIPHERTEXT_MAX {
+        notes.skip(Reason::TextTruncated, 1, &target.place(*stamp));
+    }
     let edited_at = content.edited_at.map(|at| Millis(at.min(target.import.started_at.0).max(stamp.ms)));
     Ok(Some(ImportedMessage {
-        id: target.message_id(thread, *stamp),
+        id: placed.id,
+        pin: pin(target, placed, &sender),
         sender,
-        text: clipped(&text, CIPHERTEXT_MAX).to_owned().into(),
+        text: clipped(&whole, CIPHERTEXT_MAX).to_owned().into(),
         content_type: content_type(&stored),
         attachments: stored.iter().map(attachment).collect(),
         assets: stored.iter().map(|kept| kept.id).collect(),
-        reply_to: parent.map(|parent| target.message_id(thread, parent)),
+        reply_to: None,
+        audience: (audience != Audience::default()).then(|| Box::new(audience)),
         edited_at,
         reactions,
     }))
 }
 
+/// A post's pin, if it is among the newest pinned posts, which are as many as a thread can have.
+fn pin(target: &Target<'_>, placed: &Placed<'_>, sender: &UserId) -> Option<Pin> {
+    let pin = target.source.pins.iter().rev().take(PINS_MAX).find(|pin| pin.post == placed.post.stamp)?;
+    let by = pin.by.and_then(|by| target.users[by as usize].as_ref()).unwrap_or(sender).clone();
+    let at = pin.at.unwrap_or_default().min(target.import.started_at.0).max(pin.post.ms);
+    Some(Pin { message: placed.id, by, at: Millis(at) })
+}
+
 /// Reports a message that this task stored after its last checkpoint.
-pub(super) fn recount(target: &Target<'_>, loaded: &(Post, bool), stored: &StoredImport, notes: &mut Notes) {
-    count(target, loaded, notes);
+pub(super) fn recount(target: &Target<'_>, placed: &Placed<'_>, stored: &StoredImport, notes: &mut Notes) {
+    parts(target, placed, notes);
     notes.counts.files += u64::from(stored.attachments);
-    let (files, place) = (&loaded.0.content.attachments, target.place(loaded.0.stamp));
+    let (files, place) = (&placed.post.content.attachments, target.place(placed.post.stamp));
     let absent: Vec<Reason> = files.iter().filter_map(|file| files::absence(target.import, file)).collect();
     notes.skip(Reason::FileRejected, (files.len() - absent.len()).saturating_sub(stored.attachments as usize), &place);
     for reason in absent {
@@ -70,20 +104,43 @@ pub(super) fn recount(target: &Target<'_>, loaded: &(Post, bool), stored: &Store
     }
 }
 
-/// Reports a message, apart from its files, and returns the reactions that it can have.
-fn count(target: &Target<'_>, (post, is_reply): &(Post, bool), notes: &mut Notes) -> Vec<Reaction> {
+/// Converts and reports a message, apart from its files.
+fn parts(target: &Target<'_>, placed: &Placed<'_>, notes: &mut Notes) -> Parts {
+    let (post, mut audience, mut unlinked) = (placed.post, Audience { root: placed.root, ..Audience::default() }, 0);
+    let text = post.content.text_with(|mentioned| {
+        let Mentioned::User(index) = mentioned else {
+            audience.everyone = true;
+            return None;
+        };
+        let fits = |user: &&UserId| audience.mentions.len() < MENTIONS_MAX || audience.mentions.contains(user);
+        let Some(user) = target.users[index as usize].as_ref().filter(fits) else {
+            unlinked += 1;
+            return None;
+        };
+        if let Err(at) = audience.mentions.binary_search(user) {
+            audience.mentions.insert(at, user.clone());
+        }
+        let person = &target.import.export.users[index as usize];
+        Some(mention(person.display_name.as_ref().unwrap_or(&person.username), user))
+    });
     let (reactions, dropped) = reactions(target, post);
-    let has_parent = post.parent.is_some_and(|parent| target.users[parent.author as usize].is_some());
     let changes = [
         (Reason::ReactionLimit, dropped),
-        (Reason::ReplyUnlinked, (*is_reply && !has_parent).into()),
-        (Reason::TextTruncated, (post.content.text.len() > CIPHERTEXT_MAX).into()),
+        (Reason::MentionLimit, unlinked),
+        (Reason::ReplyUnlinked, (placed.is_reply && placed.root.is_none()).into()),
+        (Reason::TextTruncated, (text.len() > CIPHERTEXT_MAX).into()),
     ];
     for (reason, count) in changes.into_iter().filter(|(_, count)| *count > 0) {
         notes.skip(reason, count, &target.place(post.stamp));
     }
     notes.counts.messages += 1;
-    reactions
+    Parts { text, audience, reactions }
+}
+
+/// A mention, in the form that the bundled clients read.
+fn mention(name: &str, user: &UserId) -> String {
+    let name: String = name.chars().filter(|c| !matches!(c, '[' | ']' | '`' | '\n')).take(MENTION_NAME_MAX).collect();
+    format!("@[{}]({user})", if name.is_empty() { user.as_str() } else { &name })
 }
 
 /// The reactions that fit, grouped by emoji, and the number of the others.

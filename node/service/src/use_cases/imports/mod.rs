@@ -1,14 +1,18 @@
 //! Imports of Slack and Mattermost exports.
 //!
-//! Owns: an import's options, and the order of its phases: read the archive, assign the users, store each conversation.
+//! Owns: an import's options, and the order of its phases: read the archive, assign the users, add the emoji, store each
+//! conversation.
 //! Must not know: HTTP, archive formats.
 //! Invariants: nothing is stored until the whole archive has been validated. All ids are derived from the export, so repeating any
 //! step, or the whole import, creates nothing twice. Checkpoints only save time and keep the report's counts exact.
 
 mod conversation;
+mod emoji;
 mod files;
 mod members;
 mod messages;
+mod profile;
+mod publishing;
 mod report;
 mod staging;
 mod users;
@@ -25,7 +29,7 @@ use messenger_proto::accounts::ServerRole;
 use messenger_proto::asset::AssetId;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{CommandId, DeviceId, Millis, ThreadId, UserId};
-use messenger_proto::import::IMPORT_DEVICE;
+use messenger_proto::import::{IMPORT_DEVICE, ImportStatus, ImportStatusQuery};
 use messenger_proto::request::{CommandHeader, Operation, Replied, Routed};
 use messenger_proto::task::{PARAMS_MAX, Task, TaskKind};
 use messenger_proto::thread_id::ClusterSecret;
@@ -75,9 +79,7 @@ pub async fn begin(
     options: &ImportOptions,
     callback_url: Option<String>,
 ) -> Result<Replied<Task>, Refusal> {
-    if actor.router.version() < Version::EIGHT {
-        return Err(Refusal::needs_version(Version::EIGHT));
-    }
+    check_version(actor.router)?;
     let invalid = |field: &str, detail: &'static str| Refusal {
         field: Some(field.to_owned()),
         ..Refusal::new(ErrorCode::InvalidRequest, detail)
@@ -97,6 +99,11 @@ pub async fn begin(
     }
     let new = NewTask { kind: TaskKind::Import, params: params.into(), input: Vec::new(), total: None, callback_url };
     tasks::begin(actor, key, new).await
+}
+
+/// An import cannot be undone, so it waits for the version in which channels and guests are imported correctly.
+fn check_version(router: &Router) -> Result<(), Refusal> {
+    if router.version() < Version::NINE { Err(Refusal::needs_version(Version::NINE)) } else { Ok(()) }
 }
 
 /// What a node needs to execute imports.
@@ -138,12 +145,14 @@ impl Importer {
         let actor = || Actor { identity: &identity, router: &router, deadline: deadline() };
         let mut journal = Journal::resume(run)?;
         if !journal.state.is_complete {
+            check_version(&router)?;
             let export = staging::read(&self, actor(), archive, &mut journal).await?;
             let run = u64::from_be_bytes(digest(&[task.to_string().as_bytes()])) | 1;
             let (router, started_at) = (router.clone(), task.begun_at());
             let import = Import { node: self, router, admin, options, export: Arc::new(export), started_at, run };
             journal.begin(&import.export);
             let users = users::assign(&import, &mut journal).await?;
+            emoji::store(&import, &mut journal).await?;
             while journal.state.conversations < import.export.conversations.len() {
                 conversation::store(&import, &users, &mut journal).await?;
             }
@@ -177,6 +186,15 @@ impl Import {
         let parts = [self.export.format.as_str(), self.options.source.as_str(), kind, key].map(str::as_bytes);
         let owner = UserId::new(IMPORT_DEVICE).expect("the constant is a valid user id");
         self.node.secret.group(&owner, CommandId(digest(&parts)))
+    }
+
+    /// The actor for one step under an identity.
+    fn actor<'a>(&'a self, identity: &'a Identity) -> Actor<'a> {
+        Actor { identity, router: &self.router, deadline: deadline() }
+    }
+
+    async fn status(&self, query: ImportStatusQuery) -> Result<ImportStatus, Refusal> {
+        self.router.ask(query, deadline()).await
     }
 
     /// Runs an idempotent command.

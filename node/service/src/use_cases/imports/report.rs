@@ -18,6 +18,11 @@ const SAVE_EVERY: Duration = Duration::from_secs(1);
 const OUTPUT_PART_MIN: usize = 8 << 10;
 /// The longest name in the output, in bytes.
 pub(super) const NAME_MAX: usize = 300;
+/// The guests that the result names, and the bytes of each name. The output lists all guests.
+const GUESTS_MAX: usize = 200;
+const GUEST_NAME_MAX: usize = 48;
+/// Increases when an archive yields other users or posts, which invalidates the positions in a checkpoint.
+const REVISION: u32 = 1;
 
 /// What a step has done.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -29,6 +34,8 @@ pub(super) struct Counts {
     pub(super) messages: u64,
     pub(super) messages_already_imported: u64,
     pub(super) files: u64,
+    pub(super) profile_pictures: u64,
+    pub(super) custom_emoji: u64,
 }
 
 /// The result of a step, which enters the report only if the whole step succeeds.
@@ -52,6 +59,8 @@ impl Notes {
 pub(super) struct State {
     /// The number of users that are assigned.
     pub(super) users: usize,
+    /// The number of custom emoji that are done.
+    pub(super) emoji: usize,
     /// The number of conversations that are complete.
     pub(super) conversations: usize,
     /// The number of posts of the next conversation that are done.
@@ -61,10 +70,12 @@ pub(super) struct State {
     /// The users and posts that are done.
     pub(super) done: u64,
     pub(super) is_complete: bool,
+    revision: u32,
     total: Option<u64>,
     format: Option<String>,
     counts: Counts,
     skipped: Skipped,
+    guests: Vec<String>,
     output: String,
 }
 
@@ -86,9 +97,10 @@ impl Journal {
         Ok(Self { state, run, saved_at: Instant::now() })
     }
 
-    /// Starts the report, unless an earlier run did.
+    /// Starts the report, unless an earlier run did. An import that an earlier release began starts again, and skips what is stored.
     pub(super) fn begin(&mut self, export: &Export) {
-        if self.state.format.is_none() {
+        if self.state.revision != REVISION {
+            self.state = State { revision: REVISION, ..State::default() };
             let posts: usize = (0..export.conversations.len()).map(|at| export.stamps(at).len()).sum();
             self.state.total = Some((export.users.len() + posts) as u64);
             self.state.format = Some(export.format.as_str().to_owned());
@@ -104,6 +116,12 @@ impl Journal {
         }
     }
 
+    pub(super) fn list_guest(&mut self, username: &str) {
+        if self.state.guests.len() < GUESTS_MAX {
+            self.state.guests.push(super::clipped(username, GUEST_NAME_MAX).replace(char::is_control, " "));
+        }
+    }
+
     pub(super) fn add(&mut self, Notes { counts, skipped }: Notes) {
         let all = &mut self.state.counts;
         all.users_created += counts.users_created;
@@ -112,6 +130,8 @@ impl Journal {
         all.messages += counts.messages;
         all.messages_already_imported += counts.messages_already_imported;
         all.files += counts.files;
+        all.profile_pictures += counts.profile_pictures;
+        all.custom_emoji += counts.custom_emoji;
         for (reason, count, place) in skipped {
             self.state.skipped.add_many(reason, count, &place);
             self.write(&json!({"type": "skipped", "reason": reason, "count": count, "place": place}));
@@ -150,6 +170,7 @@ impl Journal {
         });
         let mut result = json!(self.state.counts);
         result["format"] = json!(self.state.format);
+        result["guests"] = json!(self.state.guests);
         result["skipped"] = skipped.collect();
         result.to_string()
     }

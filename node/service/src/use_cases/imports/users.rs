@@ -7,19 +7,17 @@
 //! because anyone can register one.
 
 use super::report::{Journal, NAME_MAX, Notes};
-use super::{Import, clipped, deadline, retried};
+use super::{Import, clipped, deadline, profile, retried};
 use crate::access::revocations::Revocations;
 use crate::accounts::{Email, Username};
 use crate::use_cases::accounts::{AccountContext, Login, new_user};
-use crate::use_cases::profiles;
 use crate::use_cases::tasks::Halt;
 use futures_util::future::try_join_all;
 use messenger_archive::{Reason, User};
 use messenger_proto::accounts::{AccountQuery, ClaimName, NameId, NameQuery};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::UserId;
-use messenger_proto::limits::PROFILE_NAME_MAX;
-use messenger_proto::profile::Profile;
+use messenger_proto::import::MarkImportedGuest;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,7 +32,7 @@ struct Assigned {
     is_deleted: bool,
     /// This task created the account.
     is_created: bool,
-    has_email: bool,
+    notes: Notes,
 }
 
 /// The names by which the user map can refer to a user, in order of precedence.
@@ -59,10 +57,10 @@ pub(super) async fn assign(import: &Import, journal: &mut Journal) -> Result<Use
             steps.push(retried(move || assign_one(import, revocations, person, mapped)));
         }
         for (person, assigned) in people.iter().zip(try_join_all(steps).await?) {
-            if users.len() >= reported {
-                report(journal, person, &assigned, mapped(person));
+            users.push((!assigned.is_deleted).then(|| assigned.user.clone()));
+            if users.len() > reported {
+                report(journal, person, assigned, mapped(person));
             }
-            users.push((!assigned.is_deleted).then_some(assigned.user));
         }
         if users.len() == import.export.users.len() && users.len() > reported {
             let known: BTreeSet<String> = import.export.users.iter().flat_map(names).collect();
@@ -77,12 +75,14 @@ pub(super) async fn assign(import: &Import, journal: &mut Journal) -> Result<Use
     Ok(users)
 }
 
-fn report(journal: &mut Journal, person: &User, assigned: &Assigned, mapped: Option<&UserId>) {
-    let mut notes = Notes::default();
+fn report(journal: &mut Journal, person: &User, assigned: Assigned, mapped: Option<&UserId>) {
+    let mut notes = assigned.notes;
     notes.counts.users_created = assigned.is_created.into();
     notes.counts.users_matched = (!assigned.is_created && !assigned.is_deleted).into();
-    let lacks_email = assigned.is_created && person.is_active && person.email.is_some() && !assigned.has_email;
-    notes.skip(Reason::EmailNotSet, lacks_email.into(), &person.username);
+    if person.is_guest && !assigned.is_deleted {
+        notes.skip(Reason::Guest, 1, &person.username);
+        journal.list_guest(&person.username);
+    }
     notes.skip(Reason::MappingIgnored, mapped.is_some_and(|user| *user != assigned.user).into(), &person.username);
     journal.write(&json!({
         "type": "user",
@@ -90,10 +90,34 @@ fn report(journal: &mut Journal, person: &User, assigned: &Assigned, mapped: Opt
         "name": clipped(&person.username, NAME_MAX),
         "user_id": assigned.user.as_str(),
         "created": assigned.is_created,
+        "guest": person.is_guest,
     }));
     journal.add(notes);
     journal.state.users += 1;
     journal.state.done += 1;
+}
+
+/// The user to whom an earlier import assigned a key.
+async fn holder(import: &Import, key: &str) -> Result<Option<UserId>, Refusal> {
+    let name = NameId(import.derive("assignment", key).0);
+    Ok(import.router.ask(NameQuery { name }, deadline()).await?.holder.map(|holder| holder.user))
+}
+
+/// The key under which a user is assigned. An integration has an account for each name that it posted under. Which of them has the
+/// integration's own key depends on the period that was imported first.
+async fn key_of(import: &Import, person: &User) -> Result<String, Refusal> {
+    let (Some(base), Some(named)) = (&person.integration, person.named_key()) else { return Ok(person.key.clone()) };
+    if holder(import, &named).await?.is_some() {
+        return Ok(named);
+    }
+    let user = new_user(import.derive("user", base).0);
+    let Some(existing) = import.router.ask(AccountQuery { user }, deadline()).await?.profile else {
+        return Ok(person.key.clone());
+    };
+    let [theirs, ours] =
+        [existing.display_name, profile::display_name(person)].map(|name| name.map(|name| name.text.to_lowercase()));
+    // A deleted account has no name, and must not be created again.
+    Ok(if theirs == ours || (existing.deleted && person.key == *base) { base.clone() } else { named })
 }
 
 async fn assign_one(
@@ -104,11 +128,12 @@ async fn assign_one(
 ) -> Result<Assigned, Refusal> {
     let router = &import.router;
     let context = AccountContext { accounts: &import.node.accounts, router, revocations, deadline: deadline() };
-    let name = NameId(import.derive("assignment", &person.key).0);
-    let own = new_user(import.derive("user", &person.key).0);
+    let key = key_of(import, person).await?;
+    let name = NameId(import.derive("assignment", &key).0);
+    let own = new_user(import.derive("user", &key).0);
     // An inactive user's address may belong to another person now, and would let a former employee reset the password.
     let email = person.email.as_deref().filter(|_| person.is_active).and_then(|email| Email::new(email).ok());
-    let mut holder = router.ask(NameQuery { name }, deadline()).await?.holder.map(|holder| holder.user);
+    let mut holder = holder(import, &key).await?;
     if holder.is_none() {
         let mut found = mapped.cloned();
         if let (None, Some(email)) = (&found, &email) {
@@ -124,42 +149,38 @@ async fn assign_one(
     }
     let user = holder.unwrap_or_else(|| own.clone());
     let mut known = router.ask(AccountQuery { user: user.clone() }, deadline()).await?;
+    let mut notes = Notes::default();
     if user == own && known.profile.is_none() {
-        let email = email.as_ref();
-        match context.create_imported(&user, (&usernames(person, &user), email), profile(person)).await {
+        let new = profile::of(import, person, &user, &mut notes).await?;
+        // The picture may have taken long to download.
+        let (context, usernames) =
+            (AccountContext { deadline: deadline(), ..context }, profile::usernames(person, &user));
+        match context.create_imported(&user, (&usernames, email.as_ref()), new, person.is_guest).await {
             // Another import created it, or one of its names was taken over after a crash. The id is valid without an account.
             Err(refusal) if refusal.code == ErrorCode::Conflict => {}
-            created => created?,
+            created => notes.skip(Reason::EmailTakenOver, created?.into(), &person.username),
         }
         known = router.ask(AccountQuery { user: user.clone() }, deadline()).await?;
+    } else if user == own
+        && let Some(existing) = known.profile.as_ref().filter(|existing| !existing.deleted)
+    {
+        let lacks_picture = person.picture.is_some() && existing.picture.is_none();
+        let place = format!("{} (the account already exists)", person.username);
+        notes.skip(Reason::ProfilePictureSkipped, lacks_picture.into(), &place);
     }
-    Ok(Assigned {
-        is_deleted: known.profile.is_some_and(|profile| profile.deleted),
-        is_created: user == own
-            && known.account.as_ref().is_some_and(|account| account.created_at >= import.started_at),
-        has_email: known.account.is_some_and(|account| account.email.is_some()),
-        user,
-    })
-}
-
-/// The original username, and a variant that is unique to this user.
-fn usernames(person: &User, user: &UserId) -> Vec<Username> {
-    let is_plain = |c: char| c.is_alphanumeric() || matches!(c, '.' | '_' | '-');
-    let plain: String = person.username.chars().take(32).map(|c| if is_plain(c) { c } else { '-' }).collect();
-    let (short, suffix): (String, _) = (plain.chars().take(25).collect(), &user.as_str()[1..7]);
-    let candidates = [plain, format!("{short}-{suffix}"), user.as_str().to_owned()];
-    candidates.iter().filter_map(|name| Username::new(name).ok()).collect()
-}
-
-fn profile(person: &User) -> Profile {
-    let name = |text: Option<&String>| {
-        let text = profiles::tidy(clipped(text?, PROFILE_NAME_MAX))?;
-        Some(profiles::name(clipped(&text, PROFILE_NAME_MAX).to_owned()))
-    };
-    Profile {
-        display_name: name(person.display_name.as_ref()).or_else(|| name(Some(&person.username))),
-        first_name: name(person.first_name.as_ref()),
-        last_name: name(person.last_name.as_ref()),
-        ..Profile::default()
+    let account = known.account.filter(|_| user == own);
+    if person.is_guest && account.as_ref().is_some_and(|account| !account.is_guest) {
+        import.run(MarkImportedGuest { user: user.clone() }).await?;
     }
+    let created = account.filter(|account| account.created_at >= import.started_at);
+    if let Some(account) = &created {
+        let reason = if person.is_active { Reason::EmailNotSet } else { Reason::InactiveUser };
+        notes.skip(reason, (person.email.is_some() && account.email.is_none()).into(), &person.username);
+        let username = known.profile.as_ref().and_then(|profile| profile.username.as_ref());
+        if let Some(name) = username.filter(|name| person.is_active && name.text != person.username) {
+            notes.skip(Reason::UsernameChanged, 1, &format!("{} is {}", person.username, name.text));
+        }
+    }
+    let is_deleted = known.profile.is_some_and(|profile| profile.deleted);
+    Ok(Assigned { user, is_deleted, is_created: created.is_some(), notes })
 }

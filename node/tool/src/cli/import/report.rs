@@ -20,8 +20,13 @@ pub(super) fn text(result: &Value, task: &Task) -> String {
         format!("Threads:   {}", count("threads")),
         format!("Messages:  {} imported, {} already imported", count("messages"), count("messages_already_imported")),
         format!("Files:     {}", count("files")),
-        String::new(),
+        format!("Pictures:  {} profile pictures, {} custom emoji", count("profile_pictures"), count("custom_emoji")),
     ];
+    let guests: Vec<&str> = result["guests"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+    if !guests.is_empty() {
+        lines.push(format!("Guests:    {}", printable(&guests.join(", "))));
+    }
+    lines.push(String::new());
     let skipped = result["skipped"].as_array().map_or(&[][..], Vec::as_slice);
     lines.push(if skipped.is_empty() { "Nothing was skipped." } else { "Skipped or changed:" }.to_owned());
     for entry in skipped {
