@@ -297,6 +297,7 @@ export type Change =
   | { t: "unverified"; devices: UnverifiedDevice[] }
   /** Earlier messages came: what pages have of conversations is old. */
   | { t: "restored" }
+  | { t: "imported"; thread: string }
   /** What this person wants to be notified of. */
   | { t: "wanted"; wanted: NotificationPreferences }
   | { t: "signed_out"; reason: string };

@@ -12,6 +12,7 @@ import { behind, between, END, fetched, streamed } from "./holes";
 import type { DeviceFiles } from "./files";
 import { countReply, loadFollowed, takeReplyThread } from "./followed";
 import { HiddenMessages } from "./hidden";
+import { takeImport } from "./imported";
 import { withKind } from "./kinds";
 import { Pinning, reconciled, withRecipient } from "./members";
 import { messageOf } from "./messages";
@@ -21,6 +22,7 @@ import { People, personOf, unnamed } from "./people";
 import type { Pictures } from "./pictures";
 import { Retry } from "./retry";
 import { summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads";
+import type { ImportFields } from "./wire";
 
 /** Messages of a page, from this device; a page of the cluster has fewer. */
 const PAGE = 150;
@@ -456,7 +458,7 @@ export class Engine {
   }
 
   /** Stores the last message of each readable thread, so that a new device has previews at once. */
-  private async previews({ threads }: { threads: readonly Pick<ThreadPage["threads"][number], "id" | "last_message">[] }): Promise<void> {
+  async previews({ threads }: { threads: readonly Pick<ThreadPage["threads"][number], "id" | "last_message">[] }): Promise<void> {
     const messages = threads.flatMap(({ id, last_message: last }) => (last?.thread_id === id && this.threads.get(id)?.readable ? [last] : []));
     if (messages.length === 0) return;
     // The stream may not have reached these messages yet, so the holes before them are recorded first.
@@ -504,9 +506,12 @@ export class Engine {
         await this.took(await this.keep.take(frame));
         this.setConnection("online");
         return;
-      case "thread":
+      case "thread": {
         await this.threadChanged(frame);
+        const { imported }: ThreadFrame & ImportFields = frame;
+        if (imported !== undefined) await takeImport(this, frame.thread_id, imported.last_id);
         return this.push({ t: "event", thread: frame.thread_id, op: frame.op });
+      }
       case "me": {
         const thread = this.threads.get(frame.thread_id);
         if (thread !== undefined) this.set(withSettings(thread, frame));

@@ -220,6 +220,21 @@ test("a new device does not download a long readable history until it is display
   expect((await engine.history("open", null)).messages.length).toBe(100);
 });
 
+test("imported history is fetched when it is displayed, and does not count as unread", async () => {
+  const { engine, get, take } = await start();
+  await take({ t: "msg", ...wireMessage("open", 1, "text") });
+  engine.set({ ...engine.thread("open"), holes: [], read: idOf(1), unread: 0 });
+  const queries = serveHistory(get);
+  const serve = get.getMockImplementation();
+  const answers: Record<string, object> = { "/v1/messages/{message_id}": wireMessage("open", 300, "text"), "/v1/threads/{thread_id}/pins": { pins: [{ message_id: idOf(250) }] } };
+  get.mockImplementation(async (...request) => answers[request[0]] ?? (await serve?.(...request)));
+  await take({ t: "thread", op: "updated", thread_id: "open", seq: 301, at: "2026-01-01T00:00:00Z", by: "me", imported: { after_id: idOf(1), last_id: idOf(300) } });
+  expect([engine.thread("open").last?.id, engine.thread("open").pins, queries]).toEqual([idOf(300), [idOf(250)], []]);
+  await take({ t: "msg", ...wireMessage("open", 302, "text") });
+  expect([engine.thread("open").unread, engine.thread("open").read]).toEqual([1, idOf(300)]);
+  expect((await engine.history("open", null)).messages.length).toBe(101);
+});
+
 test("a search in an encrypted thread sends no request, and the server's results for it are dropped", async () => {
   const { calls, get, keep, stores } = await start();
   keep.search.mockResolvedValue([kept("secret", "my lunch plan")]);

@@ -11,6 +11,8 @@ import type { PersonalFields, ThreadFields } from "./wire";
 const EXPIRED_KEPT_MS = 30 * 86_400_000;
 /** A larger channel has no notes about other users joining and leaving. */
 const ANNOUNCED_MAX = 100;
+/** The device id of imported messages, which never count as unread. */
+const IMPORT_DEVICE = "~import";
 
 function memberOf(participant: Participant): Member {
   return { id: participant.user_id, admin: participant.role === "admin", joined: Date.parse(participant.joined_at) };
@@ -116,7 +118,7 @@ export function withMentioned(thread: StoredThread): StoredThread {
 /** Counts the unread messages among the `recent` ones. Messages that were displayed are not unread, even if the read marker is before them. */
 export function withUnread(thread: StoredThread, recent: readonly KeptMessage[], me: string): StoredThread {
   const since = unreadSince(thread, me);
-  const isEarlier = ({ createdAt }: KeptMessage): boolean => Date.parse(createdAt) < since;
+  const isEarlier = ({ createdAt, senderDeviceId }: KeptMessage): boolean => Date.parse(createdAt) < since || senderDeviceId === IMPORT_DEVICE;
   const counted = recent.filter((kept) => kept.id > thread.read && kept.senderId !== me && kept.kind !== "deleted" && kept.rootId === undefined && !isEarlier(kept));
   const held = counted.filter(({ id }) => id <= (thread.seen ?? "")).length;
   return { ...thread, held, unread: counted.length - held };
@@ -131,6 +133,12 @@ export function withPreview(thread: StoredThread, message: Message): StoredThrea
 export function withHole(thread: StoredThread, id: string): StoredThread {
   const after = thread.last?.id ?? "";
   return after < id ? { ...thread, holes: [...thread.holes, { after, before: id }] } : thread;
+}
+
+/** An import has added messages up to `last`. They are fetched when they are displayed, together with the new reply counts of older ones. */
+export function withImport(thread: StoredThread, last: string): StoredThread {
+  const read = thread.unread === 0 && last > thread.read ? last : thread.read;
+  return { ...thread, read, newest: last > thread.newest ? last : thread.newest, holes: [...thread.holes, { after: "", before: successor(last) }] };
 }
 
 /** A message disappears at some time; what is over by now is forgotten. */

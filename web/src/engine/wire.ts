@@ -8,6 +8,11 @@ export interface ThreadFields {
   rules?: Thread["rules"] | null;
 }
 
+/** In an `updated` frame: an import has added history that the stream does not deliver. */
+export interface ImportFields {
+  imported?: { after_id: string | null; last_id: string };
+}
+
 export interface PersonalFields {
   marked_unread?: boolean;
   deleted_for_me?: number;

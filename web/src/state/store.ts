@@ -288,6 +288,7 @@ function take(changes: Change[]): void {
     closeWithdrawn(changes);
   });
   if (of("restored").length > 0) void refresh();
+  for (const { thread } of of("imported")) if (timelines.get(thread)?.peek().ready === true) void loadNewest(thread);
 }
 
 function expireTyping(): void {
