@@ -2,7 +2,7 @@
 
 use crate::administration::{operate, with_role};
 use crate::webhook_delivery::cluster_with;
-use messenger_tests::accounts::{PASSWORD, auth, device_of, register, username};
+use messenger_tests::accounts::{PASSWORD, auth, device_of, mailed_code, register, username, verify};
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, text, unique};
 use messenger_tests::event_stream::EventStream;
@@ -292,4 +292,20 @@ async fn a_stream_and_an_invite_link_end_when_their_key_expires() {
     assert!(created.elapsed() < Duration::from_secs(12), "a key does not have the 10 seconds of leeway of a token");
     let preview = async || admin.post("/v1/invites/preview", &[], &json!({"code": link["code"]})).await;
     eventually("the link ends", async || (!is_accepted(&preview().await)).then_some(())).await;
+}
+
+#[tokio::test]
+async fn a_mailed_reset_code_replaces_one_that_ended_with_its_admin() {
+    let (cluster, name) = (Cluster::shared(), username("ann"));
+    let address = format!("{name}@example.com");
+    let (admin, ann) = (with_role(&cluster, "admin").await, register(&cluster, &name, Some(&address)).await);
+    let _ = verify(&cluster, &ann, &address, 1).await.expect(204);
+    let code = reset_code(&admin, &ann.user).await;
+    let root = with_role(&cluster, "admin").await;
+    let _ = root.put(&format!("/v1/admin/users/{}/role", admin.user), &json!({"role": "user"})).await.expect(204);
+
+    let _ = auth(&cluster, 1, "password/forgot", &json!({"username": name})).await.expect(202);
+    let mailed = mailed_code(&cluster, &address, 2);
+    reset(&cluster, &name, &code).await.expect_problem(403, "invalid_code");
+    let _ = reset(&cluster, &name, &mailed).await.expect(204);
 }
