@@ -43,6 +43,9 @@ fn configure(cluster: &Cluster, registration: &str, providers: &[(&str, String)]
         if id == "second" {
             provider = json!({ "issuer": issuer, "client_id": "second", "redirect_uris": [SECOND_HOME] });
         }
+        if id == "posting" {
+            provider = json!({ "issuer": issuer, "client_id": "phone", "response_mode": "form_post" });
+        }
         toml::Value::try_from(provider).expect("it is TOML")
     };
     for node in cluster.nodes() {
@@ -80,6 +83,7 @@ impl World {
         let providers = [
             ("google", google.issuer()),
             ("office", office.issuer()),
+            ("posting", office.issuer()),
             ("liar", liar.issuer()),
             ("mute", format!("http://{mute_at}")),
             ("gone", format!("http://{gone}")),
@@ -167,6 +171,37 @@ async fn somebody_new_signs_in_by_a_provider_through_any_node_and_comes_back() {
     world.google.know(&json!({ "sub": other, "preferred_username": ann.to_uppercase() })).await;
     let other = world.enter("google", &other).await;
     assert_eq!(other["user"]["username"], format!("{}2", ann.to_uppercase()));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn claims_in_the_forms_of_auth0_and_entra_sign_in_and_link_by_address() {
+    let Some(world) = World::shared() else { return };
+    let ann = name("ann");
+    let (email, updated_at) = (format!("{ann}@example.com"), "2026-01-10T21:00:00.000Z");
+    let auth0 =
+        json!({ "sub": ann, "email": email, "email_verified": true, "updated_at": updated_at, "address": "Oslo" });
+    world.google.know(&auth0).await;
+    world.office.know(&json!({ "sub": ann, "email": email, "xms_edov": true })).await;
+    let (first, second) = (world.enter("google", &ann).await, world.enter("office", &ann).await);
+    assert_eq!(first["user"]["user_id"], second["user"]["user_id"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_response_in_a_form_is_redirected_to_the_same_page() {
+    let Some(world) = World::shared() else { return };
+    let started = world.post(1, "/v1/auth/oauth/posting/start", &json!({ "redirect_uri": HOME })).await.expect(200);
+    assert!(text(&started, "authorization_url").contains("&response_mode=form_post"), "{started}");
+    let http = Http::new(world.cluster.client_addr(1));
+    let headers = [("content-type", "application/x-www-form-urlencoded"), ("accept", "text/html")];
+    for path in ["/", "/oauth/signed-in"] {
+        for (form, query) in [
+            ("state=s&code=a%26b%0D%0A&user=%7B%7D", "?code=a%26b%0D%0A&state=s"),
+            ("error=user_cancelled_authorize&state=s", "?state=s&error=access_denied"),
+        ] {
+            let answer = http.request(Method::POST, path, &headers, form).await.expect("it responds");
+            assert_eq!((answer.status.as_u16(), answer.header("location")), (303, Some(query)), "{path}");
+        }
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -28,8 +28,8 @@ server.listen(0, "127.0.0.1", () => {
     scopes: ["openid", "email", "profile"],
     claims: {
       openid: ["sub"],
-      email: ["email", "email_verified"],
-      profile: ["name", "given_name", "family_name", "preferred_username", "picture"],
+      email: ["email", "email_verified", "xms_edov"],
+      profile: ["name", "given_name", "family_name", "preferred_username", "picture", "updated_at", "address"],
     },
     features: { devInteractions: { enabled: false } },
     findAccount: (ctx, id) => ({ accountId: id, claims: () => ({ ...people.get(id), sub: id }) }),

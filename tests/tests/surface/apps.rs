@@ -54,7 +54,9 @@ pub async fn all(scene: &Scene, person: &Device, (username, password): (&str, &s
     let _ = person.delete(&format!("/v1/users/me/apps/{client_id}")).await.expect(204);
     let token = text(&tokens, "refresh_token");
     let _ = post("/oauth/revoke", &[("client_id", &client_id), ("token", &token)]).await.expect(200);
-    for path in ["/oauth/authorize", "/oauth/token", "/oauth/revoke"] {
+    let _ = post("/oauth/signed-in", &[("code", "c"), ("state", "s")]).await.expect(303);
+    let _ = post("/oauth/signed-in", &[("user", "{}")]).await.expect(400);
+    for path in ["/oauth/authorize", "/oauth/token", "/oauth/revoke", "/oauth/signed-in"] {
         let large = vec![b' '; 1024 * 1024 + 1];
         let refused = http.request(Method::POST, path, &[FORM], large).await.expect("an answer");
         refused.expect_problem(413, "body_too_large");

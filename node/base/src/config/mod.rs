@@ -48,8 +48,8 @@ pub use log::{LogConfig, LogFormat, TracesConfig};
 pub use mail::{MailConfig, MailTls};
 pub use media::MediaConfig;
 pub use providers::{
-    ClientAuth, ProfileFields, ProviderConfig, ProviderKind, REDIRECT_URI_MAX, is_listed, is_loopback, is_provider_id,
-    is_redirect,
+    ClientAuth, ProfileFields, ProviderConfig, ProviderKind, REDIRECT_URI_MAX, ResponseMode, is_listed, is_loopback,
+    is_provider_id, is_redirect,
 };
 pub use push::{ApnsConfig, FcmConfig, PushConfig};
 pub use rates::{

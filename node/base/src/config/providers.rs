@@ -6,7 +6,7 @@
 
 mod kinds;
 
-pub use kinds::{ClientAuth, ProfileFields, ProviderKind};
+pub use kinds::{ClientAuth, ProfileFields, ProviderKind, ResponseMode};
 
 use super::ConfigError;
 use super::check::Problems;
@@ -44,6 +44,9 @@ pub struct ProviderConfig {
     /// The scopes to request. `openid` is added for an `OpenID` Connect provider.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scopes: Option<Vec<String>>,
+    /// How an `OpenID` Connect provider returns the code. The default is `query`, except for Apple with scopes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub response_mode: Option<ResponseMode>,
     /// The client ids of native apps, whose tokens are also accepted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub native_client_ids: Vec<String>,
@@ -183,6 +186,17 @@ mod tests {
         let mut found = Problems::default();
         config.check(&mut found);
         found.fields()
+    }
+
+    #[test]
+    fn apple_is_asked_for_the_address_in_a_form() {
+        let read = |text: &str| toml::from_str::<ProviderConfig>(&format!("client_id = 'x'\n{text}")).unwrap();
+        let apple = read("issuer = 'https://appleid.apple.com'");
+        assert!(apple.uses_form_post());
+        assert_eq!(apple.scopes.unwrap(), ["email"]);
+        assert!(!read("issuer = 'https://appleid.apple.com'\nscopes = []").uses_form_post());
+        assert!(!read("issuer = 'https://id.example'").uses_form_post());
+        assert!(read("issuer = 'https://id.example'\nresponse_mode = 'form_post'").uses_form_post());
     }
 
     #[test]

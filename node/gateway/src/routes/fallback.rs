@@ -24,6 +24,10 @@ pub(crate) async fn no_route(State(state): State<GatewayState>, request: Request
         return respond::no_content();
     }
     let is_root = request.uri().path() == "/";
+    // An identity provider can return the browser to the web client with a form.
+    if is_root && request.method() == Method::POST && wants_page(request.headers()) {
+        return super::oauth::form_post::redirect(State(state), request).await;
+    }
     let reads = matches!(*request.method(), Method::GET | Method::HEAD);
     // Programs that ask for `/` are told what else there is.
     let page = (reads && (!is_root || wants_page(request.headers())))

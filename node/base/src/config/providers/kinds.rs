@@ -8,6 +8,19 @@ use super::{ProviderConfig, is_private};
 use reqwest::Url;
 use serde::{Deserialize, Serialize};
 
+/// The issuer of Sign in with Apple.
+const APPLE: &str = "https://appleid.apple.com";
+
+/// How a provider returns the code to the redirect URI.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ResponseMode {
+    /// In the query of a `GET` request.
+    Query,
+    /// In the body of a `POST` request.
+    FormPost,
+}
+
 /// The protocol of an identity provider.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -74,6 +87,8 @@ impl ProviderConfig {
     /// Fills in the defaults that depend on the type.
     pub(super) fn with_defaults(mut self) -> Self {
         let (scopes, preset): (&[&str], _) = match self.kind {
+            // Apple has no `profile` scope.
+            ProviderKind::Oidc if self.issuer == APPLE => (&["email"], None),
             ProviderKind::Oidc => (&["email", "profile"], None),
             ProviderKind::Facebook => {
                 (&["public_profile"], Some(("https://www.facebook.com", "https://graph.facebook.com/v25.0")))
@@ -99,6 +114,13 @@ impl ProviderConfig {
         // Facebook documents PKCE only for its OpenID Connect flow.
         self.pkce.get_or_insert(self.kind != ProviderKind::Facebook);
         self
+    }
+
+    /// Whether the provider is asked to return the code in a form. Apple requires that if any scope is requested.
+    #[must_use]
+    pub fn uses_form_post(&self) -> bool {
+        let is_required = self.issuer == APPLE && self.scopes.iter().flatten().any(|scope| scope != "openid");
+        self.response_mode.map_or(is_required, |mode| mode == ResponseMode::FormPost)
     }
 
     /// Whether two providers take a user's id from the same source. If they share an issuer and do not, the id of one user at
@@ -135,6 +157,7 @@ impl ProviderConfig {
         }
         for (key, is_set, applies) in [
             ("pkce", self.pkce.is_some(), is_generic || is_preset),
+            ("response_mode", self.response_mode.is_some(), self.kind == ProviderKind::Oidc),
             ("client_auth", self.client_auth.is_some(), is_generic),
             ("fields", self.fields.is_some(), is_generic),
             ("native_client_ids", !self.native_client_ids.is_empty(), !is_preset),

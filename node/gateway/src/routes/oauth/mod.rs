@@ -7,6 +7,7 @@
 
 mod authorize;
 mod form;
+pub(crate) mod form_post;
 pub(crate) mod grants;
 mod provider;
 mod redirect;
@@ -105,6 +106,19 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             BAD_PAGE,
         ],
         errors: &[E::ProviderUnavailable],
+        ..SIGN_IN
+    },
+    Operation {
+        path: RETURN,
+        handler: |method| on(method, form_post::redirect),
+        limit: Class::Reads,
+        id: "oauthSignedInForm",
+        summary: "Receive a provider's response as a form",
+        about: "For identity providers that use `response_mode=form_post`, such as Apple.",
+        successes: &[
+            Success { located: true, ..bare(303, "Redirects to the same path, with the response in the query.") },
+            REFUSED,
+        ],
         ..SIGN_IN
     },
     Operation {

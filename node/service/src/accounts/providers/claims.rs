@@ -2,26 +2,16 @@
 //!
 //! Owns: which of its claims count, and for what.
 //! Must not know: how they came.
-//! Invariants: an address that the provider did not verify is nobody's.
+//! Invariants: an address that the provider did not verify is not used. A profile claim of an unexpected type is ignored.
 
 use crate::accounts::Email;
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use messenger_base::auth::PersonClaims;
 use messenger_proto::accounts::{LinkedIdentity, NameId, NameKind};
-use openidconnect::SubjectIdentifier;
-use openidconnect::core::{CoreIdTokenClaims, CoreUserInfoClaims};
+use serde_json::Value;
 
 /// Google sets `email_verified` for any address that was verified once. It guarantees that the user still owns the address only
 /// for its own mailboxes, and for accounts of an organization, which have the `hd` claim.
-const GOOGLE: &str = "https://accounts.google.com";
-
-/// Whether a verified ID token has the `hd` claim.
-pub(super) fn has_hosted_domain(token: &str) -> bool {
-    let payload = token.split('.').nth(1).and_then(|payload| URL_SAFE_NO_PAD.decode(payload).ok());
-    let claims: Option<serde_json::Value> = payload.and_then(|payload| serde_json::from_slice(&payload).ok());
-    claims.is_some_and(|claims| claims["hd"].as_str().is_some_and(|domain| !domain.is_empty()))
-}
+pub(super) const GOOGLE: &str = "https://accounts.google.com";
 
 fn is_gmail(email: &Email) -> bool {
     let domain = email.as_str().rsplit('@').next().unwrap_or_default();
@@ -47,88 +37,97 @@ pub(super) fn identity(issuer: String, subject: &str) -> LinkedIdentity {
     LinkedIdentity { name: NameId::of(NameKind::External, &format!("{issuer}\n{subject}")), issuer }
 }
 
-/// What was said so far.
+/// The claims of an ID token or a user info response.
 pub(super) struct Claims {
-    pub(super) subject: SubjectIdentifier,
-    issuer: String,
-    /// With whether it is verified.
-    email: Option<(String, bool)>,
+    pub(super) subject: String,
+    email: Option<String>,
+    /// `None` if the provider does not state whether the address is verified.
+    is_verified: Option<bool>,
     has_hosted_domain: bool,
     person: PersonClaims,
 }
 
-/// Both sources have the same claims, and no trait in common.
-macro_rules! email_of {
-    ($claims:expr) => {
-        $claims.email().map(|email| (email.as_str().to_owned(), $claims.email_verified() == Some(true)))
-    };
-}
-
-macro_rules! person_of {
-    ($claims:expr) => {
-        PersonClaims {
-            name: $claims.name().and_then(|name| name.get(None)).map(|name| name.as_str().to_owned()),
-            given_name: $claims.given_name().and_then(|name| name.get(None)).map(|name| name.as_str().to_owned()),
-            family_name: $claims.family_name().and_then(|name| name.get(None)).map(|name| name.as_str().to_owned()),
-            nickname: $claims.nickname().and_then(|name| name.get(None)).map(|name| name.as_str().to_owned()),
-            preferred_username: $claims.preferred_username().map(|name| name.as_str().to_owned()),
-            picture: $claims.picture().and_then(|url| url.get(None)).map(|url| url.as_str().to_owned()),
-        }
-    };
+/// A boolean claim. Apple and Cognito send strings, and Microsoft Entra ID may send `"1"`.
+fn flag(claim: &Value) -> Option<bool> {
+    let is_true = |text: &str| text.eq_ignore_ascii_case("true") || text == "1";
+    (!claim.is_null()).then(|| *claim == true || *claim == 1 || claim.as_str().is_some_and(is_true))
 }
 
 impl Claims {
-    pub(super) fn of(issuer: &str, claims: &CoreIdTokenClaims, has_hosted_domain: bool) -> Self {
-        let (subject, issuer) = (claims.subject().clone(), issuer.to_owned());
-        Self { subject, issuer, email: email_of!(claims), has_hosted_domain, person: person_of!(claims) }
+    /// `None` without a subject, which is a string or an integer.
+    pub(super) fn of(claims: &Value) -> Option<Self> {
+        let text = |name: &str| claims[name].as_str().filter(|text| !text.is_empty()).map(str::to_owned);
+        let person = PersonClaims {
+            name: text("name"),
+            given_name: text("given_name"),
+            family_name: text("family_name"),
+            nickname: text("nickname"),
+            preferred_username: text("preferred_username"),
+            picture: text("picture"),
+        };
+        Some(Self {
+            subject: text("sub").or_else(|| claims["sub"].as_u64().map(|id| id.to_string()))?,
+            email: text("email"),
+            // Microsoft Entra ID has no `email_verified`. Its `xms_edov` states that the owner of the domain is verified.
+            is_verified: flag(&claims["email_verified"]).or_else(|| flag(&claims["xms_edov"])),
+            has_hosted_domain: text("hd").is_some(),
+            person,
+        })
     }
 
-    /// Whether there is nothing to be asked for.
-    pub(super) fn is_complete(&self) -> bool {
+    /// Whether there is an address and a name.
+    pub(super) fn has_profile(&self) -> bool {
         self.email.is_some() && (self.person.name.is_some() || self.person.preferred_username.is_some())
     }
 
-    /// The same with what else is said of the person; what was said first stays.
-    pub(super) fn and(self, more: &CoreUserInfoClaims) -> Self {
-        let (known, more_of_it) = (self.person, person_of!(more));
-        let person = PersonClaims {
-            name: known.name.or(more_of_it.name),
-            given_name: known.given_name.or(more_of_it.given_name),
-            family_name: known.family_name.or(more_of_it.family_name),
-            nickname: known.nickname.or(more_of_it.nickname),
-            preferred_username: known.preferred_username.or(more_of_it.preferred_username),
-            picture: known.picture.or(more_of_it.picture),
-        };
-        Self { email: self.email.or_else(|| email_of!(more)), person, ..self }
+    /// Whether the user info endpoint has nothing to add.
+    pub(super) fn is_complete(&self) -> bool {
+        self.has_profile() && self.is_verified.is_some()
     }
 
-    pub(super) fn person(self) -> Person {
-        let Self { subject, issuer, email, has_hosted_domain, person: claims } = self;
-        let email = email.filter(|(_, is_verified)| *is_verified).and_then(|(email, _)| Email::new(&email).ok());
+    /// Fills in missing claims from `more`. An address is verified only by a source that names it.
+    pub(super) fn and(self, more: Self) -> Self {
+        let known = self.person;
+        let person = PersonClaims {
+            name: known.name.or(more.person.name),
+            given_name: known.given_name.or(more.person.given_name),
+            family_name: known.family_name.or(more.person.family_name),
+            nickname: known.nickname.or(more.person.nickname),
+            preferred_username: known.preferred_username.or(more.person.preferred_username),
+            picture: known.picture.or(more.person.picture),
+        };
+        let takes_more = self.email.is_none() || (self.is_verified.is_none() && self.email == more.email);
+        let (email, is_verified) =
+            if takes_more { (more.email, more.is_verified) } else { (self.email, self.is_verified) };
+        Self { email, is_verified, person, ..self }
+    }
+
+    pub(super) fn person(self, issuer: &str) -> Person {
+        let Self { subject, email, is_verified, has_hosted_domain, person: claims } = self;
+        let email = email.filter(|_| is_verified == Some(true)).and_then(|email| Email::new(&email).ok());
         let email = email.filter(|email| issuer != GOOGLE || has_hosted_domain || is_gmail(email));
-        Person { identity: identity(issuer, subject.as_str()), email, claims, token_hash: None }
+        Person { identity: identity(issuer.to_owned(), &subject), email, claims, token_hash: None }
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     fn person(more: &Value) -> Person {
         let mut claims = json!({ "iss": "https://id.example", "aud": "x", "exp": 2, "iat": 1, "sub": "7" });
         for (name, value) in more.as_object().unwrap() {
             claims[name] = value.clone();
         }
-        let claims: CoreIdTokenClaims = serde_json::from_value(claims).unwrap();
-        Claims::of("https://id.example", &claims, false).person()
+        Claims::of(&claims).unwrap().person("https://id.example")
     }
 
     #[test]
     fn only_a_verified_address_counts() {
         let email = |verified: Value| person(&json!({ "email": "ann@example.com", "email_verified": verified })).email;
         // Apple writes it as a text.
-        for yes in [json!(true), json!("true")] {
+        for yes in [json!(true), json!("true"), json!("True"), json!(1)] {
             assert_eq!(email(yes), Email::new("ann@example.com").ok());
         }
         for no in [json!(false), json!("false"), Value::Null] {
@@ -136,6 +135,27 @@ mod tests {
         }
         assert_eq!(person(&json!({ "email": "ann@example.com" })).email, None);
         assert_eq!(person(&json!({ "email": "ann\nBcc: eve@example.com", "email_verified": true })).email, None);
+    }
+
+    #[test]
+    fn entra_marks_a_verified_address_with_xms_edov() {
+        for (edov, verified, counts) in [
+            (json!(true), Value::Null, true),
+            (json!("1"), Value::Null, true),
+            (json!("0"), Value::Null, false),
+            (json!(false), Value::Null, false),
+            (json!(true), json!(false), false),
+        ] {
+            let claims = json!({ "email": "ann@example.com", "xms_edov": edov, "email_verified": verified });
+            assert_eq!(person(&claims).email.is_some(), counts, "{claims}");
+        }
+    }
+
+    #[test]
+    fn a_profile_claim_of_another_type_is_ignored() {
+        let odd = person(&json!({ "sub": 7, "name": ["Ann"], "picture": { "data": {} }, "nickname": "ann" }));
+        assert_eq!(odd, person(&json!({ "nickname": "ann" })));
+        assert!([json!(""), json!(7.5), Value::Null].iter().all(|sub| Claims::of(&json!({ "sub": sub })).is_none()));
     }
 
     #[test]
@@ -150,9 +170,7 @@ mod tests {
             let claims = json!({
                 "iss": GOOGLE, "aud": "x", "exp": 2, "iat": 1, "sub": "7", "email": email, "email_verified": true, "hd": hd,
             });
-            let token = format!("e30.{}.c2ln", URL_SAFE_NO_PAD.encode(claims.to_string()));
-            let claims = Claims::of(GOOGLE, &serde_json::from_value(claims).unwrap(), has_hosted_domain(&token));
-            assert_eq!(claims.person().email.is_some(), counts, "{email} {hd}");
+            assert_eq!(Claims::of(&claims).unwrap().person(GOOGLE).email.is_some(), counts, "{email} {hd}");
         }
     }
 
@@ -167,17 +185,15 @@ mod tests {
 
     #[test]
     fn what_the_id_token_leaves_out_is_taken_from_elsewhere() {
-        let thin: CoreIdTokenClaims = serde_json::from_value(
-            json!({ "iss": "https://id.example", "aud": "x", "exp": 2, "iat": 1, "sub": "7", "name": "Ann" }),
-        )
-        .unwrap();
-        let more = json!({ "sub": "7", "name": "Other", "email": "ann@example.com", "email_verified": true });
-        let more = CoreUserInfoClaims::from_json::<std::io::Error>(more.to_string().as_bytes(), None).unwrap();
-        let thin = Claims::of("https://id.example", &thin, false);
-        assert!(!thin.is_complete());
-        let person = thin.and(&more);
-        assert!(person.is_complete());
-        let person = person.person();
-        assert_eq!((person.claims.name.as_deref(), person.email.is_some()), (Some("Ann"), true));
+        let of = |claims: Value| Claims::of(&claims).unwrap();
+        let more = || of(json!({ "sub": "7", "name": "Other", "email": "ann@example.com", "email_verified": true }));
+        for (email, counts) in
+            [(Value::Null, true), (json!("ann@example.com"), true), (json!("eve@example.com"), false)]
+        {
+            let thin = of(json!({ "sub": "7", "name": "Ann", "email": email }));
+            assert!(!thin.is_complete());
+            let person = thin.and(more()).person("https://id.example");
+            assert_eq!((person.claims.name.as_deref(), person.email.is_some()), (Some("Ann"), counts), "{email}");
+        }
     }
 }

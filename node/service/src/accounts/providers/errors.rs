@@ -4,10 +4,11 @@
 //! Must not know: how a provider is contacted.
 //! Invariants: the provider's own error text goes only to the log.
 
-use super::transport::TransportError;
+use super::http::Response;
+use super::id_token::TokenError;
 use messenger_proto::error::{ErrorCode, Refusal};
-use openidconnect::core::{CoreErrorResponseType, CoreRequestTokenError};
-use openidconnect::{ClaimsVerificationError, RequestTokenError};
+use openidconnect::StandardErrorResponse;
+use openidconnect::core::CoreErrorResponseType;
 
 /// Why a provider did not authenticate a user.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -60,36 +61,27 @@ pub(super) fn too_late() -> ProviderError {
     unavailable("the request timed out")
 }
 
-/// The error for an ID token that a client sent. The library's own text can contain the token.
-pub(super) fn of_token(error: &ClaimsVerificationError) -> ProviderError {
-    invalid(match error {
-        ClaimsVerificationError::Expired(_) => "The ID token has expired; sign in again.",
-        ClaimsVerificationError::InvalidAudience(_) => "The ID token was issued for a different client.",
-        ClaimsVerificationError::InvalidIssuer(_) => "The ID token is from a different issuer.",
-        ClaimsVerificationError::InvalidNonce(_) => "The ID token's nonce does not match.",
-        ClaimsVerificationError::SignatureVerification(_) => "The ID token is not signed by the provider.",
-        _ => "The ID token can't be verified.",
-    })
+/// The error for an ID token that a client sent.
+pub(super) fn of_token(error: TokenError) -> ProviderError {
+    ProviderError::Invalid(error.to_string())
 }
 
 /// The error for an ID token that the provider returned for a code. The user can influence only its nonce.
-pub(super) fn of_exchanged_token(error: &ClaimsVerificationError) -> ProviderError {
-    match (error, of_token(error)) {
-        (ClaimsVerificationError::InvalidNonce(_), invalid) => invalid,
-        (_, other) => ProviderError::Misconfigured(other.to_string()),
-    }
+pub(super) fn of_exchanged_token(error: TokenError) -> ProviderError {
+    if error == TokenError::Nonce { of_token(error) } else { ProviderError::Misconfigured(error.to_string()) }
 }
 
 /// The error for a failed exchange of a code. Only `invalid_grant` concerns the code (RFC 6749, section 5.2).
-pub(super) fn of_exchange(error: &CoreRequestTokenError<TransportError>) -> ProviderError {
-    match error {
-        RequestTokenError::ServerResponse(response) => match response.error() {
-            CoreErrorResponseType::InvalidGrant => {
-                invalid("The provider rejected the code: it is invalid, already used or expired. Sign in again.")
-            }
-            CoreErrorResponseType::Extension(_) => unavailable(format!("the provider returned an error: {response}")),
-            _ => ProviderError::Misconfigured(format!("the provider rejected the client: {response}")),
-        },
-        error => unavailable_by(error),
+pub(super) fn of_exchange(response: &Response) -> ProviderError {
+    let Ok(error) = serde_json::from_value::<StandardErrorResponse<CoreErrorResponseType>>(response.body.clone())
+    else {
+        return response.unexpected();
+    };
+    match error.error() {
+        CoreErrorResponseType::InvalidGrant => {
+            invalid("The provider rejected the code: it is invalid, already used or expired. Sign in again.")
+        }
+        CoreErrorResponseType::Extension(_) => unavailable(format!("the provider returned an error: {error}")),
+        _ => ProviderError::Misconfigured(format!("the provider rejected the client: {error}")),
     }
 }

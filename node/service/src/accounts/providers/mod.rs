@@ -7,6 +7,8 @@
 
 mod claims;
 mod errors;
+mod http;
+mod id_token;
 mod metadata;
 mod oauth2;
 mod oidc;

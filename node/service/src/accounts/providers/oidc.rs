@@ -1,29 +1,26 @@
 //! `OpenID` Connect providers.
 //!
-//! Owns: discovery, the exchange of a code, and the verification of ID tokens.
+//! Owns: discovery, the exchange of a code, and the request for user info.
 //! Must not know: accounts, or how many sign-ins are in flight.
 //! Invariants: an ID token is accepted only if it was issued for this cluster within the last hour.
 
-use super::claims::{self, Claims, Person};
+use super::claims::{Claims, Person};
 use super::errors::{self, ProviderError, invalid, of_exchange, of_token, too_late, unavailable, unavailable_by};
+use super::http::{self, Request};
+use super::id_token::{TokenError, Verifier};
 use super::metadata::{self, Metadata, ReturnedIssuer};
 use super::token_hash;
 use super::transport::Transport;
 use crate::accounts::Attempt;
-use messenger_base::config::ProviderConfig;
+use messenger_base::config::{ClientAuth, ProviderConfig};
 use messenger_base::files;
 use messenger_proto::ids::Millis;
 use messenger_raft::blocking;
-use openidconnect::core::{CoreAuthenticationFlow, CoreClient, CoreClientAuthMethod, CoreIdToken, CoreUserInfoClaims};
-use openidconnect::{
-    Audience, AuthType, AuthorizationCode, ClaimsVerificationError, ClientId, ClientSecret, CsrfToken,
-    EndpointMaybeSet, EndpointNotSet, EndpointSet, IdTokenVerifier, IssuerUrl, Nonce, OAuth2TokenResponse,
-    PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, Scope, SignatureVerificationError, TokenResponse,
-};
-use sha2::{Digest, Sha256};
+use openidconnect::core::{CoreAuthenticationFlow, CoreClient, CoreClientAuthMethod};
+use openidconnect::{ClientId, CsrfToken, IssuerUrl, Nonce, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, Scope};
 use std::borrow::Cow;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout};
 
@@ -37,8 +34,8 @@ const STALE: Duration = Duration::from_hours(24);
 const KEYS_AGAIN: Duration = Duration::from_secs(30);
 /// How long a provider that did not answer is left alone.
 const FAILED_FOR: Duration = Duration::from_secs(2);
-/// How old an ID token may be. As long at most as it is remembered that it was used.
-const ISSUED_WITHIN: Duration = Duration::from_hours(1);
+/// The time limit for user info that could only add whether the address is verified. The sign-in continues without it.
+const OPTIONAL_INFO_WITHIN: Duration = Duration::from_millis(1_500);
 
 /// The client of an `OpenID` Connect provider.
 pub(super) struct Oidc {
@@ -58,28 +55,8 @@ struct Known {
 /// What a provider says of itself, keys included, and the secret to ask it with.
 struct Found {
     metadata: Metadata,
-    secret: Option<ClientSecret>,
+    secret: Option<String>,
     at: Instant,
-}
-
-type Client =
-    CoreClient<EndpointSet, EndpointNotSet, EndpointNotSet, EndpointNotSet, EndpointMaybeSet, EndpointMaybeSet>;
-
-impl Found {
-    fn client(&self, config: &ProviderConfig) -> Client {
-        let id = ClientId::new(config.client_id.clone());
-        let client = CoreClient::from_provider_metadata(self.metadata.clone(), id, self.secret.clone());
-        // Where a provider says nothing it takes this one (OpenID Connect Discovery 1.0, section 3).
-        let takes_basic = self
-            .metadata
-            .token_endpoint_auth_methods_supported()
-            .is_none_or(|methods| methods.contains(&CoreClientAuthMethod::ClientSecretBasic));
-        client.set_auth_type(if takes_basic { AuthType::BasicAuth } else { AuthType::RequestBody })
-    }
-}
-
-fn time(at: Millis) -> SystemTime {
-    UNIX_EPOCH + Duration::from_millis(at.0)
 }
 
 impl Oidc {
@@ -91,7 +68,7 @@ impl Oidc {
     async fn find(&self) -> Result<Found, ProviderError> {
         let file = self.config.client_secret_file.clone();
         let secret = blocking::run(move || file.map(|file| files::secret(&file)).transpose()).await;
-        let secret = secret.map_err(unavailable)?.map_err(unavailable)?.map(ClientSecret::new);
+        let secret = secret.map_err(unavailable)?.map_err(unavailable)?;
         let found = Metadata::discover_async(self.issuer.clone(), &self.transport).await;
         let metadata = found.map_err(|error| unavailable_by(&error))?;
         self.transport.check(metadata.authorization_endpoint().url()).map_err(unavailable)?;
@@ -130,12 +107,14 @@ impl Oidc {
             RedirectUrl::new(attempt.redirect_uri.clone()).map_err(|_| invalid("The redirect URI is invalid."))?;
         let (state, nonce) = (CsrfToken::new(attempt.state()), Nonce::new(attempt.nonce()));
         let verifier = PkceCodeVerifier::new(attempt.verifier());
-        let client = found.client(&self.config);
+        let id = ClientId::new(self.config.client_id.clone());
+        let client = CoreClient::from_provider_metadata(found.metadata.clone(), id, None);
         let url = client
             .authorize_url(CoreAuthenticationFlow::AuthorizationCode, move || state, move || nonce)
             .add_scopes(self.config.scopes.iter().flatten().filter(|scope| *scope != "openid").cloned().map(Scope::new))
             .set_pkce_challenge(PkceCodeChallenge::from_code_verifier_sha256(&verifier))
             .set_redirect_uri(Cow::Owned(redirect));
+        let url = if self.config.uses_form_post() { url.add_extra_param("response_mode", "form_post") } else { url };
         Ok((url.url().0.into(), metadata::sends_issuer(&found.metadata)))
     }
 
@@ -151,115 +130,94 @@ impl Oidc {
         if !issuer.matches(&self.config.issuer, &found.metadata) {
             return Err(invalid("The redirect did not come from this provider: iss is wrong or missing."));
         }
-        let client = found.client(&self.config);
-        let redirect =
-            RedirectUrl::new(attempt.redirect_uri.clone()).map_err(|_| invalid("The redirect URI is invalid."))?;
-        let request = client.exchange_code(AuthorizationCode::new(code.to_owned())).map_err(unavailable)?;
-        let request = request.set_pkce_verifier(PkceCodeVerifier::new(attempt.verifier()));
-        let answer = request.set_redirect_uri(Cow::Owned(redirect)).request_async(&self.transport).await;
-        let answer = answer.map_err(|error| of_exchange(&error))?;
-        let token = answer.id_token().ok_or_else(|| unavailable("the response has no ID token"))?;
+        let url = found.metadata.token_endpoint().ok_or_else(|| unavailable("the provider has no token endpoint"))?;
+        let verifier = attempt.verifier();
+        let fields = [
+            ("grant_type", "authorization_code"),
+            ("code", code),
+            ("redirect_uri", &attempt.redirect_uri),
+            ("code_verifier", &verifier),
+        ];
+        let response = self.client(&found).post(url.url(), &fields).await?;
+        let token = response.body["id_token"].as_str().filter(|_| response.is_success());
+        let token = token.ok_or_else(|| of_exchange(&response))?;
         let verified = self.verify(token, std::slice::from_ref(&self.config.client_id), &attempt.nonce(), now).await?;
-        let claims = verified.map_err(|error| errors::of_exchanged_token(&error))?;
-        if claims.is_complete() {
-            return Ok(claims.person());
-        }
-        // Some say more there than in the ID token (OpenID Connect Core 1.0, section 5.4).
-        let subject = Some(claims.subject.clone());
-        let Ok(request) = client.user_info(answer.access_token().clone(), subject) else {
-            return Ok(claims.person());
-        };
-        let more: Result<CoreUserInfoClaims, _> = request.request_async(&self.transport).await;
-        Ok(claims.and(&more.map_err(|error| unavailable_by(&error))?).person())
-    }
-
-    /// Whom an ID token is about that an app got of its platform.
-    pub(super) async fn read_token(&self, token: &str, nonce: &str, now: Millis) -> Result<Person, ProviderError> {
-        let Some((signed, _)) = token.rsplit_once('.') else { return Err(invalid("The ID token is malformed.")) };
-        // Not of the signature, which can be written in more than one way.
-        let mark = token_hash(signed);
-        let token: CoreIdToken = token.parse().map_err(|_| invalid("The ID token is malformed."))?;
-        let clients = [&self.config.native_client_ids[..], std::slice::from_ref(&self.config.client_id)].concat();
-        let claims = self.verify(&token, &clients, nonce, now).await?.map_err(|error| of_token(&error))?;
-        Ok(Person { token_hash: Some(mark), ..claims.person() })
-    }
-
-    /// What an ID token says that is for one of these clients.
-    async fn verify(
-        &self,
-        token: &CoreIdToken,
-        clients: &[String],
-        nonce: &str,
-        now: Millis,
-    ) -> Result<Result<Claims, ClaimsVerificationError>, ProviderError> {
-        let found = self.found(FRESH).await?;
-        let mut checked = self.check(&found, token, clients, nonce, now);
-        let unknown_key = ClaimsVerificationError::SignatureVerification(SignatureVerificationError::NoMatchingKey);
-        if checked.as_ref().is_err_and(|error| *error == unknown_key) {
-            // The provider has new keys.
-            checked = self.check(&*self.found(KEYS_AGAIN).await?, token, clients, nonce, now);
-        }
-        Ok(checked)
-    }
-
-    fn check(
-        &self,
-        found: &Found,
-        token: &CoreIdToken,
-        clients: &[String],
-        nonce: &str,
-        now: Millis,
-    ) -> Result<Claims, ClaimsVerificationError> {
-        let mut wrong = ClaimsVerificationError::InvalidAudience(String::new());
-        for client in clients {
-            let (id, keys) = (ClientId::new(client.clone()), found.metadata.jwks().clone());
-            let verifier = match found.secret.clone().filter(|_| *client == self.config.client_id) {
-                Some(secret) => IdTokenVerifier::new_confidential_client(id, secret, self.issuer.clone(), keys),
-                None => IdTokenVerifier::new_public_client(id, self.issuer.clone(), keys),
-            };
-            let verifier = verifier
-                .set_allowed_algs(found.metadata.id_token_signing_alg_values_supported().clone())
-                .set_other_audience_verifier_fn(|other: &Audience| clients.contains(other))
-                .set_time_fn(move || time(now).into())
-                .set_issue_time_verifier_fn(move |issued| {
-                    let age = time(now).duration_since(issued.into()).unwrap_or_default();
-                    if age <= ISSUED_WITHIN { Ok(()) } else { Err("the token was issued too long ago".into()) }
-                });
-            match token.claims(&verifier, |said: Option<&Nonce>| fits(said, nonce)) {
-                Ok(claims) => {
-                    return Ok(Claims::of(&self.config.issuer, claims, claims::has_hosted_domain(&token.to_string())));
-                }
-                Err(ClaimsVerificationError::InvalidAudience(_)) => {}
-                Err(error) => {
-                    wrong = error;
-                    break;
-                }
+        let mut claims = verified.map_err(errors::of_exchanged_token)?;
+        // Some providers return more there than in the ID token (OpenID Connect Core 1.0, section 5.4).
+        if let Some(access_token) = response.body["access_token"].as_str().filter(|_| !claims.is_complete()) {
+            let wait = if claims.has_profile() { OPTIONAL_INFO_WITHIN } else { Duration::MAX };
+            let more = timeout(wait, self.user_info(&found, access_token, &claims.subject)).await;
+            match more.unwrap_or_else(|_| Err(too_late())) {
+                Ok(Some(more)) => claims = claims.and(more),
+                Err(error) if !claims.has_profile() => return Err(error),
+                _ => {}
             }
         }
-        Err(wrong)
+        Ok(claims.person(&self.config.issuer))
     }
-}
 
-/// Whether a token was made for this nonce. Apps give some platforms its hash in its place.
-fn fits(said: Option<&Nonce>, nonce: &str) -> Result<(), String> {
-    let hash = Sha256::digest(nonce).iter().fold(String::new(), |hex, byte| format!("{hex}{byte:02x}"));
-    let is_it = said.is_some_and(|said| !nonce.is_empty() && (said.secret() == nonce || *said.secret() == hash));
-    if is_it { Ok(()) } else { Err("the nonce does not match".into()) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_nonce_may_be_hashed() {
-        let said = |text: &str| Some(Nonce::new(text.to_owned()));
-        let hash = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
-        for (said, nonce, fit) in
-            [(said("abc"), "abc", true), (said(hash), "abc", true), (said("abd"), "abc", false), (said(""), "", false)]
-        {
-            assert_eq!(fits(said.as_ref(), nonce).is_ok(), fit, "{nonce}");
+    fn client(&self, found: &Found) -> http::Client<'_> {
+        // Basic is the default if the provider lists no methods (OpenID Connect Discovery 1.0, section 3).
+        let methods = found.metadata.token_endpoint_auth_methods_supported();
+        let takes_basic = methods.is_none_or(|methods| methods.contains(&CoreClientAuthMethod::ClientSecretBasic));
+        http::Client {
+            id: &self.config.client_id,
+            secret: found.secret.clone().unwrap_or_default(),
+            auth: if takes_basic { ClientAuth::Basic } else { ClientAuth::Body },
+            transport: &self.transport,
         }
-        assert!(fits(None, "abc").is_err());
+    }
+
+    /// The claims of the user info endpoint, if the provider has one.
+    async fn user_info(&self, found: &Found, token: &str, subject: &str) -> Result<Option<Claims>, ProviderError> {
+        let Some(url) = found.metadata.userinfo_endpoint() else { return Ok(None) };
+        let response = Request::get(url.url().clone(), token).send(&self.transport).await?;
+        let claims = match response.body.as_str() {
+            _ if !response.is_success() => None,
+            Some(signed) => {
+                let claims = self.verifier(found, std::slice::from_ref(&self.config.client_id)).signed_claims(signed);
+                claims.ok().as_ref().and_then(Claims::of)
+            }
+            None => Claims::of(&response.body),
+        };
+        claims.filter(|claims| claims.subject == subject).map(Some).ok_or_else(|| response.unexpected())
+    }
+
+    /// Returns the user of an ID token that an app obtained from its platform.
+    pub(super) async fn read_token(&self, token: &str, nonce: &str, now: Millis) -> Result<Person, ProviderError> {
+        let Some((signed, _)) = token.rsplit_once('.') else { return Err(of_token(TokenError::Malformed)) };
+        // Not of the signature, which can be written in more than one way.
+        let mark = token_hash(signed);
+        let clients = [&self.config.native_client_ids[..], std::slice::from_ref(&self.config.client_id)].concat();
+        let claims = self.verify(token, &clients, nonce, now).await?.map_err(of_token)?;
+        Ok(Person { token_hash: Some(mark), ..claims.person(&self.config.issuer) })
+    }
+
+    /// The claims of an ID token for one of these clients.
+    async fn verify(
+        &self,
+        token: &str,
+        clients: &[String],
+        nonce: &str,
+        now: Millis,
+    ) -> Result<Result<Claims, TokenError>, ProviderError> {
+        let found = self.found(FRESH).await?;
+        let mut checked = self.verifier(&found, clients).id_token(token, nonce, now);
+        if checked == Err(TokenError::UnknownKey) {
+            // The provider has new keys.
+            let found = self.found(KEYS_AGAIN).await?;
+            checked = self.verifier(&found, clients).id_token(token, nonce, now);
+        }
+        Ok(checked.and_then(|claims| Claims::of(&claims).ok_or(TokenError::Malformed)))
+    }
+
+    fn verifier<'a>(&'a self, found: &'a Found, clients: &'a [String]) -> Verifier<'a> {
+        Verifier {
+            issuer: &self.config.issuer,
+            clients,
+            keys: found.metadata.jwks().keys(),
+            algorithms: found.metadata.id_token_signing_alg_values_supported(),
+            secret: found.secret.as_deref().map(|secret| (self.config.client_id.as_str(), secret)),
+        }
     }
 }

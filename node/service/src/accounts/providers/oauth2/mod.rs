@@ -11,11 +11,10 @@
 mod facebook;
 mod generic;
 mod github;
-mod http;
 mod profile;
 
-use self::http::{Request, Response, endpoint, is_token, parse_url};
 use super::errors::{invalid, unavailable};
+use super::http::{self, Client, endpoint, is_token, parse_url};
 use super::transport::Transport;
 use super::{Person, ProviderError, ReturnedIssuer, token_hash};
 use crate::accounts::Attempt;
@@ -50,33 +49,6 @@ enum Api {
     Facebook(Facebook),
     GitHub(GitHub),
     Generic(Box<Generic>),
-}
-
-/// The cluster's credentials and connections, for one sign-in.
-struct Client<'a> {
-    id: &'a str,
-    /// Empty for a public client.
-    secret: String,
-    auth: ClientAuth,
-    transport: &'a Transport,
-}
-
-impl Client<'_> {
-    async fn send(&self, request: Request) -> Result<Response, ProviderError> {
-        request.send(self.transport).await
-    }
-
-    /// Posts a form with the client's credentials (RFC 6749, section 2.3.1).
-    async fn post(&self, url: &Url, fields: &[(&str, &str)]) -> Result<Response, ProviderError> {
-        let request = if self.secret.is_empty() {
-            Request::form(url, &[fields, &[("client_id", self.id)]].concat())
-        } else if self.auth == ClientAuth::Basic {
-            Request::form(url, fields).basic(&http::encode(self.id), &http::encode(&self.secret))
-        } else {
-            Request::form(url, &[fields, &[("client_id", self.id), ("client_secret", &self.secret)]].concat())
-        };
-        self.send(request).await
-    }
 }
 
 impl OAuth2 {

@@ -10,6 +10,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderMap, HeaderValue, Method, StatusCode};
+use messenger_base::config::ClientAuth;
 use openidconnect::url::form_urlencoded;
 use reqwest::Url;
 use serde_json::Value;
@@ -80,8 +81,40 @@ impl Request {
             None => request.body(Vec::new()),
         };
         let (head, body) = transport.send(request.map_err(unavailable)?).await.map_err(unavailable)?.into_parts();
-        let body = serde_json::from_slice(&body).unwrap_or_default();
+        let media_type = head.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+        let body = if media_type.to_ascii_lowercase().starts_with("application/jwt") {
+            String::from_utf8_lossy(&body).trim().into()
+        } else {
+            serde_json::from_slice(&body).unwrap_or_default()
+        };
         Ok(Response { path: self.url.path().to_owned(), status: head.status, headers: head.headers, body })
+    }
+}
+
+/// The cluster's credentials and connections, for one sign-in.
+pub(super) struct Client<'a> {
+    pub(super) id: &'a str,
+    /// Empty for a public client.
+    pub(super) secret: String,
+    pub(super) auth: ClientAuth,
+    pub(super) transport: &'a Transport,
+}
+
+impl Client<'_> {
+    pub(super) async fn send(&self, request: Request) -> Result<Response, ProviderError> {
+        request.send(self.transport).await
+    }
+
+    /// Posts a form with the client's credentials (RFC 6749, section 2.3.1).
+    pub(super) async fn post(&self, url: &Url, fields: &[(&str, &str)]) -> Result<Response, ProviderError> {
+        let request = if self.secret.is_empty() {
+            Request::form(url, &[fields, &[("client_id", self.id)]].concat())
+        } else if self.auth == ClientAuth::Basic {
+            Request::form(url, fields).basic(&encode(self.id), &encode(&self.secret))
+        } else {
+            Request::form(url, &[fields, &[("client_id", self.id), ("client_secret", &self.secret)]].concat())
+        };
+        self.send(request).await
     }
 }
 
@@ -90,7 +123,7 @@ pub(super) struct Response {
     path: String,
     pub(super) status: StatusCode,
     pub(super) headers: HeaderMap,
-    /// Null if the body is not JSON.
+    /// A JWT is a string. Null if the body is neither that nor JSON.
     pub(super) body: Value,
 }
 

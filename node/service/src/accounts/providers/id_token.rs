@@ -1,0 +1,250 @@
+//! Verification of the tokens that an `OpenID` Connect provider signs (`OpenID` Connect Core 1.0, section 3.1.3.7).
+//!
+//! The library verifies the signature. Its parser is not used, because it rejects a token if any standard claim has an unexpected
+//! type, such as Auth0's `updated_at`.
+//!
+//! Owns: the checks of the header, the signature, the issuer, the audience, the times and the nonce.
+//! Must not know: how a token or a key is fetched, or what the other claims mean.
+//! Invariants: claims are returned only if the signature is valid. A claim that no check needs cannot cause a rejection.
+
+use super::claims::GOOGLE;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use messenger_proto::ids::Millis;
+use openidconnect::core::{CoreJsonWebKey, CoreJwsSigningAlgorithm};
+use openidconnect::{JsonWebKey, JsonWebKeyAlgorithm, JsonWebKeyUse, JwsSigningAlgorithm};
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+use std::time::Duration;
+
+/// The maximum age of an ID token. Its use is remembered for at least as long.
+const ISSUED_WITHIN: Duration = Duration::from_hours(1);
+
+/// Why a token was rejected. The text is shown to the client.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub(super) enum TokenError {
+    #[error("The ID token is malformed.")]
+    Malformed,
+    #[error("The ID token is from a different issuer.")]
+    Issuer,
+    #[error("The ID token was issued for a different client.")]
+    Audience,
+    #[error("The ID token is not signed by the provider.")]
+    UnknownKey,
+    #[error("The ID token is not signed by the provider.")]
+    Signature,
+    #[error("The ID token has expired; sign in again.")]
+    Expired,
+    #[error("The ID token's nonce does not match.")]
+    Nonce,
+}
+
+/// What a provider's tokens are verified against.
+pub(super) struct Verifier<'a> {
+    pub(super) issuer: &'a str,
+    /// The client ids whose tokens are accepted.
+    pub(super) clients: &'a [String],
+    pub(super) keys: &'a [CoreJsonWebKey],
+    pub(super) algorithms: &'a [CoreJwsSigningAlgorithm],
+    /// The id and the secret of the confidential client. The secret is the key of its HMAC tokens.
+    pub(super) secret: Option<(&'a str, &'a str)>,
+}
+
+fn audiences(claims: &Value) -> &[Value] {
+    claims["aud"].as_array().map_or(std::slice::from_ref(&claims["aud"]), Vec::as_slice)
+}
+
+/// A time claim, as the time since the epoch. Some providers send it as a string.
+fn time(claim: &Value) -> Result<Duration, TokenError> {
+    let seconds = claim.as_f64().or_else(|| claim.as_str()?.parse().ok());
+    seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()).ok_or(TokenError::Malformed)
+}
+
+/// Whether a token was issued for this nonce. Apps give some platforms its hash instead.
+fn has_nonce(claims: &Value, nonce: &str) -> bool {
+    let hash = Sha256::digest(nonce).iter().fold(String::new(), |hex, byte| format!("{hex}{byte:02x}"));
+    !nonce.is_empty() && (claims["nonce"] == nonce || claims["nonce"] == hash)
+}
+
+impl Verifier<'_> {
+    /// The claims of a valid ID token.
+    pub(super) fn id_token(&self, token: &str, nonce: &str, now: Millis) -> Result<Value, TokenError> {
+        let (claims, now) = (self.signed_claims(token)?, Duration::from_millis(now.0));
+        if now >= time(&claims["exp"])? || now.saturating_sub(time(&claims["iat"])?) > ISSUED_WITHIN {
+            return Err(TokenError::Expired);
+        }
+        if has_nonce(&claims, nonce) { Ok(claims) } else { Err(TokenError::Nonce) }
+    }
+
+    /// The claims of a token that the provider has signed for one of the clients.
+    pub(super) fn signed_claims(&self, token: &str) -> Result<Value, TokenError> {
+        let (signed, signature) = token.rsplit_once('.').ok_or(TokenError::Malformed)?;
+        let (header, claims) = signed.split_once('.').ok_or(TokenError::Malformed)?;
+        let decode = |part: &str| URL_SAFE_NO_PAD.decode(part).map_err(|_| TokenError::Malformed);
+        let parse = |part: &str| serde_json::from_slice::<Value>(&decode(part)?).map_err(|_| TokenError::Malformed);
+        let (header, claims, signature) = (parse(header)?, parse(claims)?, decode(signature)?);
+        // Another type, such as `at+jwt`, marks a token with another purpose.
+        let kind = header["typ"].as_str().unwrap_or("jwt").to_ascii_lowercase();
+        let is_plain = matches!(kind.trim_start_matches("application/"), "jwt" | "jose");
+        if !is_plain || !header["crit"].is_null() || !header["cty"].is_null() {
+            return Err(TokenError::Malformed);
+        }
+        // Google documents both forms.
+        if claims["iss"] != self.issuer && !(self.issuer == GOOGLE && claims["iss"] == "accounts.google.com") {
+            return Err(TokenError::Issuer);
+        }
+        if !self.is_audience(&claims) {
+            return Err(TokenError::Audience);
+        }
+        let algorithm = serde_json::from_value::<CoreJwsSigningAlgorithm>(header["alg"].clone()).ok();
+        let algorithm = algorithm.filter(|named| self.algorithms.contains(named)).ok_or(TokenError::Signature)?;
+        let keys = self.keys_for(&algorithm, header["kid"].as_str(), &claims)?;
+        let is_valid = keys.iter().any(|key| key.verify_signature(&algorithm, signed.as_bytes(), &signature).is_ok());
+        if is_valid { Ok(claims) } else { Err(TokenError::Signature) }
+    }
+
+    /// A token with foreign audiences, such as the other apps of a Zitadel project, counts only if `azp` shows that one of the
+    /// clients requested it.
+    fn is_audience(&self, claims: &Value) -> bool {
+        let is_client = |id: &Value| self.clients.iter().any(|client| id == client);
+        let audiences = audiences(claims);
+        audiences.iter().any(is_client) && (audiences.iter().all(is_client) || is_client(&claims["azp"]))
+    }
+
+    fn keys_for(
+        &self,
+        algorithm: &CoreJwsSigningAlgorithm,
+        id: Option<&str>,
+        claims: &Value,
+    ) -> Result<Vec<CoreJsonWebKey>, TokenError> {
+        // The algorithm `none` has no key type.
+        let key_type = algorithm.key_type().ok_or(TokenError::Signature)?;
+        if algorithm.uses_shared_secret() {
+            let own = self.secret.filter(|(client, _)| audiences(claims).iter().any(|audience| audience == client));
+            let (_, secret) = own.ok_or(TokenError::Signature)?;
+            return Ok(vec![CoreJsonWebKey::new_symmetric(secret.as_bytes().to_vec())]);
+        }
+        let fits = |key: &&CoreJsonWebKey| {
+            let has_algorithm = match key.signing_alg() {
+                JsonWebKeyAlgorithm::Algorithm(own) => own == algorithm,
+                JsonWebKeyAlgorithm::Unspecified => true,
+                JsonWebKeyAlgorithm::Unsupported => false,
+            };
+            has_algorithm
+                && *key.key_type() == key_type
+                && key.key_use().is_none_or(JsonWebKeyUse::allows_signature)
+                && id.is_none_or(|id| key.key_id().is_some_and(|own| own.as_str() == id))
+        };
+        let keys: Vec<_> = self.keys.iter().filter(fits).cloned().collect();
+        if keys.is_empty() { Err(TokenError::UnknownKey) } else { Ok(keys) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use CoreJwsSigningAlgorithm as Algorithm;
+    use hmac::{Hmac, KeyInit, Mac};
+    use p256::ecdsa::signature::Signer;
+    use p256::ecdsa::{Signature, SigningKey};
+    use proptest::prelude::*;
+    use serde_json::json;
+
+    const ISSUER: &str = "https://id.example";
+
+    fn key() -> SigningKey {
+        SigningKey::from_slice(&[7; 32]).unwrap()
+    }
+
+    /// A valid token, except for these members of its header and its claims.
+    fn token(header: &Value, claims: &Value) -> String {
+        let merged = |mut base: Value, more: &Value| {
+            base.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+            URL_SAFE_NO_PAD.encode(base.to_string())
+        };
+        let valid = json!({ "iss": ISSUER, "aud": "web", "sub": "7", "iat": 9_000, "exp": 10_060, "nonce": "abc" });
+        let signed = format!("{}.{}", merged(json!({ "alg": "ES256", "kid": "k" }), header), merged(valid, claims));
+        let signature = match header["alg"].as_str() {
+            Some("none") => Vec::new(),
+            Some("HS256") => Hmac::<Sha256>::new_from_slice(b"secret")
+                .unwrap()
+                .chain_update(&signed)
+                .finalize()
+                .into_bytes()
+                .to_vec(),
+            _ => Signer::<Signature>::sign(&key(), signed.as_bytes()).to_bytes().to_vec(),
+        };
+        format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature))
+    }
+
+    fn verify(issuer: &str, token: &str) -> Option<TokenError> {
+        let point = key().verifying_key().to_sec1_point(false);
+        let [x, y] = [1..33, 33..65].map(|range| URL_SAFE_NO_PAD.encode(&point.as_bytes()[range]));
+        let key = serde_json::from_value(json!({ "kty": "EC", "crv": "P-256", "kid": "k", "x": x, "y": y })).unwrap();
+        let verifier = Verifier {
+            issuer,
+            clients: &["web".into(), "phone".into()],
+            keys: &[key],
+            algorithms: &[Algorithm::EcdsaP256Sha256, Algorithm::HmacSha256, Algorithm::None],
+            secret: Some(("web", "secret")),
+        };
+        verifier.id_token(token, "abc", Millis(10_000_000)).err()
+    }
+
+    #[test]
+    fn only_the_claims_that_matter_are_checked() {
+        let hash = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+        for (claims, error) in [
+            (
+                json!({ "updated_at": "2026-01-10T21:00:00.000Z", "address": "Main Street", "amr": "pwd", "acr": 1 }),
+                None,
+            ),
+            (json!({ "iat": "9000", "exp": 10_000.5, "nonce": hash }), None),
+            (json!({ "aud": ["project", "web", "other"], "azp": "web" }), None),
+            (json!({ "aud": ["web", "phone"] }), None),
+            (json!({ "aud": "web", "azp": "unlisted-android-app" }), None),
+            (json!({ "aud": ["project", "web", "other"], "azp": "other" }), Some(TokenError::Audience)),
+            (json!({ "aud": ["web", "other"] }), Some(TokenError::Audience)),
+            (json!({ "aud": "other", "azp": "web" }), Some(TokenError::Audience)),
+            (json!({ "aud": [] }), Some(TokenError::Audience)),
+            (json!({ "iss": "accounts.google.com" }), Some(TokenError::Issuer)),
+            (json!({ "exp": 10_000 }), Some(TokenError::Expired)),
+            (json!({ "iat": 6_399 }), Some(TokenError::Expired)),
+            (json!({ "exp": null }), Some(TokenError::Malformed)),
+            (json!({ "exp": "inf" }), Some(TokenError::Malformed)),
+            (json!({ "nonce": "abd" }), Some(TokenError::Nonce)),
+            (json!({ "nonce": null }), Some(TokenError::Nonce)),
+        ] {
+            assert_eq!(verify(ISSUER, &token(&json!({}), &claims)), error, "{claims}");
+        }
+        assert_eq!(verify(GOOGLE, &token(&json!({}), &json!({ "iss": "accounts.google.com" }))), None);
+        assert!(!has_nonce(&json!({ "nonce": "" }), ""));
+    }
+
+    #[test]
+    fn the_header_must_name_a_key_and_an_algorithm_of_the_provider() {
+        for (header, audience, error) in [
+            (json!({ "typ": "JWT", "kid": null }), "phone", None),
+            (json!({ "alg": "HS256" }), "web", None),
+            (json!({ "alg": "HS256" }), "phone", Some(TokenError::Signature)),
+            (json!({ "alg": "none" }), "web", Some(TokenError::Signature)),
+            (json!({ "alg": "ES384" }), "web", Some(TokenError::Signature)),
+            (json!({ "kid": "new" }), "web", Some(TokenError::UnknownKey)),
+            (json!({ "typ": "at+jwt" }), "web", Some(TokenError::Malformed)),
+            (json!({ "crit": ["b64"] }), "web", Some(TokenError::Malformed)),
+        ] {
+            assert_eq!(verify(ISSUER, &token(&header, &json!({ "aud": audience }))), error, "{header}");
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(64))]
+        #[test]
+        fn a_changed_token_is_rejected(at: prop::sample::Index, other in "[ -~]{0,2}") {
+            let valid = token(&json!({}), &json!({}));
+            let at = at.index(valid.len());
+            let changed = [&valid[..at], &other, &valid[at + 1..]].concat();
+            prop_assert_eq!(verify(ISSUER, &changed).is_none(), changed == valid);
+        }
+    }
+}
