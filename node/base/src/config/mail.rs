@@ -6,6 +6,8 @@
 use super::ConfigError;
 use super::address::is_name;
 use super::check::Problems;
+use super::providers::is_private;
+use reqwest::Url;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -37,6 +39,52 @@ pub struct MailConfig {
     /// A directory with templates in place of the usual ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub templates: Option<PathBuf>,
+    /// Authentication with XOAUTH2, instead of a password.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oauth: Option<MailOAuthConfig>,
+}
+
+/// How nodes obtain the access token for XOAUTH2: with a service account, a refresh token, or else client credentials.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct MailOAuthConfig {
+    /// The token endpoint.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub token_url: Option<String>,
+    /// The OAuth client's id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_id: Option<String>,
+    /// The file with the client's secret.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_secret_file: Option<PathBuf>,
+    /// The file with the mailbox's refresh token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refresh_token_file: Option<PathBuf>,
+    /// The JSON key file of a Google service account with domain-wide delegation. It replaces the four keys above.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub service_account: Option<PathBuf>,
+    /// The scope to request. The default is that of Gmail for a service account, and of Microsoft 365 for client credentials.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scope: Option<String>,
+}
+
+impl MailOAuthConfig {
+    /// The first invalid key, and what is wrong with it.
+    fn problem(&self) -> Option<(&'static str, &'static str)> {
+        if self.service_account.is_some() {
+            let alone =
+                Self { service_account: self.service_account.clone(), scope: self.scope.clone(), ..Self::default() };
+            return (*self != alone).then_some(("mail.oauth.service_account", "can be combined only with scope"));
+        }
+        if !self.token_url.as_deref().and_then(|url| Url::parse(url).ok()).is_some_and(|url| is_private(&url)) {
+            return Some(("mail.oauth.token_url", "must be an https URL; http is allowed only for loopback addresses"));
+        }
+        if self.client_id.as_deref().is_none_or(str::is_empty) {
+            return Some(("mail.oauth.client_id", "is required unless service_account is set"));
+        }
+        (self.client_secret_file.is_none() && self.refresh_token_file.is_none())
+            .then_some(("mail.oauth.client_secret_file", "is required unless refresh_token_file is set"))
+    }
 }
 
 /// How the connection to the mail server is encrypted.
@@ -77,6 +125,7 @@ impl MailConfig {
             password_file: None,
             directory: Some(directory),
             templates: None,
+            oauth: None,
         }
     }
 
@@ -93,7 +142,14 @@ impl MailConfig {
             ("mail.directory", &mut self.directory),
             ("mail.templates", &mut self.templates),
         ];
-        paths.into_iter().filter_map(|(field, path)| path.as_mut().map(|path| (field, path)))
+        let oauth = self.oauth.iter_mut().flat_map(|oauth| {
+            [
+                ("mail.oauth.client_secret_file", &mut oauth.client_secret_file),
+                ("mail.oauth.refresh_token_file", &mut oauth.refresh_token_file),
+                ("mail.oauth.service_account", &mut oauth.service_account),
+            ]
+        });
+        paths.into_iter().chain(oauth).filter_map(|(field, path)| path.as_mut().map(|path| (field, path)))
     }
 
     pub(super) fn check(&self, found: &mut Problems) {
@@ -111,7 +167,17 @@ impl MailConfig {
         if (ip.is_none() && !is_name(host)) || self.port == Some(0) {
             wrong("mail.host", "must be a host name or an IP address; set the port in mail.port");
         }
-        if self.user.is_some() != self.password_file.is_some() {
+        if let Some(oauth) = &self.oauth {
+            if self.user.is_none() {
+                wrong("mail.user", "is required with [mail.oauth]: specify the address of the mailbox");
+            }
+            if self.password_file.is_some() {
+                wrong("mail.password_file", "cannot be combined with [mail.oauth]: remove one or the other");
+            }
+            if let Some((field, problem)) = oauth.problem() {
+                wrong(field, problem);
+            }
+        } else if self.user.is_some() != self.password_file.is_some() {
             wrong("mail.user", "and mail.password_file must be set together: set both or neither");
         }
         let is_here = host.eq_ignore_ascii_case("localhost") || ip.is_some_and(|ip| ip.is_loopback());
@@ -152,6 +218,25 @@ mod tests {
             ("host = \"10.0.0.7\"\ntls = \"none\"\nuser = \"chat\"\npassword_file = \"p\"", "mail.tls"),
         ] {
             assert_eq!(problems(bad), [field], "{bad}");
+        }
+    }
+
+    #[test]
+    fn xoauth2_needs_a_mailbox_and_one_complete_grant() {
+        let client = "token_url = 'https://id.example/token'\nclient_id = 'c'";
+        for (mail, oauth, field) in [
+            ("user = 'u'", format!("{client}\nclient_secret_file = 's'"), None),
+            ("user = 'u'", format!("{client}\nrefresh_token_file = 'r'"), None),
+            ("user = 'u'", "service_account = 'a'".into(), None),
+            ("", "service_account = 'a'".into(), Some("mail.user")),
+            ("user = 'u'\npassword_file = 'p'", "service_account = 'a'".into(), Some("mail.password_file")),
+            ("user = 'u'\ntls = 'none'", "service_account = 'a'".into(), Some("mail.tls")),
+            ("user = 'u'", format!("{client}\nservice_account = 'a'"), Some("mail.oauth.service_account")),
+            ("user = 'u'", client.into(), Some("mail.oauth.client_secret_file")),
+            ("user = 'u'", client.replace("https", "http"), Some("mail.oauth.token_url")),
+        ] {
+            let text = format!("host = 'smtp.example.org'\n{mail}\n[oauth]\n{oauth}");
+            assert_eq!(problems(&text), Vec::from_iter(field), "{text}");
         }
     }
 

@@ -45,7 +45,7 @@ pub use consent::ConsentConfig;
 pub use features::FeaturesConfig;
 pub use limits::LimitsConfig;
 pub use log::{LogConfig, LogFormat, TracesConfig};
-pub use mail::{MailConfig, MailTls};
+pub use mail::{MailConfig, MailOAuthConfig, MailTls};
 pub use media::MediaConfig;
 pub use providers::{
     ClientAuth, ProfileFields, ProviderConfig, ProviderKind, REDIRECT_URI_MAX, ResponseMode, is_listed, is_loopback,

@@ -6,6 +6,7 @@
 
 pub mod account_mail;
 pub mod invite_mail;
+mod jwt;
 pub mod mail;
 pub mod outbound;
 pub mod push;

@@ -8,6 +8,7 @@
 mod connection_check;
 mod job;
 mod message;
+mod oauth;
 mod outage;
 mod outlet;
 mod rejection;

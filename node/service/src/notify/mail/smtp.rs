@@ -3,15 +3,16 @@
 //! Owns: the session with the mail server. It issues the commands one by one, because the meaning of an error depends on the
 //! command that failed.
 //! Must not know: the content of an email, or whether a failure is retried.
-//! Invariants: if encryption is configured, neither the password nor an email is sent without it.
+//! Invariants: if encryption is configured, no password, token or email is sent without it.
 
 use super::MailError;
+use super::oauth::AccessTokens;
 use super::rejection::{self, Stage};
 use lettre::Address;
 use lettre::transport::smtp::Error;
-use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
+use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS, Mechanism};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, TlsParameters};
-use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
+use lettre::transport::smtp::commands::{Auth, Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
 use messenger_base::config::{MailConfig, MailTls};
 use messenger_base::files;
@@ -32,6 +33,7 @@ pub(super) struct SmtpServer {
     implicit_tls: Option<TlsParameters>,
     starttls: Option<TlsParameters>,
     credentials: Option<Credentials>,
+    tokens: Option<AccessTokens>,
 }
 
 impl SmtpServer {
@@ -48,8 +50,10 @@ impl SmtpServer {
             let password = files::secret(file).map_err(|error| format!("mail.password_file: {error}"))?;
             credentials = Some(Credentials::new(user, password));
         }
+        let oauth = config.oauth.as_ref().zip(config.user.clone());
+        let tokens = oauth.map(|(oauth, mailbox)| AccessTokens::new(oauth, mailbox)).transpose()?;
         let hello = ClientId::Domain(domain.to_owned());
-        Ok(Self { host: host.to_owned(), port: config.port(), hello, implicit_tls, starttls, credentials })
+        Ok(Self { host: host.to_owned(), port: config.port(), hello, implicit_tls, starttls, credentials, tokens })
     }
 
     /// Opens a session that is encrypted and authenticated as configured.
@@ -62,6 +66,13 @@ impl SmtpServer {
         }
         if let Some(credentials) = &self.credentials {
             session.auth(DEFAULT_MECHANISMS, credentials).await.map_err(failed(Stage::Auth))?;
+        }
+        if let Some(tokens) = &self.tokens {
+            let token = tokens.get().await?;
+            if let Err(error) = xoauth2(&mut session, Credentials::new(tokens.mailbox.clone(), token.clone())).await {
+                tokens.discard(&token).await;
+                return Err(failed(Stage::Auth)(error).without(&[&token]));
+            }
         }
         Ok(session)
     }
@@ -81,6 +92,15 @@ impl SmtpServer {
         let _ = timeout(QUIT_TIMEOUT, session.abort()).await;
         result
     }
+}
+
+/// Authenticates with an access token. The library's own exchange would hide the server's reason for rejecting it.
+async fn xoauth2(session: &mut AsyncSmtpConnection, credentials: Credentials) -> Result<(), Error> {
+    if session.command(Auth::new(Mechanism::Xoauth2, credentials, None)?).await?.has_code(334) {
+        // This challenge describes an error. The server sends its final reply after an empty response.
+        session.command("\r\n").await?;
+    }
+    Ok(())
 }
 
 async fn submit(session: &mut AsyncSmtpConnection, from: &Address, to: Address, email: &[u8]) -> Result<(), MailError> {

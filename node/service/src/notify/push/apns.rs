@@ -5,7 +5,8 @@
 //! Invariants: all nodes show the same token within 40 minutes, also after a restart: Apple refuses who changes it often.
 
 use super::transport::{Answer, Transport};
-use super::{Display, Hint, Notification, PushError, jwt};
+use super::{Display, Hint, Notification, PushError};
+use crate::notify::jwt;
 use crate::notify::outbound;
 use messenger_base::config::{ApnsConfig, is_loopback};
 use messenger_base::files;

@@ -5,39 +5,24 @@
 //! Invariants: Google is asked for a token once an hour, by one request at a time, whatever is to be sent.
 
 use super::transport::{Answer, Transport};
-use super::{Hint, Notification, PushError, jwt};
+use super::{Hint, Notification, PushError};
+use crate::notify::jwt::{ASSERTION_SECONDS, ServiceAccount};
 use crate::notify::outbound;
 use messenger_base::config::{FcmConfig, is_loopback};
-use messenger_base::files;
 use messenger_proto::ids::Millis;
 use messenger_proto::push::PushTarget;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use reqwest::{Certificate, Method, Request, Url};
-use ring::signature::RsaKeyPair;
-use rustls::pki_types::PrivatePkcs8KeyDer;
-use rustls::pki_types::pem::PemObject;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::Mutex;
 
 /// What a token allows.
 const SCOPE: &str = "https://www.googleapis.com/auth/firebase.messaging";
-/// How long what asks for a token is valid: as long as Google allows.
-const ASSERTED_S: u64 = 3_600;
 /// So long before its end a token is not used any more.
 const SPARE_S: u64 = 300;
 /// After a failure nobody asks for a token for so long, counted from when it was asked for.
 const PAUSE_MS: u64 = 15_000;
-
-/// The file that Google makes for a service account.
-#[derive(Deserialize)]
-struct ServiceAccount {
-    project_id: String,
-    private_key_id: String,
-    private_key: String,
-    client_email: String,
-    token_uri: String,
-}
 
 /// How the node is signed in.
 #[derive(Default)]
@@ -59,10 +44,7 @@ struct Access {
 pub(super) struct Fcm {
     transport: Transport,
     messages: Url,
-    tokens: Url,
-    key: RsaKeyPair,
-    key_id: String,
-    email: String,
+    account: ServiceAccount,
     signed_in: Mutex<SignedIn>,
 }
 
@@ -71,14 +53,7 @@ impl Fcm {
     pub(super) fn new(config: &FcmConfig, authorities: &[Certificate]) -> Result<Self, String> {
         let path = &config.service_account;
         let wrong = |field: &str, why: &str| format!("push.fcm.service_account: {}: {field} {why}", path.display());
-        let account: ServiceAccount =
-            files::json(path).map_err(|error| format!("push.fcm.service_account: {error}"))?;
-        let der = PrivatePkcs8KeyDer::from_pem_slice(account.private_key.as_bytes()).ok();
-        let key = der.and_then(|der| RsaKeyPair::from_pkcs8(der.secret_pkcs8_der()).ok());
-        let key = key.ok_or_else(|| wrong("private_key", "is not an RSA key in PKCS#8 format"))?;
-        let tokens = Url::parse(&account.token_uri).ok();
-        let tokens = tokens.filter(|url| url.scheme() == "https" || (url.scheme() == "http" && is_loopback(url)));
-        let tokens = tokens.ok_or_else(|| wrong("token_uri", "is not an https URL"))?;
+        let account = ServiceAccount::read("push.fcm.service_account", path)?;
         let is_name = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b':' | b'.');
         let project = Some(&account.project_id).filter(|id| !id.is_empty() && id.bytes().all(is_name));
         let project = project.ok_or_else(|| wrong("project_id", "is not a valid project id"))?;
@@ -91,10 +66,7 @@ impl Fcm {
             // Its jobs are of a kind of their own: it holds up nobody else.
             transport: Transport::new(client, usize::MAX).map_err(|why| format!("push.fcm: {why}"))?,
             messages,
-            tokens,
-            key,
-            key_id: account.private_key_id,
-            email: account.client_email,
+            account,
             signed_in: Mutex::default(),
         })
     }
@@ -127,16 +99,8 @@ impl Fcm {
     /// Asks for a token by what the account's key signs (RFC 7523).
     async fn sign_in(&self, now: Millis) -> Result<(HeaderValue, Millis), PushError> {
         let failed = |why: String, wait| PushError::Failed { why: format!("authenticating with Google: {why}"), wait };
-        let since = now.0 / 1_000;
-        let claims = json!({
-            "iss": self.email, "scope": SCOPE, "aud": self.tokens.as_str(), "iat": since, "exp": since + ASSERTED_S,
-        });
-        let header = json!({ "alg": "RS256", "typ": "JWT", "kid": self.key_id });
-        let assertion = jwt::rs256(&self.key, &header, &claims);
-        let assertion = assertion.map_err(|_| failed("signing with the service account key failed".into(), None))?;
-        let mut request = Request::new(Method::POST, self.tokens.clone());
-        // Nothing in it has to be escaped.
-        let body = format!("grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer&assertion={assertion}");
+        let body = self.account.token_request(SCOPE, None, now.0 / 1_000).map_err(|why| failed(why.into(), None))?;
+        let mut request = Request::new(Method::POST, self.account.token_url.clone());
         *request.body_mut() = Some(body.into());
         let form = HeaderValue::from_static("application/x-www-form-urlencoded");
         request.headers_mut().insert(CONTENT_TYPE, form);
@@ -146,7 +110,7 @@ impl Fcm {
         let token = token.and_then(|token| HeaderValue::try_from(format!("Bearer {token}")).ok());
         let mut token = token.ok_or_else(|| failed(answer.said(), answer.wait))?;
         token.set_sensitive(true);
-        let seconds = expires_in.clamp(2 * SPARE_S, ASSERTED_S) - SPARE_S;
+        let seconds = expires_in.clamp(2 * SPARE_S, ASSERTION_SECONDS) - SPARE_S;
         Ok((token, Millis(now.0 + seconds * 1_000)))
     }
 

@@ -7,7 +7,6 @@
 
 mod apns;
 mod fcm;
-mod jwt;
 pub mod quiet_hours;
 mod subscriptions;
 #[cfg(test)]

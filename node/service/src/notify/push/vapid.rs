@@ -4,7 +4,7 @@
 //! Must not know: where a push goes, or what it says.
 //! Invariants: one cluster has one key for ever: with another, every subscription would be lost.
 
-use super::jwt;
+use crate::notify::jwt;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use lru::LruCache;
