@@ -5,8 +5,13 @@
 
 use super::ConfigError;
 use super::check::{Problems, origin, within};
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use messenger_proto::accounts::ServerRole;
 use serde::{Deserialize, Serialize};
+
+/// The prefix of an Android app's origin. The SHA-256 hash of the app's signing certificate follows.
+const ANDROID: &str = "android:apk-key-hash:";
 
 /// Who must use a second factor.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,7 +43,7 @@ pub struct TwoFactorConfig {
     /// The domain that passkeys are bound to. Without it, passkeys are unavailable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rp_id: Option<String>,
-    /// The origins that may use passkeys. By default, these are `https://` and `rp_id`, with any port.
+    /// The web origins and Android apps that may use passkeys. If no web origin is listed, `https://` and `rp_id` may, with any port.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub origins: Vec<String>,
 }
@@ -67,10 +72,10 @@ impl TwoFactorConfig {
         *self == Self::default()
     }
 
-    /// Whether a page of this origin may use passkeys.
+    /// Whether a page or an app of this origin may use passkeys.
     #[must_use]
     pub fn allows(&self, origin: &str) -> bool {
-        if self.origins.is_empty() {
+        if !origin.starts_with(ANDROID) && self.origins.iter().all(|listed| listed.starts_with(ANDROID)) {
             return self.rp_id.as_deref().is_some_and(|rp_id| secure_host(origin) == Some(rp_id));
         }
         self.origins.iter().any(|listed| listed == origin)
@@ -94,7 +99,12 @@ impl TwoFactorConfig {
         let is_covered =
             |host: &str| host.strip_suffix(rp_id.as_str()).is_some_and(|sub| sub.is_empty() || sub.ends_with('.'));
         for listed in &self.origins {
-            if found.add(origin(ORIGINS, listed)).is_some() && !secure_host(listed).is_some_and(is_covered) {
+            if let Some(hash) = listed.strip_prefix(ANDROID) {
+                if !URL_SAFE_NO_PAD.decode(hash).is_ok_and(|hash| hash.len() == 32) {
+                    let problem = format!("{listed:?} must end with a SHA-256 hash in base64url, without padding");
+                    found.add::<()>(Err(ConfigError::invalid(ORIGINS, problem)));
+                }
+            } else if found.add(origin(ORIGINS, listed)).is_some() && !secure_host(listed).is_some_and(is_covered) {
                 let problem = format!("{listed:?} must use https, and its host must be {rp_id} or a subdomain of it");
                 found.add::<()>(Err(ConfigError::invalid(ORIGINS, problem)));
             }
@@ -124,9 +134,22 @@ mod tests {
     }
 
     #[test]
+    fn an_android_app_must_be_listed_and_leaves_the_default_web_origin() {
+        let app = format!("{ANDROID}{}", URL_SAFE_NO_PAD.encode([0xfb; 32]));
+        let listed = config(&format!("rp_id = 'chat.example'\norigins = ['{app}']"));
+        let mut found = Problems::default();
+        listed.check(&mut found);
+        assert_eq!(found.fields(), [""; 0]);
+        assert!(listed.allows(&app) && listed.allows("https://chat.example"));
+        assert!(!listed.allows(&format!("{ANDROID}{}", URL_SAFE_NO_PAD.encode([1; 32]))));
+        assert!(!config("rp_id = 'chat.example'").allows(&app));
+    }
+
+    #[test]
     fn settings_that_no_browser_accepts_are_rejected() {
         let cases = [
             ("rp_id = 'chat.example'\norigins = ['https://a.chat.example:8443']", None),
+            ("rp_id = 'chat.example'\norigins = ['android:apk-key-hash:FA:C6:17']", Some("origins")),
             ("rp_id = '127.0.0.1'", Some("rp_id")),
             ("rp_id = 'https://chat.example'", Some("rp_id")),
             ("origins = ['https://chat.example']", Some("rp_id")),

@@ -69,6 +69,17 @@ fn stored(factor: &Factor) -> Option<StoredPasskey> {
     Some(stored)
 }
 
+/// An attestation object without its statement. None is requested or trusted, but a client may send one anyway, and the library
+/// rejects some valid ones, such as Apple's.
+fn without_attestation(object: &str) -> Option<String> {
+    let object: ciborium::Value = ciborium::from_reader(Passki::base64_decode(object).ok()?.as_slice()).ok()?;
+    let data = object.into_map().ok()?.into_iter().find(|(name, _)| name.as_text() == Some("authData"))?;
+    let members = vec![("fmt".into(), "none".into()), ("attStmt".into(), ciborium::Value::Map(Vec::new())), data];
+    let mut encoded = Vec::new();
+    ciborium::into_writer(&ciborium::Value::Map(members), &mut encoded).ok()?;
+    Some(Passki::base64_encode(&encoded))
+}
+
 /// The cluster as a relying party.
 pub struct RelyingParty<'a> {
     config: &'a TwoFactorConfig,
@@ -94,7 +105,7 @@ impl<'a> RelyingParty<'a> {
 
     fn registration(
         &self,
-        challenge: &Challenge,
+        challenge: Vec<u8>,
         (user, name): (&UserId, &str),
         factors: &[Factor],
     ) -> Option<(RegistrationChallenge, RegistrationState)> {
@@ -103,7 +114,7 @@ impl<'a> RelyingParty<'a> {
         (options.timeout, options.exclude_credentials) = (TIMEOUT_MS, Some(known.as_slice()));
         let started = self.library(&[]).start_passkey_registration(&handle(user), name, name, options);
         let (mut options, mut state) = started.ok()?;
-        state.challenge = challenge_bytes(challenge);
+        state.challenge = challenge;
         options.challenge = Passki::base64_encode(&state.challenge);
         Some((options, state))
     }
@@ -111,7 +122,7 @@ impl<'a> RelyingParty<'a> {
     /// A passkey that signs in `alone` must verify the user, with a PIN or biometrics.
     fn authentication(
         &self,
-        challenge: &Challenge,
+        challenge: Vec<u8>,
         factors: &[Factor],
         alone: bool,
     ) -> Option<(AuthenticationChallenge, AuthenticationState)> {
@@ -121,7 +132,7 @@ impl<'a> RelyingParty<'a> {
         let mut options = AuthenticationOptions::default();
         (options.timeout, options.user_verification) = (TIMEOUT_MS, verification);
         let (mut options, mut state) = self.library(&[]).start_passkey_authentication(&known, options).ok()?;
-        state.challenge = challenge_bytes(challenge);
+        state.challenge = challenge;
         options.challenge = Passki::base64_encode(&state.challenge);
         Some((options, state))
     }
@@ -129,13 +140,13 @@ impl<'a> RelyingParty<'a> {
     /// The options for `navigator.credentials.create`.
     #[must_use]
     pub fn creation_options(&self, challenge: &Challenge, user: (&UserId, &str), factors: &[Factor]) -> Option<Value> {
-        serde_json::to_value(self.registration(challenge, user, factors)?.0).ok()
+        serde_json::to_value(self.registration(challenge_bytes(challenge), user, factors)?.0).ok()
     }
 
     /// The options for `navigator.credentials.get`. Without factors, they are for a sign-in with a passkey alone.
     #[must_use]
     pub fn request_options(&self, challenge: &Challenge, factors: &[Factor]) -> Option<Value> {
-        serde_json::to_value(self.authentication(challenge, factors, factors.is_empty())?.0).ok()
+        serde_json::to_value(self.authentication(challenge_bytes(challenge), factors, factors.is_empty())?.0).ok()
     }
 
     /// Verifies a new passkey, and returns it with its signature counter.
@@ -148,7 +159,19 @@ impl<'a> RelyingParty<'a> {
         user: &UserId,
         response: &str,
     ) -> Result<(PasskeyKey, u64), PasskeyError> {
-        let credential: RegistrationCredential = serde_json::from_str(response).map_err(|_| PasskeyError(MALFORMED))?;
+        self.register_for(challenge_bytes(challenge), user, response)
+    }
+
+    fn register_for(
+        &self,
+        challenge: Vec<u8>,
+        user: &UserId,
+        response: &str,
+    ) -> Result<(PasskeyKey, u64), PasskeyError> {
+        let mut credential: RegistrationCredential =
+            serde_json::from_str(response).map_err(|_| PasskeyError(MALFORMED))?;
+        let object = &mut credential.response.attestation_object;
+        *object = without_attestation(object).ok_or(PasskeyError(MALFORMED))?;
         let (options, state) = self.registration(challenge, (user, ""), &[]).ok_or(PasskeyError(MALFORMED))?;
         let verifier = self.verifier(&credential.response.client_data_json)?;
         let new = verifier.finish_passkey_registration(&credential, &state).map_err(invalid)?;
@@ -176,6 +199,15 @@ impl<'a> RelyingParty<'a> {
         (factors, alone): (&[Factor], bool),
         response: &str,
     ) -> Result<FactorMatch, PasskeyError> {
+        self.verify_for(challenge_bytes(challenge), (factors, alone), response)
+    }
+
+    fn verify_for(
+        &self,
+        challenge: Vec<u8>,
+        (factors, alone): (&[Factor], bool),
+        response: &str,
+    ) -> Result<FactorMatch, PasskeyError> {
         let credential: AuthenticationCredential =
             serde_json::from_str(response).map_err(|_| PasskeyError(MALFORMED))?;
         let verifier = self.verifier(&credential.response.client_data_json)?;
@@ -187,6 +219,9 @@ impl<'a> RelyingParty<'a> {
         Ok(FactorMatch { id: Some(factor.id), counter: result.counter.into() })
     }
 }
+
+#[cfg(test)]
+mod vectors;
 
 #[cfg(test)]
 mod tests {
