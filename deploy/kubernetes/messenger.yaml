@@ -82,7 +82,8 @@ data:
     {
       "issuer": "https://login.example",
       "audience": "messenger",
-      "keys": [{ "kid": "2026-01", "algorithm": "HS256", "secret_file": "/etc/messenger-keys/hs256" }]
+      "keys": [{ "kid": "2026-01", "algorithm": "HS256", "secret_file": "/etc/messenger-keys/hs256" }],
+      "encryption_keys": [{ "secret_file": "/etc/messenger-keys/encryption-key" }]
     }
 ---
 # Headless Service for peers. Each pod has a DNS name even before it is ready, because nodes need each other to become ready.

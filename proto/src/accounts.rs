@@ -47,6 +47,8 @@ pub enum NameKind {
     External,
     /// An invitation that can be used once.
     Invitation,
+    /// The appearance of a username (UTS 39). Since version 9.
+    Skeleton,
 }
 
 impl NameId {
@@ -58,6 +60,7 @@ impl NameId {
             NameKind::Email => b"email",
             NameKind::External => b"external",
             NameKind::Invitation => b"invitation",
+            NameKind::Skeleton => b"skeleton",
         };
         let mut hash = Sha256::new();
         hash.update(label);

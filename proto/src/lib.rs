@@ -5,6 +5,7 @@
 
 #![forbid(unsafe_code)]
 
+pub mod account_upgrade;
 pub mod accounts;
 pub mod administration;
 pub mod api_key;

@@ -11,6 +11,31 @@ use crate::wire::Wire;
 
 /// The kind of jobs that send mails.
 pub const MAIL: JobKind = JobKind::of("mail");
+/// The kind of jobs that notify a user of a change to their second factors.
+pub const FACTOR_MAIL: JobKind = JobKind::of("factor_mail");
+
+crate::wire_code! {
+    /// A change to an account's second factors.
+    pub enum FactorEvent {
+        1 => TotpAdded = "totp_added",
+        2 => TotpReplaced = "totp_replaced",
+        3 => TotpRemoved = "totp_removed",
+        4 => PasskeyAdded = "passkey_added",
+        5 => PasskeyRemoved = "passkey_removed",
+        6 => RecoveryCodesReplaced = "recovery_codes_replaced",
+        7 => Reset = "reset",
+    }
+}
+
+crate::wire_struct! {
+    /// The payload of a [`FACTOR_MAIL`] job.
+    pub struct FactorMail {
+        1 => event: FactorEvent,
+        2 => at: Millis,
+        /// Whether the change left the account without a second factor.
+        3 => turned_off: bool,
+    }
+}
 
 crate::wire_code! {
     /// What a mail is for. Its name is that of its templates, too.

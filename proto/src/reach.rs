@@ -104,6 +104,8 @@ shard_wide! {
     job::DeadJobsQuery,
     profile::SearchUsers,
     accounts::AccountsQuery,
+    crate::account_upgrade::UnindexedUsernamesQuery,
+    crate::account_upgrade::OutdatedTotpQuery,
     crate::administration::AccountInvitesQuery,
     crate::administration::FindAccounts,
     crate::administration::StorageQuery,
@@ -118,6 +120,7 @@ shard_wide! {
     ClaimKey,
     member_snapshot::TellAccess,
     restore::LoadRows,
+    crate::account_upgrade::MarkUsernamesIndexed,
     webhook::CopyWebhooks,
     delivery::SweepDeliveries,
 }

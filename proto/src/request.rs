@@ -52,6 +52,8 @@ macro_rules! query_table {
             102 => SignIns(SignInsQuery) -> SignIns(SignInsAnswer), user;
             103 => Accounts(AccountsQuery) -> Accounts(AccountsAnswer), for_shard;
             200 => NamesToUpgrade(NamesToUpgradeQuery) -> NamesToUpgrade(NamesToUpgrade), for_shard;
+            520 => UnindexedUsernames($crate::account_upgrade::UnindexedUsernamesQuery) -> UnindexedUsernames($crate::account_upgrade::UnindexedUsernames), for_shard;
+            521 => OutdatedTotp($crate::account_upgrade::OutdatedTotpQuery) -> OutdatedTotp($crate::account_upgrade::OutdatedTotp), for_shard;
             201 => AppDevices(AppDevicesQuery) -> AppDevices(AppDevicesAnswer), for_shard;
             130 => ApiKey(ApiKeyQuery) -> ApiKey(ApiKeyAnswer), user;
             131 => ApiKeys(ApiKeysQuery) -> ApiKeys(ApiKeysAnswer), for_shard;
@@ -182,6 +184,8 @@ macro_rules! command_table {
             107 => EndSignIns(EndSignIns) -> Done, user;
             430 => UseFactor($crate::two_factor::UseFactor) -> Option<$crate::two_factor::FactorRejected>, user;
             431 => ChangeFactors($crate::two_factor::ChangeFactors) -> Done, user, |_| BASE + 2_048;
+            520 => MarkUsernamesIndexed($crate::account_upgrade::MarkUsernamesIndexed) -> Done, for_shard;
+            521 => EncryptTotp($crate::account_upgrade::EncryptTotp) -> Done, user;
             200 => UpgradeNames(UpgradeNames) -> Done, for_shard, of_upgraded_names;
             130 => CreateApiKey(CreateApiKey) -> Done, user, |op| {
                 of_text(op.key.name.as_ref()) + of_texts(&op.key.networks)

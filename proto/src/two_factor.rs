@@ -67,12 +67,19 @@ crate::wire_enum! {
     pub enum Credential {
         1 => Totp(TotpKey),
         2 => Passkey(PasskeyKey),
+        /// Since version 9.
+        45 => EncryptedTotp(EncryptedTotpKey),
     }
 }
 
 crate::wire_struct! {
     /// The secret that is shared with an authenticator app.
     pub struct TotpKey { 1 => secret: SecretBytes }
+}
+
+crate::wire_struct! {
+    /// A [`TotpKey`] that is encrypted with a key from the nodes' configuration.
+    pub struct EncryptedTotpKey { 1 => key_id: u64, 2 => ciphertext: Bytes }
 }
 
 crate::wire_struct! {
@@ -93,17 +100,14 @@ impl Factor {
     pub fn passkey(&self) -> Option<&PasskeyKey> {
         match &self.credential {
             Credential::Passkey(key) => Some(key),
-            Credential::Totp(_) => None,
+            Credential::Totp(_) | Credential::EncryptedTotp(_) => None,
         }
     }
 
-    /// The secret, if this is an authenticator app.
+    /// Whether this is an authenticator app.
     #[must_use]
-    pub fn totp(&self) -> Option<&TotpKey> {
-        match &self.credential {
-            Credential::Totp(key) => Some(key),
-            Credential::Passkey(_) => None,
-        }
+    pub fn is_totp(&self) -> bool {
+        matches!(self.credential, Credential::Totp(_) | Credential::EncryptedTotp(_))
     }
 }
 

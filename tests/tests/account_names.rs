@@ -1,6 +1,6 @@
 //! Tests of usernames, email addresses and user search, with names as people type them.
 
-use messenger_tests::accounts::{PASSWORD, auth, finds_self, register, signs_in_as, username, verify};
+use messenger_tests::accounts::{PASSWORD, auth, device_of, finds_self, register, signs_in_as, username, verify};
 use messenger_tests::cluster::Cluster;
 use serde_json::json;
 
@@ -26,6 +26,31 @@ async fn all_spellings_of_a_name_are_one_account() {
     let _ = verify(&cluster, &ann, &ascii, 1).await.expect(204);
     let second = json!({ "username": username("ben"), "password": PASSWORD, "email": unicode });
     auth(&cluster, 2, "register", &second).await.expect_problem(409, "email_taken");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_one_of_several_confusable_usernames_can_be_taken() {
+    let (cluster, prefix) = (Cluster::shared(), username("n"));
+    let names = ["olga", "\u{43e}lga", "0lga", "oIga", "olg\u{430}", "o1ga"].map(|name| format!("{prefix}.{name}"));
+    let bodies = names.each_ref().map(|name| json!({ "username": name, "password": PASSWORD }));
+    let requests =
+        bodies.iter().zip(cluster.nodes().cycle()).map(|(body, node)| auth(&cluster, node, "register", body));
+    let answers = futures_util::future::join_all(requests).await;
+    let (created, rejected): (Vec<_>, Vec<_>) =
+        answers.iter().zip(&names).partition(|(answer, _)| answer.status == 201);
+    assert_eq!(created.len(), 1);
+    for (answer, name) in &rejected {
+        answer.expect_problem(409, "username_taken");
+        assert_eq!(signs_in_as(&cluster, name).await, None);
+    }
+
+    let (owner, other) =
+        (device_of(&cluster, 1, &created[0].0.json()), register(&cluster, &username("ben"), None).await);
+    let rename = json!({ "username": rejected[0].1 });
+    other.patch("/v1/users/me", &rename).await.expect_problem(409, "username_taken");
+    let _ = owner.patch("/v1/users/me", &rename).await.expect(200);
+    let _ = owner.patch("/v1/users/me", &json!({ "username": prefix })).await.expect(200);
+    let _ = other.patch("/v1/users/me", &json!({ "username": rejected[1].1 })).await.expect(200);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

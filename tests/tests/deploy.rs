@@ -97,7 +97,7 @@ pub(crate) fn first_start(directory: &Path, compose: &Value, here: impl Fn(&str)
         all
     };
     let made = read();
-    assert_eq!(made.len(), 3, "{made:?}");
+    assert_eq!(made.len(), 4, "{made:?}");
     for (path, secret) in &made {
         let name = path.file_name().expect("it has a name").display();
         assert_eq!(said.matches(&format!("messenger/secrets/{name} was created")).count(), 1, "{said}");
@@ -247,7 +247,7 @@ fn the_kubernetes_manifest_makes_nodes_of_pods() {
     }
     let keys = PathBuf::from(here("/etc/messenger-keys"));
     fs::create_dir_all(&keys).expect("it is writable");
-    for name in ["hs256", "join"] {
+    for name in ["hs256", "encryption-key", "join"] {
         fs::write(keys.join(name), secret_of(name)).expect("it is writable");
     }
     let operators = keys.join("operators.json");

@@ -131,6 +131,7 @@ async fn a_user_signs_up_and_sends_a_photo_with_the_kubernetes_configuration() {
     let config = hosts.configure(&file("node.toml").replace("BUCKET", "files"));
     hosts.write("/etc/messenger/keys.json", file("keys.json"));
     hosts.write("/etc/messenger-keys/hs256", "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=");
+    hosts.write("/etc/messenger-keys/encryption-key", "ZmVkY2JhOTg3NjU0MzIxMGZlZGNiYTk4NzY1NDMyMTA=");
     let operators = hosts.here("/etc/messenger-keys/operators.json");
     let credential = messenger(&[], &["credential", "dana", "--role", "full", "--file", &operators]).stdout;
     issue(&root, &root.join("secret"), config["cluster"]["id"].as_str().expect("it is text"), 1..=3);

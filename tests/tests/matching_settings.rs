@@ -67,7 +67,9 @@ async fn a_node_that_lacks_a_feature_is_not_ready_and_other_differences_are_repo
 
     // It has every section, but another registration mode and another token secret.
     let secret = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=";
-    let keys = json!({"issuer": "messenger-dev", "audience": "messenger", "keys": [{"kid": "dev", "algorithm": "HS256", "secret": secret}]});
+    let keys = fs::read_to_string(cluster.data().join("keys/dev.json")).expect("it is there");
+    let mut keys: serde_json::Value = serde_json::from_str(&keys).expect("it is JSON");
+    keys["keys"][0]["secret"] = secret.into();
     fs::write(cluster.node_directory(new).join("keys.json"), keys.to_string()).expect("it is writable");
     let shared_keys = std::mem::replace(&mut complete["auth"]["keys"], "keys.json".into());
     complete["accounts"]["registration"] = "closed".into();

@@ -132,9 +132,14 @@ async fn names_from_version_7_are_upgraded_and_colliding_accounts_both_keep_work
     assert!(signs_in_as(&cluster, "ipek").await.is_none() && !finds_self(&ipek, "小明").await);
     assert!(finds_self(&ipek, "کریمی").await && !finds_self(&ipek, "كريمي").await);
 
+    let look_alikes = [register(&cluster, "olga", None).await, register(&cluster, "\u{43e}lga", None).await];
+
     let home = [("MESSENGER_HOME".to_owned(), cluster.data().display().to_string())];
     let finalized = messenger(&home, &["cluster", "finalize", "--admin", &format!("http://{}", cluster.admin_addr(1))]);
     assert!(finalized.status.success(), "{}", printed(&finalized));
+    // The existing names are not indexed yet.
+    let rename = async |device: &Device, name: &str| device.patch("/v1/users/me", &json!({ "username": name })).await;
+    rename(&ipek, "yu\u{455}uf").await.expect_problem(409, "username_taken");
     wait::eventually("her names are upgraded", async || finds_self(&ipek, "小明").await.then_some(())).await;
     assert!(finds_self(&ipek, "کریمی").await && finds_self(&ipek, "كريمي").await);
     for (logins, device) in
@@ -146,6 +151,21 @@ async fn names_from_version_7_are_upgraded_and_colliding_accounts_both_keep_work
     }
     let _ = lower.patch("/v1/users/me", &json!({ "username": "Νικος" })).await.expect(200);
     ipek.patch("/v1/users/me", &json!({ "username": "νικος" })).await.expect_problem(409, "username_taken");
+
+    let log = |node| std::fs::read_to_string(directory.path().join(format!("node-{node}.log"))).unwrap_or_default();
+    let is_indexed = |node| log(node).contains("all usernames are indexed");
+    wait::until("the usernames are indexed", wait::PATIENCE, || cluster.nodes().all(is_indexed).then_some(()));
+    rename(&ipek, "yu\u{455}uf").await.expect_problem(409, "username_taken");
+    for (name, device) in ["Olga", "\u{41e}lga"].into_iter().zip(&look_alikes) {
+        let _ = rename(device, name).await.expect(200);
+        assert_eq!(signs_in_as(&cluster, name).await.as_ref(), Some(&device.user));
+    }
+    // The skeleton stays reserved for as long as either of the two accounts has it.
+    for (name, device) in ["first", "second"].into_iter().zip(&look_alikes) {
+        rename(&ipek, "0lga").await.expect_problem(409, "username_taken");
+        let _ = rename(device, name).await.expect(200);
+    }
+    let _ = rename(&ipek, "0lga").await.expect(200);
 }
 
 #[tokio::test]

@@ -2,12 +2,14 @@
 
 use http::Method;
 use messenger_tests::accounts::{PASSWORD, device_of, mailed_code, register, username, verify};
-use messenger_tests::cluster::{Cluster, Size, binary};
+use messenger_tests::cluster::{Cluster, Size, binary, process};
 use messenger_tests::device::{Device, text};
 use messenger_tests::http::{Answer, Http, form};
 use messenger_tests::two_factor::{
     SETTINGS, add_passkey, add_totp, challenge_in, confirm, post, recovery_codes, setup, totp_code, with_code,
 };
+use messenger_tests::wait;
+use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
@@ -92,6 +94,87 @@ async fn codes_and_challenges_are_accepted_once() {
     answer(&cluster, &with_code(&third, &codes[0])).await.expect_problem(403, "invalid_code");
     let status = device.get(SETTINGS).await.expect(200);
     assert!(status["recovery_codes_left"] == 9 && !status.to_string().contains(&secret), "{status}");
+}
+
+/// Reloads all nodes with these encryption keys.
+fn use_encryption_keys(cluster: &Cluster, secrets: &[&str]) {
+    let path = cluster.data().join("keys/dev.json");
+    let mut keys: Value = serde_json::from_str(&fs::read_to_string(&path).expect("it is there")).expect("it is JSON");
+    keys["encryption_keys"] = secrets.iter().map(|secret| json!({ "secret": secret })).collect();
+    fs::write(&path, keys.to_string()).expect("it is writable");
+    for node in cluster.nodes() {
+        let reloads = || cluster.log(node).matches("SIGHUP: reloaded").count();
+        let before = reloads();
+        process::signal(cluster.pid(node).expect("it runs"), Signal::SIGHUP);
+        wait::until("the node has reloaded", wait::PATIENCE, || (reloads() > before).then_some(()));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn secrets_leave_the_disks_when_they_are_encrypted_and_survive_a_rotation_of_the_key() {
+    const OLD: &str = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=";
+    const NEW: &str = "ZmVkY2JhOTg3NjU0MzIxMGZlZGNiYTk4NzY1NDMyMTA=";
+    let cluster = Cluster::tidy();
+    let copies = |user: &Enrolled| {
+        cluster.on_disks(totp_rs::Secret::try_from_base32(&user.secret).expect("it is base 32").as_bytes())
+    };
+    use_encryption_keys(&cluster, &[]);
+    let ann = enrolled(&cluster).await;
+    assert!(copies(&ann) > 0 && cluster.log(1).contains("TOTP secrets are stored unencrypted"));
+
+    use_encryption_keys(&cluster, &[OLD]);
+    let ben = enrolled(&cluster).await;
+    assert_eq!(copies(&ben), 0);
+    wait::until("the unencrypted secret is erased", wait::PATIENCE, || (copies(&ann) == 0).then_some(()));
+
+    // Without the key, attempts fail without counting toward the lock.
+    use_encryption_keys(&cluster, &[NEW]);
+    let attempt = with_code(&challenge(&cluster, &ann.name).await, &totp_code(&ann.secret, 1));
+    for _ in 0..6 {
+        messenger_tests::accounts::auth(&cluster, 2, "two-factor", &attempt).await.expect_problem(503, "unavailable");
+    }
+
+    use_encryption_keys(&cluster, &[NEW, OLD]);
+    let is_done = |node| cluster.log(node).contains("encrypted with the first key changed=2");
+    wait::until("both secrets use the new key", wait::PATIENCE, || cluster.nodes().any(is_done).then_some(()));
+    use_encryption_keys(&cluster, &[NEW]);
+    for user in [ann, ben] {
+        let challenge = challenge(&cluster, &user.name).await;
+        let _ = answer(&cluster, &with_code(&challenge, &totp_code(&user.secret, 1))).await.expect(200);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_owner_is_notified_of_every_change_to_the_factors() {
+    let (cluster, name) = (Cluster::shared(), username("ann"));
+    let address = format!("{name}@example.org");
+    let device = register(&cluster, &name, Some(&address)).await;
+    let _ = verify(&cluster, &device, &address, 1).await.expect(204);
+    let mut count = 1;
+    let mut expect_mail = |change: &str| {
+        count += 1;
+        let mail = cluster.mail_to(&address, count);
+        assert!(mail.contains(change) && mail.contains(&format!("Hello {name},")), "{change}: {mail}");
+    };
+    let (_, added) = add_totp(&device, &confirm(&device).await).await;
+    expect_mail("An authenticator app was added.");
+    let (_, totp) = add_totp(&device, &added).await;
+    expect_mail("The authenticator app was replaced.");
+    let (_, passkey) = add_passkey(&device, &totp).await;
+    expect_mail("A passkey was added.");
+    let confirmation = &passkey["confirmation"];
+    let _ = post(&device, &format!("{SETTINGS}/recovery-codes"), &json!({ "confirmation": confirmation }))
+        .await
+        .expect(200);
+    expect_mail("The recovery codes were replaced.");
+    let _ = remove(&device, &totp, confirmation).await.expect(204);
+    expect_mail("The authenticator app was removed.\n");
+    let _ = remove(&device, &passkey, confirmation).await.expect(204);
+    expect_mail("A passkey was removed. Two-factor sign-in is off");
+    let _ = add_totp(&device, &confirm(&device).await).await;
+    expect_mail("An authenticator app was added.");
+    operate(&cluster, &["user", "reset-two-factor", &name]);
+    expect_mail("An administrator removed all second factors");
 }
 
 #[tokio::test]

@@ -11,13 +11,14 @@ use super::secured::{Expiries, Secured};
 use crate::control::settings::OwnSettings;
 use messenger_admin::AdminAuth;
 use messenger_base::auth;
-use messenger_base::auth::{Authenticator, KeySet, Operators};
+use messenger_base::auth::{Authenticator, EncryptionKey, KeySet, Operators};
 use messenger_base::config::{AuthConfig, Config, ConfigError};
 use messenger_base::settings::Settings;
 use messenger_gateway::middleware::cors::Origins;
 use messenger_gateway::{AdmissionLimits, GatewayState, Pages};
 use messenger_realtime::Realtime;
 use messenger_service::access::rates::Rates;
+use messenger_service::accounts::Accounts;
 use messenger_service::media::{Forbidden, Media};
 use messenger_service::notify::mail::{Mailer, Post};
 use messenger_service::notify::push::{Pusher, Services};
@@ -102,6 +103,8 @@ pub struct InForce {
     pub pages: Pages,
     /// By which keys tokens are believed.
     pub authenticator: Arc<Authenticator>,
+    /// Built-in accounts, whose encryption keys can change.
+    pub accounts: Option<Accounts>,
     /// Who may operate the node.
     pub auth: AdminAuth,
     /// What listeners show.
@@ -125,10 +128,22 @@ pub fn compared_settings(config: &Config) -> Result<Settings, BootError> {
     Settings::read(config).map_err(|error| BootError::Config(error.to_string()))
 }
 
+/// Activates the keys that encrypt TOTP secrets.
+pub fn use_encryption_keys(accounts: &Accounts, keys: Vec<EncryptionKey>) {
+    if keys.is_empty() {
+        tracing::warn!(
+            "auth.keys has no encryption_keys, so TOTP secrets are stored unencrypted; see docs/two-factor.md"
+        );
+    }
+    accounts.totp_keys().replace(keys);
+}
+
 /// Whom a node believes.
 pub struct Believed {
     /// The keys of clients' tokens.
     pub keys: KeySet,
+    /// The keys that encrypt stored secrets.
+    pub encryption_keys: Vec<EncryptionKey>,
     /// Who may operate it, if that is configured.
     pub operators: Option<Operators>,
 }
@@ -142,6 +157,7 @@ impl Believed {
         let named = |field: &'static str| move |error| BootError::Config(format!("{field}: {error}"));
         Ok(Self {
             keys: auth::load_keys(&config.keys).map_err(named("auth.keys"))?,
+            encryption_keys: auth::load_encryption_keys(&config.keys).map_err(named("auth.keys"))?,
             operators: auth::load_operators(config.operators.as_deref()).map_err(named("auth.operators"))?,
         })
     }
@@ -150,7 +166,7 @@ impl Believed {
 impl InForce {
     /// Takes all of it or nothing.
     fn take(&self, config: &Config) -> Result<Expiries, BootError> {
-        let Believed { keys, operators } = Believed::read(&config.auth)?;
+        let Believed { keys, encryption_keys, operators } = Believed::read(&config.auth)?;
         let post = Post::configured(config.mail.as_ref()).map_err(BootError::Config)?;
         let services = Services::configured(config.push.as_ref()).map_err(BootError::Config)?;
         let webhooks = SenderSettings::read(&config.webhooks).map_err(BootError::Config)?;
@@ -159,6 +175,9 @@ impl InForce {
         let send_hook = HookEndpoint::configured(config).map_err(BootError::Config)?;
         let settings = compared_settings(config)?;
         self.secured.renew(&config.tls)?;
+        if let Some(accounts) = &self.accounts {
+            use_encryption_keys(accounts, encryption_keys);
+        }
         self.settings.reload(settings);
         if let (Some(media), Some(forbidden)) = (&self.media, forbidden) {
             media.forbid(forbidden);

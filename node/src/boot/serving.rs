@@ -5,8 +5,9 @@
 
 use super::BootError;
 use super::node::Node;
-use super::reload::{Believed, InForce};
+use super::reload::{Believed, InForce, use_encryption_keys};
 use super::secured::Secured;
+use crate::control::account_upgrade::AccountUpgrade;
 use crate::control::name_upgrade::NameUpgrade;
 use crate::control::node_stats::StatsSource;
 use crate::control::rate_sharing;
@@ -104,7 +105,9 @@ pub fn start(
     let comparison = Comparison::new(Arc::clone(&context));
     node.sessions.compare(Arc::clone(&comparison));
     tokio::spawn(stop.clone().run_until_cancelled_owned(comparison.follow()));
-    if shared.accounts.is_some() {
+    if let Some(accounts) = shared.accounts.clone() {
+        use_encryption_keys(&accounts, believed.encryption_keys);
+        tokio::spawn(stop.clone().run_until_cancelled_owned(shared.account_upgrade(node, accounts).follow()));
         let following = accounts::follow(node.host.record(), Arc::clone(&shared.authenticator), node.meta.clone());
         tokio::spawn(stop.clone().run_until_cancelled_owned(following));
     }
@@ -129,7 +132,7 @@ pub fn start(
         tokio::spawn(serve(client, secured.client.clone(), clients, client_limits, stop.clone().cancelled_owned())),
         tokio::spawn(serve(admin, secured.admin.clone(), operators, admin_limits, stop.clone().cancelled_owned())),
     ];
-    let Shared { audit, rates, authenticator, origins, .. } = shared;
+    let Shared { audit, rates, authenticator, origins, accounts, .. } = shared;
     let (limits, mailer, pusher) = (node.limits.clone(), node.mailer.clone(), node.pusher.clone());
     let believed = realtime.clone();
     let media = node.media.clone();
@@ -137,6 +140,7 @@ pub fn start(
         limits,
         rates,
         authenticator,
+        accounts,
         origins,
         pages,
         auth,
@@ -272,6 +276,11 @@ impl Shared {
     fn name_upgrade(&self, node: &Node) -> NameUpgrade {
         let (accounts, revocations) = (self.accounts.clone(), self.revocations.clone());
         NameUpgrade { host: node.host.clone(), router: node.router.clone(), accounts, revocations }
+    }
+
+    fn account_upgrade(&self, node: &Node, accounts: Accounts) -> AccountUpgrade {
+        let (host, router, transport) = (node.host.clone(), node.router.clone(), node.transport.clone());
+        AccountUpgrade { host, router, transport, accounts, revocations: self.revocations.clone() }
     }
 
     fn context(&self, node: &Node) -> AdminContext {

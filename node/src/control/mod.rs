@@ -4,6 +4,7 @@
 //! gauges, the comparison of settings, and the statistics and session calls that other nodes request.
 //! Must not know: the order in which a node starts and stops.
 
+pub(crate) mod account_upgrade;
 pub(crate) mod backups;
 pub(crate) mod failure_detector;
 pub(crate) mod file_claim;

@@ -70,6 +70,10 @@ pub(crate) fn kinds(
             let mails = mails.clone();
             move |task| messenger_service::notify::invite_mail::send(mails.clone(), task)
         })
+        .with(messenger_proto::mail::FACTOR_MAIL, mail::POLICY, {
+            let mails = mails.clone();
+            move |task| messenger_service::notify::factor_mail::send(mails.clone(), task)
+        })
         .with(MAIL, mail::POLICY, move |task| mails.clone().send(task))
         .with(EXPORT, exports::POLICY, {
             let cross = Arc::clone(&cross);

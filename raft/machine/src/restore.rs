@@ -171,6 +171,7 @@ fn go_on(shard: &mut ShardRow, was: ShardRow) {
     (shard.swept_to, shard.sweep_at) = (was.swept_to, was.sweep_at);
     shard.version = shard.version.max(was.version);
     shard.has_webhooks = was.has_webhooks;
+    shard.usernames_from = was.usernames_from;
     shard.ahead = shard.ahead.saturating_add(was.ahead);
 }
 

@@ -8,7 +8,7 @@
 
 use super::rows::head::{HeadKey, HeadRow};
 use super::rows::key::Key;
-use super::rows::shard::{ShardKey, ShardRow};
+use super::rows::shard::{ALL_INDEXED, ShardKey, ShardRow};
 use super::rows::{self};
 use super::tables::{Overlay, TableError, Tables, Writes};
 use bytes::Bytes;
@@ -80,6 +80,7 @@ const FRESH: ShardRow = ShardRow {
     has_webhooks: false,
     extent: None,
     child_to: None,
+    usernames_from: Bytes::new(),
     ahead: 0,
     load: None,
 };
@@ -94,7 +95,11 @@ impl<'a, T: Tables> Step<'a, T> {
         }
         let now = stored.last.max(Millis(stamp.0.min(MessageId::MS_MAX)));
         // A leader that has not heard yet what is in force takes nothing back.
-        let shard = ShardRow { version: stored.version.max(batch.version), ..stored.clone() };
+        let mut shard = ShardRow { version: stored.version.max(batch.version), ..stored.clone() };
+        if batch.version >= Version::NINE && stored == FRESH {
+            // The shard has no accounts from an earlier version.
+            shard.usernames_from = ALL_INDEXED;
+        }
         Ok(Self {
             rows: Overlay::new(tables),
             now,

@@ -17,9 +17,11 @@ use crate::store::{Erased, Store};
 use crate::transport::Groups;
 use crate::types::GroupId;
 use futures_util::future::join_all;
+use messenger_machine::rows::account::AccountKey;
 use messenger_machine::rows::delivery_response::DeliveryResponseKey;
 use messenger_machine::rows::earlier_text::EarlierTextKey;
 use messenger_machine::rows::envelopes::EnvelopesKey;
+use messenger_machine::rows::key::KeyWriter;
 use messenger_machine::rows::member::SeqRange;
 use messenger_machine::rows::message;
 use messenger_machine::rows::message_version::MessageVersionKey;
@@ -52,6 +54,8 @@ struct Due {
     spans: Spans,
     /// Users who were deleted.
     users: BTreeSet<UserId>,
+    /// Secrets in accounts were replaced.
+    accounts: bool,
     /// There were too many threads to name.
     all: bool,
 }
@@ -81,11 +85,13 @@ impl Due {
             places.map(|range| range.from..range.to)
         };
         let of_users = self.users.iter().flat_map(places_of_user).map(|range| range.from..range.to);
-        Erased::Ranges(self.spans.iter().flat_map(rows).chain(of_users).collect())
+        let accounts = self.accounts.then(|| KeyWriter::of::<AccountKey>().range()).map(|range| range.from..range.to);
+        Erased::Ranges(self.spans.iter().flat_map(rows).chain(of_users).chain(accounts).collect())
     }
 
     fn merge(&mut self, other: Self) {
         self.all |= other.all;
+        self.accounts |= other.accounts;
         for (thread, (first, last)) in other.spans {
             let span = self.spans.entry(thread).or_insert((first, last));
             *span = (span.0.min(first), span.1.max(last));
@@ -144,6 +150,11 @@ impl Erasures {
     pub(super) fn note_thread(&self, group: GroupId, thread: ThreadId) {
         let spans = Spans::from([(thread, (Seq(0), Seq(u64::MAX)))]);
         self.lock().entry(group).or_default().merge(Due { spans, ..Due::default() });
+    }
+
+    /// Accounts of a group have older versions on the disk that contain secrets.
+    pub(super) fn note_accounts(&self, group: GroupId) {
+        self.lock().entry(group).or_default().merge(Due { accounts: true, ..Due::default() });
     }
 
     /// Any row of a group may have an older version on the disk.

@@ -45,6 +45,9 @@ impl ApplyHook for ShardHook {
         for thread in self.news.erased_threads.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
             self.erasures.note_thread(self.group, thread);
         }
+        if self.news.encrypted.swap(false, Ordering::Relaxed) {
+            self.erasures.note_accounts(self.group);
+        }
         let restored = self.news.restored.swap(false, Ordering::Relaxed);
         if let Some(shard) = self.group.shard() {
             self.search.note(shard, &events);

@@ -39,6 +39,8 @@ pub(super) struct BatchEffects {
     pub(super) said_again: AtomicBool,
     /// The threads whose preserved versions were erased, which emits no event.
     pub(super) erased_threads: Mutex<Vec<ThreadId>>,
+    /// A TOTP secret was encrypted, so its earlier form must leave the disk.
+    pub(super) encrypted: AtomicBool,
 }
 
 /// The rules of a shard.
@@ -62,6 +64,9 @@ impl Machine for ShardRules {
         }
         if batch.commands.iter().any(|command| matches!(command.op, Op::LoadRows(_))) {
             self.news.restored.store(true, Ordering::Relaxed);
+        }
+        if batch.commands.iter().any(|command| matches!(command.op, Op::EncryptTotp(_))) {
+            self.news.encrypted.store(true, Ordering::Relaxed);
         }
         let applied = messenger_machine::apply(tables, position.index, &batch)?;
         if messenger_machine::adds_timed_rows(tables.writes()) {

@@ -33,9 +33,9 @@ impl Cluster {
         cluster
     }
 
-    /// How many files of all nodes hold a text.
+    /// How many files of all nodes hold a text or other bytes.
     #[must_use]
-    pub fn on_disks(&self, text: &str) -> usize {
-        self.nodes().map(|node| holding(&self.node_directory(node), text.as_bytes())).sum()
+    pub fn on_disks(&self, text: &(impl AsRef<[u8]> + ?Sized)) -> usize {
+        self.nodes().map(|node| holding(&self.node_directory(node), text.as_ref())).sum()
     }
 }

@@ -45,6 +45,7 @@ const SERVICE: Layers = &[
     ("access", &[]),
     ("accounts", &["notify::mail"]),
     ("notify::account_mail", &["notify::mail", "accounts"]),
+    ("notify::factor_mail", &["notify::mail", "notify::account_mail"]),
     ("notify::invite_mail", &["notify::mail", "notify::account_mail", "accounts"]),
     ("notify::wake", &["notify::push", "notify::account_mail"]),
     ("notify::webhooks", &["notify::outbound", "notify::mail", "notify::account_mail"]),

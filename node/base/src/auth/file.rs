@@ -2,8 +2,9 @@
 //!
 //! Owns: the JSON file that names issuer, audience and keys, and the one a local cluster makes for itself.
 //! Must not know: how tokens are verified or signed.
-//! Invariants: the file of a local cluster is readable by its owner only, and never overwritten.
+//! Invariants: the file of a local cluster is readable by its owner only, and its keys are never replaced.
 
+use super::encryption_keys::EncryptionKeyConfig;
 use super::keys::{BelievedKeys, KeyAlgorithm, KeyConfig, KeyError, KeySet, SecretText};
 use super::mint::SigningKey;
 use super::subject::UserRule;
@@ -127,13 +128,21 @@ pub fn load_signing_key(path: &Path) -> Result<SigningKey, KeyFileError> {
     Ok(SigningKey { kid, users, issuer: config.issuer, audience: config.audience, secret })
 }
 
-/// Makes a local cluster's key file, unless there is one.
+/// Creates a local cluster's key file, or adds an encryption key to an existing file that has none.
 ///
 /// # Errors
-/// [`KeyFileError::Io`].
+/// [`KeyFileError`].
 pub fn ensure_dev_keys(path: &Path) -> Result<(), KeyFileError> {
     let failed = |source| KeyFileError::Io { path: path.into(), source };
+    let with_encryption_key = |config| {
+        let config = BelievedKeys { encryption_keys: vec![EncryptionKeyConfig::generate()], ..config };
+        serde_json::to_string_pretty(&config).map_err(|error| failed(std::io::Error::other(error)))
+    };
     if path.exists() {
+        let config = parse(path)?;
+        if config.encryption_keys.is_empty() {
+            super::operators::put(path, &with_encryption_key(config)?, 0o600).map_err(failed)?;
+        }
         return Ok(());
     }
     if let Some(parent) = path.parent() {
@@ -147,8 +156,7 @@ pub fn ensure_dev_keys(path: &Path) -> Result<(), KeyFileError> {
         users: UserRule::default(),
         secret: secret.to_vec(),
     };
-    let config = BelievedKeys::new(DEV_ISSUER, DEV_AUDIENCE, vec![key.key_config()]);
-    let text = serde_json::to_string_pretty(&config).map_err(|error| failed(std::io::Error::other(error)))?;
+    let text = with_encryption_key(BelievedKeys::new(DEV_ISSUER, DEV_AUDIENCE, vec![key.key_config()]))?;
     let mut file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(path).map_err(failed)?;
     file.write_all(text.as_bytes()).map_err(failed)
 }

@@ -4,6 +4,7 @@
 //! Must not know: where the configuration comes from, or what a token claims.
 //! Invariants: a key id names one key, and a key one algorithm; no secret is ever printed.
 
+use super::encryption_keys::EncryptionKeyConfig;
 use super::subject::{SUBJECT, SubjectForm, UserRule};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
@@ -108,6 +109,9 @@ pub struct BelievedKeys {
     pub subject: SubjectForm,
     /// The keys in force.
     pub keys: Vec<KeyConfig>,
+    /// The keys that encrypt stored secrets. They are unrelated to tokens.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub encryption_keys: Vec<EncryptionKeyConfig>,
 }
 
 impl BelievedKeys {
@@ -115,7 +119,7 @@ impl BelievedKeys {
     #[must_use]
     pub fn new(issuer: impl Into<String>, audience: impl Into<String>, keys: Vec<KeyConfig>) -> Self {
         let (issuer, audience) = (issuer.into(), audience.into());
-        Self { issuer, audience, user_claim: None, subject: SubjectForm::Plain, keys }
+        Self { issuer, audience, user_claim: None, subject: SubjectForm::Plain, keys, encryption_keys: Vec::new() }
     }
 
     /// Who a token's user is.

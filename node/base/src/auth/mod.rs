@@ -8,6 +8,7 @@
 
 mod api_key;
 mod claims;
+mod encryption_keys;
 mod file;
 mod keys;
 mod mint;
@@ -18,6 +19,7 @@ mod verify;
 
 pub use api_key::ApiKeyText;
 pub use claims::{BadClaim, BadClaims};
+pub use encryption_keys::{EncryptionKey, EncryptionKeyConfig, load_encryption_keys};
 pub use file::{KeyFileError, dev_keys_path, ensure_dev_keys, load_keys, load_signing_key, load_users, read_keys};
 pub use keys::{BelievedKeys, KeyAlgorithm, KeyConfig, KeyError, KeyMark, KeySet, SecretText};
 pub use mint::{Grant, SignError, SigningKey};

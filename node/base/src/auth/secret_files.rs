@@ -34,9 +34,10 @@ pub struct SecretFile {
 /// [`KeyFileError`] when a file can't be read or made.
 pub fn make_missing_secrets(keys: &Path, operators: Option<&Path>) -> Result<Vec<SecretFile>, KeyFileError> {
     let mut all = Vec::new();
-    let BelievedKeys { keys: named, .. } = super::file::parse(keys)?;
-    for key in named.into_iter().filter(|key| key.algorithm == KeyAlgorithm::HS256) {
-        let path = key.secret_file.map(|file| beside(keys, &file));
+    let BelievedKeys { keys: named, encryption_keys, .. } = super::file::parse(keys)?;
+    let signing = named.into_iter().filter(|key| key.algorithm == KeyAlgorithm::HS256).map(|key| key.secret_file);
+    for file in signing.chain(encryption_keys.into_iter().map(|key| key.secret_file)) {
+        let path = file.map(|file| beside(keys, &file));
         let text = STANDARD.encode(rand::random::<[u8; 32]>());
         all.extend(path.map(|path| ensure(path, &text, PRIVATE)).transpose()?);
     }
@@ -55,7 +56,9 @@ pub fn make_missing_secrets(keys: &Path, operators: Option<&Path>) -> Result<Vec
 /// # Errors
 /// [`KeyFileError`] when one of the two cannot be read.
 pub fn referenced_secrets(keys: &Path, operators: Option<&Path>) -> Result<Vec<PathBuf>, KeyFileError> {
-    let named = super::file::parse(keys)?.keys.into_iter().filter_map(|key| key.secret_file);
+    let BelievedKeys { keys: signing, encryption_keys, .. } = super::file::parse(keys)?;
+    let named = signing.into_iter().filter_map(|key| key.secret_file);
+    let named = named.chain(encryption_keys.into_iter().filter_map(|key| key.secret_file));
     let mut all: Vec<PathBuf> = named.map(|file| beside(keys, &file)).collect();
     if let Some(operators) = operators {
         all.extend(operators::secret_files(operators)?.iter().map(|(_, file)| beside(operators, file)));

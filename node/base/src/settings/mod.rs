@@ -24,6 +24,8 @@ use std::path::{Path, PathBuf};
 
 /// The name under which a node reports the zones in which leaders should be.
 pub const LEADER_ZONES: &str = "cluster.leader_zones";
+/// The name under which a node reports its encryption keys.
+pub const ENCRYPTION_KEYS: &str = "auth.keys.encryption_keys";
 /// The sections and keys that are compared, except for those in [`LOCAL`].
 const COMPARED: [&str; 14] = [
     "accounts",
@@ -107,6 +109,11 @@ impl Settings {
         let sections = config.enabled_features().sections().into_iter().chain(providers).chain(backup);
         values.extend(sections.map(|section| (section, Value::Plain(CONFIGURED.into()))));
         values.extend(token_keys(&auth::read_keys(&config.auth.keys)?));
+        let encryption_keys = auth::load_encryption_keys(&config.auth.keys)?;
+        if !encryption_keys.is_empty() {
+            let ids: Vec<u8> = encryption_keys.iter().flat_map(|key| key.id().to_be_bytes()).collect();
+            values.insert(ENCRYPTION_KEYS.into(), Value::hidden(ids));
+        }
         if let Some(operators) = auth::load_operators(config.auth.operators.as_deref())? {
             values.insert("auth.operators".into(), Value::hidden(operators.fingerprint()));
         }

@@ -12,6 +12,7 @@ mod keys;
 pub mod names;
 mod passwords;
 mod providers;
+pub mod skeletons;
 mod tokens;
 pub mod two_factor;
 
@@ -29,7 +30,9 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::version::Version;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::watch;
+use two_factor::encryption::TotpKeys;
 
 /// What a node needs to let people with accounts in; a cheap handle to clone.
 #[derive(Clone)]
@@ -42,6 +45,9 @@ struct Inner {
     passwords: Passwords,
     mailer: Mailer,
     providers: Providers,
+    totp_keys: TotpKeys,
+    /// Whether this node has seen every shard report that its usernames are indexed.
+    are_usernames_indexed: AtomicBool,
 }
 
 impl Accounts {
@@ -56,7 +62,24 @@ impl Accounts {
         providers: Providers,
     ) -> Self {
         let passwords = Passwords::new(config.hashes as usize);
-        Self(Arc::new(Inner { config, cluster, clock, passwords, mailer, providers }))
+        let (totp_keys, are_usernames_indexed) = (TotpKeys::default(), AtomicBool::new(false));
+        Self(Arc::new(Inner { config, cluster, clock, passwords, mailer, providers, totp_keys, are_usernames_indexed }))
+    }
+
+    /// The keys that encrypt the secrets of authenticator apps.
+    #[must_use]
+    pub fn totp_keys(&self) -> &TotpKeys {
+        &self.0.totp_keys
+    }
+
+    /// Whether all usernames from before version 9 are known to be indexed by their skeletons.
+    #[must_use]
+    pub fn are_usernames_indexed(&self) -> bool {
+        self.0.are_usernames_indexed.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn set_usernames_indexed(&self) {
+        self.0.are_usernames_indexed.store(true, Ordering::Release);
     }
 
     /// The configuration.

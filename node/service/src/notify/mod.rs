@@ -5,6 +5,7 @@
 //! Must not know: when a job runs or is retried.
 
 pub mod account_mail;
+pub mod factor_mail;
 pub mod invite_mail;
 mod jwt;
 pub mod mail;

@@ -10,6 +10,7 @@ mod admission;
 pub mod apps;
 pub mod batch;
 mod codes;
+mod confusables;
 mod factors;
 mod identities;
 mod imported;
@@ -18,6 +19,7 @@ mod names;
 mod passwords;
 mod schemas;
 mod second_step;
+mod totp_secrets;
 mod upgrade;
 
 pub use admission::Admission;
@@ -26,6 +28,7 @@ pub use factors::AddedFactor;
 pub use identities::{Begun, Proof};
 pub use passwords::{Authenticated, Candidate};
 pub use second_step::{Consent, FactorAnswer};
+pub use totp_secrets::Reencrypted;
 pub use upgrade::upgrade_names;
 
 use super::credentials;

@@ -87,7 +87,7 @@ pub fn run(args: &ConfigArgs) -> Result<(), CliError> {
 /// All that is wrong, one line each.
 pub(super) fn problems(config: &Config) -> Vec<String> {
     let mut found: Vec<String> = config.problems().iter().map(ConfigError::to_string).collect();
-    if let Err(error) = auth::load_keys(&config.auth.keys) {
+    if let Err(error) = auth::load_keys(&config.auth.keys).and_then(|_| auth::load_encryption_keys(&config.auth.keys)) {
         found.push(format!("auth.keys: {error}"));
     }
     if let Err(error) = auth::load_operators(config.auth.operators.as_deref()) {

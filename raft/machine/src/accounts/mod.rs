@@ -5,10 +5,12 @@
 //! Invariants: an account is changed only as whoever asks for it saw it; a registration one of whose names was given to
 //! somebody else never becomes an account; an invitation makes one account, whatever becomes of that.
 
+mod factor_mail;
 mod names;
 mod sign_ins;
 pub(crate) mod standing;
 mod two_factor;
+mod upgrade;
 
 use super::apply::Outcome;
 use super::jobs;

@@ -145,7 +145,7 @@ fn add(state: &mut TwoFactor, new: &AddFactor, now: Millis) -> Result<(), Stop> 
             return refuse(ErrorCode::Conflict, "The account has the maximum number of passkeys; remove one first.");
         }
     } else {
-        state.factors.retain(|factor| factor.totp().is_none());
+        state.factors.retain(|factor| !factor.is_totp());
     }
     state.factors.push(Factor { created_at: now, ..(*new.factor).clone() });
     Ok(())
@@ -177,6 +177,7 @@ impl Rule for ChangeFactors {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
         let (mut account, mut state) = load(step, &self.user, self.mark)?;
         let (was_on, mut barrier) = (!state.factors.is_empty(), None);
+        let before = state.factors.clone();
         match &self.change {
             FactorChange::Add(new) => {
                 add(&mut state, new, step.now)?;
@@ -196,6 +197,7 @@ impl Rule for ChangeFactors {
             }
             FactorChange::Reset(_) => return Ok(Outcome::done(None)),
         }
+        super::factor_mail::queue(step, self, (&account, &before), command.id)?;
         store(step, &self.user, account, state);
         Ok(Outcome::done(barrier))
     }

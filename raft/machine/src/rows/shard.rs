@@ -11,6 +11,9 @@ use messenger_proto::ids::{BackupId, CommandId, Millis};
 use messenger_proto::split::Extent;
 use messenger_proto::version::Version;
 
+/// The value of [`ShardRow::usernames_from`] when no account is left. It sorts after the key of every account.
+pub(crate) const ALL_INDEXED: Bytes = Bytes::from_static(&[0xff]);
+
 /// The key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ShardKey;
@@ -50,7 +53,9 @@ messenger_proto::wire_struct! {
         9 => extent: Option<Extent>,
         /// The slot after the child's last, from the commit of a split until its rows are divided. Since version 8.
         10 => child_to: Option<u32>,
-        /// The position of the same upgrade in the pass of version 9. Since version 9.
+        /// The key of the first account whose username may not be indexed by its skeleton. Since version 9.
+        45 => usernames_from: Bytes,
+        /// The position of [`crate::name_upgrade`] in the pass of version 9. Since version 9.
         55 => terms_from: Bytes,
         /// Threads and versions begin to count behind this: what had a lower number may have been lost with a cluster that
         /// this one was restored from.
@@ -95,12 +100,14 @@ mod tests {
             let (last, sweep_at, version) = (Millis(last), Millis(sweep_at), Version(counter.max(1)));
             let access_from = Bytes::from(vec![0x36; rows.map_or(0, |rows| (rows % 4) as usize)]);
             let (names_from, terms_from, ahead) = (access_from.clone(), access_from.clone(), 5);
+            let usernames_from = access_from.clone();
             let has_webhooks = counter % 2 == 0;
             let extent = rows.map(|settled| Extent { from: 0, to: counter, pending: None, committed: None, settled });
             let child_to = has_webhooks.then_some(counter);
             row_round_trips(&ShardRow {
                 last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to, ahead, load,
                 terms_from,
+                usernames_from,
             });
         }
     }

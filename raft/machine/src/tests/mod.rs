@@ -1,6 +1,7 @@
 //! Tests of the state machine through its public functions.
 
 mod access;
+mod account_upgrade;
 mod accounts;
 mod administration;
 mod api_keys;

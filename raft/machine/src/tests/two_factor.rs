@@ -2,14 +2,16 @@
 
 use super::*;
 use bytes::Bytes;
+use messenger_proto::account_upgrade::{EncryptTotp, OutdatedTotpQuery};
 use messenger_proto::accounts::{
     Account, AccountChange, AccountQuery, Challenge, ChangeAccount, CreateAccount, NewPassword, PasswordHash,
     RefreshSignIn, SignIn, SignInId,
 };
+use messenger_proto::mail::FACTOR_MAIL;
 use messenger_proto::meta::SecretBytes;
 use messenger_proto::two_factor::{
-    AddFactor, ChangeFactors, Credential, Factor, FactorAttempt, FactorChange, FactorId, FactorMatch, PASSKEYS_MAX,
-    PasskeyKey, RecoveryAttempt, RemoveFactor, ResetFactors, TotpKey, UseFactor,
+    AddFactor, ChangeFactors, Credential, EncryptedTotpKey, Factor, FactorAttempt, FactorChange, FactorId, FactorMatch,
+    PASSKEYS_MAX, PasskeyKey, RecoveryAttempt, RemoveFactor, ResetFactors, TotpKey, UseFactor,
 };
 
 const MINUTE: u64 = 60_000;
@@ -104,6 +106,48 @@ impl World {
         let change = AccountChange::Password(NewPassword { hash: PasswordHash("$new".into()), keep: None });
         let op = ChangeAccount { user: user("ann"), based_on: self.account().version, change, names: None };
         self.run(Op::ChangeAccount(op)).unwrap();
+    }
+}
+
+#[test]
+fn encrypting_a_secret_changes_nothing_else_and_does_not_revive_a_factor() {
+    let mut world = World::with_totp();
+    let key = EncryptedTotpKey { key_id: 7, ciphertext: Bytes::from_static(b"ciphertext") };
+    let encrypt = || Op::EncryptTotp(EncryptTotp { user: user("ann"), id: TOTP, key: key.clone() });
+    let outdated = |world: &World, key_id| match world.shard.ask(&OutdatedTotpQuery { after: None, key_id }.into()) {
+        Ok(Answer::OutdatedTotp(page)) => page.factors.len(),
+        other => panic!("{other:?}"),
+    };
+    assert_eq!((world.run(encrypt()).err(), outdated(&world, 7)), (Some(ErrorCode::Unavailable), 1));
+    world.shard.version = Version::NINE;
+    let mut expected = world.account();
+    expected.two_factor.as_mut().unwrap().factors[0].credential = Credential::EncryptedTotp(key.clone());
+    world.run(encrypt()).unwrap();
+    assert_eq!((world.account(), outdated(&world, 7), outdated(&world, 8)), (expected, 0, 1));
+
+    world.add(FactorId([1; 16]), Credential::Totp(TotpKey { secret: secret(8) })).unwrap();
+    let replaced = world.account();
+    world.run(encrypt()).unwrap();
+    assert_eq!((replaced.factors().len(), world.account()), (1, replaced));
+}
+
+#[test]
+fn changes_are_mailed_from_version_9_to_a_verified_address_and_a_full_queue_blocks_none() {
+    let waiting = |world: &World| crate::jobs::waiting(&world.shard.tables, &user("ann").into(), &FACTOR_MAIL).unwrap();
+    let mut unverified = World::of(Shard { version: Version::NINE, ..Shard::new() });
+    unverified.add_totp().unwrap();
+    assert_eq!(waiting(&unverified), 0);
+
+    let mut world = World::of(Shard::eighth());
+    let change = AccountChange::EmailVerified(messenger_proto::accounts::EmailVerified {});
+    world.run(ChangeAccount { user: user("ann"), based_on: 1, change, names: None }.into()).unwrap();
+    world.add_totp().unwrap();
+    assert_eq!(waiting(&world), 0);
+    world.shard.version = Version::NINE;
+    for changes in 1..=101 {
+        world.shard.now += 1;
+        world.add_totp().unwrap();
+        assert_eq!(waiting(&world), changes.min(100));
     }
 }
 

@@ -6,6 +6,7 @@
 //! expires or when the account's factor mark changes.
 
 pub mod codes;
+pub mod encryption;
 pub mod passkeys;
 
 use super::tokens::Secrets;

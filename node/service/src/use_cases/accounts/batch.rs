@@ -145,6 +145,13 @@ impl AccountContext<'_> {
         if other(self.find_login(&Login::Username(username.clone())).await?).is_some() {
             return refused(ErrorCode::UsernameTaken, "The username is already used by another account.");
         }
+        let skeletons = self.skeletons(username);
+        self.reject_confusable(&skeletons, user).await?;
+        for skeleton in skeletons {
+            if other(self.find(skeleton).await?).is_some() {
+                return refused(ErrorCode::UsernameTaken, super::confusables::TAKEN);
+            }
+        }
         let Some(email) = email else { return Ok(()) };
         if other(self.find_login(&Login::Email(email.clone())).await?).is_some_and(|account| account.email_verified) {
             return refused(ErrorCode::EmailTaken, "The email address is already used by another account.");

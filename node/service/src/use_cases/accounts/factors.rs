@@ -17,7 +17,6 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::two_factor::{
     AddFactor, ChangeFactors, Credential, Factor, FactorChange, FactorId, NewRecoveryCodes, RemoveFactor, ResetFactors,
-    TotpKey,
 };
 
 /// The name that authenticator apps show if no domain is configured.
@@ -145,10 +144,11 @@ impl AccountContext<'_> {
         (answer, name): (&FactorAnswer, Option<String>),
     ) -> Result<AddedFactor, Refusal> {
         let secret = ticket.new_secret.clone().ok_or_else(invalid_challenge)?;
+        let id = FactorId(rand::random());
         let (credential, counter) = match answer {
             FactorAnswer::Code(code) => {
                 let step = codes::totp_step(&secret, code, self.accounts.now()).ok_or_else(wrong_code)?;
-                (Credential::Totp(TotpKey { secret }), step)
+                (self.stored_totp(user, id, secret), step)
             }
             FactorAnswer::Passkey(response) => {
                 let party = self.relying_party().map_err(|_| invalid_challenge())?;
@@ -156,7 +156,7 @@ impl AccountContext<'_> {
                 (Credential::Passkey(key), counter)
             }
         };
-        let (id, is_first) = (FactorId(rand::random()), !account.has_two_factor());
+        let is_first = !account.has_two_factor();
         let (recovery_codes, hashes) = is_first.then(|| codes::new_recovery_codes(user)).unzip();
         let new = AddFactor {
             factor: Box::new(Factor { id, name, credential, counter, created_at: Millis(0), used_at: None }),

@@ -42,8 +42,14 @@ impl AccountContext<'_> {
     ) -> Result<bool, Refusal> {
         let mut account = Account { is_guest, ..Account::default() };
         for username in usernames {
-            if self.try_claim(&username.ids(), user).await? {
-                account.names = username.ids();
+            let skeletons = self.skeletons(username);
+            match self.reject_confusable(&skeletons, user).await {
+                Err(refusal) if refusal.code == ErrorCode::UsernameTaken => continue,
+                checked => checked?,
+            }
+            let ids = [username.ids(), skeletons].concat();
+            if self.try_claim(&ids, user).await? {
+                account.names = ids;
                 profile.username = Some(profiles::name(username.shown().to_owned()));
                 break;
             }

@@ -4,6 +4,7 @@
 //! Must not know: how a name is folded.
 //! Invariants: whoever finds a name claimed that no account lists takes it over.
 
+use super::confusables::TAKEN;
 use super::{AccountContext, Authenticated, NewAccount};
 use crate::accounts::Username;
 use crate::use_cases::profiles;
@@ -52,7 +53,11 @@ impl AccountContext<'_> {
                 self.release(*name, user).await;
             }
             claimed?;
-            return Err(Refusal::new(*taken, "It is already used by another account."));
+            let is_username = *taken == ErrorCode::UsernameTaken;
+            return Err(Refusal::new(
+                *taken,
+                if is_username { TAKEN } else { "It is already used by another account." },
+            ));
         }
         Ok(())
     }
@@ -104,18 +109,24 @@ impl AccountContext<'_> {
         let mut claims: Vec<_> = identity.iter().map(|known| (known.name, ErrorCode::IdentityTaken)).collect();
         claims.extend(invitation.map(|invitation| (invitation, ErrorCode::InvalidInvitation)));
         let username_ids = username.iter().flat_map(|username| self.username_ids(username));
-        claims.extend(username_ids.map(|id| (id, ErrorCode::UsernameTaken)));
+        let skeletons = username.as_ref().map(|username| self.skeletons(username)).unwrap_or_default();
+        claims.extend(username_ids.chain(skeletons.iter().copied()).map(|id| (id, ErrorCode::UsernameTaken)));
         self.claim_all(&claims, &user).await?;
         let mut names: Vec<NameId> = claims.iter().map(|(name, _)| *name).collect();
-        if let Some((email, is_verified)) = &email {
-            match self.claim_address(email, *is_verified, &user).await {
-                Ok(ids) => names.extend(ids),
-                Err(refusal) => {
-                    for name in names {
-                        self.release(name, &user).await;
-                    }
-                    return Err(refusal);
+        let address_ids = async {
+            self.reject_confusable(&skeletons, &user).await?;
+            match &email {
+                Some((email, is_verified)) => self.claim_address(email, *is_verified, &user).await,
+                None => Ok(Vec::new()),
+            }
+        };
+        match address_ids.await {
+            Ok(ids) => names.extend(ids),
+            Err(refusal) => {
+                for name in names {
+                    self.release(name, &user).await;
                 }
+                return Err(refusal);
             }
         }
         let account = Account {
@@ -143,14 +154,22 @@ impl AccountContext<'_> {
         let account = self.account(&who.user).await?;
         let old = self.profile(&who.user).await?.username.and_then(|name| Username::new(&name.text).ok());
         let (name, mut ids) = (username.legacy_id(), self.username_ids(username));
+        let old_skeletons = old.as_ref().map(|old| self.skeletons(old)).unwrap_or_default();
+        let mut skeletons = self.skeletons(username);
         if old.as_ref().is_some_and(|old| old.legacy_id() == name) {
             // The canonical id may belong to another account from before version 8, which must not prevent this change.
             ids.retain(|id| account.names.contains(id));
+            // The same applies to a skeleton from before version 9.
+            skeletons.retain(|id| account.names.contains(id) || !old_skeletons.contains(id));
         }
+        ids.extend(&skeletons);
+        skeletons.retain(|id| !account.names.contains(id));
+        self.reject_confusable(&skeletons, &who.user).await?;
         let claims: Vec<_> = ids.iter().map(|id| (*id, ErrorCode::UsernameTaken)).collect();
         self.claim_all(&claims, &who.user).await?;
-        let (username, removed) = (profiles::name(username.shown().to_owned()), old.as_ref().map(Username::ids));
+        let removed: Vec<_> = old.iter().flat_map(Username::ids).chain(old_skeletons).collect();
+        let username = profiles::name(username.shown().to_owned());
         let change = AccountChange::Username(NewUsername { username, name, old: old.map(|old| old.legacy_id()) });
-        self.change_names(Some(who), (&who.user, &account), change, (&ids, &removed.unwrap_or_default())).await
+        self.change_names(Some(who), (&who.user, &account), change, (&ids, &removed)).await
     }
 }

@@ -18,7 +18,7 @@ use messenger_base::config::TwoFactorPolicy;
 use messenger_proto::accounts::{Account, AccountAnswer, AccountQuery, LinkedIdentity, ServerRole};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{DeviceId, UserId};
-use messenger_proto::two_factor::{Factor, FactorAttempt, FactorMatch, RecoveryAttempt, UseFactor};
+use messenger_proto::two_factor::{Factor, FactorAttempt, RecoveryAttempt, UseFactor};
 use messenger_proto::version::Version;
 
 /// The answer to a challenge.
@@ -111,7 +111,7 @@ impl AccountContext<'_> {
         let party = self.relying_party().ok().filter(|_| factors.iter().any(|factor| factor.passkey().is_some()));
         let passkey_options = party.and_then(|party| party.request_options(&ticket.challenge, factors));
         let offered = [
-            (TwoFactorMethod::Totp, factors.iter().any(|factor| factor.totp().is_some())),
+            (TwoFactorMethod::Totp, factors.iter().any(Factor::is_totp)),
             (TwoFactorMethod::Passkey, passkey_options.is_some()),
             (TwoFactorMethod::RecoveryCode, account.two_factor.iter().any(|state| !state.recovery_codes.is_empty())),
         ];
@@ -144,13 +144,7 @@ impl AccountContext<'_> {
             FactorAnswer::Code(code) if codes::is_recovery_code(code) => {
                 FactorAttempt::Recovery(RecoveryAttempt { hash: codes::recovery_hash(user, code) })
             }
-            FactorAnswer::Code(code) => {
-                let matches = |factor: &Factor| {
-                    let counter = codes::totp_step(&factor.totp()?.secret, code, self.accounts.now())?;
-                    Some(FactorMatch { id: Some(factor.id), counter })
-                };
-                FactorAttempt::Totp(account.factors().iter().find_map(matches).unwrap_or_default())
-            }
+            FactorAnswer::Code(code) => FactorAttempt::Totp(self.match_totp(user, account, code)?),
             FactorAnswer::Passkey(response) => {
                 let party = self.relying_party().map_err(|_| invalid_challenge())?;
                 let found = party.verify(&ticket.challenge, (account.factors(), ticket.subject.is_none()), response);

@@ -22,7 +22,7 @@ use tokio::time::Instant;
 /// The time limit for one query, one command, or the claims of one account.
 const STEP_WITHIN: Duration = Duration::from_secs(10);
 
-fn deadline() -> Instant {
+pub(super) fn deadline() -> Instant {
     Instant::now() + STEP_WITHIN
 }
 

@@ -37,7 +37,8 @@ const OPERATORS: [(&str, Role); 3] = [("operator", Role::Full), ("prometheus", R
 const KEYS: &str = r#"{
   "issuer": "messenger-init",
   "audience": "messenger",
-  "keys": [{ "kid": "init", "algorithm": "HS256", "secret_file": "hs256" }]
+  "keys": [{ "kid": "init", "algorithm": "HS256", "secret_file": "hs256" }],
+  "encryption_keys": [{ "secret_file": "encryption-key" }]
 }
 "#;
 
@@ -68,6 +69,7 @@ pub(super) fn create(
         (template::CA, ca.certificate),
         ("keys.json", KEYS.into()),
         ("hs256", STANDARD.encode(rand::random::<[u8; 32]>()) + "\n"),
+        ("encryption-key", STANDARD.encode(rand::random::<[u8; 32]>()) + "\n"),
         ("operators.json", operators(&staging)?),
     ]);
     for this in &nodes {
