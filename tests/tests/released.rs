@@ -83,6 +83,11 @@ async fn data_of_the_second_release_gives_the_same_responses_and_accepts_writes(
     opens_and_accepts_writes(released::SECOND).await;
 }
 
+#[tokio::test]
+async fn data_of_the_third_release_gives_the_same_responses_and_accepts_writes() {
+    opens_and_accepts_writes(released::THIRD).await;
+}
+
 async fn opens_and_accepts_writes(release: &str) {
     let _ports = PORTS.lock().await;
     let cluster = Cluster::released(release);

@@ -1,10 +1,10 @@
-/** Sessions and encrypted stores that release 0.2.0 wrote. */
+/** Sessions and encrypted stores that earlier releases wrote. */
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Messenger } from "messenger-sdk";
 import { openEncryption } from "messenger-sdk/encryption";
@@ -12,14 +12,19 @@ import { fileStorage } from "messenger-sdk/node";
 import { until, type Addresses } from "./place.js";
 
 const { folder } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
-const ARCHIVE = fileURLToPath(new URL("../../../tests/released/b0a0832/sdk.tar.gz", import.meta.url));
 /** The sample's cluster metadata fixes its ports. */
 const PORT = "17861";
 
-void test("a device of 0.2.0 reads its history, its file and the message that was waiting", { timeout: 180_000 }, async (context) => {
-  const root = join(folder, "released");
+for (const release of ["b0a0832", "cb330720"]) {
+  const name = `a device of ${release} reads its history, its file and the message that was waiting`;
+  void test(name, { timeout: 180_000 }, (context) => resumeDevice(release, context));
+}
+
+async function resumeDevice(release: string, context: TestContext): Promise<void> {
+  const root = join(folder, `released-${release}`);
   await mkdir(root);
-  execFileSync("tar", ["-xzf", ARCHIVE, "-C", root]);
+  const archive = fileURLToPath(new URL(`../../../tests/released/${release}/sdk.tar.gz`, import.meta.url));
+  execFileSync("tar", ["-xzf", archive, "-C", root]);
   for (const node of ["node-1", "node-2", "node-3"]) {
     const path = join(root, "data", node, "node.toml");
     await writeFile(path, (await readFile(path, "utf8")).replaceAll("@DIR@", root));
@@ -53,4 +58,4 @@ void test("a device of 0.2.0 reads its history, its file and the message that wa
   assert.ok(file);
   assert.equal(await (await jon.files.download(file)).text(), "x".repeat(70_000));
   await jon.close();
-});
+}
