@@ -23,7 +23,7 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 # Names this clone, because the binary may have been built in another one that no longer exists.
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
-.PHONY: help setup web build run check test test-clients test-sdks lint format wasm generate chaos chaos-long prove release release-pgo deb \
+.PHONY: help setup web build run check test test-clients test-sdks test-upgrade lint format wasm generate chaos chaos-long prove release release-pgo deb \
   bench bench-grow screenshots conformance fuzz
 
 help: ## list the targets
@@ -60,6 +60,11 @@ test-clients: build ## test the TypeScript SDK and the web client, in Node.js, C
 test-sdks: build ## test the Python and Kotlin SDKs, and run the conformance suite for all four SDKs
 	@.ci/tools
 	@MESSENGER_BIN="$(MESSENGER)" .ci/sdks python kotlin conformance installs
+
+test-upgrade: setup web ## upgrade a cluster of the previous release node by node (PREVIOUS=path: its binary; otherwise it is built)
+	@previous="$(or $(PREVIOUS),$$(.ci/previous))"; cargo build --locked --workspace --bin messenger; \
+	  MESSENGER_PREVIOUS_BIN="$$previous" MESSENGER_BIN="$(MESSENGER)" cargo test --locked --tests --package messenger-tests \
+	  --package messenger-features --features messenger-tests/previous-release -- upgrade::previous
 
 lint: setup web ## check formatting, lints, types and links; with cargo-deny also licences and advisories
 	@.ci/lint

@@ -3,6 +3,9 @@
 //! Newer nodes are the same program, told to speak one version more that brings nothing but its number; from when it is in
 //! force, logs, rows and data directories are of it.
 
+#[cfg(feature = "previous-release")]
+mod previous;
+
 use http::Method;
 use messenger_proto::rpc::pb::Hello;
 use messenger_proto::rpc::pb::peer_client::PeerClient;

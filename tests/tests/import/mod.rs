@@ -2,7 +2,7 @@
 
 mod channels;
 mod released;
-mod support;
+pub mod support;
 
 use http::Method;
 use messenger_tests::accounts::{register, signs_in_as, verify};
