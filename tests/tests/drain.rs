@@ -64,13 +64,14 @@ async fn no_request_fails_for_good_while_all_nodes_are_restarted_in_turn() {
         cluster.wait_gone(node);
         cluster.restart(node);
     }
-    let _leaders = cluster.settled_leaders();
+    cluster.wait_for_each_preferred_leader();
     let (mut gaps, mut messages) = (Vec::new(), 0);
     for writer in writers {
         let went = writer.finish(&cluster, &[1, 2, 3]).await;
         messages += went.messages.len();
         gaps.push(went.longest_gap);
     }
+    let _leaders = cluster.settled_leaders();
     gaps.sort_unstable();
     println!("{messages} messages to {THREADS} threads; the longest gap of each: {gaps:?}");
 }

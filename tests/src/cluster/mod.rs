@@ -8,6 +8,7 @@ mod backups;
 pub mod binary;
 mod disks;
 mod endpoints;
+mod leaders;
 mod mail;
 mod newcomer;
 pub mod operators;
@@ -281,10 +282,18 @@ impl Cluster {
     /// # Panics
     /// When it runs.
     pub fn start_node_with(&self, node: u16, arguments: &[&str]) {
+        self.start_node_from(binary::messenger(), node, arguments);
+    }
+
+    /// The same with another binary.
+    ///
+    /// # Panics
+    /// If the node is running.
+    pub fn start_node_from(&self, binary: &Path, node: u16, arguments: &[&str]) {
         assert!(self.pid(node).is_none(), "node {node} runs");
         let log = File::options().append(true).create(true).open(self.node_directory(node).join("log"));
         let log = log.expect("the node's directory is writable");
-        let child = Command::new(binary::messenger())
+        let child = Command::new(binary)
             .args(["serve", "--config"])
             .arg(self.config(node))
             .args(arguments)
@@ -351,25 +360,6 @@ impl Cluster {
         let admin = format!("http://{}", self.admin_addr(node));
         let output = self.messenger(&["cluster", "status", "--output", "json", "--admin", &admin]);
         serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"))
-    }
-
-    /// Waits until each shard is led by the node that the cluster prefers, and says by which: from then on nothing moves
-    /// without need. A cluster is ready some seconds before.
-    ///
-    /// # Panics
-    /// When it takes too long.
-    #[must_use]
-    pub fn settled_leaders(&self) -> Vec<u16> {
-        wait::until("all shards have the leaders they should have", wait::PATIENCE, || {
-            let status = self.status(1);
-            let led_as_preferred = |row: &Value| {
-                let leader = row["leader"].as_u64()?;
-                let preferred = row["replicas"][0]["node"].as_u64()?;
-                u16::try_from(leader).ok().filter(|_| leader == preferred)
-            };
-            // In order of shard.
-            status["shards"].as_array()?.iter().map(led_as_preferred).collect()
-        })
     }
 
     /// The node that leads a shard, as far as `asked` knows.
