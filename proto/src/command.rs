@@ -113,6 +113,9 @@ crate::wire_struct! {
         3 => body_hash: u64,
         /// Under whose token it was asked for; `None` for what the cluster does by itself, and from nodes of before version 7.
         5 => bearer: Option<Bearer>,
+        /// A random number that is the same in all attempts of one router call, so that the shard can distinguish the router's own
+        /// retry from a client's repeated request. It is zero before version 9, and for commands that bypass the router.
+        6 => nonce: u32,
         4 => op: Op,
     }
 }

@@ -336,7 +336,7 @@ impl CommandHeader {
     #[must_use]
     pub fn with(self, op: impl Into<Op>) -> Command {
         let Self { id, retention, body_hash, bearer } = self;
-        Command { id, retention, body_hash, bearer, op: op.into() }
+        Command { id, retention, body_hash, nonce: 0, bearer, op: op.into() }
     }
 }
 

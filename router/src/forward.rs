@@ -104,6 +104,7 @@ impl Router {
         command: Command,
         deadline: Instant,
     ) -> impl Future<Output = CommandResult> + Send {
+        let command = self.with_nonce(command);
         let since = command.op.since();
         let is_known = since <= self.version();
         // Boxed before anybody awaits it: else the future of each caller, up to the request's, would hold the command once more.
@@ -123,6 +124,7 @@ impl Router {
     /// together, so that one costs little more than all.
     pub async fn commands(&self, slot: Slot, commands: Vec<Command>, deadline: Instant) -> Vec<CommandResult> {
         let version = self.version();
+        let commands: Vec<Command> = commands.into_iter().map(|command| self.with_nonce(command)).collect();
         let together = version >= Version::SEVEN && commands.len() > 1;
         let mut outcomes = Vec::new();
         if together && commands.iter().all(|command| command.op.since() <= version) {
@@ -147,6 +149,14 @@ impl Router {
             });
         }
         results
+    }
+
+    /// Sets [`Command::nonce`], unless an earlier attempt has set it.
+    fn with_nonce(&self, mut command: Command) -> Command {
+        if command.nonce == 0 && self.version() >= Version::NINE {
+            command.nonce = rand::random_range(1..=u32::MAX);
+        }
+        command
     }
 
     /// [`Router::commands`] for operations of one kind.

@@ -221,6 +221,7 @@ mod tests {
             id: CommandId([1; 16]),
             retention: Retention::Minted,
             body_hash: 0,
+            nonce: 0,
             bearer: None,
             op: Op::IndexMembership(IndexMembership {
                 user: UserId::new("alice").unwrap(),

@@ -131,7 +131,8 @@ fn a_send() -> Vec<u8> {
         invokes: None,
         extras: None,
     });
-    let command = Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 1, bearer: None, op };
+    let command =
+        Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 1, nonce: 0, bearer: None, op };
     let batch = CommandBatch {
         stamp: Millis(1),
         version: Version::FIRST,

@@ -103,8 +103,8 @@ fn run<T: Tables>(step: &mut Step<'_, T>, command: &Command) -> Result<Reply, St
 fn answer<T: Tables>(step: &mut Step<'_, T>, command: &Command) -> Result<Reply, Stop> {
     let remembered = command.retention != Retention::None;
     let known = if remembered { dedupe::find(step, command)? } else { dedupe::Known::Nothing };
-    if let dedupe::Known::Done(reference) = known {
-        return dedupe::replay(step, command, reference);
+    if let dedupe::Known::Done(row) = known {
+        return dedupe::replay(step, command, row);
     }
     let Outcome { reply, reference } = carry_out(step, command)?;
     webhooks::events::of_command(step, command)?;

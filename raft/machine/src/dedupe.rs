@@ -20,6 +20,7 @@ use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::command::{Command, Done, Op, Reply, ReplyBody, Retention};
 use messenger_proto::ids::Millis;
 use messenger_proto::limits::{KEYED_RETENTION, MINTED_RETENTION};
+use messenger_proto::version::Version;
 use std::time::Duration;
 
 /// Rows that remembering one command sweeps at most: more than one, so that the sweep catches up.
@@ -33,8 +34,8 @@ pub(crate) enum Known {
     Nothing,
     /// It has a row that no longer counts, or was only claimed: expiring then.
     Replaceable(Millis),
-    /// It was carried out.
-    Done(Reference),
+    /// It was executed, and this row records the result.
+    Done(DedupeRow),
 }
 
 /// Looks a command's id up; the id under another body is refused.
@@ -46,20 +47,22 @@ pub(crate) fn find<T: Tables>(step: &Step<'_, T>, command: &Command) -> Result<K
     if row.body_hash != command.body_hash {
         return reused();
     }
-    match (row.reference, &command.op) {
+    match (&row.reference, &command.op) {
         // A claim says nothing of the command, whose own shard may be this one.
         (Reference::Claimed(_), op) if !matches!(op, Op::ClaimKey(_)) => Ok(Known::Replaceable(row.expires)),
-        (reference, _) => Ok(Known::Done(reference)),
+        _ => Ok(Known::Done(row)),
     }
 }
 
-/// Answers a repeat from what is there now; whoever left the thread since is told nothing of it.
-pub(crate) fn replay<T: Tables>(step: &Step<'_, T>, command: &Command, reference: Reference) -> Result<Reply, Stop> {
-    let (body, barrier) = match reference {
+/// Builds the reply to a repeated command from the current rows. A user who has since left the thread receives none of its content.
+/// The reply is not marked as replayed if the router repeated the command itself, because the client has made only one request.
+pub(crate) fn replay<T: Tables>(step: &Step<'_, T>, command: &Command, row: DedupeRow) -> Result<Reply, Stop> {
+    let replayed = row.nonce == 0 || row.nonce != command.nonce;
+    let (body, barrier) = match row.reference {
         Reference::Done(DoneRef { barrier }) => (ReplyBody::Done(Done {}), barrier),
         done => apply::replay(step, &command.op, command, done)?,
     };
-    Ok(Reply { replayed: true, body, barrier })
+    Ok(Reply { replayed, body, barrier })
 }
 
 /// Remembers a command that was carried out, and forgets a few that are due.
@@ -80,7 +83,9 @@ pub(crate) fn remember<T: Tables>(
     };
     let expires = later(step.now, u64::try_from(retention.as_millis()).unwrap_or(u64::MAX));
     let bundles = matches!(reference, Reference::Bundles(_));
-    step.put(&DedupeKey { command: command.id }, &DedupeRow { body_hash: command.body_hash, expires, reference });
+    let nonce = if step.shard.version >= Version::NINE { command.nonce } else { 0 };
+    let row = DedupeRow { body_hash: command.body_hash, expires, reference, nonce };
+    step.put(&DedupeKey { command: command.id }, &row);
     step.put(&ExpiryKey { expires, command: command.id }, &ExpiryRow { bundles });
     Ok(())
 }

@@ -14,11 +14,10 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::message_batch::{
     ATOMIC_BYTES_MAX, BATCH_ITEMS_MAX, BatchedSend, SendMessages, SentMessage, SentMessages, at_item,
 };
-use messenger_proto::request::CommandHeader;
 use messenger_proto::version::Version;
 
 impl Rule for SendMessages {
-    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
         if step.shard.version < Version::EIGHT {
             return Err(Refusal::needs_version(Version::EIGHT).into());
         }
@@ -27,7 +26,7 @@ impl Rule for SendMessages {
         }
         let mut items = Vec::with_capacity(self.items.len());
         for (index, item) in self.items.iter().enumerate() {
-            match check_distinct(self, index, item).and_then(|()| send(step, item)) {
+            match check_distinct(self, index, item).and_then(|()| send(step, item, command.nonce)) {
                 Ok(sent) => items.push(sent),
                 Err(Stop::Refused(refusal)) => return Err(at_item(index, refusal).into()),
                 Err(failure) => return Err(failure),
@@ -56,11 +55,12 @@ fn check_distinct(batch: &SendMessages, index: usize, item: &BatchedSend) -> Res
 }
 
 /// Executes one item as a single send with an idempotency key.
-fn send<T: Tables>(step: &mut Step<'_, T>, item: &BatchedSend) -> Result<SentMessage, Stop> {
+fn send<T: Tables>(step: &mut Step<'_, T>, item: &BatchedSend, nonce: u32) -> Result<SentMessage, Stop> {
     let (id, body_hash, bearer) = (item.id, item.body_hash, step.bearer.clone());
-    let command = CommandHeader { id, retention: Retention::Keyed, body_hash, bearer }.with(item.message.clone());
+    let command =
+        Command { id, retention: Retention::Keyed, body_hash, nonce, bearer, op: item.message.clone().into() };
     let reply = match dedupe::find(step, &command)? {
-        dedupe::Known::Done(reference) => dedupe::replay(step, &command, reference)?,
+        dedupe::Known::Done(row) => dedupe::replay(step, &command, row)?,
         known => {
             let Outcome { reply, reference } = item.message.carry_out(step, &command)?;
             if let Some(reference) = reference {

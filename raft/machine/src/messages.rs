@@ -65,7 +65,10 @@ fn send<T: Tables>(step: &mut Step<'_, T>, op: &SendMessage, command: &Command) 
     if let Some(row) = &earlier
         && is_same_command(step, op, command, row)?
     {
-        return duplicate(step, op, row, command.body_hash);
+        let message = sent(step, op, MessageKey { thread: op.thread, seq: row.seq })?;
+        // A send without a key has a new command id in each request, so the same id means that the router repeated it.
+        let is_own_retry = command.nonce != 0 && message.id.was_made_by(command.id);
+        return Ok(Outcome { reply: reply(message, !is_own_retry), reference: None });
     }
     let sender = membership::present(step, op.thread, &op.sender)?;
     if let Some(row) = earlier {

@@ -85,6 +85,25 @@ async fn a_lost_answer_is_asked_for_again_under_the_same_id() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_attempts_of_one_call_share_a_nonce_from_version_9() {
+    for (version, distinct) in [(Version::EIGHT, 0), (Version::NINE, 2)] {
+        let fake = Fake::new(1);
+        fake.lead(0, 1);
+        let (_, watch) = watch_of(Arc::new(ClusterState { version, ..(*state(4, &[&[1, 2, 3]])).clone() }));
+        let router = Router::new(fake.clone(), watch);
+        for _ in 0..2 {
+            fake.world().script.push_back((lost(), true));
+            router.command(slot_of(0, 1), command(1), in_secs(5)).await.unwrap();
+        }
+        let mut nonces: Vec<u32> = commands(&fake.world().calls).map(|command| command.nonce).collect();
+        assert!(nonces.len() >= 4, "each call was retried");
+        nonces.retain(|nonce| *nonce != 0);
+        nonces.dedup();
+        assert_eq!(nonces.len(), distinct);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_shards_refusal_is_the_answer() {
     let (fake, router) = one_shard();
     for refusal in [ErrorCode::NotAMember, ErrorCode::ThreadFull, ErrorCode::Overloaded, ErrorCode::Internal] {

@@ -124,7 +124,8 @@ impl MetaClient {
     /// Tries until the meta group decided; it may take until a majority of nodes is up.
     async fn until_decided(&self, command: MetaCommand) -> Result<(), Refusal> {
         let id = CommandId(rand::random());
-        let command = Command { id, retention: Retention::None, body_hash: 0, bearer: None, op: Op::Meta(command) };
+        let command =
+            Command { id, retention: Retention::None, body_hash: 0, nonce: 0, bearer: None, op: Op::Meta(command) };
         let request = request(ShardCall::Command(command));
         loop {
             match self.attempt(&request).await {

@@ -54,7 +54,7 @@ async fn keyed(cluster: &Cluster, thread: ThreadId, sender: &str, key: u8) {
     let id = messenger_proto::ids::CommandId([key; 16]);
     cluster
         .command_as(
-            Command { id, retention: Retention::Keyed, body_hash: 9, bearer: None, op },
+            Command { id, retention: Retention::Keyed, body_hash: 9, nonce: 0, bearer: None, op },
             Slot::of_thread(thread),
         )
         .await;

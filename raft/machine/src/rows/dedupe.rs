@@ -38,6 +38,8 @@ messenger_proto::wire_struct! {
         /// Forgotten from then on; also the key of its expiry row.
         2 => expires: Millis,
         3 => reference: Reference,
+        /// The [nonce](messenger_proto::command::Command::nonce) of the command that was executed.
+        4 => nonce: u32,
     }
 }
 
@@ -114,7 +116,7 @@ mod tests {
         }
 
         #[test]
-        fn rows_round_trip(body_hash: u64, expires: u64, thread: [u8; 16], seq: u64, created: bool) {
+        fn rows_round_trip(body_hash: u64, expires: u64, thread: [u8; 16], seq: u64, created: bool, nonce: u32) {
             let (thread, seq, expires) = (ThreadId(thread), Seq(seq), Millis(expires));
             for reference in [
                 Reference::Message(MessageRef { thread, seq }),
@@ -136,7 +138,7 @@ mod tests {
                     barrier: None,
                 }),
             ] {
-                row_round_trips(&DedupeRow { body_hash, expires, reference });
+                row_round_trips(&DedupeRow { body_hash, expires, reference, nonce });
             }
         }
     }

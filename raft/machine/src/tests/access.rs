@@ -69,7 +69,7 @@ impl Shard {
         self.minted += 1;
         let bearer = Some(Bearer { device: device(on), issued_at: Millis(issued_at) });
         let id = CommandId(self.minted.to_be_bytes());
-        let command = Command { id, retention: Retention::Minted, body_hash: 1, bearer, op };
+        let command = Command { id, retention: Retention::Minted, body_hash: 1, nonce: 0, bearer, op };
         self.command(command).map(drop).map_err(|refusal| refusal.code)
     }
 }
@@ -242,7 +242,7 @@ fn what_was_carried_out_before_is_answered_again() {
     let mut world = World::of(&["ann", "bob"]);
     let bearer = Some(Bearer { device: device("phone"), issued_at: Millis(5) });
     let op = send(GROUP, "ann", 1);
-    let command = Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 1, bearer, op };
+    let command = Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 1, nonce: 0, bearer, op };
     let sent = message(world.threads.command(command.clone()));
     world.change(forget("ann", "phone"));
     assert_eq!(message(world.threads.command(command.clone())).id, sent.id);
@@ -291,7 +291,8 @@ fn a_message_costs_no_look_up_more_unless_there_is_something_to_know() {
     let mut world = World::of(&["ann", "bob"]);
     let look_ups = |shard: &Shard, bearer| {
         let op = send(GROUP, "ann", 9);
-        let command = Command { id: CommandId([3; 16]), retention: Retention::Keyed, body_hash: 1, bearer, op };
+        let command =
+            Command { id: CommandId([3; 16]), retention: Retention::Keyed, body_hash: 1, nonce: 0, bearer, op };
         let batch =
             CommandBatch { stamp: Millis(shard.now), version: shard.version, commands: vec![command], traced: vec![] };
         let tables = Counting(&shard.tables, Cell::new(0));

@@ -443,7 +443,7 @@ fn a_page_of_hidden_messages_leads_on() {
     shard.run(tell("bob", 1, &["ann"])).unwrap();
     let commands = (0..2_100u64).map(|number| {
         let id = CommandId((u128::from(number) + 7).to_be_bytes());
-        Command { id, retention: Retention::None, body_hash: 1, bearer: None, op: send(GROUP, "ann", number) }
+        Command { id, retention: Retention::None, body_hash: 1, nonce: 0, bearer: None, op: send(GROUP, "ann", number) }
     });
     shard.batch(commands.collect());
     let page = shard.page(GROUP, "bob", HistoryRange::NewestBefore(SeqBound { seq: Seq(0) }), 10).unwrap();

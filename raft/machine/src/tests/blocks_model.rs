@@ -167,8 +167,14 @@ impl World {
             (other, _) => panic!("{other:?}"),
         };
         let id = CommandId(self.key.to_be_bytes());
-        let result =
-            self.shard.command(Command { id, retention: Retention::Keyed, body_hash: number, bearer: None, op });
+        let result = self.shard.command(Command {
+            id,
+            retention: Retention::Keyed,
+            body_hash: number,
+            nonce: 0,
+            bearer: None,
+            op,
+        });
         if !self.members.contains_key(&by) {
             assert_eq!(result.unwrap_err().code, ErrorCode::NotAMember);
             return;

@@ -136,7 +136,8 @@ fn the_send_check_reports_only_sends_that_cannot_store_a_new_message() {
     let mut shard = readable(ThreadKind::Group, &["ben"]);
     let Op::SendMessage(sent) = send(GROUP, "ben", 1) else { unreachable!() };
     let op = SendMessage { readable: true, ..sent }.into();
-    let command = Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 1, bearer: None, op };
+    let command =
+        Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 1, nonce: 0, bearer: None, op };
     shard.command(command).unwrap();
     assert_eq!(check(&shard, "ben"), (vec![true, true, false], None));
     shard.run(remove("al", "ben")).unwrap();

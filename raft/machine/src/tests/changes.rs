@@ -209,7 +209,8 @@ fn a_repeat_edits_nothing_and_is_for_members() {
     let mut shard = Shard::with_group(&["ann", "bob"]);
     let sent = shard.send(GROUP, "bob", 1);
     let op = edit("bob", sent.id, "one");
-    let command = Command { id: CommandId([1; 16]), retention: Retention::Minted, body_hash: 0, bearer: None, op };
+    let command =
+        Command { id: CommandId([1; 16]), retention: Retention::Minted, body_hash: 0, nonce: 0, bearer: None, op };
     shard.command(command.clone()).unwrap();
     let last = message(shard.run(edit("bob", sent.id, "two")));
     let again = shard.command(command.clone()).unwrap();
@@ -227,6 +228,7 @@ fn a_page_of_changes_looks_at_a_bounded_number_of_rows() {
         id: CommandId(u128::from(number).to_be_bytes()),
         retention: Retention::None,
         body_hash: 0,
+        nonce: 0,
         bearer: None,
         op: edit("ann", sent.id, &number.to_string()),
     });

@@ -146,7 +146,7 @@ fn finish(shard: &mut Shard) -> usize {
 
 fn as_ann(shard: &mut Shard, op: Op) -> ErrorCode {
     let bearer = Some(Bearer { device: device("phone"), issued_at: Millis(u64::MAX) });
-    let command = Command { id: CommandId([9; 16]), retention: Retention::None, body_hash: 0, bearer, op };
+    let command = Command { id: CommandId([9; 16]), retention: Retention::None, body_hash: 0, nonce: 0, bearer, op };
     shard.command(command).unwrap_err().code
 }
 

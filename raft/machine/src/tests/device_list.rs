@@ -109,7 +109,14 @@ fn write(shard: &mut Shard, op: Op, text: &str, is_control: bool) -> Message {
 }
 
 fn keyed(shard: &mut Shard, key: u8, op: Op) -> CommandResult {
-    shard.command(Command { id: CommandId([key; 16]), retention: Retention::Keyed, body_hash: 5, bearer: None, op })
+    shard.command(Command {
+        id: CommandId([key; 16]),
+        retention: Retention::Keyed,
+        body_hash: 5,
+        nonce: 0,
+        bearer: None,
+        op,
+    })
 }
 
 fn content(ciphertext: Option<&Bytes>, kind: Option<&EnvelopeKind>) -> Content {

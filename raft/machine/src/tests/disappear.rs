@@ -70,6 +70,7 @@ fn from_its_time_on_nobody_reads_it_though_the_timer_is_late() {
         id: CommandId([5; 16]),
         retention: Retention::Keyed,
         body_hash: 1,
+        nonce: 0,
         bearer: None,
         op: send_for("ann", 1, 60),
     };

@@ -329,7 +329,7 @@ fn what_is_taken_away_leaves_no_envelope() {
 fn repeats_are_answered_with_what_the_sender_has() {
     let mut shard = shard();
     let id = CommandId([1; 16]);
-    let command = |op| Command { id, retention: Retention::Keyed, body_hash: 5, bearer: None, op };
+    let command = |op| Command { id, retention: Retention::Keyed, body_hash: 5, nonce: 0, bearer: None, op };
     mismatch(shard.command(command(send_sealed(1, Vec::new(), false))));
     let first = message(shard.command(command(send_sealed(1, whole(), false))));
     let again = shard.command(command(send_sealed(1, whole(), false))).unwrap();

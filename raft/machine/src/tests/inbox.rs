@@ -206,7 +206,7 @@ fn a_device_that_was_away_is_told_the_settings_as_they_are() {
         let id = CommandId([phone.len() as u8; 16]);
         let bearer = Some(messenger_proto::command::Bearer { device: device(phone), issued_at: Millis(1) });
         let op = Op::SetThreadSettings(mute("ann", Some(9)));
-        Command { id, retention: Retention::Minted, body_hash: 1, bearer, op }
+        Command { id, retention: Retention::Minted, body_hash: 1, nonce: 0, bearer, op }
     };
     let told = |shard: &Shard, name: &str| {
         let events = shard.resume_one(PAIR, name, at, None).events;

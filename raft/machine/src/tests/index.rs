@@ -106,6 +106,7 @@ fn a_full_index_says_so_and_takes_what_comes_all_the_same() {
         id: CommandId(thread(number).0),
         retention: Retention::None,
         body_hash: 0,
+        nonce: 0,
         bearer: None,
         op: change(number, 1, true),
     };
@@ -134,6 +135,7 @@ fn departures_are_told_of_for_a_while_and_the_newest_only() {
         id: CommandId(thread(number).0),
         retention: Retention::None,
         body_hash: 0,
+        nonce: 0,
         bearer: None,
         op: Op::IndexMembership(IndexMembership {
             user: user("ann"),

@@ -198,7 +198,8 @@ fn only_what_waits_for_its_time_wakes_who_keeps_it() {
     let mut shard = Shard::with_group(&["ann", "bob"]);
     shard.version = Version::SEVEN;
     let wakes = |shard: &Shard, op: Op| {
-        let command = Command { id: CommandId([9; 16]), retention: Retention::None, body_hash: 0, bearer: None, op };
+        let command =
+            Command { id: CommandId([9; 16]), retention: Retention::None, body_hash: 0, nonce: 0, bearer: None, op };
         let batch =
             CommandBatch { stamp: Millis(shard.now), version: shard.version, commands: vec![command], traced: vec![] };
         let mut overlay = Overlay::new(&shard.tables);

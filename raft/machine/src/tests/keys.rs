@@ -234,8 +234,14 @@ fn when_all_are_exhausted_nothing_happens() {
     let mut shard = Shard::new();
     shard.run(publish("phone", 1, [])).unwrap();
     let (tables, events) = (shard.tables.clone(), shard.events.len());
-    let command =
-        Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 0, bearer: None, op: take() };
+    let command = Command {
+        id: CommandId([1; 16]),
+        retention: Retention::Keyed,
+        body_hash: 0,
+        nonce: 0,
+        bearer: None,
+        op: take(),
+    };
     assert_eq!(shard.command(command.clone()).unwrap_err().code, ErrorCode::PrekeysExhausted);
     assert_eq!((shard.tables.clone(), shard.events.len()), (tables, events));
     shard.run(publish("phone", 1, [4])).unwrap();
@@ -353,8 +359,14 @@ fn a_device_that_runs_low_is_told_once() {
 fn a_repeat_is_given_the_same_again_for_as_long_as_it_is_remembered() {
     let mut shard = Shard::new();
     shard.run(publish("phone", 1, [1, 2, 3])).unwrap();
-    let command =
-        Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 0, bearer: None, op: take() };
+    let command = Command {
+        id: CommandId([1; 16]),
+        retention: Retention::Keyed,
+        body_hash: 0,
+        nonce: 0,
+        bearer: None,
+        op: take(),
+    };
     let first = bundles(shard.command(command.clone()));
     shard.run(publish("phone", 2, [1])).unwrap();
     shard.run(delete_device("phone")).unwrap();
@@ -477,7 +489,7 @@ fn commands(actions: &[Action]) -> Vec<Command> {
         };
         let id = CommandId((number as u128 + 1).to_be_bytes());
         let retention = if number % 2 == 0 { Retention::Keyed } else { Retention::Minted };
-        commands.push(Command { id, retention, body_hash: 0, bearer: None, op });
+        commands.push(Command { id, retention, body_hash: 0, nonce: 0, bearer: None, op });
     }
     commands
 }

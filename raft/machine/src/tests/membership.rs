@@ -239,6 +239,7 @@ fn a_repeat_of_one_who_left_is_told_nothing() {
         id: CommandId([1; 16]),
         retention: Retention::Keyed,
         body_hash: 1,
+        nonce: 0,
         bearer: None,
         op: add("ann", &["cid"]),
     };
@@ -247,6 +248,7 @@ fn a_repeat_of_one_who_left_is_told_nothing() {
         id: CommandId([2; 16]),
         retention: Retention::Keyed,
         body_hash: 1,
+        nonce: 0,
         bearer: None,
         op: remove("ann", "ann"),
     };

@@ -15,7 +15,7 @@ fn item(number: u8) -> BatchedSend {
 }
 
 fn single(BatchedSend { id, body_hash, message }: BatchedSend) -> Command {
-    Command { id, retention: Retention::Keyed, body_hash, bearer: None, op: message.into() }
+    Command { id, retention: Retention::Keyed, body_hash, nonce: 0, bearer: None, op: message.into() }
 }
 
 fn run(shard: &mut Shard, items: Vec<BatchedSend>) -> Result<Vec<SentMessage>, Refusal> {
@@ -81,4 +81,37 @@ fn a_batch_is_limited_in_bytes_and_needs_version_8() {
     run(&mut shard, full).unwrap();
     let mut older = Shard { version: Version::SEVEN, ..Shard::with_group(&["ann", "ben"]) };
     assert!(run(&mut older, vec![item(1)]).unwrap_err().is_version_inactive());
+}
+
+#[test]
+fn a_retry_by_the_router_is_not_reported_as_a_replay() {
+    let mut shard = Shard { version: Version::NINE, ..group() };
+    let keyed = |nonce| Command { nonce, ..single(item(1)) };
+    let first = shard.command(keyed(7)).unwrap();
+    assert_eq!(shard.command(keyed(7)).unwrap(), first);
+    assert!(!first.replayed && shard.command(keyed(8)).unwrap().replayed);
+
+    let unremembered =
+        |id, nonce, op| Command { id: CommandId([id; 16]), retention: Retention::None, nonce, op, ..keyed(0) };
+    let mut batch = |nonce| {
+        let op = SendMessages { thread: GROUP, items: vec![item(1), item(2)] }.into();
+        let ReplyBody::SentMessages(sent) = shard.command(unremembered(20, nonce, op)).unwrap().body else { panic!() };
+        sent.items.iter().map(|sent| sent.replayed).collect::<Vec<_>>()
+    };
+    assert_eq!([batch(9), batch(9), batch(10)], [[true, false], [true, false], [true, true]]);
+
+    let mut is_duplicate = |id, nonce| match shard.command(unremembered(id, nonce, send(GROUP, "ann", 3))).unwrap().body
+    {
+        ReplyBody::Message(reply) => reply.duplicate,
+        other => panic!("{other:?}"),
+    };
+    assert_eq!([is_duplicate(30, 11), is_duplicate(30, 11), is_duplicate(31, 12)], [false, false, true]);
+}
+
+#[test]
+fn a_nonce_is_not_stored_before_version_9() {
+    let (mut with, mut without) = (group(), group());
+    with.command(Command { nonce: 7, ..single(item(1)) }).unwrap();
+    without.command(single(item(1))).unwrap();
+    assert!(with.tables == without.tables);
 }

@@ -20,7 +20,8 @@ impl Meta {
     }
 
     fn op(&mut self, op: Op) -> CommandResult {
-        let command = Command { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, bearer: None, op };
+        let command =
+            Command { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, nonce: 0, bearer: None, op };
         let mut overlay = Overlay::new(&self.0);
         let batch = CommandBatch { stamp: Millis(5), commands: vec![command], version: Version::FIRST, traced: vec![] };
         let mut applied = meta::apply(&mut overlay, LogIndex(1), &batch).unwrap();

@@ -173,7 +173,7 @@ impl Shard {
     pub(super) fn run(&mut self, op: Op) -> CommandResult {
         self.minted += 1;
         let id = CommandId(self.minted.to_be_bytes());
-        self.command(Command { id, retention: Retention::Minted, body_hash: 1, bearer: None, op })
+        self.command(Command { id, retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op })
     }
 
     pub(super) fn refused(&mut self, op: Op) -> ErrorCode {

@@ -216,7 +216,7 @@ impl World {
             Some(key) if scope > 0 => (scope as u128) << 8 | u128::from(key),
             _ => self.model.minted,
         };
-        Command { id: CommandId(id.to_be_bytes()), retention: attempt.retention, body_hash, bearer: None, op }
+        Command { id: CommandId(id.to_be_bytes()), retention: attempt.retention, body_hash, nonce: 0, bearer: None, op }
     }
 }
 

@@ -151,6 +151,7 @@ fn unread_counts_no_further_than_999() {
             id: CommandId(u128::from(number).to_be_bytes()),
             retention: Retention::None,
             body_hash: 0,
+            nonce: 0,
             bearer: None,
             op: send(GROUP, "ann", number),
         };

@@ -106,7 +106,8 @@ fn a_repeat_pins_nothing_again() {
     let mut shard = Shard::with_group(&["ann", "bob"]);
     let sent = shard.send(GROUP, "ann", 1);
     let op = pin("bob", sent.id, true);
-    let command = Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 0, bearer: None, op };
+    let command =
+        Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 0, nonce: 0, bearer: None, op };
     shard.command(command.clone()).unwrap();
     shard.run(pin("bob", sent.id, false)).unwrap();
     let again = shard.command(command).unwrap();

@@ -105,7 +105,7 @@ fn profiles_need_version_seven_and_bounds() {
 fn a_repeat_is_answered_with_the_profile() {
     let mut shard = Shard::seventh();
     let (id, op) = (CommandId([9; 16]), called("ann", "ann"));
-    let command = Command { id, retention: Retention::Minted, body_hash: 1, bearer: None, op };
+    let command = Command { id, retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op };
     shard.command(command.clone()).unwrap();
     shard.run(called("ann", "anna")).unwrap();
     let again = shard.command(command).unwrap();

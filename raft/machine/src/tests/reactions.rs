@@ -124,7 +124,8 @@ fn a_repeat_puts_nothing_on_again() {
     let mut shard = Shard::with_group(&["ann", "bob"]);
     let sent = shard.send(GROUP, "ann", 1);
     let op = react("bob", sent.id, "+", true);
-    let command = Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 0, bearer: None, op };
+    let command =
+        Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 0, nonce: 0, bearer: None, op };
     shard.command(command.clone()).unwrap();
     shard.run(react("bob", sent.id, "+", false)).unwrap();
     let again = shard.command(command.clone()).unwrap();

@@ -49,6 +49,7 @@ fn a_report_is_kept_once_and_listed_by_time() {
         id: CommandId([9; 16]),
         retention: Retention::Keyed,
         body_hash: 1,
+        nonce: 0,
         bearer: None,
         op: report("bob", "2"),
     };

@@ -14,7 +14,8 @@ const HOUR: u64 = 3_600_000;
 
 /// Sends under a key.
 fn keyed(shard: &mut Shard, key: u8, op: Op) -> Result<(Message, bool, bool), Refusal> {
-    let command = Command { id: CommandId([key; 16]), retention: Retention::Keyed, body_hash: 5, bearer: None, op };
+    let command =
+        Command { id: CommandId([key; 16]), retention: Retention::Keyed, body_hash: 5, nonce: 0, bearer: None, op };
     let Reply { replayed, body, .. } = shard.command(command)?;
     match body {
         ReplyBody::Message(MessageReply { message, duplicate }) => Ok((message, replayed, duplicate)),
@@ -137,6 +138,7 @@ fn only_under_a_new_key_with_the_same_body_and_within_a_day() {
         id: CommandId([3; 16]),
         retention: Retention::Keyed,
         body_hash: 6,
+        nonce: 0,
         bearer: None,
         op: send(GROUP, "ann", 1),
     };
@@ -145,6 +147,7 @@ fn only_under_a_new_key_with_the_same_body_and_within_a_day() {
         id: CommandId([4; 16]),
         retention: Retention::None,
         body_hash: 5,
+        nonce: 0,
         bearer: None,
         op: send(GROUP, "ann", 1),
     };

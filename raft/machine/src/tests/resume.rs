@@ -30,6 +30,7 @@ pub(super) fn flood(shard: &mut Shard, count: u64) {
         id: CommandId(u128::from(number).to_be_bytes()),
         retention: Retention::None,
         body_hash: 0,
+        nonce: 0,
         bearer: None,
         op: send(GROUP, "ann", 1_000_000 + number),
     };

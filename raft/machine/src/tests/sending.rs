@@ -9,7 +9,7 @@ use messenger_proto::model::ReceiptCounts;
 use messenger_proto::slot::Slot;
 
 fn keyed(key: u8, body_hash: u64, op: Op) -> Command {
-    Command { id: CommandId([key; 16]), retention: Retention::Keyed, body_hash, bearer: None, op }
+    Command { id: CommandId([key; 16]), retention: Retention::Keyed, body_hash, nonce: 0, bearer: None, op }
 }
 
 fn reply(result: CommandResult) -> (Reply, MessageReply) {
@@ -25,8 +25,14 @@ fn a_shard_goes_by_the_highest_version_its_log_named() {
     let mut shard = Shard::new();
     let mut run = |version, thread: u8| {
         let op = create(ThreadId([thread; 16]), ThreadKind::Group, "alice", &["bob"]);
-        let command =
-            Command { id: CommandId([thread; 16]), retention: Retention::None, body_hash: 1, bearer: None, op };
+        let command = Command {
+            id: CommandId([thread; 16]),
+            retention: Retention::None,
+            body_hash: 1,
+            nonce: 0,
+            bearer: None,
+            op,
+        };
         let mut overlay = Overlay::new(&shard.tables);
         let batch =
             CommandBatch { stamp: Millis(1), version: Version(version), commands: vec![command], traced: vec![] };

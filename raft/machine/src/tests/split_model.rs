@@ -68,7 +68,14 @@ impl Twins {
 
     fn run(&mut self, op: impl Into<Op>) -> Option<ReplyBody> {
         let id = CommandId((self.commands.len() as u128).to_be_bytes());
-        self.commands.push(Command { id, retention: Retention::Keyed, body_hash: 1, bearer: None, op: op.into() });
+        self.commands.push(Command {
+            id,
+            retention: Retention::Keyed,
+            body_hash: 1,
+            nonce: 0,
+            bearer: None,
+            op: op.into(),
+        });
         self.command(self.commands.last()?.clone())
     }
 

@@ -86,7 +86,8 @@ fn tasks_need_version_8() {
 fn a_task_is_created_once_with_its_jobs_and_is_private() {
     let mut shard = Shard::eighth();
     let op = new(TaskKind::Import).into();
-    let command = Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 1, bearer: None, op };
+    let command =
+        Command { id: CommandId([1; 16]), retention: Retention::Keyed, body_hash: 1, nonce: 0, bearer: None, op };
     let task = task_of(shard.command(command.clone()));
     assert_eq!(task_of(shard.command(command)), task);
     assert_eq!([&IMPORT, &EXPIRE_TASK, &TASK_CALLBACK].map(|kind| jobs(&shard, kind)), [1, 1, 0]);

@@ -94,7 +94,8 @@ fn a_group_is_changed_by_its_admins_within_bounds() {
 fn a_repeat_is_answered_from_what_is_there() {
     let mut shard = Shard::with_group(&["ann", "bob"]);
     let op = title("ann", Some("U"));
-    let command = Command { id: CommandId([1; 16]), retention: Retention::Minted, body_hash: 0, bearer: None, op };
+    let command =
+        Command { id: CommandId([1; 16]), retention: Retention::Minted, body_hash: 0, nonce: 0, bearer: None, op };
     shard.command(command.clone()).unwrap();
     shard.run(title("ann", Some("V"))).unwrap();
     let again = shard.command(command).unwrap();

@@ -199,7 +199,7 @@ pub fn create() -> Command {
         channel: None,
         metadata: None,
     });
-    Command { id: CommandId([1; 16]), retention: Retention::Minted, body_hash: 1, bearer: None, op }
+    Command { id: CommandId([1; 16]), retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op }
 }
 
 pub fn send(number: u64) -> Command {
@@ -223,7 +223,7 @@ pub fn send(number: u64) -> Command {
     });
     let mut id = [2; 16];
     id[..8].copy_from_slice(&number.to_be_bytes());
-    Command { id: CommandId(id), retention: Retention::Minted, body_hash: number, bearer: None, op }
+    Command { id: CommandId(id), retention: Retention::Minted, body_hash: number, nonce: 0, bearer: None, op }
 }
 
 /// Asks whichever replica leads, until one answers.

@@ -110,7 +110,7 @@ async fn add(nodes: &[&Node], what: &str, in_ms: u64) {
     // Ids are remembered: each job has one of its own.
     let id = CommandId(rand::random());
     let op = Op::AddJob(job);
-    let command = Command { id, retention: Retention::Minted, body_hash: 1, bearer: None, op };
+    let command = Command { id, retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op };
     let outcome = call(nodes, ShardCall::Command(command)).await;
     assert!(matches!(outcome, ShardOutcome::Reply(_)), "{outcome:?}");
 }

@@ -117,7 +117,8 @@ async fn create(node: &Node, number: u16, others: Vec<UserId>) -> ShardOutcome {
         channel: None,
         metadata: None,
     });
-    let command = Command { id: CommandId(thread), retention: Retention::Minted, body_hash: 1, bearer: None, op };
+    let command =
+        Command { id: CommandId(thread), retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op };
     let request =
         ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 60_000, call: ShardCall::Command(command) };
     node.host.call(GroupId::of_shard(SHARD), &request).await.expect("the leader stays")
@@ -200,7 +201,8 @@ async fn more_rows_than_are_read_at_once_hold_back_none_behind_them() {
 }
 
 async fn run(node: &Node, id: u8, op: Op) -> ShardOutcome {
-    let command = Command { id: CommandId([id; 16]), retention: Retention::Minted, body_hash: 1, bearer: None, op };
+    let command =
+        Command { id: CommandId([id; 16]), retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op };
     let request =
         ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 60_000, call: ShardCall::Command(command) };
     node.host.call(GroupId::of_shard(SHARD), &request).await.expect("the leader stays")

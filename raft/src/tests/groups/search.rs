@@ -42,7 +42,7 @@ async fn say(nodes: &[&Node], number: u64, text: &str) -> MessageId {
 
 async fn change(nodes: &[&Node], op: impl Into<Op>) {
     let id = CommandId(rand::random());
-    run(nodes, Command { id, retention: Retention::Minted, body_hash: 0, bearer: None, op: op.into() }).await;
+    run(nodes, Command { id, retention: Retention::Minted, body_hash: 0, nonce: 0, bearer: None, op: op.into() }).await;
 }
 
 fn edit(id: MessageId, text: &str) -> EditMessage {

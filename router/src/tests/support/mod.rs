@@ -294,6 +294,7 @@ pub fn command(id: u8) -> Command {
         id: CommandId([id; 16]),
         retention: Retention::Minted,
         body_hash: 0,
+        nonce: 0,
         bearer: None,
         op: Op::IndexMembership(IndexMembership {
             user: UserId::new("alice").unwrap(),
@@ -342,10 +343,14 @@ pub fn lost() -> Outcome {
 
 /// The ids of all commands the transport was asked to carry.
 pub fn command_ids(calls: &[Seen]) -> BTreeSet<CommandId> {
-    let of_request = |request: &ShardRequest| match &request.call {
-        ShardCall::Command(command) => vec![command.id],
-        ShardCall::Run(run) => run.commands.iter().map(|command| command.id).collect(),
-        _ => Vec::new(),
-    };
-    calls.iter().flat_map(|call| call.requests.iter().flat_map(of_request)).collect()
+    commands(calls).map(|command| command.id).collect()
+}
+
+/// The commands of these calls, in order.
+pub fn commands(calls: &[Seen]) -> impl Iterator<Item = &Command> {
+    calls.iter().flat_map(|call| &call.requests).flat_map(|request| match &request.call {
+        ShardCall::Command(command) => std::slice::from_ref(command),
+        ShardCall::Run(run) => run.commands.as_slice(),
+        _ => &[],
+    })
 }
