@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { composer, idOf, message, programOf, signUp, stage, writeTo } from "./harness.mjs";
 import { HOSTILE, look, PHONE } from "./look.mjs";
+import { eventually } from "./messaging.mjs";
+import { slackExport } from "./slack.mjs";
 import { absent, button, closeDialogs, confirm, createLink, details, dialog, memberMenu, openChat, post, row, toList } from "./team.mjs";
 
 const all = stage();
@@ -148,4 +150,45 @@ test("the members of a large channel are paged, searched, promoted and banned", 
   await button(ben.page, "Join channel").click();
   await dialog(ben.page, "everyone").getByText("You’ve been banned from this chat.").first().waitFor();
   await absent(composer(ben.page));
+});
+
+test("a Slack export that is imported while the page is open appears complete, formatted and read", async () => {
+  const { ann } = await signUpUsers();
+  const { page } = ann;
+  await all.cluster.tell("user", "role", ann.username, "admin");
+  const asAnn = await programOf(all, ann);
+  const archive = await asAnn("POST", "/v1/assets", await slackExport());
+  const task = await asAnn("POST", "/v1/imports", { asset_id: archive.id, users: [{ name: "U1", user_id: await idOf(page) }] });
+  await eventually("the import ends", async () => (await asAnn("GET", `/v1/tasks/${task.id}`)).state !== "running");
+  assert.deepEqual((await asAnn("GET", `/v1/tasks/${task.id}`)).result.guests, ["gus"]);
+
+  await page.keyboard.press("Escape");
+  await row(page, /økonomi.*Worth reading/).waitFor();
+  await absent(row(page, "økonomi").locator(".count"));
+  await absent(row(page, "økonomi").getByRole("img", { name: "You were mentioned" }));
+  await openChat(page, "økonomi");
+  const root = message(page, "the launch is on");
+  await root.locator(".mention.me").waitFor();
+  assert.deepEqual(await root.locator(".content :is(strong, s)").allInnerTexts(), ["Note", "Monday"]);
+  assert.match(await root.innerText(), /🌧.*👨‍💻/su);
+  await root.getByRole("img", { name: ":shipit:" }).waitFor();
+  await page.locator(".conversation .avatar img").first().waitFor();
+  await page.getByRole("button", { name: "Pinned message" }).waitFor();
+
+  const steps = message(page, "make upgrade");
+  assert.equal(await steps.getByRole("link").getAttribute("href"), "https://docs.example/:x:/s/a");
+  assert.equal((await steps.locator("pre").innerText()).trim(), "make backup\nmake upgrade");
+  assert.deepEqual(await message(page, "Deployed v2").getByRole("cell").allInnerTexts(), ["web-1", "up"]);
+  await message(page, "Deployed v2").getByText("Deploy", { exact: true }).waitFor();
+  await message(page, "4711").getByText("Tickets", { exact: true }).waitFor();
+  assert.match(await message(page, "Worth reading").locator("blockquote").innerText(), /Bea Costa.*The chart is ready/s);
+  await message(page, "Worth reading").locator("img").first().waitFor();
+
+  await absent(message(page, "works for me"));
+  await root.getByRole("button", { name: "1 reply" }).click();
+  await page.getByRole("complementary", { name: "Thread" }).getByText("Tuesday works for me").waitFor();
+  await look(page, "imported");
+  await openChat(page, "offsite-2019");
+  await message(page, "See you in Lisbon").waitFor();
+  await page.getByText("This channel is archived.").waitFor();
 });
