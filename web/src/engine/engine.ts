@@ -24,6 +24,9 @@ import { Retry } from "./retry";
 import { summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads";
 import type { ImportFields } from "./wire";
 
+/** The limit on threads with unapplied frames, and on such frames per thread. */
+const UNAPPLIED_MAX = 200;
+
 /** Messages of a page, from this device; a page of the cluster has fewer. */
 const PAGE = 150;
 const REST_PAGE = 100;
@@ -556,6 +559,12 @@ export class Engine {
     await this.previews({ threads: [{ id, last_message: last }] });
   }
 
+  private keepUnapplied(frame: ThreadFrame): void {
+    this.unapplied.set(frame.thread_id, [...(this.unapplied.get(frame.thread_id) ?? []), frame].slice(-UNAPPLIED_MAX));
+    const [oldest] = this.unapplied.keys();
+    if (oldest !== undefined && this.unapplied.size > UNAPPLIED_MAX) this.unapplied.delete(oldest);
+  }
+
   private async threadChanged(frame: ThreadFrame): Promise<void> {
     const before = this.threads.get(frame.thread_id);
     const isReturn = frame.op === "participant_added" && frame.participant?.user_id === this.user;
@@ -563,8 +572,7 @@ export class Engine {
       // The thread may be unreadable by now, if this is a replay or the user was removed.
       await this.meet(frame.thread_id).catch(() => undefined);
       const met = this.threads.get(frame.thread_id);
-      const unapplied = this.unapplied.get(frame.thread_id) ?? [];
-      if (met === undefined) this.unapplied.set(frame.thread_id, [...unapplied, frame]);
+      if (met === undefined) this.keepUnapplied(frame);
       else this.set(frame.seq > met.seq ? withFrame(withNotes(met, frame), frame, this.user) : withNotes(met, frame));
       return this.save();
     }

@@ -8,13 +8,14 @@
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::limits::CIPHERTEXT_MAX;
+use messenger_service::use_cases::incoming_webhooks::Post;
 use serde_json::Value;
 use std::fmt::Write;
 
 const FORM_FIELD: &str = "payload=";
 
-/// Returns the text to post.
-pub(crate) fn message_text(body: &[u8]) -> Result<String, ApiError> {
+/// Returns the message to post.
+pub(crate) fn message(body: &[u8]) -> Result<Post, ApiError> {
     let invalid = |detail| ApiError::new(ErrorCode::InvalidRequest, detail);
     let body = str::from_utf8(body).map_err(|_| invalid("The body is not valid UTF-8."))?;
     let payload = payload(body.trim_start_matches('\u{feff}').trim_start())
@@ -27,7 +28,19 @@ pub(crate) fn message_text(body: &[u8]) -> Result<String, ApiError> {
         let error = ApiError::new(ErrorCode::CiphertextTooLarge, "The message is longer than 65,536 bytes.");
         return Err(error.with_fields(vec![FieldError::new("text", "must be at most 65536 bytes")]));
     }
-    Ok(text)
+    let may_broadcast = has_broadcast(&payload) || payload["link_names"] == true || payload["link_names"] == 1;
+    Ok(Post { text, may_broadcast })
+}
+
+/// Whether a value uses Slack's syntax for a mention of everyone. Relayed text, such as a commit message with `@all`, does not.
+/// The JSON parser limits the depth.
+fn has_broadcast(value: &Value) -> bool {
+    match value {
+        Value::String(text) => ["<!here", "<!channel", "<!everyone", "<!group"].iter().any(|tag| text.contains(tag)),
+        Value::Array(items) => items.iter().any(has_broadcast),
+        Value::Object(members) => value["type"] == "broadcast" || members.values().any(has_broadcast),
+        _ => false,
+    }
 }
 
 fn payload(body: &str) -> Option<Value> {
@@ -95,6 +108,10 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
     use serde_json::json;
+
+    fn message_text(body: &[u8]) -> Result<String, ApiError> {
+        message(body).map(|post| post.text)
+    }
 
     fn text(body: &str) -> String {
         message_text(body.as_bytes()).unwrap()

@@ -329,9 +329,9 @@ async fn store(
     if encoding.is_some_and(|encoding| !encoding.as_bytes().eq_ignore_ascii_case(b"identity")) {
         return Err(ApiError::new(E::UnsupportedMediaType, "The body must not be compressed."));
     }
-    let text = slack::message_text(&body_bytes(state, request).await?)?;
+    let message = slack::message(&body_bytes(state, request).await?)?;
     let limits = (state.rates(), state.send_hook());
-    let sent = incoming_webhooks::post(state.actor(identity), limits, key.as_ref(), thread, text).await;
+    let sent = incoming_webhooks::post(state.actor(identity), limits, key.as_ref(), thread, message).await;
     // The creator left after the secret was verified, which deleted the webhook.
     let sent = sent.map_err(|refusal| if refusal.code == E::NotAMember { invalid_secret() } else { refusal.into() })?;
     let message = sent.body.message;

@@ -66,10 +66,10 @@ async fn a_webhook_mentions_everyone_if_its_creator_may() {
         let page = ann.get(&format!("/v1/threads/{thread}/messages")).await.expect(200);
         page["messages"][0]["mention_all"] == true
     };
-    for text in ["<!here> disk full", "<!channel>", "@all"] {
+    for text in ["<!here> disk full", "<!channel>", "<!everyone>"] {
         assert!(mentions(&of_member, text).await, "{text}");
     }
-    for text in ["<https://social.example/search?q=@all>", "`@here`", "ops@channel.example"] {
+    for text in ["<https://social.example/search?q=@all>", "`<!here>`", "ops@channel.example", "Fix @all in commits"] {
         assert!(!mentions(&of_member, text).await, "{text}");
     }
     ann.patch(&format!("/v1/threads/{thread}/rules"), &json!({"mention_all": "admins"})).await.expect(200);

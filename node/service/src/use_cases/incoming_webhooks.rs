@@ -180,6 +180,15 @@ pub async fn authenticate(
     Ok((secret.thread, identity))
 }
 
+/// The message in a request to an incoming webhook.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Post {
+    /// Its text, in Markdown.
+    pub text: String,
+    /// Whether the sender intends `@all` and its aliases in the text as mentions.
+    pub may_broadcast: bool,
+}
+
 /// Posts a message for an actor that [`authenticate`] returned.
 ///
 /// # Errors
@@ -189,13 +198,14 @@ pub async fn post(
     (rates, hook): (&Rates, &SendHook),
     key: Option<&IdempotencyKey>,
     thread: ThreadId,
-    text: String,
+    Post { text, may_broadcast }: Post,
 ) -> Result<Replied<MessageReply>, Refusal> {
     let key = key.map(|key| scoped_key(&actor.identity.device, key)).transpose()?;
     // The hash omits `client_seq`, which differs between attempts.
     let mut hash = BodyHash::new("incoming webhook");
     hash.bytes(text.as_bytes());
-    let everyone = mention_text::audience_of(&text).everyone && may_mention_everyone(actor, thread).await?;
+    let everyone =
+        may_broadcast && mention_text::audience_of(&text).everyone && may_mention_everyone(actor, thread).await?;
     let extras = SendExtras { audience: Audience { everyone, ..Audience::default() }, ..SendExtras::default() };
     let draft = Draft {
         client_seq: ClientSeq(rand::random_range(1..=ClientSeq::MAX)),
