@@ -10,6 +10,7 @@ mod bots;
 mod browsers;
 mod changes;
 mod contacts;
+mod credentials;
 mod edge;
 mod envelopes;
 mod full_store;

@@ -15,11 +15,11 @@ use tokio::time::Instant;
 const ROOT: &str = "/v1/webhooks";
 const URL: &str = "https://crm.example.com/hooks";
 
-fn deadline() -> Instant {
+pub(super) fn deadline() -> Instant {
     Instant::now() + Duration::from_secs(30)
 }
 
-fn text(value: &Value, member: &str) -> String {
+pub(super) fn text(value: &Value, member: &str) -> String {
     value[member].as_str().unwrap_or_else(|| panic!("no {member} in {value}")).to_owned()
 }
 
@@ -37,14 +37,14 @@ async fn bot<'a>(world: &'a World, name: &str) -> Client<'a> {
     key(world, name, &[KeyScope::Webhooks]).await
 }
 
-async fn set_role(world: &World, user: &str, role: ServerRole) {
+pub(super) async fn set_role(world: &World, user: &str, role: ServerRole) {
     let (based_on, user) = (world.memory.account(user).version, UserId::new(user).unwrap());
     let change = ChangeAccount { user, based_on, change: AccountChange::Role(NewRole { role }), names: None };
     world.router.run(CommandHeader::INTERNAL, change, deadline()).await.unwrap();
 }
 
 /// Creates an account, and returns its user id and its device. Hashing a password could exceed a request's deadline.
-async fn person<'a>(world: &'a World, name: &str, role: ServerRole) -> (String, Client<'a>) {
+pub(super) async fn person<'a>(world: &'a World, name: &str, role: ServerRole) -> (String, Client<'a>) {
     let account = Account { role: Some(role), ..Account::default() }.into();
     let create = CreateAccount { user: UserId::new(name).unwrap(), account, profile: Box::default() };
     world.router.run(CommandHeader::INTERNAL, create, deadline()).await.unwrap();
