@@ -35,7 +35,9 @@ fn account(shard: &Shard) -> Account {
 
 fn run_on(shard: &mut Shard, on: &str, op: Op) {
     let bearer = Some(Bearer { device: device(on), issued_at: Millis(u64::MAX) });
-    shard.command(Command { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, bearer, op }).unwrap();
+    shard
+        .command(Command { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, nonce: 0, bearer, op })
+        .unwrap();
 }
 
 fn change(shard: &Shard, change: AccountChange) -> Op {
