@@ -65,6 +65,7 @@ pub enum Reason {
 impl Reason {
     /// One sentence for the admin.
     #[must_use]
+    #[allow(clippy::too_many_lines, reason = "one sentence per reason")]
     pub fn description(self) -> &'static str {
         match self {
             Self::SystemMessage => "System messages, such as joins and topic changes, are not imported.",
