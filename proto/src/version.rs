@@ -64,7 +64,18 @@ pub const VERSIONS: [(Version, &str); 4] = [
   - edit history, and the time of each reaction
   - separate privacy settings for last seen, online status and read receipts",
     ),
-    (Version::NINE, "  - credentials that end with the session or role that created them"),
+    (
+        Version::NINE,
+        "  - credentials that end with the session or role that created them
+  - immediate sign-out when two-factor sign-in is turned on or reset
+  - encrypted secrets of authenticator apps, and email when second factors change
+  - rejection of look-alike usernames
+  - imports of channels, reply threads, mentions, pins and guests that do not disturb open clients
+  - preservation of edited, deleted and expired messages under a legal hold
+  - disabling of webhooks whose endpoint returns 410
+  - search for people with the normalization of message search
+  - Idempotent-Replayed only for requests that the client repeated",
+    ),
 ];
 
 impl Version {

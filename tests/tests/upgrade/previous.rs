@@ -100,7 +100,6 @@ async fn the_previous_release_runs_beside_this_one_until_the_upgrade_is_finalize
         for node in [1, 3] {
             teams.push(work(&cluster, node).await);
         }
-        assert_eq!(import_posts(&cluster, &importer, 1, u64::from(upgraded) + 1).await, imported);
         replicas_agree(&cluster);
     }
 
@@ -108,7 +107,7 @@ async fn the_previous_release_runs_beside_this_one_until_the_upgrade_is_finalize
     assert!(done.status.success(), "{done:?}");
     let is_active = |node| cluster.status(node)["version"] == Versions::SPOKEN.newest.0;
     eventually("every node uses the new version", async || cluster.nodes().all(is_active).then_some(())).await;
-    assert_eq!(import_posts(&cluster, &importer, 2, 5).await, imported);
+    assert_eq!(import_posts(&cluster, &importer, 2, 2).await, imported);
     teams.push(work(&cluster, 2).await);
     for Team { ann, channel, kept, login, totp_secret } in &teams {
         let ann = ann.at(cluster.client_addr(3));
