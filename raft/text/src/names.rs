@@ -58,9 +58,8 @@ fn joined(analysis: &Analysis, run: &[&Token]) -> Option<NameWord> {
 /// split into a last and a first name, and Arabic and Persian compound names are written both with and without a space.
 pub fn leading_parts(word: &str) -> impl Iterator<Item = &str> {
     let pairs = word.chars().zip(word.char_indices().skip(1));
-    pairs.filter_map(|(before, (at, after))| {
-        (is_unspaced(before) || is_unspaced(after) || (is_arabic(before) && is_arabic(after))).then(|| &word[..at])
-    })
+    let may_part = |before, after| is_unspaced(before) || is_unspaced(after) || (is_arabic(before) && is_arabic(after));
+    pairs.filter(move |(before, (_, after))| may_part(*before, *after)).map(|(_, (at, _))| &word[..at])
 }
 
 /// If every word of a query matches a user's terms, returns the lowest term at which the first word's match begins.

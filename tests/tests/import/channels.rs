@@ -107,8 +107,8 @@ async fn channels_arrive_whole_and_open_clients_receive_no_imported_message() {
     assert_eq!((frames.len(), &frames[0]["channel"]["visibility"]), (2, &json!("private")), "{frames:?}");
     assert_eq!(frames[1]["imported"], json!({"after_id": after["id"], "last_id": replies[0]["id"]}));
     ann.finds(&[("q", "later")], &[&replies[0]]).await;
-    let replay = cluster.device(1, "ann", "tablet").connect().await.catch_up().await;
-    assert_eq!(replay.iter().filter(|frame| frame["t"] == "msg").count(), 4, "only live messages are replayed");
+    let missed = cluster.device(1, "ann", "tablet").connect().await.catch_up().await;
+    assert_eq!(missed.iter().filter(|frame| frame["t"] == "msg").count(), 4, "only live messages are replayed");
 }
 
 #[tokio::test]

@@ -49,10 +49,10 @@ async fn work(cluster: &Cluster, node: u16) -> Team {
         ann.send_body(thread, json!({"content": "reply", "root_id": root["id"], "mentions": [ben.user]})).await;
         let hold = format!("/v1/admin/legal-holds/{thread}");
         ok(&admin, Method::PUT, &hold, json!({"reason": "Case 17"})).await;
-        let held = format!("/v1/messages/{}", text(&ann.send_text(thread, "draft").await, "id"));
-        ok(&ben, Method::POST, &format!("{held}/reactions"), json!({"emoji": "👍"})).await;
-        ok(&ann, Method::PATCH, &held, json!({"content": "final"})).await;
-        ok(&ann, Method::DELETE, &held, Value::Null).await;
+        let message = format!("/v1/messages/{}", text(&ann.send_text(thread, "draft").await, "id"));
+        ok(&ben, Method::POST, &format!("{message}/reactions"), json!({"emoji": "👍"})).await;
+        ok(&ann, Method::PATCH, &message, json!({"content": "final"})).await;
+        ok(&ann, Method::DELETE, &message, Value::Null).await;
         ok(&admin, Method::DELETE, &hold, Value::Null).await;
     }
     let kept = ann.send_text(&channel, "Glowbox™ launch").await;
@@ -87,7 +87,7 @@ async fn the_previous_release_runs_beside_this_one_until_the_upgrade_is_finalize
     assert_eq!(cluster.status(1)["version"], Versions::SPOKEN.newest.0 - 1);
     let steady = Dialogue::start(&cluster, &[1, 2, 3]).await;
     let importer = with_role(&cluster, "admin").await;
-    let imported = import_posts(&cluster, &importer, 1, 1).await;
+    let threads = import_posts(&cluster, &importer, 1, 1).await;
     let mut teams = vec![work(&cluster, 1).await];
 
     for upgraded in cluster.nodes() {
@@ -107,7 +107,7 @@ async fn the_previous_release_runs_beside_this_one_until_the_upgrade_is_finalize
     assert!(done.status.success(), "{done:?}");
     let is_active = |node| cluster.status(node)["version"] == Versions::SPOKEN.newest.0;
     eventually("every node uses the new version", async || cluster.nodes().all(is_active).then_some(())).await;
-    assert_eq!(import_posts(&cluster, &importer, 2, 2).await, imported);
+    assert_eq!(import_posts(&cluster, &importer, 2, 2).await, threads);
     teams.push(work(&cluster, 2).await);
     for Team { ann, channel, kept, login, totp_secret } in &teams {
         let ann = ann.at(cluster.client_addr(3));

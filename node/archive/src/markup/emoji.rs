@@ -59,8 +59,8 @@ pub(super) fn find(name: &str, format: Format) -> Option<&'static str> {
     let github = || emojis::get_by_shortcode(name).filter(|_| format == Format::Mattermost).map(emojis::Emoji::as_str);
     let emoji = NAMES.get(name).copied().or_else(github)?;
     let variants = emojis::get(emoji).filter(|_| !tones.is_empty()).and_then(emojis::Emoji::skin_tones);
-    let toned = variants.into_iter().flatten().map(emojis::Emoji::as_str).find(|toned| has_tones(toned, &tones));
-    Some(toned.unwrap_or(emoji))
+    let with_tones = variants.into_iter().flatten().map(emojis::Emoji::as_str).find(|one| has_tones(one, &tones));
+    Some(with_tones.unwrap_or(emoji))
 }
 
 /// The name in the `:name:` with which `rest` begins. `before` is the preceding character. Times and paths, such as `10:100:3` and

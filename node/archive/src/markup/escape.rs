@@ -16,7 +16,7 @@ pub(super) struct Escaper {
     /// For each delimiter, whether two of them could form a span.
     has_pair: [bool; 4],
     /// A line that begins with a bracket could define a link.
-    has_definition: bool,
+    may_define_link: bool,
 }
 
 /// A character, or a sequence of one delimiter, with its context.
@@ -53,7 +53,7 @@ impl Token<'_> {
 impl Escaper {
     /// Records literal text. Texts must be observed in their order.
     pub(super) fn observe(&mut self, text: &str) {
-        self.has_definition |= text.contains("]:") || text.starts_with(':');
+        self.may_define_link |= text.contains("]:") || text.starts_with(':');
         for (index, opens, closes) in tokens(text).filter_map(|token| token.roles()) {
             self.has_pair[index] |= closes && self.has_opener[index];
             self.has_opener[index] |= opens;
@@ -113,7 +113,7 @@ impl Escaper {
             '_' => is_only("_"),
             '~' => repeats >= 3,
             '`' => repeats >= 3 && !text[repeats..].contains('`'),
-            '[' => self.has_definition,
+            '[' => self.may_define_link,
             _ => false,
         };
         is_block.then_some(indent)

@@ -274,7 +274,7 @@ impl Reader<'_, '_> {
             is_formatted: true,
         });
         let emoji: Vec<String> = post.reactions.0.iter().map(|one| converter.emoji(&one.emoji_name.0)).collect();
-        let converted = converter.finish();
+        let body = converter.finish();
         let mut reactions = Vec::new();
         for (Reacted { user, create_at, .. }, emoji) in post.reactions.0.iter().zip(emoji) {
             reactions.push(Reaction { emoji, user: self.builder.user(&user.0.to_lowercase())?, at: *create_at });
@@ -283,7 +283,7 @@ impl Reader<'_, '_> {
             edited_at: post.edit_at.filter(|at| *at > 0),
             reactions,
             attachments: post.attachments.0.iter().map(|file| self.attachment(&file.path.0)).collect(),
-            ..self.builder.content(converted, &place)
+            ..self.builder.content(body, &place)
         };
         let offset = self.builder.post((conversation, &place), (micros, author, is_late), parent, &content)?;
         let stored = PostRef { offset: offset.or(skipped.offset), ..skipped };

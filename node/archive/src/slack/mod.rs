@@ -54,9 +54,8 @@ fn is_unread(path: &str) -> bool {
     let (folder, file) = path.rsplit_once('/').unwrap_or(("", path));
     let is_media = folder.starts_with("__") || folder.ends_with("attachments") || folder == "emojis";
     let is_read = is_list(file) || ["users.json", "org_users.json", "emoji.json", "index.json"].contains(&file);
-    !is_media
-        && !(folder.is_empty() && is_read)
-        && !["integration_logs.json", "Thumbs.db", "desktop.ini"].contains(&file)
+    let is_ignored = ["integration_logs.json", "Thumbs.db", "desktop.ini"].contains(&file);
+    !(is_media || is_ignored || (folder.is_empty() && is_read))
 }
 
 /// Why a message of this subtype is not imported.
@@ -295,7 +294,7 @@ impl Reader<'_, '_> {
             }
         }
         let emoji: Vec<String> = message.reactions.0.iter().map(|one| converter.emoji(&shorten(&one.name.0))).collect();
-        let converted = converter.finish();
+        let body = converter.finish();
         self.builder.skipped.add_many(Reason::UnsupportedContent, (embedded.len() - readable.len()) as u64, place);
         let mut reactions = Vec::new();
         for (reaction, emoji) in message.reactions.0.iter().zip(emoji) {
@@ -313,7 +312,7 @@ impl Reader<'_, '_> {
             }
         }
         let edited_at = message.edited.as_ref().and_then(|edited| edited.ts).map(|ts| ts.0 / 1_000);
-        Ok(Content { edited_at, reactions, attachments, ..self.builder.content(converted, place) })
+        Ok(Content { edited_at, reactions, attachments, ..self.builder.content(body, place) })
     }
 
     /// Files are found by id, because the tools change their names in different ways: `__uploads/ID/NAME`, or

@@ -105,9 +105,8 @@ mod tests {
             let extent = rows.map(|settled| Extent { from: 0, to: counter, pending: None, committed: None, settled });
             let child_to = has_webhooks.then_some(counter);
             row_round_trips(&ShardRow {
-                last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to, ahead, load,
-                terms_from,
-                usernames_from,
+                last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to,
+                usernames_from, terms_from, ahead, load,
             });
         }
     }

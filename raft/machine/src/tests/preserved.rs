@@ -146,7 +146,7 @@ fn a_file_is_kept_for_admins_only_and_released_with_the_hold() {
 #[test]
 fn versions_survive_a_restore_and_a_split_and_are_erased_in_batches_after_the_release() {
     let mut shard = held();
-    for number in 0..2 * BATCH_MAX as u64 + 1 {
+    for number in 0..=2 * BATCH_MAX as u64 {
         let id = shard.send(GROUP, "bob", number).id;
         shard.run(delete("bob", id)).unwrap();
     }

@@ -141,8 +141,8 @@ impl Oidc {
         let response = self.client(&found).post(url.url(), &fields).await?;
         let token = response.body["id_token"].as_str().filter(|_| response.is_success());
         let token = token.ok_or_else(|| of_exchange(&response))?;
-        let verified = self.verify(token, std::slice::from_ref(&self.config.client_id), &attempt.nonce(), now).await?;
-        let mut claims = verified.map_err(errors::of_exchanged_token)?;
+        let checked = self.verify(token, std::slice::from_ref(&self.config.client_id), &attempt.nonce(), now).await?;
+        let mut claims = checked.map_err(errors::of_exchanged_token)?;
         // Some providers return more there than in the ID token (OpenID Connect Core 1.0, section 5.4).
         if let Some(access_token) = response.body["access_token"].as_str().filter(|_| !claims.is_complete()) {
             let wait = if claims.has_profile() { OPTIONAL_INFO_WITHIN } else { Duration::MAX };
