@@ -2,8 +2,8 @@
 //!
 //! Owns: which commands older programs can't read.
 //! Must not know: which version is in force.
-//! Invariants: tags from 100 require version 7, and tags from 200 require version 8. A command also requires the version of any
-//! field that an older program would skip while it executes the rest.
+//! Invariants: tags from 100 require version 7, from 200 version 8, and from 500 version 9. A command also requires the version
+//! of any field that an older program would skip while it executes the rest.
 
 use crate::command::Op;
 use crate::version::Version;
@@ -43,7 +43,8 @@ macro_rules! define_since {
                     return Version::SEVEN;
                 }
                 match match self { $(Self::$variant(_) => $tag,)* } {
-                    200_u32.. => Version::EIGHT,
+                    500_u32.. => Version::NINE,
+                    200.. => Version::EIGHT,
                     100.. => Version::SEVEN,
                     _ => Version::FIRST,
                 }
@@ -73,6 +74,12 @@ mod tests {
             UpdateThread { thread, actor, title: change.clone(), description: None, picture: None, metadata: None };
         assert_eq!(Op::UpdateThread(title.clone()).since(), Version::FIRST);
         assert_eq!(Op::UpdateThread(UpdateThread { picture: change, ..title }).since(), Version::SEVEN);
+    }
+
+    #[test]
+    fn tags_from_500_need_version_9() {
+        let erase = crate::preserved::ErasePreserved { thread: ThreadId([1; 16]) };
+        assert_eq!(Op::ErasePreserved(erase).since(), Version::NINE);
     }
 
     #[test]
