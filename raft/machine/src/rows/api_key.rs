@@ -45,26 +45,26 @@ mod tests {
     }
 
     proptest! {
-            #[test]
-            fn keys_round_trip_in_order(a in key(), b in key()) {
-                keys_keep_order(&a, &b, |key| messenger_proto::slot::Slot::of_user(&key.user).get());
-            }
-
-            #[test]
-            fn rows_round_trip(hash: [u8; 32], name: Option<String>, networks: Vec<String>, at: u64, used: Option<u64>) {
-                row_round_trips(&ApiKey {
-                    hash: hash.to_vec().into(),
-                    name,
-                    scopes: KeyScope::ALL.to_vec(),
-                    networks,
-                    created_at: Millis(at),
-                    expires_at: Some(Millis(at / 2)),
-                    used_at: used.map(Millis),
-    issuer: None,
-    by_operator: false,
-                });
-            }
+        #[test]
+        fn keys_round_trip_in_order(a in key(), b in key()) {
+            keys_keep_order(&a, &b, |key| messenger_proto::slot::Slot::of_user(&key.user).get());
         }
+
+        #[test]
+        fn rows_round_trip(hash: [u8; 32], name: Option<String>, networks: Vec<String>, at: u64, used: Option<u64>) {
+            row_round_trips(&ApiKey {
+                hash: hash.to_vec().into(),
+                name,
+                scopes: KeyScope::ALL.to_vec(),
+                networks,
+                created_at: Millis(at),
+                expires_at: Some(Millis(at / 2)),
+                used_at: used.map(Millis),
+                issuer: None,
+                by_operator: false,
+            });
+        }
+    }
 
     #[test]
     fn the_layout_is_pinned() {

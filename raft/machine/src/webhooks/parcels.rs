@@ -2,7 +2,8 @@
 //!
 //! Owns: reading the current message, thread, profile or report of an event.
 //! Must not know: the JSON of a payload.
-//! Invariants: the text and the reactions of a deleted or expired message are never returned. A webhook of one member sees what that member sees now.
+//! Invariants: the text and the reactions of a deleted or expired message are never returned. A member's webhook receives
+//! only what that member can currently see.
 
 use crate::disappear;
 use crate::profiles;

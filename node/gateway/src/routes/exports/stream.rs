@@ -17,7 +17,7 @@ use tokio_stream::wrappers::ReceiverStream;
 
 /// The media type of one JSON object per line.
 pub(crate) const JSON_LINES: &str = "application/x-ndjson";
-/// An export contains users' text, so it gets an origin of its own and may use nothing but its inline styles.
+/// An export contains users' text, so it gets a separate origin and may use only its inline styles.
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; sandbox";
 /// The downloads that a node writes at once.
 static WRITERS: Semaphore = Semaphore::const_new(16);
