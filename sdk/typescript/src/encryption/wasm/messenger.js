@@ -156,10 +156,6 @@ function __wbg_get_imports() {
             const ret = arg0[arg1 >>> 0];
             return ret;
         },
-        __wbg_includes_0a1f1c2c693261b6: function(arg0, arg1, arg2, arg3) {
-            const ret = arg0.includes(getStringFromWasm0(arg1, arg2), arg3);
-            return ret;
-        },
         __wbg_isArray_bcf1376d0d732d08: function(arg0) {
             const ret = Array.isArray(arg0);
             return ret;
@@ -188,6 +184,10 @@ function __wbg_get_imports() {
         },
         __wbg_news_4ce89f2505ae1ba2: function(arg0, arg1, arg2) {
             arg0.news(getStringFromWasm0(arg1, arg2));
+        },
+        __wbg_normalize_2d352f86793b4b5f: function(arg0, arg1, arg2) {
+            const ret = arg0.normalize(getStringFromWasm0(arg1, arg2));
+            return ret;
         },
         __wbg_now_463ac581d2fc7ea3: function() {
             const ret = Date.now();
