@@ -82,6 +82,7 @@ wasm: ## rebuild the committed WebAssembly module after a change to client/ or p
 generate: build ## regenerate the route table in docs/api.md and the SDK's API types
 	@UPDATE_DOCS=1 .ci/rust-tests gateway -- route_table
 	@.ci/npm sdk/typescript
+	@npm --silent --prefix sdk/typescript run build
 	@MESSENGER_BIN="$(MESSENGER)" npm --silent --prefix sdk/typescript run generate
 
 chaos: setup ## inject faults into nodes, disks, clocks and networks for about ten minutes, and check every invariant

@@ -129,7 +129,11 @@ export interface paths {
          */
         get: operations["oauthSignedIn"];
         put?: never;
-        post?: never;
+        /**
+         * Receive a provider's response as a form
+         * @description For identity providers that use `response_mode=form_post`, such as Apple.
+         */
+        post: operations["oauthSignedInForm"];
         delete?: never;
         options?: never;
         head?: never;
@@ -330,7 +334,7 @@ export interface paths {
         put?: never;
         /**
          * Create an API key
-         * @description The owner is you or a bot, which is an account without a password, provider or email address.
+         * @description The owner is you or a bot, which is an account without a password, provider or email address. The key ends when you lose the admin role, get a new password, or revoke this session.
          */
         post: operations["createApiKey"];
         delete?: never;
@@ -580,7 +584,7 @@ export interface paths {
         put?: never;
         /**
          * Create a password reset code for an account
-         * @description The user sets a new password with `POST /v1/auth/password/reset`. Until then, the current password and sessions stay valid. Second factors are not changed.
+         * @description The user sets a new password with `POST /v1/auth/password/reset`. Until then, the current password and sessions stay valid. Second factors are not changed. The code ends when you lose the admin role, get a new password, or revoke this session.
          */
         post: operations["createPasswordReset"];
         delete?: never;
@@ -1235,7 +1239,7 @@ export interface paths {
         put?: never;
         /**
          * Import a Slack or Mattermost export
-         * @description Requires the admin role. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its conversations into server-readable threads, with their authors, times, replies, reactions and files. It sends no notifications or webhook events, and importing the same archive again creates nothing twice. The task's `result` has the counts and lists what was skipped. A damaged archive fails the task before anything is stored, with an error that names the file and the line.
+         * @description Requires the admin role. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its conversations into channels and other server-readable threads, with their authors, times, replies, mentions, pins, reactions and files. Imported messages are not sent to devices, notifications or webhooks, and importing the same archive again creates nothing twice. The task's `result` has the counts, and lists the guests and what was skipped or changed. A damaged archive fails the task before anything is stored, with an error that names the file and the line.
          */
         post: operations["beginImport"];
         delete?: never;
@@ -3222,7 +3226,7 @@ export interface components {
         };
         /** @description An invitation to register. */
         AccountInvite: {
-            /** @description False if no uses are left, or if the creator is suspended or is no longer an admin. */
+            /** @description False if no uses are left, or if the invite has ended with its creator's role, password or session. */
             active: boolean;
             /** @description Present only when the invite is created. */
             code?: string;
@@ -3667,7 +3671,7 @@ export interface components {
             /** @description The API key that created it. The webhook stops working when that key is revoked or expires. */
             api_key_id: components["schemas"]["DeviceId"] | null;
             created_at: components["schemas"]["Time"];
-            /** @description Whether the webhook has stopped working because its creator's password was changed or reset. */
+            /** @description Whether the webhook has stopped working because its creator's password was changed or reset, or because the session that created it was revoked. */
             ended_by_password_change: boolean;
             /** @description Also the device id of the messages that it posts. */
             id: components["schemas"]["DeviceId"];
@@ -4142,6 +4146,13 @@ export interface components {
             } | null;
             password?: string | null;
         };
+        /** @description The part of a thread's history that contains the imported messages. */
+        ImportedHistory: {
+            /** @description The last message before them, or null if they begin the thread. */
+            after_id: components["schemas"]["MessageId"] | null;
+            /** @description The last of them. */
+            last_id: components["schemas"]["MessageId"];
+        };
         /** @description Assigns a user of the export to a user of the cluster. */
         ImportedUser: {
             /** @description The Slack id, the username or the email address in the export. */
@@ -4153,7 +4164,7 @@ export interface components {
             /** @description The API key that created it. The webhook stops working when that key is revoked or expires. */
             api_key_id: components["schemas"]["DeviceId"] | null;
             created_at: components["schemas"]["Time"];
-            /** @description Whether the webhook has stopped working because its creator's password was changed or reset. */
+            /** @description Whether the webhook has stopped working because its creator's password was changed or reset, or because the session that created it was revoked. */
             ended_by_password_change: boolean;
             /** @description Also the device id of the messages that it posts. */
             id: components["schemas"]["DeviceId"];
@@ -5687,7 +5698,7 @@ export interface components {
             /** @enum {string} */
             type: "1_TO_1" | "GROUP" | "CHANNEL";
         };
-        /** @description A thread changed. The other fields depend on `op`. `created` has `thread`. `participant_added` has `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id` and `promoted` (the user who became admin as a result, or null). `updated` has whichever of `title`, `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. An `updated` frame may instead have one of `rules`, `max_age_seconds`, `metadata`, `ban`, `join_request` and `participant` (a new role). */
+        /** @description A thread changed. The other fields depend on `op`. `created` has `thread`. `participant_added` has `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id` and `promoted` (the user who became admin as a result, or null). `updated` has whichever of `title`, `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. An `updated` frame may instead have one of `rules`, `max_age_seconds`, `metadata`, `ban`, `join_request`, `imported` and `participant` (a new role). */
         ThreadFrame: {
             at: components["schemas"]["Time"];
             ban?: components["schemas"]["BanChange"];
@@ -5700,6 +5711,8 @@ export interface components {
              * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
+            /** @description An import has added history, which is not sent as `msg` frames. Fetch the thread, and its messages as you need them. */
+            imported?: components["schemas"]["ImportedHistory"];
             join_request?: components["schemas"]["JoinRequestChange"];
             max_age_seconds?: number | null;
             message_id?: components["schemas"]["MessageId"];
@@ -6408,6 +6421,7 @@ export type HelloFrame = components['schemas']['HelloFrame'];
 export type Highlight = components['schemas']['Highlight'];
 export type Identities = components['schemas']['Identities'];
 export type IdentityProof = components['schemas']['IdentityProof'];
+export type ImportedHistory = components['schemas']['ImportedHistory'];
 export type ImportedUser = components['schemas']['ImportedUser'];
 export type IncomingWebhook = components['schemas']['IncomingWebhook'];
 export type IncomingWebhooks = components['schemas']['IncomingWebhooks'];
@@ -6748,6 +6762,16 @@ export interface operations {
                 content?: never;
             };
         };
+    };
+    oauthSignedInForm: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: never;
     };
     oauthToken: {
         parameters: {
