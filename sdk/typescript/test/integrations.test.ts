@@ -73,7 +73,7 @@ void test("integrations: a webhook is managed, and its events are verified", asy
   });
 
   const rotated = await webhooks.rotateSecret(id);
-  endpoint.status = 410;
+  endpoint.status = 403;
   const { delivery_id: deliveryId } = await webhooks.test(id);
   assert.ok(deliveryId);
   await until("the test event is a dead letter", async () => (await webhooks.delivery(id, deliveryId)).state === "dead");

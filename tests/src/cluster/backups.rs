@@ -56,4 +56,17 @@ impl Cluster {
     pub fn restored(size: Size, place: &str) -> Self {
         Self::launch(size, ports::free_base(size.nodes), &["--restore", place], |_, _| Environment::new())
     }
+
+    /// The same with the contents of the original cluster's key file, whose encryption keys are not in a backup.
+    ///
+    /// # Panics
+    /// If the cluster does not start.
+    #[must_use]
+    pub fn restored_with_keys(size: Size, place: &str, keys: &[u8]) -> Self {
+        Self::launch(size, ports::free_base(size.nodes), &["--restore", place], |directory, _| {
+            std::fs::create_dir_all(directory.join("data/keys")).expect("the directory is writable");
+            std::fs::write(directory.join("data/keys/dev.json"), keys).expect("the directory is writable");
+            Environment::new()
+        })
+    }
 }

@@ -28,8 +28,9 @@ async fn split_and_restore(cluster: Cluster, slot: Slot, check: impl AsyncFnOnce
     let directory = tempfile::tempdir().expect("a temporary directory");
     let place = directory.path().join("backup").display().to_string();
     assert_eq!(cluster.back_up(&place)["shards"], 2);
+    let keys = std::fs::read(cluster.data().join("keys/dev.json")).expect("a local cluster has a key file");
     drop(cluster);
-    Cluster::restored(SIZE, &place)
+    Cluster::restored_with_keys(SIZE, &place, &keys)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

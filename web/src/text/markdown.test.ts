@@ -1,3 +1,4 @@
+import { cpuUsage } from "node:process";
 import { mentionsOf } from "messenger-sdk";
 import { expect, test } from "vitest";
 import { BOLD, ITALIC, STRUCK } from "./emphasis";
@@ -134,12 +135,15 @@ test("a link leads to the address that it displays, and code and links mention n
   }
 });
 
+/** Unlike the clock, this does not advance while other processes run. */
+const processorMs = (): number => cpuUsage().user / 1000;
+
 test("hostile input takes bounded time, also at the largest size", () => {
   const time = (text: string): number => {
-    const start = performance.now();
+    const start = processorMs();
     plainText(parse(text), true);
     mentionsOf(`${text}@`);
-    return performance.now() - start;
+    return processorMs() - start;
   };
   const pieces = [
     "*a ", "**_~~", "*a_ ", "```a\n", "x```a\n", "`", "`` ``` ``\n", "~~~a b\n", "> ", ">\n", "> a\n\n", "- ", "- a\n",
