@@ -301,12 +301,6 @@ impl MessageId {
         Self(u128::from(ms.0 & Self::MS_MAX) << 80)
     }
 
-    /// Whether the id's random part was taken from this command's id.
-    #[must_use]
-    pub fn was_made_by(self, command: CommandId) -> bool {
-        (self.0 ^ u128::from_be_bytes(command.0)).trailing_zeros() >= Self::ENTROPY_BITS
-    }
-
     /// When the message was committed.
     #[must_use]
     pub fn created_at(self) -> Millis {

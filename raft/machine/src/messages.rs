@@ -67,7 +67,8 @@ fn send<T: Tables>(step: &mut Step<'_, T>, op: &SendMessage, command: &Command) 
     {
         let message = sent(step, op, MessageKey { thread: op.thread, seq: row.seq })?;
         // A send without a key has a new command id in each request, so the same id means that the router repeated it.
-        let is_own_retry = command.nonce != 0 && message.id.was_made_by(command.id);
+        // A message id ends with the low 48 bits of the id of the command that created it.
+        let is_own_retry = command.nonce != 0 && message.id.0.to_be_bytes()[10..] == command.id.0[10..];
         return Ok(Outcome { reply: reply(message, !is_own_retry), reference: None });
     }
     let sender = membership::present(step, op.thread, &op.sender)?;
