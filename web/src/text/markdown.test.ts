@@ -1,4 +1,3 @@
-import { cpuUsage } from "node:process";
 import { mentionsOf } from "messenger-sdk";
 import { expect, test } from "vitest";
 import { BOLD, ITALIC, STRUCK } from "./emphasis";
@@ -135,8 +134,10 @@ test("a link leads to the address that it displays, and code and links mention n
   }
 });
 
+declare const process: { cpuUsage(): { user: number } };
+
 /** Unlike the clock, this does not advance while other processes run. */
-const processorMs = (): number => cpuUsage().user / 1000;
+const processorMs = (): number => process.cpuUsage().user / 1000;
 
 test("hostile input takes bounded time, also at the largest size", () => {
   const time = (text: string): number => {
