@@ -160,7 +160,8 @@ test("a Slack export that is imported while the page is open appears complete, f
   const archive = await asAnn("POST", "/v1/assets", await slackExport());
   const task = await asAnn("POST", "/v1/imports", { asset_id: archive.id, users: [{ name: "U1", user_id: await idOf(page) }] });
   await eventually("the import ends", async () => (await asAnn("GET", `/v1/tasks/${task.id}`)).state !== "running");
-  assert.deepEqual((await asAnn("GET", `/v1/tasks/${task.id}`)).result.guests, ["gus"]);
+  const { result } = await asAnn("GET", `/v1/tasks/${task.id}`);
+  assert.deepEqual([result.guests, result.custom_emoji, result.profile_pictures], [["gus"], 1, 1], JSON.stringify(result));
 
   await page.keyboard.press("Escape");
   await row(page, /økonomi.*Worth reading/).waitFor();
@@ -171,6 +172,8 @@ test("a Slack export that is imported while the page is open appears complete, f
   await root.locator(".mention.me").waitFor();
   assert.deepEqual(await root.locator(".content :is(strong, s)").allInnerTexts(), ["Note", "Monday"]);
   assert.match(await root.innerText(), /🌧.*👨‍💻/su);
+  // Images load when they come into view.
+  await root.scrollIntoViewIfNeeded();
   await root.getByRole("img", { name: ":shipit:" }).waitFor();
   await page.locator(".conversation .avatar img").first().waitFor();
   await page.getByRole("button", { name: "Pinned message" }).waitFor();
@@ -182,6 +185,7 @@ test("a Slack export that is imported while the page is open appears complete, f
   await message(page, "Deployed v2").getByText("Deploy", { exact: true }).waitFor();
   await message(page, "4711").getByText("Tickets", { exact: true }).waitFor();
   assert.match(await message(page, "Worth reading").locator("blockquote").innerText(), /Bea Costa.*The chart is ready/s);
+  await message(page, "Worth reading").scrollIntoViewIfNeeded();
   await message(page, "Worth reading").locator("img").first().waitFor();
 
   await absent(message(page, "works for me"));

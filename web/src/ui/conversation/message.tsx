@@ -2,12 +2,13 @@
 
 import { signal, useComputed } from "@preact/signals";
 import type { JSX } from "preact";
+import { useEffect } from "preact/hooks";
 import { day, sentence, t, time, when } from "../../i18n";
 import { isMentioned, isPending, isSaid, may, type Message, type Thread } from "../../model";
 import { preview, spoken } from "../../state/preview";
 import { go } from "../../state/route";
 import type { Row } from "../../state/rows";
-import { attempt, me, nameOf, threads, titleOf } from "../../state/store";
+import { attempt, call, me, nameOf, people, threads, titleOf } from "../../state/store";
 import { toTyped } from "../../text/mentions";
 import { Attachments, parts, withParts } from "./attachments";
 import { Avatar, hueOf } from "../shared/avatar";
@@ -231,6 +232,8 @@ interface Props {
 export function MessageRow({ thread, message, newDay, first, last, isFirstUnread, highlighted, replies = 0, selected, actions }: Props): JSX.Element {
   const isOwn = message.sender === me.value?.id;
   const name = nameOf(message.sender);
+  // Former members and imported bots are not in the member list, from which profiles are loaded.
+  useEffect(() => void (people.peek().has(message.sender) || call("wantPeople", { users: [message.sender] }).catch(() => undefined)), [message.sender]);
   let holding = 0;
   const said = isSaid(message);
   const sentAt = when(message.at);
