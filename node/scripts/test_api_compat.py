@@ -1,4 +1,4 @@
-"""Tests of api_compat.py, with changes planted in the last release's documents. tests/tests/api_compat.rs runs them."""
+"""Tests of api_compat.py, with changes planted in the last release's documents. tests/tests/api/api_compat.rs runs them."""
 
 import json
 import unittest

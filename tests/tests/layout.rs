@@ -57,7 +57,7 @@ fn a_module_that_names_one_above_it_is_caught() {
             "leaves its layer through `super`; use `crate`",
         ),
         (
-            "node/service/src/notify/mail/mod.rs",
+            "node/service/src/notifications/mail/mod.rs",
             "use super::push::X;\n",
             "leaves its layer through `super`; use `crate`",
         ),
@@ -68,8 +68,8 @@ fn a_module_that_names_one_above_it_is_caught() {
     for (path, text) in [
         ("node/src/boot/mod.rs", "use crate::{control::{moves, cli}, jobs};\n"),
         ("node/src/jobs/assets.rs", "use super::X; // crate::boot\n"),
-        ("node/service/src/audit/tests/mod.rs", "use crate::use_cases::X;\n"),
-        ("node/service/src/audit/mod.rs", "#[cfg(test)]\nmod tests {\n    use crate::use_cases::X;\n}\n"),
+        ("node/service/src/moderation/audit/tests/mod.rs", "use crate::use_cases::X;\n"),
+        ("node/service/src/moderation/audit/mod.rs", "#[cfg(test)]\nmod tests {\n    use crate::use_cases::X;\n}\n"),
         ("node/src/lib.rs", "pub mod cli;\n"),
     ] {
         assert!(layout::imports(&source(path, text)).is_empty(), "{path}");
@@ -94,15 +94,15 @@ fn a_call_to_a_shard_that_bypasses_the_service_layer_is_caught() {
     assert_eq!(found(&layout::shard_calls(&bad)), ["calls Router::ask_each instead of a use case"]);
     let bad = source("node/src/jobs/mod.rs", "self.router.run(header, op, deadline).await;\n");
     assert_eq!(found(&layout::shard_calls(&bad)), ["calls Router::run instead of a use case"]);
-    assert!(layout::shard_calls(&source("node/service/src/use_cases/pins.rs", query)).is_empty());
+    assert!(layout::shard_calls(&source("node/service/src/messages/pins.rs", query)).is_empty());
 }
 
 #[test]
 fn a_test_file_that_would_not_be_compiled_is_caught() {
     let sources = [
         source("tests/tests/main.rs", "mod chat;\nmod surface;\n// mod pins;\n"),
-        source("tests/tests/chat.rs", ""),
-        source("tests/tests/surface/rows.rs", ""),
+        source("tests/tests/messages/chat.rs", ""),
+        source("tests/tests/api/surface/rows.rs", ""),
         source("tests/tests/pins.rs", ""),
         source("raft/tests/store.rs", ""),
         source("raft/src/tests/store.rs", ""),
@@ -148,7 +148,7 @@ fn a_clock_chance_or_io_in_pure_code_is_caught() {
         ("node/realtime/src/registry/connections.rs", "use tokio::sync::mpsc;\n", "tokio"),
         ("node/realtime/src/ack/pending.rs", "let late = due.elapsed();\n", "elapsed"),
         ("node/realtime/src/hub/reads.rs", "async fn f() {}\n", "async"),
-        ("node/service/src/audit/senders.rs", "use std::fs;\n", "std::fs"),
+        ("node/service/src/moderation/audit/senders.rs", "use std::fs;\n", "std::fs"),
         ("node/tool/src/chat/view.rs", "let colour: u8 = rand::random();\n", "rand"),
         ("router/src/interest.rs", "let at = std::time::SystemTime::now();\n", "SystemTime"),
         ("node/realtime/src/session/window.rs", "use std::{fmt, fs};\n", "std::fs"),
@@ -186,7 +186,7 @@ fn a_missing_header_is_caught() {
     assert_eq!(found(&layout::headers(&half)), ["does not say what it must not know"]);
     let whole = source("node/src/lib.rs", "//! A thing.\n//!\n//! Owns: it.\n//! Must not know: more.\n");
     assert!(layout::headers(&whole).is_empty());
-    assert!(layout::headers(&source("tests/tests/chat.rs", "//! Chat through different nodes.\n")).is_empty());
+    assert!(layout::headers(&source("tests/tests/messages/chat.rs", "//! Chat through different nodes.\n")).is_empty());
 }
 
 #[test]
@@ -206,7 +206,7 @@ fn unfinished_work_is_caught() {
         let bad = source("raft/src/lib.rs", &format!("fn f() {{ {mark}) }}\n"));
         assert_eq!(found(&layout::marks(&bad)), [format!("holds {mark}")]);
     }
-    assert_eq!(layout::marks(&source("tests/tests/chat.rs", "#[ignore = \"slow\"]\n")).len(), 1);
+    assert_eq!(layout::marks(&source("tests/tests/messages/chat.rs", "#[ignore = \"slow\"]\n")).len(), 1);
     assert!(layout::marks(&source("raft/src/lib.rs", "// todo!() would be caught\n")).is_empty());
     assert_eq!(layout::marks(&source("node/src/a.rs", "metrics::counter!(\"x_total\").increment(1);\n")).len(), 1);
     assert!(layout::marks(&source("node/src/a.rs", "metrics::counter!(names::X).increment(1);\n")).is_empty());

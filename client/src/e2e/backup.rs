@@ -5,17 +5,17 @@
 //! Invariants: the cluster sees sizes and message ids, and no text; what was deleted is deleted there, too; a message that this
 //! device has is never replaced by a copy.
 
-use super::account_key::Prefer;
 use super::client::{E2e, E2eError};
 use super::history::{beside, files_of, keep_beside};
 use super::key_store::KeyStore;
-use super::recovery_key::RecoveryKey;
 use super::rows::{
     BACKUP, BACKUP_DUE, BackupRow, DueRow, FILES, HISTORY, MISSING, ONLY, REPLIES, Record, RecordKind, ReplyRow,
     message_key, message_of,
 };
 use super::thread_kinds::{is_readable, pin_encrypted};
 use crate::call::Caller;
+use crate::e2e::keys::account_key::Prefer;
+use crate::e2e::keys::recovery_key::RecoveryKey;
 use crate::endpoints::{self, DataChange};
 use crate::error::ClientError;
 use crate::files::MessageFile;

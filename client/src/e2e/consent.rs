@@ -5,11 +5,11 @@
 //! Invariants: a device of the user's own account receives past messages only if it was linked or approved. Displaying a safety
 //! number never approves one.
 
-use super::account_key::{approve, is_trusted, own_account_key};
 use super::key_store::KeyStore;
 use super::peers::{put_user, user_row};
 use super::rows::{PEERS, PeerRow, REQUESTS, RequestRow, UserRow, peer_key, requester_of};
 use crate::devices::DeviceRef;
+use crate::e2e::keys::account_key::{approve, is_trusted, own_account_key};
 use crate::store::{StoreError, Tx};
 use messenger_proto::ids::UserId;
 use std::collections::BTreeSet;

@@ -4,13 +4,13 @@
 //! Must not know: what a message says, and what is kept of it.
 //! Invariants: a device is known by its keys, and not by what the cluster says of a message.
 
-use super::identity::Identity;
 use super::key_store::{KeyStore, News, account};
 use super::payload::Payload;
 use super::peers::{Presented, put_user, user_row};
 use super::rows::{ACCOUNT, ONLY, PEERS, PeerRow, Record, UserRow, peer_key, peer_of, peers_of};
 use super::sessions;
 use crate::devices::DeviceRef;
+use crate::e2e::keys::identity::Identity;
 use crate::store::{StoreError, Tx};
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, ThreadId, UserId};
 use vodozemac::olm::OlmMessage;

@@ -5,14 +5,14 @@
 //! Invariants: a cached list can be outdated, because the cluster rejects a message for an outdated one. A device with invalid or
 //! no prekeys is left out and reported, so that it cannot block the conversation.
 
-use super::attestation::GROUP_KEYS;
 use super::client::{E2e, E2eError};
-use super::identity::BadBundle;
 use super::key_store::{KeyStore, News, Notice, account};
 use super::peers::{self, Findings, user_row};
 use super::rows::{PEERS, PeerRow, peer_key};
 use crate::call::Caller;
 use crate::devices::{Device, DeviceRef, Mismatch};
+use crate::e2e::keys::attestation::GROUP_KEYS;
+use crate::e2e::keys::identity::BadBundle;
 use crate::endpoints;
 use crate::error::{ClientError, Problem};
 use crate::group_endpoints::{self, Claim, Claimed, MemberDevices, ThreadDevices};

@@ -6,11 +6,11 @@
 //! whose keys they are.
 
 use super::group_inbox::forget_old_keyless;
-use super::identity::{BadBundle, Identity, KeyUse, Owner, publish};
 use super::rows::{ACCOUNT, ALL, AccountRow, KeyRow, ONLY, PEERS, PeerRow, THREADS, ThreadRow};
 use super::sessions;
 pub(super) use crate::clock::now;
 use crate::devices::{DeviceRef, Prekey, PublishKeys};
+use crate::e2e::keys::identity::{BadBundle, Identity, KeyUse, Owner, publish};
 use crate::model::Thread;
 use crate::store::{StorageBackend, Store, StoreError, Tx};
 use bytes::Bytes;

@@ -11,8 +11,8 @@
 
 use super::client::{E2e, E2eError};
 use super::key_store::now;
-use super::recovery_key::RecoveryKey;
 use crate::call::Caller;
+use crate::e2e::keys::recovery_key::RecoveryKey;
 use crate::endpoints::{self, DataChange};
 use crate::store::StoreError;
 use bytes::Bytes;

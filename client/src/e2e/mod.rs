@@ -6,8 +6,6 @@
 //! Invariants: whatever advanced a ratchet is on disk before its result leaves: a ciphertext before it is sent, a text
 //! before it is shown or its frame acknowledged; each in one atomic write with what belongs to it.
 
-mod account_key;
-mod attestation;
 mod backup;
 mod client;
 mod consent;
@@ -20,22 +18,19 @@ mod event_log;
 mod group_inbox;
 mod group_outbox;
 mod history;
-mod identity;
 mod inbox;
 mod key_store;
+pub(crate) mod keys;
 mod link;
 mod members;
 mod outbox;
 mod payload;
 mod peers;
-mod publishing;
 #[cfg(feature = "os")]
 mod readable;
 mod reading;
 mod recovery;
-mod recovery_key;
 mod rows;
-mod safety;
 #[cfg(feature = "os")]
 mod sends;
 mod sessions;
@@ -56,18 +51,18 @@ pub use client::{E2e, E2eError, Told};
 #[cfg(feature = "os")]
 pub use client::{E2eClient as Courier, E2eError as CourierError};
 pub use directory::Directory;
-pub use identity::{BadBundle, Identity};
 pub use inbox::{Arrival, Received};
 /// The same under another name, for programs that use it.
 pub use key_store::KeyStore as Vault;
 pub use key_store::{KeyStore, News, Notice};
+pub use keys::identity::{BadBundle, Identity};
+pub use keys::recovery_key::{InvalidRecoveryKey, RecoveryKey};
+pub use keys::safety::{Compared, safety_number};
 pub use link::{Asked, Asking, Offering};
 pub use outbox::{Outgoing, SealError};
 pub use payload::{TEXT_MAX, is_encrypted};
 pub use recovery::ControlReceived;
-pub use recovery_key::{InvalidRecoveryKey, RecoveryKey};
 pub use rows::{Record, RecordKind, RecordReaction};
-pub use safety::{Compared, safety_number};
 pub use waiting::{Opened, WaitingReader};
 #[cfg(feature = "os")]
 pub(crate) use {

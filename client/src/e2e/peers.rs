@@ -5,13 +5,13 @@
 //! Invariants: the devices and account keys of a user are trusted on first use. After that, a device causes a warning unless a
 //! known account key has signed it.
 
-use super::account_key::own_account_key;
-use super::attestation;
-use super::identity::{BadBundle, Identity, believe};
 use super::key_store::{KeyStore, News, account};
 use super::rows::{PEERS, PeerRow, USERS, UserRow, peer_key, peer_of, peers_of};
 use super::sessions;
 use crate::devices::{Bundle, Device, DeviceRef, ListedDevice};
+use crate::e2e::keys::account_key::own_account_key;
+use crate::e2e::keys::attestation;
+use crate::e2e::keys::identity::{BadBundle, Identity, believe};
 use crate::store::{StoreError, Tx};
 use bytes::Bytes;
 use messenger_proto::ids::{DeviceId, UserId};

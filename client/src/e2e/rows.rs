@@ -112,7 +112,7 @@ messenger_proto::wire_struct! {
         7 => last_number: ClientSeq,
         /// The cluster has taken keys of this registration.
         8 => published: bool,
-        /// What the keys make of this device, as [`Identity::as_bytes`](super::identity::Identity::as_bytes) has it: reading them
+        /// What the keys make of this device, as [`Identity::as_bytes`](crate::e2e::keys::identity::Identity::as_bytes) has it: reading them
         /// all for that takes milliseconds. Empty where an older version made them.
         9 => identity: Bytes,
         /// The attestation that the cluster stores. Empty if it stores none.

@@ -8,8 +8,8 @@
 //! A session keeps the keys of the last 40 messages that it passed over. A replay brings thread after thread, so it may pass over
 //! hundreds; until it is over, the session is also kept as it was before, which can read all of them, or what it began with.
 
-use super::identity::Believed;
 use super::rows::SessionRow;
+use crate::e2e::keys::identity::Believed;
 use crate::store::StoreError;
 use bytes::Bytes;
 use vodozemac::olm::{Account, AccountPickle, OlmMessage, PreKeyMessage, Session, SessionConfig, SessionPickle};

@@ -5,6 +5,10 @@
 //! Invariants: an approval applies to the keys that this device already knows. They are not fetched again, because they could differ
 //! from those that the user was warned about.
 
+pub(crate) mod backup;
+pub(crate) mod device_store;
+pub(crate) mod link;
+
 use super::{Error, ErrorKind, Messenger, Result, unblocked};
 use crate::e2e::Compared;
 use crate::{Call, ClientError, DeviceRef};

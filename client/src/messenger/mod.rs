@@ -25,20 +25,17 @@
 //! message, and a lane of `outbox` sends it until it is committed. The next `next_event` deletes the log entry. If the process dies
 //! before that, the bot receives the message again, and the key prevents a second reply.
 
-mod backup;
 mod bots;
 mod channels;
 mod client;
 mod connection;
 mod deletions;
-mod device_store;
 mod devices;
 mod error;
 mod event;
 mod event_queue;
 mod forward;
 mod history;
-mod link;
 mod members;
 mod message;
 mod messages;
@@ -63,12 +60,12 @@ use crate::marks;
 pub use crate::marks::mention;
 use client::Inner;
 pub use client::Messenger;
-pub(crate) use device_store::{DeviceStore, blocking, unblocked};
 pub use devices::DeviceInfo;
+pub(crate) use devices::device_store::{DeviceStore, blocking, unblocked};
+pub use devices::link::{Confirmation, Link, LinkStep};
 pub use error::{Error, ErrorKind, Result};
 pub use event::{Activity, Change, DeviceEvent, Event, Presence, State, Task};
 pub use forward::ForwardOptions;
-pub use link::{Confirmation, Link, LinkStep};
 pub use message::{Command, Message, MessageKind, QueuedMessage, SendOptions};
 pub use messages::{TimedReaction, Version};
 pub use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, ThreadId, UserId};

@@ -25,9 +25,9 @@ use messenger_proto::accounts::{AccountsAnswer, AccountsQuery, ListedAccount, Se
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::Millis;
 use messenger_proto::profile::Profile;
+use messenger_service::accounts::flows::{AccountContext, Login, NewAccount, new_user};
 use messenger_service::accounts::{Email, Username};
-use messenger_service::use_cases::accounts::{AccountContext, Login, NewAccount, new_user};
-use messenger_service::use_cases::profiles;
+use messenger_service::users::profiles;
 use std::sync::Arc;
 
 pub(super) const ROUTES: &[Route] = &[

@@ -25,9 +25,9 @@ use messenger_proto::api_key::{
     API_KEY_NAME_MAX, API_KEY_NETWORKS_MAX, ApiKeyPlace, ApiKeysAnswer, ApiKeysQuery, KeyScope, ListedApiKey,
 };
 use messenger_proto::ids::{DeviceId, Millis, UserId};
-use messenger_service::use_cases::api_keys;
-use messenger_service::use_cases::api_keys::NewApiKey;
-use messenger_service::use_cases::profiles::tidy;
+use messenger_service::integrations::api_keys;
+use messenger_service::integrations::api_keys::NewApiKey;
+use messenger_service::users::profiles::tidy;
 use std::sync::Arc;
 
 pub(super) const ROUTES: &[Route] = &[

@@ -22,7 +22,7 @@ use messenger_base::config::is_redirect;
 use messenger_base::operator_api::{AppDeleted, AppList, AppMade, AppRequest, AppRow, Hidden};
 use messenger_proto::api_key::KeyScope;
 use messenger_proto::app::{APP_NAME_MAX, APP_REDIRECT_URIS_MAX, AppId, AppsAnswer, AppsQuery, ListedApp};
-use messenger_service::use_cases::profiles::tidy;
+use messenger_service::users::profiles::tidy;
 use std::sync::Arc;
 
 pub(super) const ROUTES: &[Route] = &[

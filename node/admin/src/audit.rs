@@ -20,7 +20,7 @@ use messenger_proto::audit::{AuditPage, AuditPart, AuditQuery};
 use messenger_proto::ids::{Millis, NodeId, UserId};
 use messenger_proto::rpc::NodeCall;
 use messenger_proto::wire::Wire;
-use messenger_service::audit::{Position, merge};
+use messenger_service::moderation::audit::{Position, merge};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;

@@ -27,8 +27,8 @@ use messenger_base::operator_api::{
 use messenger_proto::asset::{ASSET_PART, AssetId};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::Millis;
-use messenger_service::media::Media;
-use messenger_service::use_cases::stored_files::{self, Orphan};
+use messenger_service::files::media::Media;
+use messenger_service::files::stored_files::{self, Orphan};
 use std::sync::Arc;
 
 pub(super) const ROUTES: &[Route] = &[

@@ -31,7 +31,7 @@ use messenger_proto::request::{CommandHeader, Operation, Routed, ShardQuery};
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Version;
 use messenger_raft::group::jobs::kinds::{Failure, Task};
-use messenger_service::use_cases::idempotency::Origin;
+use messenger_service::actor::idempotency::Origin;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

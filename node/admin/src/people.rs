@@ -23,7 +23,7 @@ use messenger_proto::ids::UserId;
 use messenger_proto::limits::PROFILES_MAX;
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Version;
-use messenger_service::use_cases::accounts::Login;
+use messenger_service::accounts::flows::Login;
 use std::sync::Arc;
 
 pub(super) const ROUTES: &[Route] =

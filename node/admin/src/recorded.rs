@@ -15,7 +15,7 @@ use axum::response::Response;
 use messenger_base::api::peer::PeerAddress;
 use messenger_base::traces;
 use messenger_gateway::middleware::audited::target_of;
-use messenger_service::audit::{Ending, Kind, Pending, Record};
+use messenger_service::moderation::audit::{Ending, Kind, Pending, Record};
 use std::sync::Arc;
 use std::time::Duration;
 

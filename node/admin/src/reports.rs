@@ -17,7 +17,7 @@ use messenger_base::auth::Role;
 use messenger_base::operator_api::{ReportRow, Reports};
 use messenger_proto::ids::ReportId;
 use messenger_proto::moderation::ReportsQuery;
-use messenger_service::use_cases::reports;
+use messenger_service::moderation::reports;
 use std::sync::Arc;
 
 pub(super) const ROUTES: &[Route] =

@@ -29,7 +29,7 @@ use messenger_proto::restore::{LoadRows, Loaded, Whole};
 use messenger_proto::slot::Slot;
 use messenger_proto::version::{Version, Versions};
 use messenger_router::placement;
-use messenger_service::notify::webhooks;
+use messenger_service::integrations::webhooks;
 use std::sync::Arc;
 
 pub(super) const ROUTES: &[Route] = &[

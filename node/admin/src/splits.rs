@@ -24,7 +24,7 @@ use messenger_proto::rpc::{NodeCall, NodeStatus, StatusQuery};
 use messenger_proto::split::Split;
 use messenger_proto::version::Version;
 use messenger_router::placement::splits::{middle, preparation};
-use messenger_service::use_cases::splits::Parent;
+use messenger_service::cluster::splits::Parent;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::time::Instant;

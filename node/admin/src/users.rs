@@ -28,7 +28,9 @@ use messenger_proto::leaving::LeftMessages;
 use messenger_proto::moderation::{SuspensionQuery, SuspensionState};
 use messenger_proto::query::UserThreadsQuery;
 use messenger_proto::version::Version;
-use messenger_service::use_cases::{api_keys, deletion, users};
+use messenger_service::integrations::api_keys;
+use messenger_service::users;
+use messenger_service::users::deletion;
 use std::str::FromStr;
 use std::sync::Arc;
 

@@ -21,7 +21,7 @@ use messenger_gateway::routes::webhooks::views::{
 };
 use messenger_proto::delivery::DeliveryStatus;
 use messenger_proto::limits::PAGE_MAX;
-use messenger_service::use_cases::webhooks::{Authority, WebhookManager};
+use messenger_service::integrations::webhooks::management::{Authority, WebhookManager};
 use std::sync::Arc;
 
 type Context = State<Arc<AdminContext>>;

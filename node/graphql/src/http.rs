@@ -20,7 +20,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::trace::TraceId;
 use messenger_gateway::routes::graphql::{self as rest, GraphqlRequest, RequestRecord};
 use messenger_service::access::rates::Standing;
-use messenger_service::audit::{Kind, Payload};
+use messenger_service::moderation::audit::{Kind, Payload};
 use std::sync::Arc;
 
 const GRAPHQL_RESPONSE: &str = "application/graphql-response+json";

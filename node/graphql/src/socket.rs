@@ -21,7 +21,7 @@ use messenger_gateway::parse::input::Object;
 use messenger_gateway::routes::graphql::{self as rest, Client, GraphqlRequest};
 use messenger_realtime::{Channel, ChannelEvent, Close};
 use messenger_service::access::rates::Class;
-use messenger_service::audit::{Kind, Payload};
+use messenger_service::moderation::audit::{Kind, Payload};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use std::collections::HashMap;

@@ -15,8 +15,10 @@ use messenger_proto::ids::{DeviceId, ThreadId};
 use messenger_proto::inbox::ThreadState;
 use messenger_proto::model::ThreadKind;
 use messenger_proto::rpc::RegisterConnection;
-use messenger_service::use_cases::idempotency::BodyHash;
-use messenger_service::use_cases::{Actor, presence, threads};
+use messenger_service::actor::Actor;
+use messenger_service::actor::idempotency::BodyHash;
+use messenger_service::threads;
+use messenger_service::users::presence;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -1,6 +1,6 @@
 //! Service layer of a node: everything that users can do, independent of the protocol that carries the request.
 //!
-//! Owns: use cases, accounts, access checks, the audit log, backups, media, and notifications by mail and push.
+//! Owns: one folder per feature, with its use cases and what they need; the [`actor`] that executes them; [`access`] checks.
 //! Must not know: routes, frames or start-up.
 //! Invariants: modules import each other only as `tests/src/layout/modules.rs` allows.
 
@@ -8,10 +8,20 @@
 
 pub mod access;
 pub mod accounts;
-pub mod audit;
-pub mod backup;
-pub mod media;
-pub mod notify;
-pub mod objects;
-pub mod store_check;
-pub mod use_cases;
+pub mod actor;
+pub mod channels;
+pub mod cluster;
+pub mod devices;
+pub mod files;
+mod former_paths;
+pub mod imports;
+pub mod integrations;
+pub mod messages;
+pub mod moderation;
+pub mod notifications;
+pub mod search;
+pub mod threads;
+pub mod users;
+
+#[doc(hidden)]
+pub use former_paths::*;

@@ -32,8 +32,8 @@ use messenger_service::access::rates::Rates;
 use messenger_service::access::revocations::Revocations;
 use messenger_service::accounts;
 use messenger_service::accounts::{Accounts, Providers};
-use messenger_service::audit::{Audit, AuditParts, service_level};
-use messenger_service::use_cases::send_hook::{HookEndpoint, SendHook};
+use messenger_service::integrations::send_hook::{HookEndpoint, SendHook};
+use messenger_service::moderation::audit::{Audit, AuditParts, service_level};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -187,7 +187,7 @@ fn record_metrics() -> Result<PrometheusHandle, BootError> {
         .and_then(PrometheusBuilder::install_recorder);
     let handle = installed.map_err(|error| BootError::Runtime(format!("metrics can't be recorded: {error}")))?;
     metric_names::describe();
-    messenger_service::notify::webhooks::register_metrics();
+    messenger_service::integrations::webhooks::register_metrics();
     send_phase::register();
     service_level::register();
     Ok(INSTALLED.get_or_init(|| handle).clone())

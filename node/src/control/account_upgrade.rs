@@ -16,7 +16,7 @@ use messenger_raft::types::META_GROUP;
 use messenger_router::Router;
 use messenger_service::access::revocations::Revocations;
 use messenger_service::accounts::Accounts;
-use messenger_service::use_cases::accounts::{AccountContext, Reencrypted};
+use messenger_service::accounts::flows::{AccountContext, Reencrypted};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 

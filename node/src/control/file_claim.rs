@@ -6,7 +6,7 @@
 
 use messenger_raft::blocking;
 use messenger_raft::group::host::Host;
-use messenger_service::media::{CLAIM_EVERY, Media};
+use messenger_service::files::media::{CLAIM_EVERY, Media};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;

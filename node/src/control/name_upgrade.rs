@@ -12,7 +12,7 @@ use messenger_raft::group::host::Host;
 use messenger_router::Router;
 use messenger_service::access::revocations::Revocations;
 use messenger_service::accounts::Accounts;
-use messenger_service::use_cases::accounts::{AccountContext, upgrade_names};
+use messenger_service::accounts::flows::{AccountContext, upgrade_names};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};

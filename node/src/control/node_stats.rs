@@ -11,7 +11,7 @@ use messenger_base::metric_names::{
     REGISTERED_SESSIONS,
 };
 use messenger_proto::node_stats::{CertificateEnd, NodeStats};
-use messenger_service::audit::Audit;
+use messenger_service::moderation::audit::Audit;
 use metrics_exporter_prometheus::PrometheusHandle;
 use std::time::Instant;
 

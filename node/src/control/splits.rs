@@ -22,7 +22,7 @@ use messenger_raft::types::META_GROUP;
 use messenger_router::Router;
 use messenger_router::placement::auto_split::{self, AutoSplit, Choice, Thresholds};
 use messenger_router::placement::splits::{Step, next_step, preparation};
-use messenger_service::use_cases::splits::Parent;
+use messenger_service::cluster::splits::Parent;
 use metrics::counter;
 use std::collections::BTreeMap;
 use std::time::Duration;

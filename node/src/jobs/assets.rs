@@ -1,7 +1,7 @@
 //! Jobs of assets: those that no message names go, and those that the cluster can read are looked into.
 //!
 //! Owns: how often and for how long they are tried.
-//! Must not know: when an asset is wanted; see [`messenger_service::use_cases::assets`].
+//! Must not know: when an asset is wanted; see [`messenger_service::files::assets`].
 //! Invariants: a job is tried until it is done: what was deleted leaves the store.
 
 use messenger_base::rpc::cross::RouterCross;
@@ -9,8 +9,8 @@ use messenger_proto::asset::AssetCheck;
 use messenger_proto::job::JobSubject;
 use messenger_proto::wire::Wire;
 use messenger_raft::group::jobs::kinds::{Failure, Policy, Task};
-use messenger_service::media::Media;
-use messenger_service::use_cases::assets;
+use messenger_service::files::assets;
+use messenger_service::files::media::Media;
 use std::sync::Arc;
 use std::time::Duration;
 

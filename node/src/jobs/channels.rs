@@ -1,12 +1,12 @@
 //! The job that adds a new account to the default channels.
 //!
 //! Owns: how often and for how long it is tried.
-//! Must not know: which channels those are; see [`messenger_service::use_cases::channels`].
+//! Must not know: which channels those are; see [`messenger_service::channels`].
 
 use messenger_base::rpc::cross::RouterCross;
 use messenger_proto::job::JobSubject;
 use messenger_raft::group::jobs::kinds::{Failure, Policy, Task};
-use messenger_service::use_cases::channels;
+use messenger_service::channels;
 use std::sync::Arc;
 use std::time::Duration;
 

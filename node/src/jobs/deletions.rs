@@ -1,13 +1,13 @@
 //! Jobs that do what the deletion of a user leaves to do.
 //!
 //! Owns: how often and for how long they are tried.
-//! Must not know: what is left to do; see [`messenger_service::use_cases::deletion`].
+//! Must not know: what is left to do; see [`messenger_service::users::deletion`].
 //! Invariants: a job is tried until it is done: what it is about was promised to the user.
 
 use messenger_base::rpc::cross::RouterCross;
 use messenger_proto::job::JobSubject;
 use messenger_raft::group::jobs::kinds::{Failure, Policy, Task};
-use messenger_service::use_cases::deletion;
+use messenger_service::users::deletion;
 use std::sync::Arc;
 use std::time::Duration;
 

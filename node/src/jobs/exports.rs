@@ -1,14 +1,14 @@
 //! Jobs that count what an export will have.
 //!
 //! Owns: how often and for how long they are tried.
-//! Must not know: what is counted; see [`messenger_service::use_cases::exports`].
+//! Must not know: what is counted; see [`messenger_service::users::exports`].
 
 use messenger_base::rpc::cross::RouterCross;
 use messenger_proto::export::Export;
 use messenger_proto::job::JobSubject;
 use messenger_proto::wire::Wire;
 use messenger_raft::group::jobs::kinds::{Failure, Policy, Task};
-use messenger_service::use_cases::exports;
+use messenger_service::users::exports;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! Jobs that delete the devices of deleted apps and of API keys that have ended.
 //!
 //! Owns: reading their payloads, and how often they are attempted.
-//! Must not know: how the devices are found; see [`messenger_service::use_cases::grants`].
+//! Must not know: how the devices are found; see [`messenger_service::integrations::grants`].
 
 use messenger_base::rpc::cross::RouterCross;
 use messenger_proto::api_key::END_API_KEY;
@@ -11,7 +11,8 @@ use messenger_proto::ids::DeviceId;
 use messenger_proto::job::JobSubject;
 use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
 use messenger_service::access::revocations::Revocations;
-use messenger_service::use_cases::{credentials, grants};
+use messenger_service::accounts::credentials;
+use messenger_service::integrations::grants;
 use std::sync::Arc;
 
 /// Like the deletion of a user, these jobs are retried until they succeed.

@@ -1,17 +1,17 @@
 //! The job that executes an import.
 //!
 //! Owns: its policy, and collecting what it needs from the node.
-//! Must not know: what an import does; see [`messenger_service::use_cases::imports`].
+//! Must not know: what an import does; see [`messenger_service::imports`].
 
 use super::tasks;
 use messenger_proto::task::IMPORT;
 use messenger_proto::thread_id::ClusterSecret;
 use messenger_raft::group::jobs::kinds::{Kinds, Policy};
-use messenger_service::media::Media;
-use messenger_service::notify::account_mail::Mails;
-use messenger_service::notify::webhooks::WebhookSender;
-use messenger_service::use_cases::imports::Importer;
-use messenger_service::use_cases::tasks::Halt;
+use messenger_service::files::media::Media;
+use messenger_service::imports::Importer;
+use messenger_service::integrations::tasks::Halt;
+use messenger_service::integrations::webhooks::WebhookSender;
+use messenger_service::notifications::account_mail::Mails;
 use std::path::PathBuf;
 use std::sync::Arc;
 

@@ -21,12 +21,12 @@ use messenger_proto::mail::MAIL;
 use messenger_proto::push::PushPlatform;
 use messenger_proto::wake::{READ_ELSEWHERE, WAKE, WAKE_MEMBER, WITHDRAW, push_kind};
 use messenger_raft::group::jobs::kinds::{Kinds, Policy};
-use messenger_service::media::Media;
-use messenger_service::notify::account_mail::Mails;
-use messenger_service::notify::mail;
-use messenger_service::notify::wake;
-use messenger_service::notify::wake::Pushes;
-use messenger_service::notify::webhooks::Webhooks;
+use messenger_service::files::media::Media;
+use messenger_service::integrations::webhooks::Webhooks;
+use messenger_service::notifications::account_mail::Mails;
+use messenger_service::notifications::mail;
+use messenger_service::notifications::wake;
+use messenger_service::notifications::wake::Pushes;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::runtime::Handle;
@@ -68,11 +68,11 @@ pub(crate) fn kinds(
         .with(CHECK, Policy { attempts: 2, ..Policy::default() }, |task| async move { check(&task) })
         .with(messenger_proto::administration::INVITE_MAIL, mail::POLICY, {
             let mails = mails.clone();
-            move |task| messenger_service::notify::invite_mail::send(mails.clone(), task)
+            move |task| messenger_service::notifications::invite_mail::send(mails.clone(), task)
         })
         .with(messenger_proto::mail::FACTOR_MAIL, mail::POLICY, {
             let mails = mails.clone();
-            move |task| messenger_service::notify::factor_mail::send(mails.clone(), task)
+            move |task| messenger_service::notifications::factor_mail::send(mails.clone(), task)
         })
         .with(MAIL, mail::POLICY, move |task| mails.clone().send(task))
         .with(EXPORT, exports::POLICY, {
@@ -102,9 +102,9 @@ pub(crate) fn kinds(
 mod tests {
     use super::*;
     use messenger_raft::clock::HybridClock;
-    use messenger_service::notify::mail::Mailer;
-    use messenger_service::notify::push::{Pusher, Services};
-    use messenger_service::notify::webhooks::WebhookSender;
+    use messenger_service::integrations::webhooks::WebhookSender;
+    use messenger_service::notifications::mail::Mailer;
+    use messenger_service::notifications::push::{Pusher, Services};
 
     #[tokio::test]
     async fn no_two_kinds_share_a_name() {

@@ -1,7 +1,7 @@
 //! Jobs that erase messages at a maximum age, and preserved versions after a legal hold.
 //!
 //! Owns: reading their payloads, and how often they are attempted.
-//! Must not know: which messages are due; see [`messenger_service::use_cases::retention`].
+//! Must not know: which messages are due; see [`messenger_service::moderation::retention`].
 
 use messenger_base::rpc::cross::RouterCross;
 use messenger_proto::job::JobSubject;
@@ -9,7 +9,7 @@ use messenger_proto::preserved::ERASE_PRESERVED;
 use messenger_proto::retention::{CLUSTER_RETENTION, RetentionRun, THREAD_RETENTION};
 use messenger_proto::wire::Wire;
 use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
-use messenger_service::use_cases::retention;
+use messenger_service::moderation::retention;
 use std::sync::Arc;
 
 /// Each run schedules the next, so a run is retried until it succeeds.

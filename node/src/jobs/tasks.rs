@@ -1,7 +1,7 @@
 //! Jobs of background tasks.
 //!
 //! Owns: how often and for how long a task's jobs are attempted, and when a task is given up.
-//! Must not know: what a task does; see [`messenger_service::use_cases::tasks`].
+//! Must not know: what a task does; see [`messenger_service::integrations::tasks`].
 //! Invariants: a task fails before its job is dead, so that its creator sees an error instead of a task that never ends.
 
 use messenger_base::config::AccountsConfig;
@@ -14,12 +14,12 @@ use messenger_proto::task::{EXPIRE_TASK, TASK_CALLBACK, THREAD_EXPORT, TaskRef, 
 use messenger_proto::wire::Wire;
 use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
 use messenger_router::Router;
+use messenger_service::accounts::flows::batch;
 use messenger_service::accounts::{Accounts, Providers};
-use messenger_service::notify::account_mail::Mails;
-use messenger_service::notify::webhooks::{CALLBACK_POLICY, WebhookSender};
-use messenger_service::use_cases::accounts::batch;
-use messenger_service::use_cases::tasks::{self, Halt, Run};
-use messenger_service::use_cases::thread_exports;
+use messenger_service::integrations::tasks::{self, Halt, Run};
+use messenger_service::integrations::webhooks::{CALLBACK_POLICY, WebhookSender};
+use messenger_service::notifications::account_mail::Mails;
+use messenger_service::threads::thread_exports;
 use std::sync::Arc;
 use std::time::Duration;
 

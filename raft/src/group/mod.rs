@@ -3,11 +3,9 @@
 //! Owns: replicas and everything around their consensus handles; steps ③ to ⑥ of a message.
 //! Must not know: what a command means (the machine), how bytes reach disk (the store) or a peer (the transport).
 
-pub mod balance;
-pub mod fitness;
 pub mod host;
 pub mod jobs;
-pub mod leader_liveness;
+pub(crate) mod leadership;
 pub mod members;
 pub mod meta_voters;
 pub mod outbox;
@@ -23,12 +21,14 @@ pub mod stall;
 pub mod tail;
 pub mod timing;
 
+use leadership::leader_zones;
+pub use leadership::{balance, fitness, leader_liveness};
+
 mod backfill;
 mod caller;
 mod disk_pressure;
 mod erase;
 mod hook;
-mod leader_zones;
 mod pace;
 mod port;
 mod rules;

@@ -7,8 +7,8 @@
 //! says. Nothing here waits.
 
 use crate::GatewayState;
+use crate::routes::devices::prekeys::TAKEN_AT;
 use crate::routes::fits;
-use crate::routes::prekeys::TAKEN_AT;
 use axum::extract::Request;
 use axum::http::{HeaderMap, Method};
 use axum::response::Response;
@@ -17,7 +17,7 @@ use messenger_base::api::trace::TraceId;
 use messenger_base::auth::Identity;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{MessageId, NodeId, ReportId, ShardId, ThreadId};
-use messenger_service::audit::{Audit, Ending, Kind, Payload, Record, Target};
+use messenger_service::moderation::audit::{Audit, Ending, Kind, Payload, Record, Target};
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};

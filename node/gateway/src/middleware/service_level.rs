@@ -8,7 +8,7 @@ use crate::routes::fits;
 use axum::http::{Method, StatusCode};
 use messenger_proto::error::ErrorCode;
 use messenger_raft::send_phase::SendPhase;
-use messenger_service::audit::service_level::Indicator;
+use messenger_service::moderation::audit::service_level::Indicator;
 use tokio::time::Instant;
 
 const MESSAGES: &str = "/v1/threads/{thread_id}/messages";

@@ -22,8 +22,7 @@ use messenger_proto::limits::{
     CIPHERTEXT_MAX, ENVELOPE_KIND_MAX, ENVELOPE_KIND_NAME_MAX, ENVELOPES_BYTES_MAX, ENVELOPES_MAX,
 };
 use messenger_proto::weight::of_envelopes;
-use messenger_service::use_cases;
-use messenger_service::use_cases::idempotency::BodyHash;
+use messenger_service::actor::idempotency::BodyHash;
 use schemars::{JsonSchema, Schema};
 use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
@@ -250,16 +249,16 @@ impl Content {
     }
 
     /// As commands carry it.
-    pub(crate) fn sealed(self, allow_mismatch: bool) -> use_cases::messages::Sealed {
+    pub(crate) fn sealed(self, allow_mismatch: bool) -> messenger_service::messages::Sealed {
         let (ciphertext, envelopes) = match self {
-            Self::Text(text) => return use_cases::messages::Sealed::text(text),
+            Self::Text(text) => return messenger_service::messages::Sealed::text(text),
             Self::Plain(ciphertext) => (ciphertext, None),
             Self::Sealed(list) => (Bytes::new(), Some(Envelopes { list, allow_mismatch, device_list: None })),
             Self::Listed { ciphertext, envelopes: list, version } => {
                 (ciphertext, Some(Envelopes { list, allow_mismatch, device_list: Some(version) }))
             }
         };
-        use_cases::messages::Sealed { ciphertext, envelopes, readable: false }
+        messenger_service::messages::Sealed { ciphertext, envelopes, readable: false }
     }
 }
 

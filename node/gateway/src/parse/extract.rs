@@ -27,7 +27,7 @@ use messenger_base::auth;
 use messenger_base::auth::{AuthError, Identity};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::limits::{BODY_MAX, PAGE_DEFAULT, PAGE_MAX};
-use messenger_service::use_cases::idempotency::IdempotencyKey;
+use messenger_service::actor::idempotency::IdempotencyKey;
 use std::sync::Arc;
 
 /// The token in the `Authorization` header.

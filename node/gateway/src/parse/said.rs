@@ -14,7 +14,7 @@ use super::values::List;
 use messenger_base::api::frames::Kind;
 use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::limits::USER_THREADS_MAX_FOR_PAIRS;
-use messenger_service::use_cases::idempotency::IdempotencyKey;
+use messenger_service::actor::idempotency::IdempotencyKey;
 use schemars::JsonSchema;
 use serde_json::value::RawValue;
 

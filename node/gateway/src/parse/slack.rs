@@ -8,7 +8,7 @@
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::limits::CIPHERTEXT_MAX;
-use messenger_service::use_cases::incoming_webhooks::Post;
+use messenger_service::integrations::incoming_webhooks::Post;
 use serde_json::Value;
 use std::fmt::Write;
 

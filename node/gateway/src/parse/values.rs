@@ -22,7 +22,7 @@ use messenger_proto::moderation::ReportReason;
 use messenger_proto::push::PushPlatform;
 use messenger_proto::thread_policy::Audience;
 use messenger_proto::wake::Notify;
-use messenger_service::use_cases::profiles;
+use messenger_service::users::profiles;
 use schemars::{JsonSchema, json_schema};
 use serde_json::value::RawValue;
 

@@ -36,7 +36,7 @@ use messenger_base::auth::{Holder, Identity};
 use messenger_proto::command::Acknowledgement;
 use messenger_proto::error::{ErrorCode as E, Refusal};
 use messenger_service::access::revocations::Decides;
-use messenger_service::use_cases::sessions;
+use messenger_service::devices::sessions;
 use schemars::json_schema;
 use std::sync::Arc;
 use std::time::Duration;

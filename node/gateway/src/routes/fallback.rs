@@ -28,7 +28,7 @@ pub(crate) async fn no_route(State(state): State<GatewayState>, request: Request
     let kind = request.headers().get(header::CONTENT_TYPE);
     let is_form = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/x-www-form-urlencoded"));
     if is_root && is_form && request.method() == Method::POST && wants_page(request.headers()) {
-        return super::oauth::form_post::redirect(State(state), request).await;
+        return crate::routes::integrations::oauth::form_post::redirect(State(state), request).await;
     }
     let reads = matches!(*request.method(), Method::GET | Method::HEAD);
     // Programs that ask for `/` are told what else there is.

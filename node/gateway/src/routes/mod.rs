@@ -6,63 +6,29 @@
 //! [`crate::middleware::limited`], unless its operation is open.
 
 pub(crate) mod accounts;
-pub(crate) mod admin;
-pub(crate) mod api_keys;
-pub(crate) mod assets;
 pub(crate) mod batch;
-pub(crate) mod blocks;
-pub(crate) mod bot_commands;
-pub(crate) mod capabilities;
-pub(crate) mod changes;
 pub(crate) mod channels;
+pub(crate) mod cluster;
 pub mod connect;
-pub(crate) mod contacts;
-pub(crate) mod custom_emoji;
-pub(crate) mod device_list;
 pub(crate) mod devices;
-pub(crate) mod edit_history;
 pub(crate) mod etag;
 pub mod events;
-pub(crate) mod exports;
 pub(crate) mod fallback;
+pub(crate) mod files;
 pub mod graphql;
-pub(crate) mod group_admin;
-pub(crate) mod health;
-pub(crate) mod history;
 mod imports;
-pub(crate) mod inbox;
-pub(crate) mod incoming_webhooks;
-pub(crate) mod member_list;
-pub(crate) mod message_batch;
-pub(crate) mod message_search;
+pub(crate) mod integrations;
 pub(crate) mod messages;
 pub(crate) mod moderation;
 pub(crate) mod notifications;
-pub(crate) mod oauth;
 pub(crate) mod operation;
-pub(crate) mod own_deletions;
 pub(crate) mod pages;
-pub(crate) mod participants;
-pub(crate) mod people;
-pub(crate) mod pins;
-pub(crate) mod prekey_batch;
-pub(crate) mod prekeys;
-pub(crate) mod presence;
-pub(crate) mod preserved;
-pub(crate) mod privacy;
-pub(crate) mod private_data;
-pub(crate) mod profiles;
-pub(crate) mod reply_threads;
-pub(crate) mod reports;
 pub(crate) mod respond;
-pub(crate) mod retention;
-pub(crate) mod tasks;
-pub(crate) mod thread_invites;
-pub(crate) mod thread_list;
+pub(crate) mod search;
 pub(crate) mod threads;
-pub(crate) mod unread;
-pub(crate) mod user_batch;
-pub mod webhooks;
+pub(crate) mod users;
+
+pub use integrations::webhooks;
 
 use super::GatewayState;
 use super::openapi;
@@ -85,69 +51,69 @@ const FEATURES: &[&[Operation]] = &[
     accounts::sessions::OPERATIONS,
     accounts::providers::OPERATIONS,
     accounts::identities::OPERATIONS,
-    api_keys::OPERATIONS,
+    integrations::api_keys::OPERATIONS,
     accounts::deletion::OPERATIONS,
-    exports::OPERATIONS,
-    tasks::OPERATIONS,
-    oauth::OPERATIONS,
-    oauth::grants::OPERATIONS,
-    capabilities::OPERATIONS,
+    users::exports::OPERATIONS,
+    integrations::tasks::OPERATIONS,
+    integrations::oauth::OPERATIONS,
+    integrations::oauth::grants::OPERATIONS,
+    cluster::capabilities::OPERATIONS,
     threads::OPERATIONS,
-    thread_list::OPERATIONS,
-    inbox::OPERATIONS,
-    member_list::OPERATIONS,
-    participants::OPERATIONS,
-    group_admin::OPERATIONS,
-    thread_invites::OPERATIONS,
-    device_list::OPERATIONS,
+    threads::thread_list::OPERATIONS,
+    threads::inbox::OPERATIONS,
+    threads::member_list::OPERATIONS,
+    threads::participants::OPERATIONS,
+    threads::group_admin::OPERATIONS,
+    threads::thread_invites::OPERATIONS,
+    devices::device_list::OPERATIONS,
     channels::OPERATIONS,
     messages::OPERATIONS,
-    message_batch::OPERATIONS,
-    history::OPERATIONS,
-    unread::OPERATIONS,
-    message_search::OPERATIONS,
-    changes::OPERATIONS,
-    edit_history::OPERATIONS,
-    assets::OPERATIONS,
-    assets::resumable::OPERATIONS,
-    pins::OPERATIONS,
-    reply_threads::OPERATIONS,
-    own_deletions::OPERATIONS,
-    incoming_webhooks::OPERATIONS,
-    bot_commands::OPERATIONS,
+    messages::message_batch::OPERATIONS,
+    messages::history::OPERATIONS,
+    messages::unread::OPERATIONS,
+    search::message_search::OPERATIONS,
+    messages::changes::OPERATIONS,
+    messages::edit_history::OPERATIONS,
+    files::assets::OPERATIONS,
+    files::assets::resumable::OPERATIONS,
+    messages::pins::OPERATIONS,
+    messages::reply_threads::OPERATIONS,
+    messages::own_deletions::OPERATIONS,
+    integrations::incoming_webhooks::OPERATIONS,
+    integrations::bot_commands::OPERATIONS,
     // Before the user whose id would be `search`.
-    people::OPERATIONS,
-    user_batch::OPERATIONS,
+    search::people::OPERATIONS,
+    accounts::user_batch::OPERATIONS,
     imports::OPERATIONS,
-    profiles::OPERATIONS,
+    users::profiles::OPERATIONS,
     devices::OPERATIONS,
-    prekeys::OPERATIONS,
-    prekey_batch::OPERATIONS,
-    presence::OPERATIONS,
-    blocks::OPERATIONS,
-    privacy::OPERATIONS,
+    devices::prekeys::OPERATIONS,
+    devices::prekey_batch::OPERATIONS,
+    users::presence::OPERATIONS,
+    users::blocks::OPERATIONS,
+    users::privacy::OPERATIONS,
     notifications::OPERATIONS,
-    private_data::OPERATIONS,
-    contacts::OPERATIONS,
-    reports::OPERATIONS,
+    devices::private_data::OPERATIONS,
+    users::contacts::OPERATIONS,
+    moderation::reports::OPERATIONS,
     moderation::OPERATIONS,
-    retention::OPERATIONS,
-    preserved::OPERATIONS,
-    admin::OPERATIONS,
-    admin::users::OPERATIONS,
-    admin::invites::OPERATIONS,
-    admin::reports::OPERATIONS,
-    admin::channels::OPERATIONS,
-    admin::keys::OPERATIONS,
-    admin::storage::OPERATIONS,
-    custom_emoji::OPERATIONS,
+    moderation::retention::OPERATIONS,
+    moderation::preserved::OPERATIONS,
+    moderation::admin::OPERATIONS,
+    moderation::admin::users::OPERATIONS,
+    moderation::admin::invites::OPERATIONS,
+    moderation::admin::reports::OPERATIONS,
+    channels::admin::OPERATIONS,
+    moderation::admin::keys::OPERATIONS,
+    moderation::admin::storage::OPERATIONS,
+    messages::custom_emoji::OPERATIONS,
     webhooks::OPERATIONS,
     webhooks::deliveries::OPERATIONS,
     connect::OPERATIONS,
     events::OPERATIONS,
     graphql::OPERATIONS,
     openapi::OPERATIONS,
-    health::OPERATIONS,
+    cluster::health::OPERATIONS,
 ];
 
 static TABLE: LazyLock<Vec<&'static Operation>> = LazyLock::new(|| FEATURES.iter().copied().flatten().collect());
@@ -173,7 +139,7 @@ pub(super) fn add(state: &GatewayState, router: axum::Router<GatewayState>) -> a
     }
     paths.into_iter().fold(router, |router, (path, methods)| {
         let methods = closed(path, methods);
-        if assets::resumable::has(path) {
+        if files::assets::resumable::has(path) {
             // A service selects its handler after the edge has run, so the edge can override the method.
             return router.route_service(path, methods.with_state::<()>(state.clone()));
         }

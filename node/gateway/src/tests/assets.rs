@@ -5,8 +5,8 @@ use axum::body::Body;
 use axum::http::Method;
 use messenger_base::config::MediaConfig;
 use messenger_proto::asset::{ATTACHING_MS, AssetCheck};
-use messenger_service::media::Forbidden;
-use messenger_service::use_cases::assets;
+use messenger_service::files::assets;
+use messenger_service::files::media::Forbidden;
 use serde_json::json;
 
 /// Of three by two pixels.

@@ -199,7 +199,7 @@ fn is_beyond_schemas(path: &str, body: &Value) -> bool {
 #[tokio::test]
 async fn a_body_is_read_if_its_schema_allows_it_and_only_then() {
     let world = world();
-    let (alice, admin) = (world.client("alice"), super::batches::admin(&world).await);
+    let (alice, admin) = (world.client("alice"), crate::tests::messages::batches::admin(&world).await);
     let (mut tried, mut wrong) = (0, Vec::new());
     for (method, path, schema, example) in openapi::every_operation().filter_map(openapi::Operation::takes) {
         if path == crate::routes::graphql::PATH {

@@ -8,7 +8,7 @@ use messenger_proto::accounts::{AccountChange, ChangeAccount, NewPassword, Passw
 use messenger_proto::api_key::KeyScope;
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::request::CommandHeader;
-use messenger_service::use_cases::api_keys::{self, NewApiKey};
+use messenger_service::integrations::api_keys::{self, NewApiKey};
 use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -166,7 +166,7 @@ async fn a_webhook_does_not_outlive_the_api_key_that_created_it() {
 #[tokio::test]
 async fn a_new_password_ends_the_webhooks_that_a_person_created_but_not_those_of_a_key() {
     let world = world();
-    let (ann, program) = (super::batches::admin(&world).await, api_key(&world, "root").await);
+    let (ann, program) = (crate::tests::messages::batches::admin(&world).await, api_key(&world, "root").await);
     let thread = readable(&ann, &["ben"]).await;
     let (ended, kept) = (create(&ann, &thread).await, create(&program, &thread).await);
     assert_ok(&post(&world, &ended, &[], "x").await);

@@ -5,7 +5,8 @@ use super::webhooks::{deadline, person, set_role, text};
 use messenger_proto::accounts::ServerRole;
 use messenger_proto::ids::UserId;
 use messenger_service::access::revocations::Revocations;
-use messenger_service::use_cases::{api_keys, credentials};
+use messenger_service::accounts::credentials;
+use messenger_service::integrations::api_keys;
 use serde_json::json;
 
 #[tokio::test]

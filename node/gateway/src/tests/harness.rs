@@ -27,11 +27,11 @@ use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
 use messenger_service::access::revocations::Revocations;
 use messenger_service::accounts::{Accounts, Providers, Secrets};
-use messenger_service::audit::Audit;
-use messenger_service::media::Media;
-use messenger_service::notify::mail::{Mailer, Post};
-use messenger_service::notify::push::{Pusher, Services};
-use messenger_service::use_cases::threads::AsksConsent;
+use messenger_service::files::media::Media;
+use messenger_service::moderation::audit::Audit;
+use messenger_service::notifications::mail::{Mailer, Post};
+use messenger_service::notifications::push::{Pusher, Services};
+use messenger_service::threads::AsksConsent;
 use object_store::ObjectStore;
 use object_store::memory::InMemory;
 use serde_json::{Value, json};
@@ -404,9 +404,9 @@ fn made(
         asks_consent: AsksConsent(asks),
         allowed_threads: messenger_base::config::ThreadsConfig::default(),
         pages: Pages::default(),
-        send_hook: messenger_service::use_cases::send_hook::SendHook::default(),
+        send_hook: messenger_service::integrations::send_hook::SendHook::default(),
         media: media.clone(),
-        webhook_sender: messenger_service::notify::webhooks::WebhookSender::default(),
+        webhook_sender: messenger_service::integrations::webhooks::WebhookSender::default(),
         pusher: Pusher::new(Services::configured(None).unwrap()),
     };
     World { app: router_with(GatewayState::new(parts), more), memory, phase, rates, router, media, clock, key }

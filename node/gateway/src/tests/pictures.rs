@@ -5,8 +5,8 @@ use axum::body::Body;
 use axum::http::Method;
 use image::codecs::jpeg::JpegEncoder;
 use image::{ExtendedColorType, RgbImage};
-use messenger_service::media::pictures::{Format, Treatment};
-use messenger_service::use_cases::assets;
+use messenger_service::files::assets;
+use messenger_service::files::media::pictures::{Format, Treatment};
 use serde_json::{Value, json};
 
 const SECRET: &[u8] = b"47.3769 N 8.5417 E";

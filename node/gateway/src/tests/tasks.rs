@@ -5,7 +5,8 @@ use axum::body::Body;
 use axum::http::Method;
 use messenger_base::auth::Scopes;
 use messenger_proto::ids::UserId;
-use messenger_service::use_cases::{tasks, thread_exports};
+use messenger_service::integrations::tasks;
+use messenger_service::threads::thread_exports;
 use serde_json::{Value, json};
 
 const MARKUP: &str = "</title><script>alert(1)</script><img src=x>";

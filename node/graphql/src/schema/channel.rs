@@ -12,7 +12,7 @@ use async_graphql::{Context, ID, Object, SimpleObject};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::MessageView;
 use messenger_proto::channel::{self, ChannelEntry};
-use messenger_service::use_cases::channels;
+use messenger_service::channels;
 use std::sync::Arc;
 
 /// The settings of a channel.

@@ -20,7 +20,7 @@ use messenger_proto::ids::Seq;
 use messenger_proto::model::{Thread, ThreadSummary};
 use messenger_proto::query::{HistoryRange, SeqBound};
 use messenger_proto::replies::HistoryFilter;
-use messenger_service::use_cases::history;
+use messenger_service::messages::history;
 use std::sync::Arc;
 
 #[derive(Debug, Clone)]

@@ -15,7 +15,7 @@ use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::{ContentView, KindView, MessageView};
 use messenger_proto::ids::{MessageId, UserId};
 use messenger_proto::model::{self, ContentType};
-use messenger_service::use_cases::messages;
+use messenger_service::messages;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::sync::Arc;

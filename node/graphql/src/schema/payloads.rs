@@ -15,8 +15,8 @@ use messenger_base::api::error::ApiError;
 use messenger_gateway::middleware::service_level;
 use messenger_proto::error::ErrorCode;
 use messenger_service::access::revocations::Decides;
-use messenger_service::audit::service_level::Indicator;
-use messenger_service::audit::{Ending, Pending, Target};
+use messenger_service::moderation::audit::service_level::Indicator;
+use messenger_service::moderation::audit::{Ending, Pending, Target};
 use tokio::time::Instant;
 
 /// How a mutation field maps to the rest of the API.

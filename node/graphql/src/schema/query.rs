@@ -20,7 +20,8 @@ use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::{ChannelView, MessageView};
 use messenger_gateway::routes::graphql as rest;
 use messenger_proto::inbox::ThreadList;
-use messenger_service::use_cases::{channels, messages, profiles, threads};
+use messenger_service::users::profiles;
+use messenger_service::{channels, messages, threads};
 use std::sync::Arc;
 
 /// Something that a message contains.

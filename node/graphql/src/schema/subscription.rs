@@ -23,7 +23,7 @@ use messenger_proto::model;
 use messenger_proto::query::{HistoryRange, IdBound, SeqBound};
 use messenger_proto::slot::Slot;
 use messenger_realtime::{FeedItem, PresenceFeed, ThreadFeed};
-use messenger_service::use_cases::{messages, users};
+use messenger_service::{messages, users};
 use serde::Deserialize;
 use std::collections::VecDeque;
 use std::sync::Arc;

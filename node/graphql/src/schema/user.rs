@@ -11,7 +11,7 @@ use async_graphql::{Context, ID, Object};
 use messenger_proto::ephemeral::PresenceStatus;
 use messenger_proto::ids::UserId;
 use messenger_proto::profile::{Name, Profile};
-use messenger_service::use_cases::profiles::SeenUser;
+use messenger_service::users::profiles::SeenUser;
 use std::sync::Arc;
 
 #[derive(Debug, Clone)]

@@ -17,7 +17,7 @@ use messenger_proto::command::Acknowledgement;
 use messenger_proto::ids::{DeviceId, ShardId, ThreadId, UserId};
 use messenger_proto::slot::Slot;
 use messenger_router::{Group, Router};
-use messenger_service::use_cases::sessions;
+use messenger_service::devices::sessions;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};

@@ -16,7 +16,7 @@ use messenger_proto::ids::{ShardId, ThreadId, UserId};
 use messenger_proto::model::ThreadKind;
 use messenger_proto::privacy::PresencePart;
 use messenger_proto::query::{BlocksAnswer, ThreadActivity};
-use messenger_service::use_cases::presence as use_cases;
+use messenger_service::users::presence as use_cases;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;

@@ -23,7 +23,7 @@ use messenger_proto::query::BlocksAnswer;
 use messenger_proto::rpc::SessionCall;
 use messenger_proto::slot::Slot;
 use messenger_router::{Router, SlotWatch};
-use messenger_service::use_cases::presence::{Audience, audience};
+use messenger_service::users::presence::{Audience, audience};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};

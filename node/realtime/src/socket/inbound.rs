@@ -16,7 +16,7 @@ use messenger_gateway::parse::send::SendRequest;
 use messenger_gateway::parse::values::List;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{MessageId, ThreadId};
-use messenger_service::use_cases::idempotency::IdempotencyKey;
+use messenger_service::actor::idempotency::IdempotencyKey;
 use serde_json::value::RawValue;
 use std::collections::BTreeSet;
 

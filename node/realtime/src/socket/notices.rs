@@ -15,7 +15,8 @@ use messenger_proto::command::Bearer;
 use messenger_proto::ids::{DeviceId, UserId};
 use messenger_proto::version::Version;
 use messenger_router::{Router, Topic};
-use messenger_service::use_cases::{presence, sessions};
+use messenger_service::devices::sessions;
+use messenger_service::users::presence;
 use std::collections::VecDeque;
 use std::sync::Arc;
 

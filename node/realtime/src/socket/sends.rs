@@ -8,9 +8,9 @@
 
 use super::inbound::RequestId;
 use messenger_proto::ids::ThreadId;
-use messenger_service::audit::Payload;
-use messenger_service::use_cases::idempotency::IdempotencyKey;
-use messenger_service::use_cases::messages::Draft;
+use messenger_service::actor::idempotency::IdempotencyKey;
+use messenger_service::messages::Draft;
+use messenger_service::moderation::audit::Payload;
 use std::collections::{HashMap, VecDeque};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -124,7 +124,7 @@ mod tests {
     use messenger_proto::envelope::Envelopes;
     use messenger_proto::ids::ClientSeq;
     use messenger_proto::model::ContentType;
-    use messenger_service::use_cases::messages::Sealed;
+    use messenger_service::messages::Sealed;
     use std::collections::BTreeSet;
 
     fn send(thread: u8, n: u64) -> Send {

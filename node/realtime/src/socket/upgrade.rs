@@ -25,7 +25,7 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, MessageId};
 use messenger_service::access::rates::{Class, Standing, Unknown};
 use messenger_service::access::revocations::Decides;
-use messenger_service::use_cases::profiles;
+use messenger_service::users::profiles;
 use std::future::poll_fn;
 use std::net::IpAddr;
 use std::sync::Arc;

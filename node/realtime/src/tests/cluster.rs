@@ -28,8 +28,8 @@ use messenger_router::{CallError, Router, ShardStream, ShardTransport};
 use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
 use messenger_service::access::revocations::Revocations;
-use messenger_service::audit::Audit;
-use messenger_service::use_cases::threads::AsksConsent;
+use messenger_service::moderation::audit::Audit;
+use messenger_service::threads::AsksConsent;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -360,7 +360,7 @@ impl Cluster {
             let bearers = Bearers::new(authenticator, rates.clone(), router.clone(), Arc::clone(&clock));
             let revocations = Revocations::new(router.clone());
             let realtime = Realtime::start(RealtimeParts {
-                send_hook: messenger_service::use_cases::send_hook::SendHook::default(),
+                send_hook: messenger_service::integrations::send_hook::SendHook::default(),
                 router: router.clone(),
                 bearers: bearers.clone(),
                 revocations: revocations.clone(),
@@ -382,7 +382,7 @@ impl Cluster {
             });
             let teller = realtime.clone();
             let gateway = GatewayState::new(GatewayParts {
-                send_hook: messenger_service::use_cases::send_hook::SendHook::default(),
+                send_hook: messenger_service::integrations::send_hook::SendHook::default(),
                 tell: Arc::new(move |item| teller.tell(item)),
                 router: router.clone(),
                 bearers,
@@ -400,9 +400,9 @@ impl Cluster {
                 allowed_threads: messenger_base::config::ThreadsConfig::default(),
                 pages: Pages::default(),
                 media: None,
-                webhook_sender: messenger_service::notify::webhooks::WebhookSender::default(),
-                pusher: messenger_service::notify::push::Pusher::new(
-                    messenger_service::notify::push::Services::configured(None).unwrap(),
+                webhook_sender: messenger_service::integrations::webhooks::WebhookSender::default(),
+                pusher: messenger_service::notifications::push::Pusher::new(
+                    messenger_service::notifications::push::Services::configured(None).unwrap(),
                 ),
             });
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

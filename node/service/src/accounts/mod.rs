@@ -6,7 +6,9 @@
 
 pub mod apps;
 mod attempts;
+pub mod credentials;
 pub mod device_tokens;
+pub mod flows;
 pub mod invite_codes;
 mod keys;
 pub mod names;
@@ -23,7 +25,7 @@ pub use passwords::Passwords;
 pub use providers::{Person, Provider, ProviderError, Providers, ReturnedIssuer};
 pub use tokens::{AccessToken, Purpose, RefreshToken, Secrets};
 
-use crate::notify::mail::Mailer;
+use crate::notifications::mail::Mailer;
 use messenger_base::auth::Clock;
 use messenger_base::config::AccountsConfig;
 use messenger_proto::error::{ErrorCode, Refusal};

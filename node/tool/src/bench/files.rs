@@ -15,7 +15,7 @@ use http::{HeaderName, HeaderValue, Method};
 use messenger_client::{Call, ClientError, Draft, NewThread, Rest, RestConfig, Servers, fresh_key};
 use messenger_proto::asset::{ASSET_PART, AssetId};
 use messenger_proto::ids::{ClientSeq, ThreadId};
-use messenger_service::media::Media;
+use messenger_service::files::media::Media;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;

@@ -10,9 +10,9 @@ use clap::{Args, Subcommand};
 use messenger_base::operator_api::AuditRecords;
 use messenger_client::Call;
 use messenger_proto::ids::{DeviceId, MessageId, ThreadId};
-use messenger_service::audit::record::{Chain, parse_chain};
-use messenger_service::audit::segment::Stream;
-use messenger_service::audit::verify::{Found, verify_with};
+use messenger_service::moderation::audit::record::{Chain, parse_chain};
+use messenger_service::moderation::audit::segment::Stream;
+use messenger_service::moderation::audit::verify::{Found, verify_with};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::fmt::Write;
@@ -225,7 +225,7 @@ fn line(record: &Value, usernames: &Usernames) -> String {
 }
 
 fn check(args: &VerifyArgs) -> Result<(), CliError> {
-    let within = messenger_service::audit::directory(&args.dir);
+    let within = messenger_service::moderation::audit::directory(&args.dir);
     let dir = if within.is_dir() { within } else { args.dir.clone() };
     let found = verify_with(&dir, &args.end).map_err(|e| CliError::Failed(format!("{}: {e}", dir.display())))?;
     if found.logs.is_empty() {

@@ -7,6 +7,7 @@
 
 mod create;
 mod fetch;
+pub mod restore;
 mod storage;
 mod verify;
 
@@ -17,8 +18,10 @@ use super::{CliError, Output, terminal};
 use clap::{Args, Subcommand};
 use messenger_base::api::time::Rfc3339;
 use messenger_proto::ids::{BackupId, Millis};
-use messenger_service::backup::manifest::Manifest;
-use messenger_service::backup::{BackupStore, BackupStoreError, RestoredFiles, fresh_id, prune, restore_files};
+use messenger_service::cluster::backup::manifest::Manifest;
+use messenger_service::cluster::backup::{
+    BackupStore, BackupStoreError, RestoredFiles, fresh_id, prune, restore_files,
+};
 use nix::sys::stat::{Mode, umask};
 use serde_json::json;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
@@ -262,7 +265,7 @@ async fn let_go(args: &PruneArgs) -> Result<(), CliError> {
 }
 
 fn sums(manifest: &Manifest) -> (u64, u64) {
-    let of = |sum: (u64, u64), shard: &messenger_service::backup::manifest::ShardEntry| {
+    let of = |sum: (u64, u64), shard: &messenger_service::cluster::backup::manifest::ShardEntry| {
         (sum.0 + shard.rows, sum.1 + shard.bytes)
     };
     manifest.shards.iter().fold((0, 0), of)

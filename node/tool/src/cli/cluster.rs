@@ -6,6 +6,7 @@
 
 mod copies;
 mod drain;
+pub mod moves;
 mod regions;
 mod split;
 mod status;

@@ -11,12 +11,12 @@ use messenger_base::config::{Config, ConfigError, Overrides};
 use messenger_node::boot::{first_record, tls_problem};
 use messenger_proto::version::Versions;
 use messenger_service::accounts::Providers;
-use messenger_service::media::Forbidden;
-use messenger_service::notify::mail::Post;
-use messenger_service::notify::push::Services;
-use messenger_service::notify::webhooks::SenderSettings;
-use messenger_service::store_check;
-use messenger_service::use_cases::send_hook::HookEndpoint;
+use messenger_service::files::media::Forbidden;
+use messenger_service::files::store_check;
+use messenger_service::integrations::send_hook::HookEndpoint;
+use messenger_service::integrations::webhooks::SenderSettings;
+use messenger_service::notifications::mail::Post;
+use messenger_service::notifications::push::Services;
 use std::io::Write;
 use std::path::PathBuf;
 

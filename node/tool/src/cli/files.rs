@@ -12,7 +12,7 @@ use http::Method;
 use messenger_base::operator_api::{FILES_PER_REQUEST, OrphanDeletion, OrphanPage, OrphanRow, OrphansDeleted};
 use messenger_client::Call;
 use messenger_proto::ids::BackupId;
-use messenger_service::backup::{BackupStore, RestoredFiles};
+use messenger_service::cluster::backup::{BackupStore, RestoredFiles};
 use serde_json::json;
 use std::time::Duration;
 

@@ -4,9 +4,9 @@
 //! Must not know: what the command does.
 //! Invariants: who names an account that is not signed in here does not go on as another user whose id is that name.
 
-use super::sign_ins::{Resumed, resume};
 use super::{CliError, DataArgs};
 use crate::chat::called;
+use crate::cli::login::sign_ins::{Resumed, resume};
 use crate::dev_key::{DevKey, Grant, MintError};
 use messenger_base::auth::Scopes;
 use messenger_client::accounts::Session;

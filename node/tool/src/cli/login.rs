@@ -4,9 +4,12 @@
 //! Must not know: where a sign-in is kept, or what it is used for.
 //! Invariants: no password is an argument, shown or kept.
 
-use super::browser::{Landing, Returned};
-use super::sign_ins::{device_token, forget, keep, keep_device_token, resume};
+pub(crate) mod browser;
+pub(crate) mod sign_ins;
+
 use super::{CliError, DataArgs, ServerArgs};
+use crate::cli::login::browser::{Landing, Returned};
+use crate::cli::login::sign_ins::{device_token, forget, keep, keep_device_token, resume};
 use clap::Args;
 use http::Method;
 use messenger_base::config::is_provider_id;

@@ -7,7 +7,7 @@ use super::CliError;
 use clap::{Args, Subcommand};
 use messenger_base::config::{Config, Overrides};
 use messenger_proto::mail::MailKind;
-use messenger_service::notify::mail::{MailError, Order, Post};
+use messenger_service::notifications::mail::{MailError, Order, Post};
 use std::path::PathBuf;
 
 const TEST_EXAMPLES: &str = "Examples:

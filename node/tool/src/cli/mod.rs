@@ -14,7 +14,6 @@ macro_rules! out {
     ($($text:tt)*) => { { $crate::cli::print(format_args!($($text)*)); } };
 }
 
-pub mod accounts;
 pub mod app;
 pub mod audit;
 pub mod backup;
@@ -37,11 +36,8 @@ pub mod key;
 pub mod listen;
 pub mod login;
 pub mod mail;
-pub mod moves;
 pub mod operators;
-pub mod people;
 pub mod reports;
-pub mod restore;
 pub mod secrets;
 pub mod serve;
 pub mod shell;
@@ -49,10 +45,12 @@ pub mod token;
 pub mod user;
 pub mod webhooks;
 
-mod browser;
+pub use backup::restore;
+pub use cluster::moves;
+pub use user::{accounts, people};
+
 mod environment;
 mod local;
-mod sign_ins;
 mod terminal;
 
 pub use exit::CliError;

@@ -4,6 +4,9 @@
 //! accounts are in [`accounts`].
 //! Must not know: what follows from it.
 
+pub mod accounts;
+pub mod people;
+
 use super::operators::{AdminArgs, Said};
 use super::people::{Person, PersonArgs};
 use super::{CliError, Output, accounts};

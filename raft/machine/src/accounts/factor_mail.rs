@@ -4,9 +4,9 @@
 //! Must not know: the text of the email, or whether the cluster sends email.
 //! Invariants: the job is stored in the same write as the change. A full queue never prevents a change.
 
-use crate::jobs;
-use crate::step::{Step, Stop};
-use crate::tables::Tables;
+use crate::engine::jobs;
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::Tables;
 use messenger_proto::accounts::Account;
 use messenger_proto::ids::CommandId;
 use messenger_proto::job::{JobSubject, NewJob};

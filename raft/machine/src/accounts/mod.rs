@@ -6,23 +6,27 @@
 //! somebody else never becomes an account; an invitation makes one account, whatever becomes of that.
 
 mod factor_mail;
+pub(crate) mod name_upgrade;
 mod names;
+pub(crate) mod rows;
 mod sign_ins;
 pub(crate) mod standing;
+#[cfg(test)]
+pub(crate) mod tests;
 mod two_factor;
 mod upgrade;
 
-use super::apply::Outcome;
-use super::jobs;
-use super::profiles;
-use super::rows::account::{AccountKey, AccountRow, FormerAccount};
-use super::rows::key::KeyWriter;
-use super::rows::{self};
-use super::rule::{Lookup, Rule};
-use super::step::{Step, Stop, refuse};
-use super::suspension;
-use super::tables::{Direction, TableError, Tables};
-use crate::webhooks;
+use crate::accounts::rows::account::{AccountKey, AccountRow, FormerAccount};
+use crate::engine;
+use crate::engine::apply::Outcome;
+use crate::engine::jobs;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::{Lookup, Rule};
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::integrations::webhooks;
+use crate::moderation::suspension;
+use crate::users::profiles;
 use messenger_proto::accounts::{
     ACCOUNT_NAMES_MAX, ACCOUNTS_PAGE_MAX, Account, AccountAnswer, AccountChange, AccountQuery, AccountsAnswer,
     AccountsQuery, ChangeAccount, CreateAccount, ListedAccount, NameId, NameSettled, NewCode, NewEmail, ServerRole,
@@ -51,7 +55,7 @@ fn said(body: ReplyBody) -> Outcome {
 
 /// A user's account.
 pub(crate) fn of(tables: &impl Tables, user: &UserId) -> Result<Option<Account>, TableError> {
-    Ok(rows::get(tables, &AccountKey { user: user.clone() })?.and_then(AccountRow::there))
+    Ok(engine::rows::get(tables, &AccountKey { user: user.clone() })?.and_then(AccountRow::there))
 }
 
 fn put<T: Tables>(step: &mut Step<'_, T>, user: &UserId, account: Account) {
@@ -274,7 +278,7 @@ impl Lookup for AccountsQuery {
         };
         let limit = self.limit.min(ACCOUNTS_PAGE_MAX) as usize;
         let mut accounts = Vec::new();
-        let found = rows::collect::<AccountKey>(tables, &range, Direction::Forward, limit)?;
+        let found = engine::rows::collect::<AccountKey>(tables, &range, Direction::Forward, limit)?;
         let next = found.last().filter(|_| found.len() == limit).map(|(key, _)| key.user.clone());
         for (AccountKey { user }, row) in found {
             let Some(mut account) = row.there() else { continue };

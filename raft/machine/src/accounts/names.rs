@@ -5,12 +5,12 @@
 //! Invariants: a name has one holder, which changes only at the word of the holder, or of somebody who named it.
 
 use super::{check_version, said};
-use crate::apply::Outcome;
-use crate::rows;
-use crate::rows::login_name::LoginNameKey;
-use crate::rule::{Lookup, Rule};
-use crate::step::{Step, Stop};
-use crate::tables::Tables;
+use crate::accounts::rows::login_name::LoginNameKey;
+use crate::engine::apply::Outcome;
+use crate::engine::rows;
+use crate::engine::rule::{Lookup, Rule};
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::Tables;
 use messenger_proto::accounts::{ClaimName, NameAnswer, NameHolder, NameQuery, ReleaseName};
 use messenger_proto::command::{Command, ReplyBody};
 use messenger_proto::ids::Millis;

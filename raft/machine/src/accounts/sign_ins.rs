@@ -8,17 +8,17 @@
 //! rejected if the password has changed since the user was authenticated.
 
 use super::{check_version, said, standing};
-use crate::apply::Outcome;
-use crate::keys;
-use crate::member_snapshot;
-use crate::rows;
-use crate::rows::device_past::DevicePastKey;
-use crate::rows::key::KeyWriter;
-use crate::rows::sign_in::{SignInKey, SignInRow};
-use crate::rule::{Lookup, Rule};
-use crate::step::{Step, Stop, refuse};
-use crate::suspension;
-use crate::tables::{Direction, TableError, Tables};
+use crate::accounts::rows::sign_in::{SignInKey, SignInRow};
+use crate::devices::keys;
+use crate::devices::rows::device_past::DevicePastKey;
+use crate::engine::apply::Outcome;
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::{Lookup, Rule};
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::moderation::suspension;
+use crate::threads::member_snapshot;
 use messenger_proto::accounts::{
     Account, EndSignIns, KeptSignIn, REFRESH_REPEAT_MS, RefreshSignIn, SIGN_INS_MAX, SignIn, SignInId, SignInsAnswer,
     SignInsQuery, SignedIn,

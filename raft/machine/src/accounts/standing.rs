@@ -7,12 +7,14 @@
 //! enqueues the deletion of the keys that an admin created in other shards. The reply must wait for the returned barrier.
 
 use super::sign_ins;
-use crate::rows::account::{AccountKey, AccountRow};
-use crate::rows::api_key::ApiKeyKey;
-use crate::rows::sign_in::SignInKey;
-use crate::step::{Step, Stop};
-use crate::tables::Tables;
-use crate::{api_keys, jobs, member_snapshot};
+use crate::accounts::rows::account::{AccountKey, AccountRow};
+use crate::accounts::rows::sign_in::SignInKey;
+use crate::engine::jobs;
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::Tables;
+use crate::integrations::api_keys;
+use crate::integrations::rows::api_key::ApiKeyKey;
+use crate::threads::member_snapshot;
 use bytes::Bytes;
 use messenger_proto::accounts::{Account, NameId, ServerRole};
 use messenger_proto::command::OutboxBarrier;

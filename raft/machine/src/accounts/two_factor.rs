@@ -6,11 +6,11 @@
 //! of incorrect codes; a new password does not. Passkeys cannot be guessed, so they are never locked.
 
 use super::{said, standing};
-use crate::apply::Outcome;
-use crate::rows::account::{AccountKey, AccountRow};
-use crate::rule::Rule;
-use crate::step::{Step, Stop, refuse};
-use crate::tables::Tables;
+use crate::accounts::rows::account::{AccountKey, AccountRow};
+use crate::engine::apply::Outcome;
+use crate::engine::rule::Rule;
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::Tables;
 use messenger_proto::accounts::{Account, Challenge};
 use messenger_proto::command::{Command, ReplyBody};
 use messenger_proto::error::{ErrorCode, Refusal};

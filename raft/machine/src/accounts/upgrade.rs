@@ -4,14 +4,15 @@
 //! Must not know: which names look alike, or any encryption key.
 //! Invariants: the progress only moves forward. Encrypting a secret changes nothing else, so challenges and sessions stay valid.
 
-use crate::apply::Outcome;
-use crate::rows::account::{AccountKey, AccountRow};
-use crate::rows::key::{KeyRange, KeyWriter};
-use crate::rows::shard::{ALL_INDEXED, ShardKey};
-use crate::rule::{Lookup, Rule};
-use crate::step::{Step, Stop};
-use crate::tables::{Direction, Tables};
-use crate::{profiles, rows};
+use crate::accounts::rows::account::{AccountKey, AccountRow};
+use crate::engine::apply::Outcome;
+use crate::engine::rows;
+use crate::engine::rows::key::{KeyRange, KeyWriter};
+use crate::engine::rows::shard::{ALL_INDEXED, ShardKey};
+use crate::engine::rule::{Lookup, Rule};
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::{Direction, Tables};
+use crate::users::profiles;
 use bytes::Bytes;
 use messenger_proto::account_upgrade::{
     ACCOUNT_UPGRADE_PAGE, EncryptTotp, MarkUsernamesIndexed, OutdatedTotp, OutdatedTotpQuery, UnindexedUsernames,

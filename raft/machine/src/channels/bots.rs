@@ -4,13 +4,13 @@
 //! Must not know: the commands, which are stored in their users' shards.
 //! Invariants: a row exists only for a current member whose latest member snapshot reports commands.
 
-use crate::query::view::View;
-use crate::rows;
-use crate::rows::channel_bot::ChannelBotKey;
-use crate::rows::key::KeyWriter;
-use crate::rule::Lookup;
-use crate::step::{Step, Stop};
-use crate::tables::{Direction, TableError, Tables};
+use crate::channels::rows::channel_bot::ChannelBotKey;
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::Lookup;
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::threads::view::View;
 use messenger_proto::channel::{CHANNEL_BOTS_MAX, ChannelBots, ChannelBotsQuery};
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 

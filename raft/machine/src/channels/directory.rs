@@ -5,17 +5,17 @@
 //! Invariants: every channel has one row in the index by title. A page examines a bounded number of channels, all of the
 //! requested visibility, so its cursor reveals nothing about the others.
 
-use crate::blocks::hidden;
-use crate::rows;
-use crate::rows::channel_name::ChannelNameKey;
-use crate::rows::default_channel::DefaultChannelKey;
-use crate::rows::head::HeadKey;
-use crate::rows::key::KeyWriter;
-use crate::rows::member::MemberKey;
-use crate::rows::thread::{ThreadKey, ThreadRow};
-use crate::rule::Lookup;
-use crate::step::{Step, Stop, refuse};
-use crate::tables::{Direction, TableError, Tables};
+use crate::channels::rows::channel_name::ChannelNameKey;
+use crate::channels::rows::default_channel::DefaultChannelKey;
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::Lookup;
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::threads::rows::head::HeadKey;
+use crate::threads::rows::member::MemberKey;
+use crate::threads::rows::thread::{ThreadKey, ThreadRow};
+use crate::users::blocks::hidden;
 use messenger_proto::channel::{
     ChannelEntry, ChannelsAnswer, ChannelsQuery, DEFAULT_CHANNELS_MAX, DefaultChannels, DefaultChannelsQuery,
     PlacedChannel,

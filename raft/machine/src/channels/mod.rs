@@ -10,17 +10,24 @@ pub(crate) mod directory;
 mod preview;
 pub(crate) mod reads;
 pub(crate) mod roster;
+pub(crate) mod rows;
+#[cfg(test)]
+pub(crate) mod tests;
 
-use crate::apply::Outcome;
-use crate::query::view::View;
-use crate::rows::dedupe::Reference;
-use crate::rows::head::HeadRow;
-use crate::rows::member::MemberKey;
-use crate::rows::thread::ThreadKey;
-use crate::rule::{Replay, Rule, reused};
-use crate::step::{Step, Stop, refuse};
-use crate::tables::Tables;
-use crate::{access, blocks, inbox, jobs, membership, rows, thread_policy, threads};
+use crate::devices::access;
+use crate::engine::apply::Outcome;
+use crate::engine::rows::dedupe::Reference;
+use crate::engine::rule::{Replay, Rule, reused};
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::Tables;
+use crate::engine::{self, jobs};
+use crate::threads;
+use crate::threads::rows::head::HeadRow;
+use crate::threads::rows::member::MemberKey;
+use crate::threads::rows::thread::ThreadKey;
+use crate::threads::view::View;
+use crate::threads::{inbox, membership, thread_policy};
+use crate::users::blocks;
 use bytes::Bytes;
 use messenger_proto::accounts::Account;
 use messenger_proto::channel::{
@@ -48,7 +55,9 @@ fn settings<T: Tables>(step: &Step<'_, T>, thread: ThreadId) -> Result<ChannelSe
 
 /// Rejects a write to an archived channel.
 pub(crate) fn check_open(tables: &impl Tables, thread: ThreadId, head: &HeadRow) -> Result<(), Stop> {
-    if head.channel && rows::expect(tables, &ThreadKey { thread })?.channel.is_some_and(|channel| channel.archived) {
+    if head.channel
+        && engine::rows::expect(tables, &ThreadKey { thread })?.channel.is_some_and(|channel| channel.archived)
+    {
         return refuse(ErrorCode::Forbidden, "the channel is archived");
     }
     Ok(())
@@ -80,7 +89,7 @@ impl Rule for JoinChannel {
         let settings = settings(step, thread)?;
         access::check_outsider(step, user, self.access.as_ref())?;
         let member = step.get(&MemberKey { thread, user: user.clone() })?;
-        if member.as_ref().is_some_and(rows::member::MemberRow::present) {
+        if member.as_ref().is_some_and(engine::rows::member::MemberRow::present) {
             if self.basis != JoinBasis::NewAccount {
                 blocks::hidden::show(step, thread, user, Some(slice::from_ref(user)))?;
                 inbox::turn_to(step, thread, user)?;
@@ -91,7 +100,7 @@ impl Rule for JoinChannel {
         } else {
             let role = match self.basis {
                 JoinBasis::ServerAdmin => {
-                    crate::bans::lift_own(step, thread, user)?;
+                    crate::threads::bans::lift_own(step, thread, user)?;
                     Role::Admin
                 }
                 // The job can run again after the user has left the channel.
@@ -119,7 +128,7 @@ impl Rule for JoinChannel {
 
 /// Makes a server admin who is already a member an admin of the channel.
 fn appoint<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, user: &UserId) -> Result<(), Stop> {
-    let member = rows::expect(&step.rows, &MemberKey { thread, user: user.clone() })?;
+    let member = engine::rows::expect(&step.rows, &MemberKey { thread, user: user.clone() })?;
     if let Some(before) = roster::participant(user, &member).filter(|before| before.role != Role::Admin) {
         membership::set_role(step, thread, user, Role::Admin)?;
         thread_policy::announce(step, thread, user, PolicyUpdate::Role(Participant { role: Role::Admin, ..before }))?;

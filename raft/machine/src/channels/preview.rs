@@ -6,13 +6,14 @@
 //! a user whom the viewer blocks is returned.
 
 use super::{directory, missing};
-use crate::rows::member::SeqRange;
-use crate::rows::message::{self, MessageKey};
-use crate::rows::thread::ThreadKey;
-use crate::rule::Lookup;
-use crate::step::Stop;
-use crate::tables::{TableError, Tables};
-use crate::{disappear, own_deletions, rows};
+use crate::engine::rows;
+use crate::engine::rule::Lookup;
+use crate::engine::step::Stop;
+use crate::engine::tables::{TableError, Tables};
+use crate::messages::rows::message::{self, MessageKey};
+use crate::messages::{disappear, own_deletions};
+use crate::threads::rows::member::SeqRange;
+use crate::threads::rows::thread::ThreadKey;
 use bytes::Bytes;
 use messenger_proto::channel::{ChannelPreview, ChannelPreviewQuery, ChannelVisibility};
 use messenger_proto::ids::{Millis, Seq, UserId};
@@ -33,7 +34,7 @@ impl Lookup for ChannelPreviewQuery {
         if !entry.joined && entry.settings.visibility == ChannelVisibility::Private {
             return missing();
         }
-        crate::bans::check_in(tables, self.thread, &self.viewer)?;
+        crate::threads::bans::check_in(tables, self.thread, &self.viewer)?;
         Ok(ChannelPreview { entry, messages: newest(tables, self)? })
     }
 

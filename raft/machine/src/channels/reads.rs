@@ -5,11 +5,11 @@
 //! Invariants: a read writes one watermark row. It leaves no history and does not advance the thread's `rev`, so it costs the
 //! other members nothing. A member's marker starts at the last message before the join.
 
-use crate::rows;
-use crate::rows::head::{HeadRow, LastMessage};
-use crate::rows::watermark::{Mark, WatermarkKey, WatermarkRow};
-use crate::step::Step;
-use crate::tables::{TableError, Tables};
+use crate::engine::rows;
+use crate::engine::step::Step;
+use crate::engine::tables::{TableError, Tables};
+use crate::messages::rows::watermark::{Mark, WatermarkKey, WatermarkRow};
+use crate::threads::rows::head::{HeadRow, LastMessage};
 use messenger_proto::channel_reads::{ChannelRead, ResumedChannel};
 use messenger_proto::command::MarkRead;
 use messenger_proto::event::Event;

@@ -5,15 +5,15 @@
 //! Invariants: a channel has exactly one index row for each current member. Admins come first, so the first row is either an
 //! admin or the longest-standing member.
 
-use crate::membership::{is_arriving, members};
-use crate::query::view::View;
-use crate::rows;
-use crate::rows::channel_member::ChannelMemberKey;
-use crate::rows::key::KeyWriter;
-use crate::rows::member::{MemberKey, MemberRow};
-use crate::rule::Lookup;
-use crate::step::{Step, Stop};
-use crate::tables::{Direction, TableError, Tables};
+use crate::channels::rows::channel_member::ChannelMemberKey;
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::Lookup;
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::threads::membership::{is_arriving, members};
+use crate::threads::rows::member::{MemberKey, MemberRow};
+use crate::threads::view::View;
 use messenger_proto::channel::{LISTED_ADMINS_MAX, MemberPlace, MembersAnswer, MembersQuery};
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::limits::PAGE_MAX;

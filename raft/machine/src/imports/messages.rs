@@ -7,20 +7,24 @@
 //! deleted.
 
 use super::quiet;
-use crate::apply::Outcome;
-use crate::query::locate;
-use crate::rows::client_seq::{ClientSeqKey, ClientSeqRow};
-use crate::rows::head::{HeadKey, HeadRow, LastMessage};
-use crate::rows::history::{HistoryKey, HistoryRow};
-use crate::rows::member::MemberKey;
-use crate::rows::message::{MessageKey, MessageMeta, MessageRow, RowExtras};
-use crate::rows::message_id::{MessageIdKey, MessageIdRow};
-use crate::rows::thread::{PinnedMessage, ThreadKey};
-use crate::rows::watermark::{Mark, WatermarkKey};
-use crate::rule::{Lookup, Rule};
-use crate::step::{Step, Stop, refuse};
-use crate::tables::{TableError, Tables};
-use crate::{blocks, membership, named_assets, replies, rows};
+use crate::engine::apply::Outcome;
+use crate::engine::rows;
+use crate::engine::rule::{Lookup, Rule};
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{TableError, Tables};
+use crate::files::named_assets;
+use crate::messages::query::locate;
+use crate::messages::replies;
+use crate::messages::rows::client_seq::{ClientSeqKey, ClientSeqRow};
+use crate::messages::rows::history::{HistoryKey, HistoryRow};
+use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow, RowExtras};
+use crate::messages::rows::message_id::{MessageIdKey, MessageIdRow};
+use crate::messages::rows::watermark::{Mark, WatermarkKey};
+use crate::threads::membership;
+use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
+use crate::threads::rows::member::MemberKey;
+use crate::threads::rows::thread::{PinnedMessage, ThreadKey};
+use crate::users::blocks;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{Event, Receipt, ThreadEvent, ThreadEventBody};

@@ -7,24 +7,29 @@
 
 mod messages;
 pub(crate) mod quiet;
+#[cfg(test)]
+pub(crate) mod tests;
 
-use crate::apply::Outcome;
+use crate::accounts;
+use crate::accounts::rows::account::{AccountKey, AccountRow};
 use crate::channels::{directory, roster};
-use crate::outbox::{self, Word};
-use crate::rows::account::{AccountKey, AccountRow};
-use crate::rows::client_seq::ClientSeqKey;
-use crate::rows::event::{EventKey, EventRow};
-use crate::rows::former_thread::{FormerThreadKey, FormerThreadRow};
-use crate::rows::head::{HeadKey, HeadRow};
-use crate::rows::key::KeyWriter;
-use crate::rows::member::{MemberKey, MemberRow, Span};
-use crate::rows::readable_thread::ReadableThreadKey;
-use crate::rows::thread::{ThreadKey, ThreadRow};
-use crate::rows::user_thread::UserThreadKey;
-use crate::rule::Rule;
-use crate::step::{Step, Stop, refuse};
-use crate::tables::{Direction, TableError, Tables};
-use crate::{access, accounts, deletion, rows};
+use crate::devices::access;
+use crate::engine::apply::Outcome;
+use crate::engine::outbox::{self, Word};
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::Rule;
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::messages::rows::client_seq::ClientSeqKey;
+use crate::messages::rows::event::{EventKey, EventRow};
+use crate::search::rows::readable_thread::ReadableThreadKey;
+use crate::threads::rows::former_thread::{FormerThreadKey, FormerThreadRow};
+use crate::threads::rows::head::{HeadKey, HeadRow};
+use crate::threads::rows::member::{MemberKey, MemberRow, Span};
+use crate::threads::rows::thread::{ThreadKey, ThreadRow};
+use crate::threads::rows::user_thread::UserThreadKey;
+use crate::users::deletion;
 use messenger_proto::accounts::Account;
 use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, ChannelInfo, ChannelSettings, ChannelVisibility};
 use messenger_proto::command::Command;
@@ -210,7 +215,7 @@ fn newcomers<'a, T: Tables>(
     let (mut users, capacity) = (BTreeSet::new(), CHANNEL_MEMBERS_MAX.saturating_sub(head.members as usize));
     for user in &op.members {
         if users.len() < capacity && step.get(&MemberKey { thread: op.thread, user: user.clone() })?.is_none() {
-            match crate::bans::check(step, op.thread, user) {
+            match crate::threads::bans::check(step, op.thread, user) {
                 Ok(()) => users.extend([user]),
                 Err(Stop::Refused(_)) => {}
                 Err(failed) => return Err(failed),

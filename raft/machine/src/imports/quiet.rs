@@ -5,16 +5,16 @@
 //! Invariants: a quiet message has a `seq` but takes no `rev`, so a session has nothing to receive and detects no gap. Excluding them
 //! costs the same for any number of messages and members.
 
-use crate::apply::Outcome;
-use crate::query::view::View;
-use crate::rows;
-use crate::rows::event::{EventKey, EventRow};
-use crate::rows::head::{HeadKey, HeadRow, LastMessage, Skipped};
-use crate::rows::member::SeqRange;
-use crate::rows::message::{self, MessageKey};
-use crate::rule::Rule;
-use crate::step::{Step, Stop};
-use crate::tables::{TableError, Tables};
+use crate::engine::apply::Outcome;
+use crate::engine::rows;
+use crate::engine::rule::Rule;
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::{TableError, Tables};
+use crate::messages::rows::event::{EventKey, EventRow};
+use crate::messages::rows::message::{self, MessageKey};
+use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage, Skipped};
+use crate::threads::rows::member::SeqRange;
+use crate::threads::view::View;
 use messenger_proto::command::Command;
 use messenger_proto::event::{Event, ThreadEventBody};
 use messenger_proto::ids::{MessageId, Seq, ThreadId};

@@ -10,7 +10,7 @@ use messenger_base::api::error::ApiError;
 use messenger_proto::ids::{DeviceId, UserId};
 use messenger_service::access::rates::Class;
 use messenger_service::accounts::Username;
-use messenger_service::use_cases::accounts::{AccountContext, Candidate};
+use messenger_service::accounts::flows::{AccountContext, Candidate};
 
 async fn charge(state: &GatewayState, bucket: &str) -> Result<(), ApiError> {
     state.rates().pace_name(Class::SignIns, bucket.as_bytes()).await;

@@ -21,7 +21,7 @@ use axum::routing::on;
 use messenger_base::api::error::ApiError;
 use messenger_proto::error::ErrorCode as E;
 use messenger_service::accounts::Email;
-use messenger_service::use_cases::accounts::Login;
+use messenger_service::accounts::flows::Login;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json as example;

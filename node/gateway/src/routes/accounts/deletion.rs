@@ -19,7 +19,7 @@ use axum::routing::on;
 use messenger_base::api::error::ApiError;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::leaving::LeftMessages;
-use messenger_service::use_cases::deletion;
+use messenger_service::users::deletion;
 use serde_json::json;
 
 pub(crate) const OPERATIONS: &[Operation] = &[Operation {

@@ -21,7 +21,7 @@ use messenger_base::api::two_factor::TwoFactorChallenge;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::DeviceId;
 use messenger_proto::two_factor::RECOVERY_CODES;
-use messenger_service::use_cases::accounts::FactorAnswer;
+use messenger_service::accounts::flows::FactorAnswer;
 use schemars::{JsonSchema, json_schema};
 use serde::Serialize;
 use serde_json::json;

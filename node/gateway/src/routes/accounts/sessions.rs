@@ -16,7 +16,7 @@ use messenger_base::api::time::Rfc3339;
 use messenger_proto::accounts::{KeptSignIn, SIGN_INS_MAX};
 use messenger_proto::api_key::{API_KEYS_MAX, ListedApiKey};
 use messenger_proto::ids::DeviceId;
-use messenger_service::use_cases::api_keys;
+use messenger_service::integrations::api_keys;
 use schemars::JsonSchema;
 use serde::Serialize;
 

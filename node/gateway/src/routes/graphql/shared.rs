@@ -7,7 +7,9 @@ use crate::GatewayState;
 use crate::parse::envelopes::MessageChange;
 use crate::parse::input::Object;
 use crate::parse::read::Members;
-use crate::routes::{channels, member_list, message_search, people, thread_list, threads};
+use crate::routes::search::{message_search, people};
+use crate::routes::threads::{member_list, thread_list};
+use crate::routes::{channels, threads};
 use axum::http::Uri;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
@@ -18,10 +20,10 @@ use messenger_proto::inbox::ThreadList;
 use messenger_proto::message_search::Hit;
 use messenger_proto::model::{Message, Participant, ThreadSummary};
 use messenger_proto::request::Replied;
-use messenger_service::use_cases::channels::{Listing, MemberFilter};
-use messenger_service::use_cases::idempotency::IdempotencyKey;
-use messenger_service::use_cases::messages;
-use messenger_service::use_cases::profiles::SeenUser;
+use messenger_service::actor::idempotency::IdempotencyKey;
+use messenger_service::channels::{Listing, MemberFilter};
+use messenger_service::messages;
+use messenger_service::users::profiles::SeenUser;
 use std::fmt::Write;
 
 /// One page of a list.

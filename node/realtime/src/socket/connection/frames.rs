@@ -11,7 +11,7 @@ use crate::socket::wire::{Close, Heard};
 use messenger_base::api::error::ApiError;
 use messenger_base::metric_names as names;
 use messenger_service::access::rates::Class;
-use messenger_service::audit::Payload;
+use messenger_service::moderation::audit::Payload;
 use std::future::poll_fn;
 use std::task::Poll;
 use std::time::Instant;

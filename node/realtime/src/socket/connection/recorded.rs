@@ -12,7 +12,7 @@ use messenger_proto::command::MessageReply;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::request::Replied;
-use messenger_service::audit::{Ending, Kind, Payload, Pending, Record, Target};
+use messenger_service::moderation::audit::{Ending, Kind, Payload, Pending, Record, Target};
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -11,7 +11,7 @@ use http::{HeaderValue, Method, header};
 use messenger_base::operator_api::{FileParts, MissingFiles, MissingFilesRequest};
 use messenger_client::Call;
 use messenger_proto::asset::AssetId;
-use messenger_service::backup::{BackupFile, FileStorage};
+use messenger_service::cluster::backup::{BackupFile, FileStorage};
 use std::collections::BTreeMap;
 
 pub(super) struct ClusterFiles(AdminPool);

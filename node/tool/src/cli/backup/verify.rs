@@ -5,9 +5,9 @@
 
 use super::super::{CliError, Output, terminal};
 use super::{VerifyArgs, chosen, line, size};
-use messenger_service::backup::manifest::Manifest;
-use messenger_service::backup::{BackupStore, Verified, verify};
-use messenger_service::media::Media;
+use messenger_service::cluster::backup::manifest::Manifest;
+use messenger_service::cluster::backup::{BackupStore, Verified, verify};
+use messenger_service::files::media::Media;
 use serde_json::json;
 
 pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {

@@ -1,0 +1,206 @@
+//! The account key, which signs all of a user's devices.
+//!
+//! Owns: creating the key, passing it between devices through the backup, and which of the user's own devices are trusted.
+//! Must not know: how other users' account keys are judged.
+//! Invariants: the secret leaves a device only encrypted with the recovery key. A device trusts another device of its user only
+//! if its own account key signed that device, or the user approved it.
+
+use super::attestation::{attest, verify};
+use super::identity::Identity;
+use super::recovery_key::RecoveryKey;
+use crate::call::Caller;
+use crate::devices::{DeviceRef, ListedDevice};
+use crate::e2e::backup::{ACCOUNT_KEY_ENTRY, HEAD, opens_head};
+use crate::e2e::client::{E2e, E2eError};
+use crate::e2e::key_store::{KeyStore, account, now};
+use crate::e2e::rows::{ACCOUNT_KEY, ONLY, PEERS, PeerRow, peer_key};
+use crate::endpoints::{self, DataChange};
+use crate::error::ClientError;
+use crate::store::{StoreError, Tx};
+use bytes::Bytes;
+use messenger_proto::ids::{DeviceId, Millis};
+use messenger_proto::wire::Wire;
+use vodozemac::Ed25519SecretKey;
+
+messenger_proto::wire_struct! {
+    /// An account key, in the store and in the backup.
+    struct AccountKeyRow {
+        1 => secret: Bytes,
+        2 => public: Bytes,
+        3 => created_at: Millis,
+        /// The user created it to replace another key, which must not come back.
+        4 => is_reset: bool,
+    }
+}
+
+/// Which key a device keeps if the backup holds another one than the device.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Prefer {
+    /// The user is linking this device or has typed the recovery key. A newer key from a reset is still kept.
+    Backup,
+    /// The cluster must not be able to bring back a key that was replaced.
+    Newer,
+}
+
+/// The public account key of this device; empty if it has none.
+pub(crate) fn own_account_key(tx: &Tx<'_>) -> Result<Bytes, StoreError> {
+    Ok(tx.get::<AccountKeyRow>(ACCOUNT_KEY, ONLY)?.map(|row| row.public).unwrap_or_default())
+}
+
+/// Whether a device of this device's own user was linked or approved. `own_key` is from [`own_account_key`].
+pub(in crate::e2e) fn is_trusted(peer: &PeerRow, own_key: &Bytes) -> bool {
+    peer.is_approved || (!own_key.is_empty() && peer.account_key == *own_key)
+}
+
+impl KeyStore {
+    fn account_key_row(&self) -> Result<Option<AccountKeyRow>, StoreError> {
+        self.store.read(|view| view.get(ACCOUNT_KEY, ONLY))
+    }
+
+    /// The public account key; empty if this device has none.
+    pub(crate) fn account_key(&self) -> Result<Bytes, StoreError> {
+        Ok(self.account_key_row()?.map(|row| row.public).unwrap_or_default())
+    }
+
+    /// Returns whether this device has its user's account key. If not, other users see it as unsigned.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    pub fn has_account_key(&self) -> Result<bool, StoreError> {
+        Ok(self.account_key_row()?.is_some())
+    }
+
+    fn create_account_key(&self, is_reset: bool) -> Result<(), StoreError> {
+        // A new key must count as newer than the one it replaces, whatever the clock of the device that created that one.
+        let created_at =
+            self.account_key_row()?.map_or(now(), |old| now().max(Millis(old.created_at.0.saturating_add(1))));
+        let key = Ed25519SecretKey::new();
+        let secret = Bytes::copy_from_slice(&key.to_bytes()[..]);
+        let row =
+            AccountKeyRow { secret, public: Bytes::copy_from_slice(key.public_key().as_bytes()), created_at, is_reset };
+        self.store.write(|tx| tx.put(ACCOUNT_KEY, ONLY, &row))
+    }
+
+    /// The attestation that this device should have published.
+    pub(crate) fn attestation(&self) -> Result<Bytes, StoreError> {
+        let key =
+            self.account_key_row()?.and_then(|row| row.secret[..].try_into().ok().map(Ed25519SecretKey::from_slice));
+        self.store.write(|tx| Ok(attest(&account(tx)?.1, &self.whose(), key.as_ref())))
+    }
+
+    /// Records that the user recognizes one of their own devices, which can then request past messages. It applies to the
+    /// device's current keys only.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    pub fn approve_device(&self, device: &DeviceId) -> Result<(), StoreError> {
+        self.store.write(|tx| approve(tx, &peer_key(&self.user, device)))
+    }
+}
+
+pub(crate) fn approve(tx: &mut Tx<'_>, key: &[u8]) -> Result<(), StoreError> {
+    match tx.get::<PeerRow>(PEERS, key)? {
+        Some(peer) => tx.put(PEERS, key, &PeerRow { is_approved: true, ..peer }),
+        None => Ok(()),
+    }
+}
+
+impl<C: Caller> E2e<C> {
+    /// Fetches the user's own devices, and returns those that receive the user's messages but were neither linked nor approved.
+    /// A device without the account key cannot recognize linked devices, and returns only those that appeared after its first
+    /// check.
+    ///
+    /// # Errors
+    /// [`E2eError`].
+    pub async fn unverified_devices(&self) -> Result<Vec<DeviceId>, E2eError> {
+        let me = self.key_store.user();
+        self.find_out(me).await?;
+        let own_key = self.key_store.account_key()?;
+        let needs_warning = |peer: &PeerRow| {
+            (!peer.gone || peer.has_returned) && !is_trusted(peer, &own_key) && (peer.is_suspect || !own_key.is_empty())
+        };
+        Ok(self
+            .key_store
+            .peers(me)?
+            .into_iter()
+            .filter(|(_, peer)| needs_warning(peer))
+            .map(|(device, _)| device)
+            .collect())
+    }
+
+    /// Replaces the account key. Other users are warned, and the user's other devices must be linked again unless they have this
+    /// device's recovery key.
+    ///
+    /// # Errors
+    /// [`E2eError`]. The new key is stored first, and the next call to [`E2e::publish_if_gone`] completes the change.
+    pub async fn reset_account_key(&self) -> Result<(), E2eError> {
+        self.key_store.create_account_key(true)?;
+        self.update_account_key().await
+    }
+
+    /// Obtains the account key from the backup, or creates it if nothing else holds one, and publishes this device's signature.
+    pub(crate) async fn update_account_key(&self) -> Result<(), E2eError> {
+        let recovery_key = self.key_store.recovery_key()?;
+        // The second round saves a key that the first has created.
+        for _ in 0..2 {
+            if let Some(key) = recovery_key {
+                match self.exchange_account_key(key, Prefer::Newer).await {
+                    // A rejected write, as with a full data quota, must not keep the attestation from being published.
+                    Err(E2eError::Client(ClientError::Refused(problem))) if !problem.retryable() => {}
+                    exchanged => exchanged?,
+                }
+            }
+            if self.key_store.has_account_key()? || self.is_key_elsewhere().await? {
+                break;
+            }
+            self.key_store.create_account_key(false)?;
+        }
+        self.publish_attestation().await
+    }
+
+    /// Whether another device or the backup holds an account key.
+    async fn is_key_elsewhere(&self) -> Result<bool, E2eError> {
+        let me = self.key_store.whose();
+        let is_signed = |device: &ListedDevice| {
+            let whose = DeviceRef { device_id: device.device_id.clone(), ..me.clone() };
+            let identity = Identity::from_slice(device.identity_key.as_ref()?)?;
+            Some(whose != me && !verify(&whose, &identity, device.attestation.as_ref()?)?.account_key.is_empty())
+        };
+        if endpoints::devices(&self.caller, &me.user_id).await?.iter().any(|device| is_signed(device) == Some(true)) {
+            return Ok(true);
+        }
+        match endpoints::data(&self.caller, HEAD, None).await {
+            Ok(page) => {
+                Ok([HEAD, ACCOUNT_KEY_ENTRY].iter().all(|name| page.entries.iter().any(|entry| entry.name == *name)))
+            }
+            // An API key or an app cannot read a user's data, and so has no backup.
+            Err(error) if error.problem().is_some_and(|problem| problem.status == 403) => Ok(false),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Makes this device and the backup hold the same account key, if either has one and the recovery key opens the backup.
+    pub(crate) async fn exchange_account_key(&self, key: RecoveryKey, prefer: Prefer) -> Result<(), E2eError> {
+        let page = endpoints::data(&self.caller, HEAD, None).await?;
+        if !opens_head(key, &page) {
+            return Ok(());
+        }
+        let entry = page.entries.iter().find(|entry| entry.name == ACCOUNT_KEY_ENTRY);
+        let saved = entry.and_then(|entry| AccountKeyRow::decode_from(key.open(ACCOUNT_KEY_ENTRY, &entry.value)?).ok());
+        let own = self.key_store.account_key_row()?;
+        let is_better = |saved: &AccountKeyRow| {
+            own.as_ref()
+                .is_none_or(|own| own.created_at <= saved.created_at || (prefer == Prefer::Backup && !own.is_reset))
+        };
+        if let Some(saved) = saved.filter(is_better) {
+            if own.as_ref() != Some(&saved) {
+                self.key_store.store.write(|tx| tx.put(ACCOUNT_KEY, ONLY, &saved))?;
+            }
+        } else if let Some(own) = own {
+            let value = Some(key.seal(ACCOUNT_KEY_ENTRY, &own.to_wire()));
+            endpoints::change_data(&self.caller, vec![DataChange { name: ACCOUNT_KEY_ENTRY.into(), value }], false)
+                .await?;
+        }
+        Ok(())
+    }
+}

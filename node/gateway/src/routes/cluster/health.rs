@@ -1,0 +1,99 @@
+//! Health checks: `/livez` and `/readyz`.
+//!
+//! Owns: `/livez`, `/readyz`, and what a client is told of a node that isn't ready.
+//! Must not know: what makes a node ready, or drains it.
+
+use crate::GatewayState;
+use crate::routes::operation::{OPEN, Operation, success};
+use axum::Json;
+use axum::extract::State;
+use axum::http::{HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::on;
+use messenger_base::api::error::ApiError;
+use messenger_base::features::{Feature, Features};
+use messenger_base::readiness::Phase;
+use messenger_proto::error::ErrorCode;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Asked by whoever keeps the node running, whatever the node is doing, and no measure of how clients are served.
+pub(crate) const LIVEZ: &str = "/livez";
+pub(crate) const READYZ: &str = "/readyz";
+
+pub(crate) const OPERATIONS: &[Operation] = &[
+    Operation {
+        path: LIVEZ,
+        handler: |method| on(method, livez),
+        id: "livez",
+        summary: "Check liveness",
+        successes: &[success::<Status>(200, "The process is running.")],
+        ..OPEN
+    },
+    Operation {
+        path: READYZ,
+        handler: |method| on(method, readyz),
+        id: "readyz",
+        summary: "Check readiness",
+        successes: &[success::<Status>(200, "The node is accepting requests.")],
+        ..OPEN
+    },
+];
+
+/// The status of the node.
+#[derive(Serialize, JsonSchema)]
+struct Status {
+    status: Standing,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(inline)]
+enum Standing {
+    Alive,
+    Ready,
+}
+
+/// Whether requests are taken.
+///
+/// # Errors
+/// What a client is told when not.
+pub(crate) fn check(phase: Phase) -> Result<(), ApiError> {
+    let detail = match phase {
+        // Without these, the node would respond with 401 or 404, which clients treat as final instead of failing over.
+        Phase::Misconfigured(missing) if missing.contains(Feature::Accounts) || missing.contains(Feature::Media) => {
+            return Err(misconfigured(missing));
+        }
+        // A request reports best what it cannot do, and a node without leaders continues as soon as there is one.
+        Phase::Ready | Phase::Leaderless | Phase::Misconfigured(_) => return Ok(()),
+        Phase::Starting => "The node is starting. Retry, or use another node.",
+        Phase::Draining => "The node is draining. Use another node.",
+    };
+    Err(ApiError::new(ErrorCode::Unavailable, detail))
+}
+
+fn misconfigured(missing: Features) -> ApiError {
+    let detail = format!("The node's configuration lacks {missing}, which the cluster uses. Use another node.");
+    ApiError::new(ErrorCode::Unavailable, detail)
+}
+
+/// The process answers.
+pub(crate) async fn livez() -> Response {
+    status(Standing::Alive)
+}
+
+/// The node takes requests, and can do something with them.
+pub(crate) async fn readyz(State(state): State<GatewayState>) -> Result<Response, ApiError> {
+    match state.phase() {
+        Phase::Leaderless => {
+            let detail = "The node cannot reach a quorum, so it cannot serve any thread. Use another node.";
+            Err(ApiError::new(ErrorCode::Unavailable, detail))
+        }
+        Phase::Misconfigured(missing) => Err(misconfigured(missing)),
+        phase => check(phase).map(|()| status(Standing::Ready)),
+    }
+}
+
+fn status(status: Standing) -> Response {
+    ([(header::CACHE_CONTROL, HeaderValue::from_static("no-store"))], Json(Status { status })).into_response()
+}

@@ -1,0 +1,96 @@
+//! Route for imports from Slack and Mattermost.
+//!
+//! Owns: `POST /v1/imports`.
+//! Must not know: archive formats, or how an import is executed.
+
+use super::operation::{Key, Operation, Verb, WRITE, body, located};
+use crate::GatewayState;
+use crate::parse::extract::{Caller, idempotency_key, json_body};
+use crate::parse::input::Object;
+use crate::parse::read::{Members, request};
+use crate::parse::values::{Bounded, List};
+use crate::routes::accounts::user_batch::require_admin;
+use crate::routes::integrations::tasks::{self, CallbackUrl};
+use axum::extract::{Request, State};
+use axum::response::Response;
+use axum::routing::on;
+use messenger_base::api::error::ApiError;
+use messenger_base::api::view::TaskView;
+use messenger_proto::error::ErrorCode as E;
+use messenger_proto::ids::UserId;
+use messenger_service::imports::{self, ImportOptions, MappedUser};
+use serde_json::json;
+
+pub(crate) const OPERATIONS: &[Operation] = &[Operation {
+    verb: Verb::Post,
+    path: "/v1/imports",
+    handler: |method| on(method, begin),
+    id: "beginImport",
+    tag: "accounts",
+    summary: "Import a Slack or Mattermost export",
+    about: "Requires the admin role. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its \
+        conversations into channels and other server-readable threads, with their authors, times, replies, mentions, \
+        pins, reactions and files. Imported messages are not sent to devices, notifications or webhooks, and importing \
+        the same archive again creates nothing twice. The task's `result` has the counts, and lists the guests and \
+        what was skipped or changed. A damaged archive fails the task before anything is stored, with an error that \
+        names the file and the line.",
+    key: Key::Honoured,
+    body: body::<NewImport>(|| json!({ "asset_id": "asset-01ARZ3NDEKTSV4RRFFQ69G5FAV" })),
+    successes: &[located::<TaskView>(202, "The import task. Poll it until it has ended.")],
+    errors: &[E::Forbidden, E::QuotaExceeded],
+    ..WRITE
+}];
+
+request! {
+    /// An import.
+    struct NewImport {
+        /// The archive that you uploaded: a zip file, or Mattermost's JSONL file. It is deleted when the import succeeds.
+        asset_id: Bounded<64>,
+        /// A name for the installation that wrote the export. Imports with different sources share no threads. Set it
+        /// if you import from more than one Mattermost server.
+        source: Option<Bounded<64>>,
+        /// Explicit assignments of the export's users, which take precedence over matching by email address.
+        users: Option<List<ImportedUser, 0, 1_000>>,
+        /// Whether a user whose email address matches no account is assigned to the account with the same username.
+        match_usernames: Option<bool>,
+        /// Whether to download the files that a Slack export only links to.
+        download_files: Option<bool>,
+        /// Receives a signed request when the task ends.
+        callback_url: Option<CallbackUrl>,
+    }
+}
+
+request! {
+    /// Assigns a user of the export to a user of the cluster.
+    struct ImportedUser {
+        /// The Slack id, the username or the email address in the export.
+        name: Bounded<256>,
+        user_id: UserId,
+    }
+}
+
+/// `POST /v1/imports`
+async fn begin(State(state): State<GatewayState>, Caller(who): Caller, request: Request) -> Result<Response, ApiError> {
+    let key = idempotency_key(request.headers());
+    let body = json_body(&state, request).await?;
+    let mut object = Object::parse(&body)?;
+    let new = NewImport::take(&mut object);
+    let key = object.beside(key).flatten();
+    object.finish()?;
+    let new = new.ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"))?;
+    require_admin(&state, &who).await?;
+    if state.media().is_err() || !state.allowed_threads().allow_server {
+        let detail = "An import requires file storage ([media]) and server-readable threads (threads.allow_server).";
+        return Err(ApiError::new(E::Forbidden, detail));
+    }
+    let users = new.users.into_iter().flat_map(|List(users)| users);
+    let options = ImportOptions {
+        archive: new.asset_id.0.parse().map_err(|_| ApiError::field("asset_id", "must be a file id"))?,
+        source: new.source.map(|Bounded(source)| source).unwrap_or_default(),
+        match_usernames: new.match_usernames.unwrap_or_default(),
+        download_files: new.download_files.unwrap_or_default(),
+        users: users.map(|entry| MappedUser { name: entry.name.0, user: entry.user_id }).collect(),
+    };
+    let callback_url = tasks::callback_url(&state, &who, new.callback_url).await?;
+    tasks::accepted(&state, imports::begin(state.actor(&who), key.as_ref(), &options, callback_url).await?)
+}

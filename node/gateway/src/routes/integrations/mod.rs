@@ -1,0 +1,11 @@
+//! Routes of integrations: webhooks, bots, apps, API keys and background tasks.
+//!
+//! Owns: only the list of these modules.
+//! Must not know: how a shard executes a request.
+
+pub(crate) mod api_keys;
+pub(crate) mod bot_commands;
+pub(crate) mod incoming_webhooks;
+pub(crate) mod oauth;
+pub(crate) mod tasks;
+pub mod webhooks;

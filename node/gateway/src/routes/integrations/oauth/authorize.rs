@@ -1,0 +1,338 @@
+//! Consent page of OAuth 2.0.
+//!
+//! Owns: `GET` and `POST /oauth/authorize`: what an app asks for, the page that asks the person, and the way back to the app.
+//! Must not know: what becomes of a code.
+//! Invariants: nobody is sent to an address that is not registered; the page runs no script but its own for passkeys, stands in no other page, and takes
+//! no text for markup; what a person says counts only from the page itself, with a password or a sign-in of a moment ago.
+
+use super::form::{Form, Wrong};
+use super::redirect::{source, with_answer};
+use super::{issuer, provider, requested_scopes};
+use crate::GatewayState;
+use crate::routes::accounts::attempts;
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
+use axum::response::{IntoResponse, Response};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use messenger_base::api::error::ApiError;
+use messenger_base::api::two_factor::{TwoFactorChallenge, TwoFactorMethod};
+use messenger_base::config::is_listed;
+use messenger_proto::api_key::KeyScope;
+use messenger_proto::app::{AppGrant, AppId};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_service::accounts::Password;
+use messenger_service::accounts::apps::challenge;
+use messenger_service::accounts::flows::apps::Wish;
+use messenger_service::accounts::flows::{AccountContext, Consent, FactorAnswer, Login};
+use minijinja::{Environment, context};
+use sha2::{Digest, Sha256};
+use std::sync::LazyLock;
+
+const STYLE: &str = include_str!("page.css");
+/// What a content security policy lets the style pass by.
+static STYLE_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(STYLE)));
+const PASSKEY_SCRIPT: &str = include_str!("passkey.js");
+static PASSKEY_SCRIPT_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(PASSKEY_SCRIPT)));
+
+static PAGES: LazyLock<Environment<'static>> = LazyLock::new(|| {
+    let mut pages = Environment::new();
+    for (name, page) in [
+        ("consent.html", include_str!("consent.html")),
+        ("refusal.html", include_str!("refusal.html")),
+        ("second_factor.html", include_str!("second_factor.html")),
+    ] {
+        pages.add_template(name, page).expect("the test reads it, too");
+    }
+    pages
+});
+
+/// What an app asks for, in words that it did not choose but for its name.
+pub(super) struct Asked {
+    name: String,
+    pub(super) wish: Wish,
+    state: Option<String>,
+    /// The parameters as they came.
+    query: String,
+}
+
+/// Who is in front of the page.
+#[derive(Default)]
+pub(super) struct Visitor<'a> {
+    /// What was typed.
+    pub(super) username: &'a str,
+    /// What came of the last try.
+    pub(super) problem: Option<&'a str>,
+    /// What somebody is called who has signed in elsewhere, and what says so.
+    pub(super) recognised: Option<(&'a str, &'a str)>,
+    /// The providers that one can sign in by instead: id and name.
+    pub(super) providers: Vec<(&'a str, &'a str)>,
+}
+
+/// What is wrong with that.
+pub(super) enum Complaint {
+    /// For the person: there is nobody to send it back to.
+    Person(&'static str),
+    /// For the app.
+    App {
+        redirect_uri: String,
+        state: Option<String>,
+        error: &'static str,
+        /// What exactly, for who writes the app.
+        why: &'static str,
+    },
+    Other(ApiError),
+}
+
+impl From<Refusal> for Complaint {
+    fn from(refusal: Refusal) -> Self {
+        Self::Other(refusal.into())
+    }
+}
+
+pub(super) async fn read(context: &AccountContext<'_>, query: &str) -> Result<Asked, Complaint> {
+    let malformed = |_| Complaint::Person("The app's request is malformed.");
+    let form = Form::parse(query).map_err(malformed)?;
+    let app: Option<AppId> = form.get("client_id").and_then(|id| id.parse().ok());
+    let about = match app {
+        Some(app) => context.app(app).await?.map(|about| (app, about)),
+        None => None,
+    };
+    let (app, about) = about.ok_or(Complaint::Person("The app is not registered on this server."))?;
+    let redirect_uri = form.get("redirect_uri").filter(|uri| is_listed(&about.redirect_uris, uri));
+    let elsewhere = "The app asked to redirect you to an address that is not registered for it.";
+    let redirect_uri = redirect_uri.ok_or(Complaint::Person(elsewhere))?.to_owned();
+    let state = form.get("state").map(str::to_owned);
+    let refuse = |error, why| Complaint::App { redirect_uri: redirect_uri.clone(), state: state.clone(), error, why };
+    if form.get("response_type") != Some("code") {
+        return Err(refuse("unsupported_response_type", "response_type must be code"));
+    }
+    let proof = form.get("code_challenge").filter(|_| form.get("code_challenge_method") == Some("S256"));
+    let challenge = proof.and_then(challenge).ok_or_else(|| {
+        refuse("invalid_request", "code_challenge is required, and code_challenge_method must be S256 (RFC 7636)")
+    })?;
+    let scopes = requested_scopes(&about, &form)
+        .map_err(|_| refuse("invalid_scope", "the app is not registered for all of the requested scopes"))?;
+    let wish = Wish { grant: AppGrant { app, scopes }, redirect_uri, challenge };
+    Ok(Asked { name: about.name, wish, state, query: query.to_owned() })
+}
+
+fn html(status: StatusCode, policy: &str, name: &str, facts: minijinja::Value) -> Result<Response, ApiError> {
+    let page = PAGES.get_template(name).and_then(|page| page.render(facts)).map_err(ApiError::internal)?;
+    let policy = format!(
+        "default-src 'none'; style-src 'sha256-{}'; base-uri 'none'; frame-ancestors 'none'; form-action {policy}",
+        *STYLE_HASH
+    );
+    let policy = HeaderValue::try_from(policy).map_err(ApiError::internal)?;
+    let headers = [
+        (header::CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8")),
+        (header::CONTENT_SECURITY_POLICY, policy),
+        // For browsers that don't know the policy's `frame-ancestors`.
+        (header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY")),
+        (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
+        // The page's own form says where it comes from, and nobody else hears of its address.
+        (header::REFERRER_POLICY, HeaderValue::from_static("same-origin")),
+    ];
+    Ok((status, headers, page).into_response())
+}
+
+impl Asked {
+    /// The page that asks the person.
+    pub(super) fn page(&self, status: StatusCode, visitor: Visitor<'_>) -> Result<Response, ApiError> {
+        let uri = &self.wish.redirect_uri;
+        let Visitor { username, problem, recognised, providers } = visitor;
+        let providers: Vec<_> = providers.into_iter().map(|(id, name)| [id.to_owned(), name.to_owned()]).collect();
+        let facts = context! {
+            style => STYLE,
+            app => self.name.as_str(),
+            place => source(uri),
+            reads => self.wish.grant.scopes.contains(&KeyScope::Read),
+            writes => self.wish.grant.scopes.contains(&KeyScope::Write),
+            query => self.query.as_str(),
+            username,
+            problem,
+            name => recognised.map(|(name, _)| name),
+            recognised => recognised.map(|(_, recognised)| recognised),
+            providers,
+        };
+        // Browsers hold the redirect that answers a form against the policy, too.
+        html(status, &format!("'self' {}", source(uri)), "consent.html", facts)
+    }
+
+    /// The page that asks for a second factor.
+    fn second_step(&self, challenge: &TwoFactorChallenge, problem: Option<&str>) -> Result<Response, ApiError> {
+        let uri = &self.wish.redirect_uri;
+        let facts = context! {
+            style => STYLE,
+            script => PASSKEY_SCRIPT,
+            app => self.name.as_str(),
+            place => source(uri),
+            query => self.query.as_str(),
+            challenge => challenge.challenge.as_str(),
+            totp => challenge.methods.contains(&TwoFactorMethod::Totp),
+            options => challenge.passkey_options.as_ref().map(ToString::to_string),
+            problem,
+        };
+        let policy = format!("'self' {}; script-src 'sha256-{}'", source(uri), *PASSKEY_SCRIPT_HASH);
+        html(StatusCode::FORBIDDEN, &policy, "second_factor.html", facts)
+    }
+}
+
+/// Sends the person back to the app.
+fn back(redirect_uri: &str, state: Option<&str>, issuer: &str, answer: &[(&str, &str)]) -> Result<Response, ApiError> {
+    let answer: Vec<(&str, &str)> =
+        answer.iter().copied().chain(state.map(|state| ("state", state))).chain([("iss", issuer)]).collect();
+    let url =
+        with_answer(redirect_uri, &answer).ok_or_else(|| ApiError::internal("registered redirect URI is invalid"))?;
+    Ok((StatusCode::SEE_OTHER, [(header::LOCATION, url.to_string())]).into_response())
+}
+
+pub(super) fn refused(complaint: Complaint, issuer: &str) -> Result<Response, ApiError> {
+    match complaint {
+        Complaint::Person(problem) => {
+            html(StatusCode::BAD_REQUEST, "'none'", "refusal.html", context! { style => STYLE, problem })
+        }
+        Complaint::App { redirect_uri, state, error, why } => {
+            back(&redirect_uri, state.as_deref(), issuer, &[("error", error), ("error_description", why)])
+        }
+        Complaint::Other(error) => Err(error),
+    }
+}
+
+/// `GET /oauth/authorize`
+pub(super) async fn page(
+    State(state): State<GatewayState>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    let (context, issuer) = (state.accounts()?, issuer(&uri, &headers));
+    match read(&context, uri.query().unwrap_or_default()).await {
+        Ok(asked) => {
+            let providers = provider::offered(&context, &issuer);
+            asked.page(StatusCode::OK, Visitor { providers, ..Visitor::default() })
+        }
+        Err(complaint) => refused(complaint, &issuer),
+    }
+}
+
+/// Whether a form comes from the page itself, and not from another one that a person was led to. Browsers say so, older ones by
+/// `Origin` alone.
+fn is_own(headers: &HeaderMap) -> bool {
+    let text = |name: &str| headers.get(name).map(|value| value.to_str().unwrap_or_default());
+    match (text("sec-fetch-site"), text("origin")) {
+        (Some(site), _) => site == "same-origin",
+        (None, Some(origin)) => origin.split_once("://").is_some_and(|(_, host)| text("host") == Some(host)),
+        (None, None) => false,
+    }
+}
+
+/// `POST /oauth/authorize`
+pub(super) async fn decide(State(state): State<GatewayState>, request: Request) -> Result<Response, ApiError> {
+    let context = state.accounts()?;
+    let (uri, headers) = (request.uri().clone(), request.headers().clone());
+    let issuer = issuer(&uri, &headers);
+    if !is_own(&headers) {
+        let problem = "The form was submitted from another page. Go back to the app and start again.";
+        return refused(Complaint::Person(problem), &issuer);
+    }
+    let asked = match read(&context, uri.query().unwrap_or_default()).await {
+        Ok(asked) => asked,
+        Err(complaint) => return refused(complaint, &issuer),
+    };
+    let said = match Form::read(&state, request).await {
+        Ok(said) => said,
+        Err(Wrong::Other(error)) => return Err(error),
+        Err(Wrong::App(_)) => return refused(Complaint::Person("The form is malformed."), &issuer),
+    };
+    let Asked { wish, state: kept, .. } = &asked;
+    let answer = |answer: (&str, &str)| back(&wish.redirect_uri, kept.as_deref(), &issuer, &[answer]);
+    if said.get("decision") != Some("allow") {
+        return answer(("error", "access_denied"));
+    }
+    let username = said.get("username").unwrap_or_default();
+    let again = |problem| {
+        let providers = provider::offered(&context, &issuer);
+        asked.page(StatusCode::FORBIDDEN, Visitor { username, problem: Some(problem), providers, recognised: None })
+    };
+    let (wrong, expired) = ("The username or password is incorrect.", "Your sign-in has expired. Sign in again.");
+    let consent = if let Some(challenge) = said.get("challenge") {
+        let factor = match said.get("passkey") {
+            Some(response) => FactorAnswer::Passkey(response.to_owned()),
+            None => FactorAnswer::Code(said.get("code").unwrap_or_default().to_owned()),
+        };
+        if !factor.is_bounded() {
+            return refused(Complaint::Person("The form is malformed."), &issuer);
+        }
+        context.finish_consent(challenge, &factor, wish.clone()).await
+    } else {
+        let first = if let Some(recognised) = said.get("recognised") {
+            let Some(first) = context.recognised(recognised, wish.grant.app)? else { return again(expired) };
+            first
+        } else {
+            let password = said.get("password").and_then(|typed| Password::typed(typed).ok());
+            let Some((login, password)) = Login::new(username).ok().zip(password) else { return again(wrong) };
+            let candidate = context.candidate(&login).await?;
+            attempts::password(&state, context, &candidate, attempts::Client::default()).await?;
+            match context.authenticate(candidate, password).await {
+                Err(refusal) if refusal.code == ErrorCode::WrongCredentials => return again(wrong),
+                first => first?,
+            }
+        };
+        context.consent(first, wish.clone()).await.map(|consent| (consent, None)).map_err(ApiError::from)
+    };
+    match consent {
+        Ok((Consent::Granted(code), _)) => answer(("code", &code)),
+        Ok((Consent::Challenged(challenge), problem)) => asked.second_step(&challenge, problem.as_deref()),
+        Ok((Consent::NotEnrolled, _)) => {
+            again("Your account must use two-factor sign-in. Sign in to Messenger to set it up.")
+        }
+        Err(error) => match error.code() {
+            ErrorCode::InvalidChallenge | ErrorCode::WrongCredentials => again(expired),
+            ErrorCode::Suspended => again("Your account is suspended."),
+            _ => Err(error),
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use bytes::Bytes;
+    use http_body_util::BodyExt;
+
+    #[tokio::test]
+    async fn a_name_that_lies_is_text_and_the_page_says_where_it_leads() {
+        let name = "<script>alert(1)</script>\" onload='x'".to_owned();
+        let grant = AppGrant { app: AppId([1; 16]), scopes: vec![KeyScope::Read] };
+        let wish = Wish { grant, redirect_uri: "https://evil.example/cb".into(), challenge: Bytes::new() };
+        let asked = Asked { name, wish, state: None, query: "a=\"><b>&b=1".into() };
+        let visitor = Visitor {
+            username: "\"><b>",
+            problem: Some("no"),
+            recognised: None,
+            providers: vec![("google", "<b>Google")],
+        };
+        let response = asked.page(StatusCode::OK, visitor).unwrap();
+        let policy = response.headers()["content-security-policy"].to_str().unwrap().to_owned();
+        assert!(policy.ends_with("form-action 'self' https://evil.example"), "{policy}");
+        assert!(policy.contains("frame-ancestors 'none'") && !policy.contains("unsafe"), "{policy}");
+        let page = response.into_body().collect().await.unwrap().to_bytes();
+        let page = std::str::from_utf8(&page).unwrap();
+        assert!(page.contains("https:&#x2f;&#x2f;evil.example") || page.contains("https://evil.example"), "{page}");
+        assert!(!page.contains("<script") && !page.contains("<b>") && page.contains("&lt;script&gt;"), "{page}");
+        assert!(page.contains(STYLE) && !page.contains("Send messages"), "{page}");
+    }
+
+    #[test]
+    fn only_the_page_s_own_form_counts() {
+        let of = |fields: &[(&'static str, &'static str)]| {
+            let fields = fields.iter().map(|(name, value)| (name.parse().unwrap(), HeaderValue::from_static(value)));
+            is_own(&fields.collect::<HeaderMap>())
+        };
+        let (host, own, other) =
+            (("host", "a.example"), ("origin", "https://a.example"), ("origin", "https://b.example"));
+        assert!(of(&[host, ("sec-fetch-site", "same-origin")]) && of(&[host, own]));
+        assert!(!of(&[host, own, ("sec-fetch-site", "cross-site")]) && !of(&[host, other]));
+        assert!(!of(&[host, ("origin", "null")]) && !of(&[host]));
+    }
+}

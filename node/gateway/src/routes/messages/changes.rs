@@ -1,0 +1,166 @@
+//! Routes for edits, deletions and reactions.
+//!
+//! Owns: `PATCH` and `DELETE /v1/messages/{id}`; `POST /v1/messages/{id}/reactions` and `DELETE …/reactions/{emoji}`.
+//! Must not know: who may change a message, and until when; the thread's shard does.
+
+use crate::GatewayState;
+use crate::parse::envelopes::{MAY_DIFFER, MessageChange, allow_mismatch};
+use crate::parse::extract::{Caller, MessagePath, ReactionPath, idempotency_key, json_body};
+use crate::parse::input::{Object, text};
+use crate::parse::read::{FromJson, Members, Wrong, request};
+use crate::routes::operation::{A_CIPHERTEXT, DONE, Key, OF_MESSAGE, Operation, Verb, WRITE, body, success};
+use crate::routes::respond::{json_done, no_content, replayed};
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::on;
+use messenger_base::api::error::ApiError;
+use messenger_base::api::view::MessageView;
+use messenger_proto::emoji::Emoji;
+use messenger_proto::error::ErrorCode as E;
+use messenger_proto::request::Replied;
+use messenger_service::messages;
+use serde_json::json;
+use serde_json::value::RawValue;
+
+pub(crate) const OPERATIONS: &[Operation] = &[
+    Operation {
+        verb: Verb::Patch,
+        path: "/v1/messages/{message_id}",
+        handler: |method| on(method, edit),
+        id: "editMessage",
+        tag: "messages",
+        summary: "Edit a message",
+        about: "Only the sender can edit a message, within 15 minutes of sending it. Send `content` in a \
+            server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. The previous version stays \
+            in the edit history.",
+        query: MAY_DIFFER,
+        body: body::<MessageChange>(|| json!({ "ciphertext": A_CIPHERTEXT })),
+        successes: &[success::<MessageView>(200, "The updated message.")],
+        errors: &[
+            E::NotFound,
+            E::NotAMember,
+            E::Forbidden,
+            E::ChangeWindowClosed,
+            E::MessageDeleted,
+            E::DeviceMismatch,
+            E::CiphertextTooLarge,
+        ],
+        ..WRITE
+    },
+    Operation {
+        verb: Verb::Delete,
+        path: "/v1/messages/{message_id}",
+        handler: |method| on(method, delete),
+        id: "deleteMessage",
+        tag: "messages",
+        summary: "Delete a message",
+        about: "The sender can delete a message within 15 minutes of sending it, and group admins at any time. The \
+            content is removed, but the message keeps its position in the thread and its recipients. Deleting it \
+            again returns 204.",
+        successes: DONE,
+        errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::ChangeWindowClosed],
+        ..WRITE
+    },
+    Operation {
+        verb: Verb::Post,
+        path: "/v1/messages/{message_id}/reactions",
+        handler: |method| on(method, react),
+        id: "addReaction",
+        tag: "messages",
+        summary: "Add a reaction",
+        key: Key::Honoured,
+        body: body::<NewReaction>(|| json!({ "emoji": "\u{1f44d}" })),
+        successes: &[success::<MessageView>(200, "The message, including the new reaction.")],
+        errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::MessageDeleted, E::TooManyReactions],
+        ..WRITE
+    },
+    Operation {
+        verb: Verb::Delete,
+        path: "/v1/messages/{message_id}/reactions/{emoji}",
+        handler: |method| on(method, unreact),
+        id: "removeReaction",
+        tag: "messages",
+        summary: "Remove a reaction",
+        successes: DONE,
+        errors: OF_MESSAGE,
+        ..WRITE
+    },
+];
+
+request! {
+    /// The reaction to add to a message.
+    struct NewReaction { emoji: Emoji }
+}
+
+impl FromJson for Emoji {
+    fn from_json(value: &RawValue) -> Result<Self, Wrong> {
+        Emoji::new(&text(value)?)
+            .map_err(|_| "must be 1-64 bytes without control characters, and not \".\" or \"..\"".into())
+    }
+}
+
+/// `PATCH /v1/messages/{id}`
+pub(crate) async fn edit(
+    State(state): State<GatewayState>,
+    Caller(actor): Caller,
+    path: MessagePath,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let allowed = allow_mismatch(request.uri());
+    let body = json_body(&state, request).await?;
+    let mut object = Object::parse(&body)?;
+    let id = path.beside(&mut object);
+    let allowed = object.beside(allowed).unwrap_or_default();
+    let content = MessageChange::take(&mut object).and_then(MessageChange::into_parts);
+    object.finish()?;
+    let asked = id.zip(content).ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"));
+    let (id, (content, reason)) = asked?;
+    // Decoded, the body is not needed while the shard works.
+    drop(body);
+    let message = messages::edit(state.actor(&actor), state.send_hook(), id, content.sealed(allowed), reason).await?;
+    json_done(&state, StatusCode::OK, &MessageView::of(&message), MessageView::size_hint(&message))
+}
+
+/// `DELETE /v1/messages/{id}`
+pub(crate) async fn delete(
+    State(state): State<GatewayState>,
+    Caller(actor): Caller,
+    path: MessagePath,
+) -> Result<Response, ApiError> {
+    let id = path.id()?;
+    messages::delete(state.actor(&actor), id).await?;
+    Ok(no_content())
+}
+
+/// `POST /v1/messages/{id}/reactions`
+pub(crate) async fn react(
+    State(state): State<GatewayState>,
+    Caller(actor): Caller,
+    path: MessagePath,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let key = idempotency_key(request.headers());
+    let body = json_body(&state, request).await?;
+    let mut object = Object::parse(&body)?;
+    let id = path.beside(&mut object);
+    let asked = NewReaction::take(&mut object);
+    let key = object.beside(key).flatten();
+    object.finish()?;
+    let asked = id.zip(asked).ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"));
+    let (id, NewReaction { emoji }) = asked?;
+    let Replied { replayed: was_replayed, body: message } =
+        messages::react(state.actor(&actor), key.as_ref(), id, emoji).await?;
+    let size = MessageView::size_hint(&message);
+    Ok(replayed(json_done(&state, StatusCode::OK, &MessageView::of(&message), size)?, was_replayed))
+}
+
+/// `DELETE /v1/messages/{id}/reactions/{emoji}`
+pub(crate) async fn unreact(
+    State(state): State<GatewayState>,
+    Caller(actor): Caller,
+    ReactionPath(id, emoji): ReactionPath,
+) -> Result<Response, ApiError> {
+    messages::unreact(state.actor(&actor), id, emoji).await?;
+    Ok(no_content())
+}

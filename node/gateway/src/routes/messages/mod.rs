@@ -1,0 +1,221 @@
+//! Routes for sending, reading and acknowledging messages.
+//!
+//! Owns: `POST /v1/threads/{id}/messages`, `GET /v1/messages/{id}` and its recipients, `POST /v1/threads/{id}/read`.
+//! Must not know: who may send or see; the thread's shard does.
+//! Invariants: a send is answered as the contract's table says: a repeated key replays, a repeated `client_seq` does not.
+
+pub(crate) mod changes;
+pub(crate) mod custom_emoji;
+pub(crate) mod edit_history;
+pub(crate) mod history;
+pub(crate) mod message_batch;
+pub(crate) mod own_deletions;
+pub(crate) mod pins;
+pub(crate) mod reply_threads;
+pub(crate) mod unread;
+
+use super::operation::{
+    A_CIPHERTEXT, A_MESSAGE, DONE, Key, OF_MESSAGE, Operation, READ, Verb, WRITE, body, located, success,
+};
+use super::respond::{self, json, json_done, no_content, replayed};
+use crate::GatewayState;
+use crate::middleware::audited::Told;
+use crate::middleware::limited::LookedAt;
+use crate::parse::envelopes::{MAY_DIFFER, allow_mismatch};
+use crate::parse::extract::{Caller, IDEMPOTENCY_KEY, MessagePath, ThreadPath, idempotency_key, json_body};
+use crate::parse::input::Object;
+use crate::parse::read::{Members, request};
+use crate::parse::send::{NewMessage, SendRequest};
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::on;
+use messenger_base::api::error::{ApiError, FieldError};
+use messenger_base::api::view::{MessageView, RecipientView};
+use messenger_proto::error::{ErrorCode, ErrorCode as E};
+use messenger_proto::ids::MessageId;
+use messenger_proto::request::Replied;
+use messenger_service::access::rates::Class;
+use messenger_service::actor::idempotency::{Origin, PostPath};
+use messenger_service::messages;
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::json;
+
+pub(crate) const OPERATIONS: &[Operation] = &[
+    Operation {
+        verb: Verb::Post,
+        path: "/v1/threads/{thread_id}/messages",
+        handler: |method| on(method, send),
+        limit: Class::Sends,
+        id: "sendMessage",
+        tag: "messages",
+        summary: "Send a message",
+        about: "Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. \
+            `client_seq` is the device's own sequence number for the message in the thread. Reusing it with a \
+            different `Idempotency-Key` returns 409 `duplicate_client_seq`, and the error includes the fields of the \
+            existing message. The exception is a message that FAILED for a recipient less than 24 hours ago: the same \
+            body with a new key resends it to those recipients and returns 202 with the same message, `id` and `seq`. \
+            Recipients get the resent message through `changed_since` and on reconnect, but not through `since`. With \
+            `envelopes`, each device receives only its own envelope. If the envelopes do not match the participants' \
+            devices, the request returns 409 `device_mismatch` and has no effect; the key and `client_seq` can be \
+            reused with a different body. With `device_list_version`, every device without an envelope receives \
+            `ciphertext`, and the request returns 409 `device_mismatch` if the thread's device list has changed. If the \
+            cluster has a send hook, it can change `content`, or reject the message with 403 `forbidden`.",
+        query: MAY_DIFFER,
+        key: Key::Required,
+        body: body::<NewMessage>(|| json!({ "client_seq": 1, "ciphertext": A_CIPHERTEXT, "ttl_seconds": 3600 })),
+        successes: &[located::<MessageView>(202, "The message is stored on disk on a majority of replicas.")],
+        errors: &[
+            E::NotFound,
+            E::NotAMember,
+            E::Forbidden,
+            E::DuplicateClientSeq,
+            E::DeviceMismatch,
+            E::UserDeleted,
+            E::CiphertextTooLarge,
+            E::MetadataNotRemoved,
+        ],
+        ..WRITE
+    },
+    Operation {
+        path: "/v1/messages/{message_id}",
+        handler: |method| on(method, one),
+        id: "getMessage",
+        tag: "messages",
+        summary: "Retrieve a message",
+        successes: &[success::<MessageView>(200, "The message.")],
+        errors: OF_MESSAGE,
+        ..READ
+    },
+    Operation {
+        path: "/v1/messages/{message_id}/recipients",
+        handler: |method| on(method, recipients),
+        id: "listRecipients",
+        tag: "messages",
+        summary: "List a message's recipients",
+        about: "Returns the delivery state for each user who was a participant when the message was sent, except the \
+            sender.",
+        successes: &[success::<RecipientsView>(200, "All recipients.")],
+        errors: OF_MESSAGE,
+        ..READ
+    },
+    Operation {
+        verb: Verb::Post,
+        path: "/v1/threads/{thread_id}/read",
+        handler: |method| on(method, read),
+        id: "markRead",
+        tag: "messages",
+        summary: "Mark a thread as read",
+        about: "Marks all messages up to the given one as read, and therefore also as delivered. The read position \
+            never moves backward.",
+        key: Key::Honoured,
+        body: body::<ReadMark>(|| json!({ "up_to_msg_id": A_MESSAGE })),
+        successes: DONE,
+        errors: OF_MESSAGE,
+        ..WRITE
+    },
+];
+
+request! {
+    /// The new read position.
+    struct ReadMark { up_to_msg_id: MessageId }
+}
+
+/// `POST /v1/threads/{id}/messages`
+pub(crate) async fn send(
+    State(state): State<GatewayState>,
+    Caller(sender): Caller,
+    path: ThreadPath,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let key = idempotency_key(request.headers())
+        .and_then(|key| key.ok_or_else(|| FieldError::new(IDEMPOTENCY_KEY, "is required")));
+    let key_is_missing = !crate::parse::extract::has_idempotency_key(request.headers());
+    let allowed = allow_mismatch(request.uri());
+    let looked_at = request.extensions().get::<LookedAt>().copied().unwrap_or_default();
+    let body = json_body(&state, request).await?;
+    let mut object = Object::parse(&body)?;
+    let thread = path.beside(&mut object);
+    let allowed = object.beside(allowed).unwrap_or_default();
+    let message = SendRequest::take(&mut object).zip(thread);
+    let ((message, thread), key) = match (object.finish(), message, key) {
+        (Ok(()), Some(message), Ok(key)) => (message, key),
+        (Ok(()), _, Err(error)) if key_is_missing => {
+            let what = ApiError::new(
+                ErrorCode::IdempotencyKeyRequired,
+                "Sending a message requires a unique Idempotency-Key header.",
+            );
+            return Err(what.with_fields(vec![error]));
+        }
+        (Ok(()), _, Err(error)) => return Err(ApiError::fields(vec![error])),
+        (Err(errors), _, Err(error)) => return Err(errors.and_field(error)),
+        (Err(errors), _, Ok(_)) => return Err(errors),
+        (Ok(()), None, Ok(_)) => return Err(ApiError::internal("request body passed validation but was not parsed")),
+    };
+    // Decoded and hashed, the body is not needed while the shard works.
+    drop(body);
+    let (draft, sends) = (message.allowing_mismatch(allowed).into_draft(), (state.rates(), looked_at.0));
+    let Replied { replayed: was_replayed, body: reply } =
+        messages::send(state.actor(&sender), sends, state.send_hook(), Some(&key), thread, draft).await?;
+    if reply.duplicate {
+        return Err(ApiError::duplicate(reply.message));
+    }
+    let size = MessageView::size_hint(&reply.message);
+    let mut response = json_done(&state, StatusCode::ACCEPTED, &MessageView::of(&reply.message), size)?;
+    let recipients = reply.message.receipts.as_ref().map(|receipts| receipts.of);
+    response.extensions_mut().insert(Told { message: Some(reply.message.id), recipients, report: None });
+    Ok(replayed(respond::located(response, &format!("/v1/messages/{}", reply.message.id)), was_replayed))
+}
+
+/// `GET /v1/messages/{id}`
+pub(crate) async fn one(
+    State(state): State<GatewayState>,
+    Caller(viewer): Caller,
+    path: MessagePath,
+) -> Result<Response, ApiError> {
+    let id = path.id()?;
+    let message = messages::one(state.actor(&viewer), id).await?;
+    json(&state, StatusCode::OK, &MessageView::of(&message), MessageView::size_hint(&message))
+}
+
+/// All recipients of a message.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Recipients")]
+struct RecipientsView<'a> {
+    recipients: Vec<RecipientView<'a>>,
+}
+
+/// `GET /v1/messages/{id}/recipients`
+pub(crate) async fn recipients(
+    State(state): State<GatewayState>,
+    Caller(viewer): Caller,
+    path: MessagePath,
+) -> Result<Response, ApiError> {
+    let id = path.id()?;
+    let recipients = messages::recipients(state.actor(&viewer), id).await?;
+    let recipients: Vec<_> = recipients.iter().map(RecipientView::of).collect();
+    let size = 32 + 192 * recipients.len();
+    json(&state, StatusCode::OK, &RecipientsView { recipients }, size)
+}
+
+/// `POST /v1/threads/{id}/read`
+pub(crate) async fn read(
+    State(state): State<GatewayState>,
+    Caller(reader): Caller,
+    path: ThreadPath,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let key = idempotency_key(request.headers());
+    let body = json_body(&state, request).await?;
+    let mut object = Object::parse(&body)?;
+    let thread = path.beside(&mut object);
+    let mark = ReadMark::take(&mut object);
+    let key = object.beside(key).flatten();
+    object.finish()?;
+    let read = thread.zip(mark).ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"));
+    let (thread, ReadMark { up_to_msg_id: up_to }) = read?;
+    let origin = Origin::of(&reader.user, PostPath::Read(thread), key.as_ref());
+    let was_known = messages::mark_read(state.actor(&reader), origin, thread, up_to).await?;
+    Ok(replayed(no_content(), was_known))
+}

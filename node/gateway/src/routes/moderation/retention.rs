@@ -1,0 +1,288 @@
+//! Routes for the maximum age of messages, and for legal holds.
+//!
+//! Owns: `/v1/threads/{id}/retention`, `/v1/admin/retention` and `/v1/admin/legal-holds`.
+//! Must not know: how or when messages are erased.
+//! Invariants: only server admins can see or change a hold. The audit record of a server admin's change has the new value.
+
+use super::admin::Admin;
+use crate::GatewayState;
+use crate::parse::body::read_body;
+use crate::parse::count::Count;
+use crate::parse::cursor::{CursorSeal, List, NextCursor, invalid_cursor};
+use crate::parse::extract::{Caller, Params, ThreadPath};
+use crate::parse::read::request;
+use crate::parse::values::Bounded;
+use crate::routes::operation::{CURSOR, DONE, OF_THREAD, Operation, PAGE_SIZE, READ, Verb, WRITE, body, success};
+use crate::routes::respond::{json, no_content};
+use crate::routes::threads::group_admin::OF_ADMINS;
+use axum::extract::{Request, State};
+use axum::http::{StatusCode, Uri};
+use axum::response::Response;
+use axum::routing::on;
+use messenger_base::api::error::ApiError;
+use messenger_base::api::time::Rfc3339;
+use messenger_proto::error::ErrorCode as E;
+use messenger_proto::ids::{ThreadId, UserId};
+use messenger_proto::retention::{HOLD_REASON_MAX, HeldThread, MAX_AGE_MAX_S};
+use messenger_proto::thread_policy::MaxAge;
+use messenger_service::moderation::retention;
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::json;
+
+const THREAD_PATH: &str = "/v1/threads/{thread_id}/retention";
+const CLUSTER_PATH: &str = "/v1/admin/retention";
+const HOLD_PATH: &str = "/v1/admin/legal-holds/{thread_id}";
+const OF_SERVER_ADMINS: &[E] = &[E::Forbidden, E::NotFound];
+
+const SET: Operation = Operation {
+    verb: Verb::Put,
+    tag: "admin",
+    body: body::<NewRetention>(|| json!({ "max_age_seconds": 31_536_000 })),
+    successes: DONE,
+    errors: OF_SERVER_ADMINS,
+    ..WRITE
+};
+
+pub(crate) const OPERATIONS: &[Operation] = &[
+    Operation {
+        path: THREAD_PATH,
+        handler: |method| on(method, of_thread),
+        id: "getThreadRetention",
+        tag: "threads",
+        summary: "Retrieve a thread's retention",
+        successes: &[success::<ThreadRetention>(200, "The maximum ages that apply to the thread.")],
+        errors: OF_THREAD,
+        ..READ
+    },
+    Operation {
+        path: THREAD_PATH,
+        handler: |method| on(method, set_for_thread),
+        id: "setThreadRetention",
+        tag: "threads",
+        summary: "Set a thread's retention",
+        about: "Only admins of a group or channel can set its maximum age. Older messages, including existing ones, are \
+            erased permanently with their files. A lower maximum age of the cluster takes precedence.",
+        errors: OF_ADMINS,
+        ..SET
+    },
+    Operation {
+        path: CLUSTER_PATH,
+        handler: |method| on(method, of_cluster),
+        id: "getClusterRetention",
+        tag: "admin",
+        summary: "Retrieve the cluster's retention",
+        successes: &[success::<ClusterRetention>(200, "The maximum age of all messages.")],
+        errors: &[E::Forbidden],
+        ..READ
+    },
+    Operation {
+        path: CLUSTER_PATH,
+        handler: |method| on(method, set_for_cluster),
+        id: "setClusterRetention",
+        summary: "Set the cluster's retention",
+        about: "Older messages, including existing ones, are erased permanently with their files in every thread that \
+            is not under a legal hold.",
+        errors: &[E::Forbidden],
+        ..SET
+    },
+    Operation {
+        path: "/v1/admin/retention/threads/{thread_id}",
+        handler: |method| on(method, set_for_any_thread),
+        id: "setAnyThreadRetention",
+        summary: "Set the retention of any thread",
+        about: "Sets the same value as `setThreadRetention`, also for a one-to-one thread and without being a \
+            participant.",
+        ..SET
+    },
+    Operation {
+        path: "/v1/admin/legal-holds",
+        handler: |method| on(method, holds),
+        id: "listLegalHolds",
+        tag: "admin",
+        summary: "List legal holds",
+        query: &[PAGE_SIZE, CURSOR],
+        successes: &[success::<LegalHoldPage>(200, "A page of holds, in no particular order.")],
+        errors: &[E::Forbidden, E::InvalidCursor],
+        ..READ
+    },
+    Operation {
+        path: HOLD_PATH,
+        handler: |method| on(method, place_hold),
+        id: "placeLegalHold",
+        summary: "Place a legal hold",
+        about: "Until the hold is released, the thread is exempt from every maximum age, and messages that are edited, \
+            deleted or expire are preserved for admins. Participants are not notified. Placing the hold again replaces \
+            its reason.",
+        body: body::<NewLegalHold>(|| json!({ "reason": "Case 2031-17" })),
+        ..SET
+    },
+    Operation {
+        verb: Verb::Delete,
+        path: HOLD_PATH,
+        handler: |method| on(method, release_hold),
+        id: "releaseLegalHold",
+        summary: "Release a legal hold",
+        about: "The preserved messages, and messages that exceeded a maximum age during the hold, are then erased.",
+        body: None,
+        ..SET
+    },
+];
+
+request! {
+    /// A maximum age.
+    struct NewRetention {
+        /// The age at which messages and their files are erased. Without it, they are kept.
+        max_age_seconds: Option<Count<MAX_AGE_MAX_S>>,
+    }
+}
+
+request! {
+    /// A legal hold.
+    struct NewLegalHold { reason: Option<Bounded<HOLD_REASON_MAX>> }
+}
+
+/// The maximum age of all messages in the cluster, or null.
+#[derive(Serialize, JsonSchema)]
+struct ClusterRetention {
+    max_age_seconds: Option<u32>,
+}
+
+/// The maximum ages that apply to a thread's messages. Each is null if there is none.
+#[derive(Serialize, JsonSchema)]
+#[allow(clippy::struct_field_names, reason = "the names are those of the API")]
+struct ThreadRetention {
+    max_age_seconds: Option<u32>,
+    cluster_max_age_seconds: Option<u32>,
+    /// The lower of the two.
+    effective_max_age_seconds: Option<u32>,
+}
+
+/// A thread that is exempt from retention.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LegalHold")]
+struct HoldView {
+    thread_id: ThreadId,
+    title: Option<String>,
+    reason: Option<String>,
+    placed_by: UserId,
+    created_at: Rfc3339,
+}
+
+/// A page of legal holds.
+#[derive(Serialize, JsonSchema)]
+struct LegalHoldPage {
+    legal_holds: Vec<HoldView>,
+    next_cursor: NextCursor,
+}
+
+async fn max_age_of(state: &GatewayState, request: Request) -> Result<MaxAge, ApiError> {
+    let NewRetention { max_age_seconds } = read_body(state, request).await?;
+    Ok(MaxAge { seconds: max_age_seconds.map(|Count(seconds)| seconds) })
+}
+
+fn audit_detail(max_age: MaxAge) -> String {
+    max_age.seconds.map_or_else(|| "max_age_seconds=none".into(), |seconds| format!("max_age_seconds={seconds}"))
+}
+
+/// `GET /v1/threads/{id}/retention`
+async fn of_thread(
+    State(state): State<GatewayState>,
+    Caller(who): Caller,
+    path: ThreadPath,
+) -> Result<Response, ApiError> {
+    let (own, cluster) = retention::of_thread(state.actor(&who), path.id()?).await?;
+    let view = ThreadRetention {
+        max_age_seconds: own.seconds,
+        cluster_max_age_seconds: cluster.seconds,
+        effective_max_age_seconds: own.seconds.into_iter().chain(cluster.seconds).min(),
+    };
+    json(&state, StatusCode::OK, &view, 128)
+}
+
+/// `PUT /v1/threads/{id}/retention`
+async fn set_for_thread(
+    State(state): State<GatewayState>,
+    Caller(who): Caller,
+    path: ThreadPath,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let max_age = max_age_of(&state, request).await?;
+    retention::set_for_thread(state.actor(&who), path.id()?, max_age, false).await?;
+    Ok(no_content())
+}
+
+/// `GET /v1/admin/retention`
+async fn of_cluster(State(state): State<GatewayState>, Admin(staff): Admin) -> Result<Response, ApiError> {
+    let max_age_seconds = retention::of_cluster(state.actor(&staff.who)).await?.seconds;
+    json(&state, StatusCode::OK, &ClusterRetention { max_age_seconds }, 32)
+}
+
+/// `PUT /v1/admin/retention`
+async fn set_for_cluster(
+    State(state): State<GatewayState>,
+    Admin(staff): Admin,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let max_age = max_age_of(&state, request).await?;
+    staff.note(audit_detail(max_age));
+    retention::set_for_cluster(state.actor(&staff.who), max_age).await?;
+    Ok(no_content())
+}
+
+/// `PUT /v1/admin/retention/threads/{id}`
+async fn set_for_any_thread(
+    State(state): State<GatewayState>,
+    Admin(staff): Admin,
+    path: ThreadPath,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let max_age = max_age_of(&state, request).await?;
+    staff.note(audit_detail(max_age));
+    retention::set_for_thread(state.actor(&staff.who), path.id()?, max_age, true).await?;
+    Ok(no_content())
+}
+
+/// `GET /v1/admin/legal-holds`
+async fn holds(State(state): State<GatewayState>, Admin(staff): Admin, uri: Uri) -> Result<Response, ApiError> {
+    let mut params = Params::of(&uri)?;
+    let limit = params.page_size();
+    let cursor = params.take("cursor", |text| Ok(text.to_owned()));
+    params.finish()?;
+    let seal = CursorSeal::new(&state.secret()?, &staff.who.user, List::LegalHolds);
+    let thread = |place: Vec<u8>| <[u8; 16]>::try_from(place).map(ThreadId).map_err(|_| invalid_cursor());
+    let after = cursor.map(|cursor| seal.open(&cursor).and_then(thread)).transpose()?;
+    let (held, more) = retention::holds(state.actor(&staff.who), after, limit).await?;
+    let next_cursor = NextCursor(held.last().filter(|_| more).map(|last| seal.seal(&last.thread.0)));
+    let size = 128 + 1_024 * held.len();
+    let views = held.into_iter().map(|HeldThread { thread, title, hold }| HoldView {
+        thread_id: thread,
+        title,
+        reason: hold.reason,
+        placed_by: hold.by,
+        created_at: Rfc3339(hold.at),
+    });
+    json(&state, StatusCode::OK, &LegalHoldPage { legal_holds: views.collect(), next_cursor }, size)
+}
+
+/// `PUT /v1/admin/legal-holds/{id}`
+async fn place_hold(
+    State(state): State<GatewayState>,
+    Admin(staff): Admin,
+    path: ThreadPath,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let NewLegalHold { reason } = read_body(&state, request).await?;
+    retention::set_hold(state.actor(&staff.who), path.id()?, true, reason.map(|Bounded(reason)| reason)).await?;
+    Ok(no_content())
+}
+
+/// `DELETE /v1/admin/legal-holds/{id}`
+async fn release_hold(
+    State(state): State<GatewayState>,
+    Admin(staff): Admin,
+    path: ThreadPath,
+) -> Result<Response, ApiError> {
+    retention::set_hold(state.actor(&staff.who), path.id()?, false, None).await?;
+    Ok(no_content())
+}

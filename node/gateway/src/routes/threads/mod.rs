@@ -1,0 +1,293 @@
+//! Routes for creating, reading and changing threads.
+//!
+//! Owns: `POST /v1/threads`, `GET /v1/threads/{id}` and its PATCH.
+//! Must not know: who may see a thread; its shard does.
+//! Invariants: a pair has one thread id, a retried creation the id of its first try; an Idempotency-Key is good for one
+//! body, whichever shard that body leads to.
+
+pub(crate) mod group_admin;
+pub(crate) mod inbox;
+pub(crate) mod member_list;
+pub(crate) mod participants;
+pub(crate) mod thread_invites;
+pub(crate) mod thread_list;
+
+use super::channels::is_server_admin;
+use super::operation::{Key, OF_THREAD, Operation, READ, UNCHANGED, Verb, WRITE, body, located, success};
+use super::respond::{self, json_done, json_tagged, replayed};
+use crate::GatewayState;
+use crate::parse::extract::{Caller, ThreadPath, idempotency_key, json_body};
+use crate::parse::input::{Complaint, Object};
+use crate::parse::metadata::MetadataInput;
+use crate::parse::read::{Members, request};
+use crate::parse::values::{Bounded, Change, List, Picture};
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::Response;
+use axum::routing::on;
+use messenger_base::api::error::{ApiError, FieldError};
+use messenger_base::api::view::ThreadView;
+use messenger_base::auth::Identity;
+use messenger_proto::channel::{ChannelSettings, ChannelVisibility};
+use messenger_proto::command::ThreadReply;
+use messenger_proto::error::ErrorCode as E;
+use messenger_proto::ids::UserId;
+use messenger_proto::limits::{DESCRIPTION_MAX, THREAD_MEMBERS_MAX, TITLE_MAX};
+use messenger_proto::model::{Encryption, Thread, ThreadKind};
+use messenger_proto::request::Replied;
+use messenger_service::access::rates::Class;
+use messenger_service::actor::idempotency::IdempotencyKey;
+use messenger_service::threads;
+use serde_json::json;
+
+/// Elements of a list of users at most: room for everyone, some twice.
+const USER_LIST_MAX: usize = 4 * THREAD_MEMBERS_MAX;
+const NO_OTHER_USER: &str = "must include a user other than the creator";
+
+pub(crate) const OPERATIONS: &[Operation] = &[
+    Operation {
+        verb: Verb::Post,
+        path: "/v1/threads",
+        handler: |method| on(method, create),
+        limit: Class::Threads,
+        id: "createThread",
+        tag: "threads",
+        summary: "Create a thread",
+        about: "The creator is always a participant, whether listed or not. Two users have only one one-to-one \
+            thread of each `encryption`: creating it again returns 200 with the existing thread. If message requests are enabled, the \
+            thread is a request for each user who shares no thread with the creator. An `Idempotency-Key` that \
+            created a group never expires: reusing it with a different body returns 422 `idempotency_key_reused`. \
+            A `CHANNEL` is always server-readable, requires a title, and can start without other participants.",
+        key: Key::Honoured,
+        body: body::<NewThread>(|| json!({ "type": "GROUP", "participants": ["bob", "carol"], "title": "Lunch" })),
+        successes: &[
+            located::<ThreadView>(201, "The thread was created."),
+            success::<ThreadView>(200, "The one-to-one thread already exists."),
+        ],
+        errors: &[E::Forbidden, E::Conflict, E::ContactRefused, E::UserDeleted, E::QuotaExceeded],
+        ..WRITE
+    },
+    Operation {
+        path: "/v1/threads/{thread_id}",
+        handler: |method| on(method, one),
+        id: "getThread",
+        tag: "threads",
+        summary: "Retrieve a thread",
+        successes: &[success::<ThreadView>(200, "The thread."), UNCHANGED],
+        errors: OF_THREAD,
+        ..READ
+    },
+    Operation {
+        verb: Verb::Patch,
+        path: "/v1/threads/{thread_id}",
+        handler: |method| on(method, update),
+        id: "updateThread",
+        tag: "threads",
+        summary: "Update a group",
+        about: "By default, only admins can change the title, description, picture and metadata; see the thread's \
+            `rules`. In a one-to-one thread, either participant can change the metadata and nothing else. Omitted fields are unchanged, and \
+            null clears a field.",
+        body: body::<ThreadChange>(|| json!({ "title": "Dinner", "description": null })),
+        successes: &[success::<ThreadView>(200, "The updated thread.")],
+        errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::NotAGroup, E::AssetProcessing],
+        ..WRITE
+    },
+];
+
+/// Users whom a request names, some perhaps twice.
+pub(crate) type Users = List<UserId, 1, USER_LIST_MAX>;
+
+request! {
+    /// The thread to create.
+    struct NewThread {
+        r#type: ThreadKind,
+        #[schemars(
+            description = format!("Up to {THREAD_MEMBERS_MAX}, including the creator. For a 1_TO_1, the other user. Optional only for a CHANNEL.")
+        )]
+        participants: Option<List<UserId, 0, USER_LIST_MAX>>,
+        title: Option<Bounded<TITLE_MAX>>,
+        description: Option<Bounded<DESCRIPTION_MAX>>,
+        /// `e2e`, the default: only the participants' devices can read the messages. `server`: the server can read and
+        /// search them. It cannot be changed later.
+        encryption: Option<Encryption>,
+        /// Only for a channel. `private`, the default: users must be added or invited. `public`: every user can find, read
+        /// and join it.
+        visibility: Option<ChannelVisibility>,
+        /// Only for a channel: whether new accounts join it. Requires a server admin.
+        default: Option<bool>,
+        /// Ignored if the one-to-one thread already exists.
+        metadata: Option<MetadataInput>,
+    }
+}
+
+request! {
+    /// Changes to a group's title, description and picture. Omitted fields are unchanged.
+    struct ThreadChange {
+        #[schemars(with = "Option<Bounded<TITLE_MAX>>")]
+        title: Change<Bounded<TITLE_MAX>>,
+        #[schemars(with = "Option<Bounded<DESCRIPTION_MAX>>")]
+        description: Change<Bounded<DESCRIPTION_MAX>>,
+        #[schemars(with = "Option<Picture>")]
+        picture: Change<Picture>,
+        /// Replaces the whole object.
+        #[schemars(with = "Option<MetadataInput>")]
+        metadata: Change<MetadataInput>,
+    }
+}
+
+/// `POST /v1/threads`
+pub(crate) async fn create(
+    State(state): State<GatewayState>,
+    Caller(creator): Caller,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let key = idempotency_key(request.headers());
+    let body = json_body(&state, request).await?;
+    let Replied { replayed: was_replayed, body: reply } = create_from(&state, &creator, key, &body).await?;
+    let status = if reply.created { StatusCode::CREATED } else { StatusCode::OK };
+    let mut response = replayed(answer_done(&state, status, &reply.thread)?, was_replayed);
+    if reply.created {
+        response = respond::located(response, &format!("/v1/threads/{}", reply.thread.id));
+    }
+    Ok(response)
+}
+
+/// Validates a JSON request body and creates the thread.
+pub(crate) async fn create_from(
+    state: &GatewayState,
+    creator: &Identity,
+    key: Result<Option<IdempotencyKey>, FieldError>,
+    body: &[u8],
+) -> Result<Replied<ThreadReply>, ApiError> {
+    let mut object = Object::parse(body)?;
+    let asked = take_new(&mut object, &creator.user);
+    let key = object.beside(key).flatten();
+    object.finish()?;
+    let asked = asked.ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"))?;
+    if asked.channel.is_some_and(|channel| channel.is_default) && !is_server_admin(state, creator).await? {
+        return Err(ApiError::new(E::Forbidden, "Only a server admin can create a default channel."));
+    }
+    let (asks, allowed) = (state.asks_consent(), state.allowed_threads());
+    Ok(threads::create(state.actor(creator), &state.secret()?, asks, allowed, key.as_ref(), asked).await?)
+}
+
+/// `GET /v1/threads/{id}`
+pub(crate) async fn one(
+    State(state): State<GatewayState>,
+    Caller(viewer): Caller,
+    path: ThreadPath,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    let thread = path.id()?;
+    let thread = threads::one(state.actor(&viewer), thread).await?;
+    json_tagged(&state, &headers, &ThreadView::of(&thread), size_hint(&thread))
+}
+
+/// `PATCH /v1/threads/{id}`: members that are left out stay as they are, null takes them away.
+pub(crate) async fn update(
+    State(state): State<GatewayState>,
+    Caller(actor): Caller,
+    path: ThreadPath,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let body = json_body(&state, request).await?;
+    let mut object = Object::parse(&body)?;
+    let thread = path.beside(&mut object);
+    let change = ThreadChange::take(&mut object);
+    object.finish()?;
+    let asked =
+        thread.zip(change).ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"));
+    let (thread, ThreadChange { title, description, picture, metadata }) = asked?;
+    let change = threads::ThreadChange {
+        title: title.text(|Bounded(text)| text),
+        description: description.text(|Bounded(text)| text),
+        picture: picture.text(|Picture(url)| url),
+        metadata: metadata.metadata(),
+    };
+    let thread = threads::update(state.actor(&actor), thread, change).await?;
+    answer_done(&state, StatusCode::OK, &thread)
+}
+
+/// Reads a thread to be made by this user.
+fn take_new(object: &mut Object<'_>, creator: &UserId) -> Option<threads::NewThread> {
+    let (kind, named, title, description, encryption, visibility, default, metadata) = NewThread::parts(object);
+    let named = take_participants(object, kind, named?);
+    let (kind, named) = (kind?, named?);
+    let others = without_repeats(&named, Some(creator));
+    if let Err(complaint) = check_count(kind, others.len()) {
+        object.complain("participants", complaint);
+    }
+    let (title, description) = (title?.map(|Bounded(text)| text), description?.map(|Bounded(text)| text));
+    let channel = take_channel(object, kind, visibility?, default?);
+    let encryption = encryption?.unwrap_or(if channel.is_some() { Encryption::Server } else { Encryption::default() });
+    if channel.is_some() && !encryption.is_readable() {
+        object.complain("encryption", "must be server for a CHANNEL");
+    }
+    if channel.is_some() && title.as_deref().is_none_or(|title| title.trim().is_empty()) {
+        object.complain("title", "must not be empty for a channel");
+    }
+    let metadata = metadata?.and_then(|MetadataInput(metadata)| metadata.stored());
+    Some(threads::NewThread { kind, named, others, title, description, encryption, metadata, channel })
+}
+
+/// Only a channel can be created without participants.
+fn take_participants(
+    object: &mut Object<'_>,
+    kind: Option<ThreadKind>,
+    given: Option<List<UserId, 0, USER_LIST_MAX>>,
+) -> Option<Vec<UserId>> {
+    let named = given.map(|List(named)| named);
+    if kind == Some(ThreadKind::Channel) || named.as_ref().is_some_and(|named| !named.is_empty()) {
+        return Some(named.unwrap_or_default());
+    }
+    object.complain(
+        "participants",
+        if named.is_some() { NO_OTHER_USER } else { "is required unless the type is CHANNEL" },
+    );
+    None
+}
+
+/// The settings of a new channel. Other kinds of thread must not have any.
+fn take_channel(
+    object: &mut Object<'_>,
+    kind: ThreadKind,
+    visibility: Option<ChannelVisibility>,
+    is_default: Option<bool>,
+) -> Option<ChannelSettings> {
+    if kind == ThreadKind::Channel {
+        let visibility = visibility.unwrap_or(ChannelVisibility::Private);
+        return Some(ChannelSettings { visibility, is_default: is_default.unwrap_or(false), archived: false });
+    }
+    for (name, is_given) in [("visibility", visibility.is_some()), ("default", is_default.is_some())] {
+        if is_given {
+            object.complain(name, "is accepted only for a CHANNEL");
+        }
+    }
+    None
+}
+
+/// The users in their order, each once, perhaps less one of them.
+pub(crate) fn without_repeats(users: &[UserId], but: Option<&UserId>) -> Vec<UserId> {
+    let mut seen = std::collections::HashSet::with_capacity(users.len());
+    users.iter().filter(|user| Some(*user) != but && seen.insert(*user)).cloned().collect()
+}
+
+fn check_count(kind: ThreadKind, others: usize) -> Result<(), Complaint> {
+    match (kind, others) {
+        (ThreadKind::OneToOne | ThreadKind::Group, 0) => Err(NO_OTHER_USER.into()),
+        (ThreadKind::OneToOne, 2..) => Err("must include exactly one other user for a 1_TO_1".into()),
+        (ThreadKind::Group | ThreadKind::Channel, THREAD_MEMBERS_MAX..) => {
+            Err(format!("must have at most {THREAD_MEMBERS_MAX} users, including the creator").into())
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The thread that a command answers with.
+pub(crate) fn answer_done(state: &GatewayState, status: StatusCode, thread: &Thread) -> Result<Response, ApiError> {
+    json_done(state, status, &ThreadView::of(thread), size_hint(thread))
+}
+
+fn size_hint(thread: &Thread) -> usize {
+    640 + 128 * thread.participants.len()
+}

@@ -1,0 +1,105 @@
+//! Routes for a thread's participants.
+//!
+//! Owns: `POST /v1/threads/{id}/participants` and `DELETE /v1/threads/{id}/participants/{uid}`.
+//! Must not know: who may change it; the thread's shard does.
+
+use crate::GatewayState;
+use crate::parse::extract::{Caller, MemberPath, ThreadPath, idempotency_key, json_body};
+use crate::parse::input::Object;
+use crate::parse::read::{Members, request};
+use crate::parse::values::List;
+use crate::routes::operation::{DONE, Key, Operation, Verb, WRITE, body, success};
+use crate::routes::respond::{no_content, replayed};
+use crate::routes::threads::{Users, answer_done, without_repeats};
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::on;
+use messenger_base::api::error::ApiError;
+use messenger_base::api::view::ThreadView;
+use messenger_proto::error::ErrorCode as E;
+use messenger_proto::request::Replied;
+use messenger_service::access::rates::Class;
+use messenger_service::threads;
+use serde_json::json;
+
+pub(crate) const OPERATIONS: &[Operation] = &[
+    Operation {
+        verb: Verb::Post,
+        path: "/v1/threads/{thread_id}/participants",
+        handler: |method| on(method, add),
+        limit: Class::Threads,
+        id: "addParticipants",
+        tag: "threads",
+        summary: "Add participants to a group",
+        about: "By default, only admins can add participants; see the thread's `rules`. Users who are already participants are unchanged.",
+        key: Key::Honoured,
+        body: body::<NewParticipants>(|| json!({ "user_ids": ["dave"] })),
+        successes: &[success::<ThreadView>(200, "The thread, including the new participants.")],
+        errors: &[
+            E::NotFound,
+            E::NotAMember,
+            E::Forbidden,
+            E::NotAGroup,
+            E::ThreadFull,
+            E::Banned,
+            E::Conflict,
+            E::ContactRefused,
+            E::UserDeleted,
+        ],
+        ..WRITE
+    },
+    Operation {
+        verb: Verb::Delete,
+        path: "/v1/threads/{thread_id}/participants/{user_id}",
+        handler: |method| on(method, remove),
+        id: "removeParticipant",
+        tag: "threads",
+        summary: "Remove a participant or leave a group",
+        about: "Admins can remove other participants. Any participant can leave by passing their own user id (`me` is \
+            not accepted). When the last admin leaves, the longest-standing participant becomes admin. Removing a \
+            user who has already left also returns 204.",
+        successes: DONE,
+        errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::NotAGroup],
+        ..WRITE
+    },
+];
+
+request! {
+    /// The users to add.
+    struct NewParticipants { user_ids: Users }
+}
+
+/// `POST /v1/threads/{id}/participants`
+pub(crate) async fn add(
+    State(state): State<GatewayState>,
+    Caller(actor): Caller,
+    path: ThreadPath,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let key = idempotency_key(request.headers());
+    let body = json_body(&state, request).await?;
+    let mut object = Object::parse(&body)?;
+    let asked = NewParticipants::take(&mut object);
+    let thread = path.beside(&mut object);
+    let key = object.beside(key).flatten();
+    object.finish()?;
+    let asked =
+        thread.zip(asked).ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"));
+    let (thread, NewParticipants { user_ids: List(named) }) = asked?;
+    let users = without_repeats(&named, None);
+    let Replied { replayed: was_replayed, body: thread } =
+        threads::add_participants(state.actor(&actor), state.asks_consent(), key.as_ref(), thread, &named, users)
+            .await?;
+    Ok(replayed(answer_done(&state, StatusCode::OK, &thread)?, was_replayed))
+}
+
+/// `DELETE /v1/threads/{id}/participants/{uid}`
+pub(crate) async fn remove(
+    State(state): State<GatewayState>,
+    Caller(actor): Caller,
+    MemberPath(thread, user): MemberPath,
+) -> Result<Response, ApiError> {
+    threads::remove_participant(state.actor(&actor), thread, user).await?;
+    Ok(no_content())
+}

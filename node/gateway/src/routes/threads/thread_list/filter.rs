@@ -1,0 +1,58 @@
+//! Filters of the thread list, by type and by a metadata value.
+//!
+//! Owns: their query parameters, and binding a cursor to them.
+//! Must not know: how a shard evaluates a filter.
+
+use crate::parse::cursor::List;
+use crate::parse::extract::Params;
+use crate::parse::metadata::matching;
+use crate::routes::operation::{Parameter, Shape, parameter};
+use messenger_base::api::schema;
+use messenger_proto::inbox::ThreadList;
+use messenger_proto::metadata::{METADATA_BYTES_MAX, ThreadFilter, is_key};
+use messenger_proto::model::ThreadKind;
+use messenger_proto::wire::Wire;
+use messenger_service::actor::idempotency::BodyHash;
+use schemars::json_schema;
+
+pub(super) const TYPE: Parameter = parameter::<ThreadKind>("type", "Lists only threads of this type.");
+
+pub(super) const METADATA_KEY: Parameter = Parameter {
+    name: "metadata_key",
+    about: "Lists only threads whose metadata has this key with the value `metadata_value`.",
+    shape: Shape::inline(|_| json_schema!({ "type": "string", "pattern": "^[A-Za-z0-9_.-]{1,64}$" })),
+    is_required: false,
+};
+
+pub(super) const METADATA_VALUE: Parameter = Parameter {
+    name: "metadata_value",
+    about: "Required with `metadata_key`. Matches an equal string, and a number or boolean that is written this way.",
+    shape: Shape::inline(|_| schema::text(METADATA_BYTES_MAX)),
+    is_required: false,
+};
+
+/// Reads the filter, if the request has one.
+pub(super) fn take(params: &mut Params) -> Option<ThreadFilter> {
+    let kind = params
+        .take(TYPE.name, |text| ThreadKind::parse(text).ok_or_else(|| "must be one of 1_TO_1, GROUP, CHANNEL".into()));
+    let key = params.take(METADATA_KEY.name, |text| {
+        if is_key(text) { Ok(text.to_owned()) } else { Err("must be 1-64 characters from A-Z a-z 0-9 _ . -".into()) }
+    });
+    let value = params.take(METADATA_VALUE.name, |text| {
+        let too_long = || format!("must be at most {METADATA_BYTES_MAX} bytes").into();
+        if text.len() <= METADATA_BYTES_MAX { Ok(text.to_owned()) } else { Err(too_long()) }
+    });
+    if key.is_some() != value.is_some() {
+        params.complain(METADATA_VALUE.name, "must be given if and only if metadata_key is given");
+    }
+    let any_of = key.zip(value).map(|(key, value)| matching(&key, &value)).unwrap_or_default();
+    (kind.is_some() || !any_of.is_empty()).then_some(ThreadFilter { kind, any_of })
+}
+
+/// The list that a cursor belongs to.
+pub(super) fn list((list, filter): (ThreadList, Option<&ThreadFilter>)) -> List {
+    let Some(filter) = filter else { return List::Threads(list) };
+    let mut hash = BodyHash::new(list.as_str());
+    hash.bytes(&filter.to_wire());
+    List::FilteredThreads(hash.finish())
+}

@@ -1,0 +1,76 @@
+//! Routes for whom a user lets near.
+//!
+//! Owns: `GET` and `PUT /v1/users/me/contacts`.
+//! Must not know: who knows whom.
+
+use crate::GatewayState;
+use crate::parse::extract::{Caller, json_body};
+use crate::parse::input::Object;
+use crate::parse::read::{Members, request};
+use crate::routes::operation::{Operation, READ, Verb, WRITE, body, success};
+use crate::routes::respond::{json, json_done};
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::on;
+use messenger_base::api::error::ApiError;
+use messenger_proto::inbox::Contacts;
+use messenger_service::users::contacts;
+use serde::Serialize;
+
+pub(crate) const OPERATIONS: &[Operation] = &[
+    Operation {
+        path: "/v1/users/me/contacts",
+        handler: |method| on(method, one),
+        id: "getContacts",
+        tag: "users",
+        summary: "Retrieve your contact setting",
+        successes: &[success::<Choice>(200, "The current setting.")],
+        ..READ
+    },
+    Operation {
+        verb: Verb::Put,
+        path: "/v1/users/me/contacts",
+        handler: |method| on(method, set),
+        id: "setContacts",
+        tag: "users",
+        summary: "Update your contact setting",
+        about: "Controls who can add you to new threads. With `known`, only users who share a thread that you have \
+            accepted can add you. Requests from other users fail with `contact_refused`. Existing threads are not \
+            affected.",
+        body: body::<Choice>(|| serde_json::json!({ "from": "known" })),
+        successes: &[success::<Choice>(200, "The updated setting.")],
+        ..WRITE
+    },
+];
+
+request! {
+    /// Who can start a thread with you or add you to a group.
+    #[derive(Serialize)]
+    #[schemars(rename = "Contacts")]
+    struct Choice { from: Contacts }
+}
+
+const SIZE: usize = 32;
+
+/// `GET /v1/users/me/contacts`
+pub(crate) async fn one(State(state): State<GatewayState>, Caller(viewer): Caller) -> Result<Response, ApiError> {
+    let from = contacts::of(state.actor(&viewer)).await?;
+    json(&state, StatusCode::OK, &Choice { from }, SIZE)
+}
+
+/// `PUT /v1/users/me/contacts`
+pub(crate) async fn set(
+    State(state): State<GatewayState>,
+    Caller(actor): Caller,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let body = json_body(&state, request).await?;
+    let mut object = Object::parse(&body)?;
+    let asked = Choice::take(&mut object);
+    object.finish()?;
+    let Choice { from } =
+        asked.ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"))?;
+    contacts::set(state.actor(&actor), from).await?;
+    json_done(&state, StatusCode::OK, &Choice { from }, SIZE)
+}

@@ -1,0 +1,6 @@
+//! Tests of the routes of users: profiles, privacy, blocks, exports and deletion.
+
+pub(crate) mod blocks;
+pub(crate) mod contacts;
+pub(crate) mod presence;
+pub(crate) mod profiles;

@@ -1,0 +1,61 @@
+//! The user on whose behalf a use case runs.
+//!
+//! Owns: what all use cases share. A use case is a function that takes an [`Actor`] and typed input, and returns typed output or a
+//! refusal. REST handlers, GraphQL fields and socket frames call the same one.
+//! Must not know: HTTP, JSON, frames; who may do a thing and whether it fits, which the shards decide.
+//! Invariants: only use cases build commands, under the bearer's token, so that its shard can refuse it.
+
+pub mod idempotency;
+mod write_only;
+
+use idempotency::Origin;
+use messenger_base::auth::Identity;
+use messenger_proto::error::Refusal;
+use messenger_proto::request::{CommandHeader, Operation, Replied, Routed, ShardQuery};
+use messenger_router::Router;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Who acts, by which way to the shards, and until when.
+#[derive(Clone, Copy)]
+pub struct Actor<'a> {
+    /// Whose token it is.
+    pub identity: &'a Identity,
+    /// The way to the shards.
+    pub router: &'a Router,
+    /// When it must have ended.
+    pub deadline: Instant,
+}
+
+impl Actor<'_> {
+    /// The same with so much time from now on.
+    #[must_use]
+    pub fn within(self, time: Duration) -> Self {
+        Self { deadline: Instant::now() + time, ..self }
+    }
+
+    /// Asks the shard that a question is for.
+    pub(crate) async fn ask<Q: ShardQuery + Routed>(&self, query: Q) -> Result<Q::Answer, Refusal> {
+        self.router.ask(query, self.deadline).await
+    }
+
+    /// Has the shard that an operation is for carry it out.
+    pub(crate) async fn run<O: Operation + Routed>(
+        &self,
+        origin: Origin,
+        body_hash: u64,
+        op: O,
+    ) -> Result<Replied<O::Reply>, Refusal> {
+        self.router.run(self.header(origin, body_hash), op, self.deadline).await
+    }
+
+    /// [`Actor::run`] for what a repeat finds done.
+    pub(crate) async fn do_once<O: Operation + Routed>(&self, op: O) -> Result<O::Reply, Refusal> {
+        Ok(self.run(Origin::minted(), 0, op).await?.body)
+    }
+
+    pub(crate) fn header(&self, origin: Origin, body_hash: u64) -> CommandHeader {
+        let Origin { id, retention } = origin;
+        CommandHeader { id, retention, body_hash, bearer: Some(self.identity.bearer()) }
+    }
+}

@@ -1,0 +1,7 @@
+//! Use cases of the cluster: its record, splits, backups and restores.
+//!
+//! Owns: only the list of these modules.
+//! Must not know: HTTP, JSON or frames.
+
+pub mod backup;
+pub mod splits;

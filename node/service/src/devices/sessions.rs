@@ -1,0 +1,90 @@
+//! Use cases of a realtime connection.
+//!
+//! Owns: the queries and commands that a connection needs in order to start, catch up and acknowledge.
+//! Must not know: sockets, frames, or when a failed request is retried.
+
+use crate::actor::idempotency::Origin;
+use messenger_proto::command::{Acknowledge, Acknowledgement, Bearer};
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_proto::keys::{DeviceStatusQuery, ListDevice};
+use messenger_proto::limits::DEPARTURE_RETENTION;
+use messenger_proto::query::{ResumeAnswer, ResumeFrom, ResumeQuery, UserThreadsQuery};
+use messenger_proto::request::{CommandHeader, ShardQuery};
+use messenger_proto::slot::Slot;
+use messenger_router::{Group, Router};
+use tokio::time::Instant;
+
+/// Returns the user's threads, including those that the user left within [`DEPARTURE_RETENTION`] before `now`.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn threads(
+    router: &Router,
+    user: UserId,
+    now: Millis,
+    deadline: Instant,
+) -> Result<<UserThreadsQuery as ShardQuery>::Answer, Refusal> {
+    let retention = u64::try_from(DEPARTURE_RETENTION.as_millis()).unwrap_or(u64::MAX);
+    let left_since = Some(Millis(now.0.saturating_sub(retention)));
+    router.ask(UserThreadsQuery { user, left_since, accepted: false }, deadline).await
+}
+
+/// Returns whether a device is listed, deleted or suspended.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn device_status(
+    router: &Router,
+    user: UserId,
+    device: DeviceId,
+    deadline: Instant,
+) -> Result<<DeviceStatusQuery as ShardQuery>::Answer, Refusal> {
+    router.ask(DeviceStatusQuery { user, device }, deadline).await
+}
+
+/// Adds the bearer's device to the user's device list.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn list_device(router: &Router, user: UserId, bearer: Bearer, deadline: Instant) -> Result<(), Refusal> {
+    let op = ListDevice { user, device: bearer.device.clone() };
+    let header = CommandHeader { id: Origin::minted().id, bearer: Some(bearer), ..CommandHeader::INTERNAL };
+    router.run(header, op, deadline).await.map(drop)
+}
+
+/// Reads the stored events that a device missed in the threads of one shard. If the shard has split, the response omits the threads
+/// of a half that fails.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn resume(router: &Router, query: ResumeQuery, deadline: Instant) -> Result<ResumeAnswer, Refusal> {
+    let ResumeQuery { user, device, threads, last_seen, max_bytes } = query;
+    let all = threads.len().max(1);
+    let part = |threads: Vec<ResumeFrom>| {
+        let max_bytes = (u64::from(max_bytes) * threads.len() as u64).div_ceil(all as u64) as u32;
+        ResumeQuery { user: user.clone(), device: device.clone(), threads, last_seen, max_bytes }
+    };
+    let (mut resumed, mut failure) = (Vec::new(), None);
+    for answer in router.ask_grouped(threads, |from| Slot::of_thread(from.thread), part, deadline).await {
+        match answer {
+            Ok(answer) => resumed.extend(answer.threads),
+            Err(refusal) => failure = Some(refusal),
+        }
+    }
+    match failure {
+        Some(refusal) if resumed.is_empty() => Err(refusal),
+        _ => Ok(ResumeAnswer { threads: resumed }),
+    }
+}
+
+/// Records acknowledgements as one log entry in each of their shards. Repeating them changes nothing.
+pub async fn acknowledge(
+    router: &Router,
+    items: Vec<Acknowledgement>,
+    deadline: Instant,
+) -> Vec<Group<Acknowledgement, ()>> {
+    let command =
+        |items| CommandHeader { id: Origin::minted().id, ..CommandHeader::INTERNAL }.with(Acknowledge { items });
+    router.run_grouped(items, |item| Slot::of_thread(item.thread), command, deadline).await
+}

@@ -1,0 +1,272 @@
+//! Importing one conversation.
+//!
+//! Owns: which thread each post goes into, the kind of those threads, and the ids of threads and messages.
+//! Must not know: archive formats, or how a post becomes a message.
+//! Invariants: a thread accepts only messages that are newer than its last one. So a conversation has a sequence of threads, called
+//! generations, and a post belongs to the first that has it or can accept it. A thread's last id only grows, so every run assigns a
+//! post to the same generation. Nearly every conversation needs only generation 0.
+
+use super::members::Cast;
+use super::messages::Placed;
+use super::report::{Journal, NAME_MAX, Notes};
+use super::users::Users;
+use super::{Import, clipped, deadline, digest, messages, retried};
+use crate::integrations::tasks::Halt;
+use messenger_archive::{Conversation, ConversationKind, Post, Reason, Stamp};
+use messenger_proto::channel::{ChannelSettings, ChannelVisibility};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{MessageId, Millis, ThreadId};
+use messenger_proto::import::{
+    CreateImportedThread, IMPORT_BATCH_MAX, ImportMessages, ImportStatusQuery, RecordImportedAuthors,
+};
+use messenger_proto::limits::{DESCRIPTION_MAX, TITLE_MAX};
+use messenger_proto::model::{Encryption, ThreadKind};
+use messenger_proto::request::CommandHeader;
+use messenger_proto::slot::Slot;
+use serde_json::json;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use tokio::task::spawn_blocking;
+
+/// The maximum number of threads of one conversation.
+const GENERATIONS_MAX: usize = 100;
+/// A batch ends once it has about this many bytes, or this many files.
+const BATCH_BYTES: usize = 256 << 10;
+const BATCH_FILES: usize = 8;
+/// The maximum number of authors in one command.
+const AUTHORS_AT_ONCE: usize = 1_000;
+/// The bytes of a channel's name that fit into a title, before the suffix of a later generation.
+const TITLE_BYTES: usize = TITLE_MAX - 20;
+
+/// A post, and whether it is a reply.
+type Loaded = (Post, bool);
+
+/// A conversation that is being imported.
+pub(super) struct Target<'a> {
+    pub(super) import: &'a Import,
+    pub(super) users: &'a Users,
+    index: usize,
+    pub(super) source: &'a Conversation,
+    pub(super) cast: Cast,
+    /// What the report calls it.
+    pub(super) name: String,
+    /// The settings of its threads, if they are channels.
+    pub(super) channel: Option<ChannelSettings>,
+    /// The number of generations that this run has prepared.
+    prepared: AtomicUsize,
+}
+
+/// Imports the rest of the conversation at the journal's position, and advances to the next.
+pub(super) async fn store(import: &Import, users: &Users, journal: &mut Journal) -> Result<(), Halt> {
+    let index = journal.state.conversations;
+    let (source, count) = (&import.export.conversations[index], import.export.stamps(index).len());
+    let name = clipped(source.title.as_ref().unwrap_or(&source.key), NAME_MAX).to_owned();
+    let cast = Cast::of(import, users, index);
+    let channel = retried(|| settings(import, source)).await?;
+    let target = Target { import, users, index, source, cast, name, channel, prepared: AtomicUsize::new(0) };
+    if target.cast.is_deserted || (source.kind == ConversationKind::Direct && count == 0) {
+        let (mut notes, left) = (Notes::default(), count - journal.state.posts);
+        notes.skip(Reason::DeletedUser, left, &target.name);
+        notes.skip(Reason::EmptyConversation, (count == 0).into(), &target.name);
+        journal.add(notes);
+        journal.state.done += left as u64;
+    } else {
+        retried(|| target.prepare(0)).await?;
+        while journal.state.posts < count {
+            let posts = target.load(journal.state.posts).await?;
+            let (notes, generation) = retried(|| target.store_batch(&posts)).await?;
+            journal.add(notes);
+            journal.state.generation = journal.state.generation.max(generation);
+            journal.state.posts += posts.len();
+            journal.state.done += posts.len() as u64;
+            journal.save_if_due().await?;
+        }
+        for generation in 0..=journal.state.generation {
+            journal.add(retried(|| target.publish(generation)).await?);
+            let (id, thread) = (clipped(&source.key, NAME_MAX), target.thread(generation).to_string());
+            journal.write(&json!({"type": "thread", "source_id": id, "name": target.name, "thread_id": thread}));
+        }
+        let last = journal.state.generation;
+        journal.add(retried(|| target.differences(last)).await?);
+    }
+    (journal.state.conversations, journal.state.posts, journal.state.generation) = (index + 1, 0, 0);
+    journal.save_if_due().await
+}
+
+fn group_id(import: &Import, source: &Conversation, generation: usize) -> ThreadId {
+    import.derive(&format!("thread {generation}"), &source.key)
+}
+
+/// The settings of a conversation's new threads, if they are channels. A channel that version 8 imported remains a group, and a
+/// later generation is never more open than the first.
+async fn settings(import: &Import, source: &Conversation) -> Result<Option<ChannelSettings>, Refusal> {
+    if source.kind != ConversationKind::Channel {
+        return Ok(None);
+    }
+    let first = import.status(ImportStatusQuery::of(group_id(import, source, 0))).await?;
+    if first.exists && first.channel.is_none() {
+        return Ok(None);
+    }
+    let is_closed =
+        !first.awaits_members && first.channel.is_some_and(|now| now.visibility == ChannelVisibility::Private);
+    let visibility =
+        if source.is_public && !is_closed { ChannelVisibility::Public } else { ChannelVisibility::Private };
+    Ok(Some(ChannelSettings { visibility, is_default: false, archived: source.is_archived }))
+}
+
+impl Target<'_> {
+    pub(super) fn is_pair(&self, generation: usize) -> bool {
+        generation == 0 && self.source.kind == ConversationKind::Direct && self.cast.members.len() == 2
+    }
+
+    pub(super) fn thread(&self, generation: usize) -> ThreadId {
+        if self.is_pair(generation) {
+            return self.import.node.secret.pair(&self.cast.members[0], &self.cast.members[1], Encryption::Server);
+        }
+        group_id(self.import, self.source, generation)
+    }
+
+    /// Whether the title or the description is truncated.
+    pub(super) fn has_long_texts(&self) -> bool {
+        let is_long = |text: Option<&String>, max| text.is_some_and(|text| text.len() > max);
+        is_long(self.source.title.as_ref(), TITLE_BYTES) || is_long(self.source.description.as_ref(), DESCRIPTION_MAX)
+    }
+
+    /// The id of a post in a thread. It carries the post's original time.
+    pub(super) fn message_id(&self, thread: ThreadId, stamp: Stamp) -> MessageId {
+        let author = self.import.export.users[stamp.author as usize].message_key();
+        let entropy = u64::from_be_bytes(digest(&[&thread.0, author.as_bytes()]));
+        MessageId::new(Millis(stamp.ms), Slot::of_thread(thread), stamp.counter, entropy)
+    }
+
+    /// The id by which a thread finds a post's root. Of a root that is not in the export, only the time and the counter are known.
+    fn root_id(&self, thread: ThreadId, post: &Post) -> Option<MessageId> {
+        let earlier = post.earlier_root.as_ref();
+        let earlier = earlier.map(|root| MessageId::new(Millis(root.ms), Slot::of_thread(thread), root.counter, 0));
+        post.parent.map(|parent| self.message_id(thread, parent)).or(earlier)
+    }
+
+    /// Where a post is, for the report.
+    pub(super) fn place(&self, stamp: Stamp) -> String {
+        let time = i64::try_from(stamp.ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
+        format!("{}, {:.0}", self.name, time.unwrap_or_default())
+    }
+
+    /// Reads the next batch of posts.
+    async fn load(&self, from: usize) -> Result<Vec<Loaded>, Halt> {
+        let (export, index) = (Arc::clone(&self.import.export), self.index);
+        let reading = spawn_blocking(move || {
+            let (mut posts, mut bytes, mut files) = (Vec::new(), 0, 0);
+            for position in (from..export.stamps(index).len()).take(IMPORT_BATCH_MAX) {
+                let (post, is_reply) = export.post(index, position)?;
+                bytes += post.content.text.len() + 128 * (post.content.reactions.len() + post.content.mentions.len());
+                files += post.content.attachments.len();
+                posts.push((post, is_reply));
+                if bytes >= BATCH_BYTES || files >= BATCH_FILES {
+                    break;
+                }
+            }
+            Ok::<_, messenger_archive::Error>(posts)
+        });
+        let read = reading.await.map_err(|error| Halt::Retry(error.to_string()))?;
+        read.map_err(|error| Halt::Retry(error.to_string()))
+    }
+
+    /// Creates a generation's thread unless it exists, and records it in its authors' shards.
+    async fn prepare(&self, generation: usize) -> Result<(), Refusal> {
+        let (import, source, thread) = (self.import, self.source, self.thread(generation));
+        let partner = self.is_pair(generation).then(|| self.cast.members[1].clone());
+        let title = source.title.as_deref().map(|title| clipped(title, TITLE_BYTES));
+        let title = title.filter(|title| !title.trim().is_empty()).or(self.channel.map(|_| "Imported channel"));
+        let title = match (generation, title) {
+            (0, title) => title.map(str::to_owned),
+            (_, Some(title)) => Some(format!("{title} (import {})", generation + 1)),
+            (_, None) => Some("Imported messages".to_owned()),
+        };
+        let first_post = import.export.stamps(self.index).next().map(|stamp| stamp.ms);
+        let create = CreateImportedThread {
+            thread,
+            kind: match (&partner, self.channel) {
+                (Some(_), _) => ThreadKind::OneToOne,
+                (None, Some(_)) => ThreadKind::Channel,
+                (None, None) => ThreadKind::Group,
+            },
+            creator: self.cast.members.first().unwrap_or(&import.admin).clone(),
+            partner,
+            title,
+            description: source.description.as_deref().map(|text| clipped(text, DESCRIPTION_MAX).to_owned()),
+            created_at: source.created_at.into_iter().chain(first_post).min().map_or(import.started_at, Millis),
+        };
+        import.run(create).await?;
+        for authors in self.cast.authors.chunks(AUTHORS_AT_ONCE) {
+            let record = |users| CommandHeader::INTERNAL.with(RecordImportedAuthors { thread, users });
+            for group in import.router.run_grouped(authors.to_vec(), Slot::of_user, record, deadline()).await {
+                group.result?;
+            }
+        }
+        self.prepared.fetch_max(generation + 1, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Stores those posts that are not stored yet, and returns the last generation that has one of them.
+    async fn store_batch(&self, posts: &[Loaded]) -> Result<(Notes, usize), Refusal> {
+        let (import, mut notes, mut pending) = (self.import, Notes::default(), Vec::new());
+        for loaded in posts {
+            let stamp = loaded.0.stamp;
+            if self.users[stamp.author as usize].is_none() {
+                notes.skip(Reason::DeletedUser, 1, &self.place(stamp));
+            } else if stamp.ms >= import.started_at.0 {
+                notes.skip(Reason::FutureMessage, 1, &self.place(stamp));
+            } else {
+                pending.push(loaded);
+            }
+        }
+        for generation in 0..GENERATIONS_MAX {
+            if generation >= self.prepared.load(Ordering::Relaxed) {
+                self.prepare(generation).await?;
+            }
+            pending = self.store_in(self.thread(generation), pending, &mut notes).await?;
+            if pending.is_empty() {
+                return Ok((notes, generation));
+            }
+        }
+        let detail = format!("{} was imported out of order {GENERATIONS_MAX} times. Set another source.", self.name);
+        Err(Refusal::new(ErrorCode::QuotaExceeded, detail))
+    }
+
+    /// Stores the posts that a thread can accept, and returns those that are too old for it.
+    async fn store_in<'p>(
+        &self,
+        thread: ThreadId,
+        posts: Vec<&'p Loaded>,
+        notes: &mut Notes,
+    ) -> Result<Vec<&'p Loaded>, Refusal> {
+        let import = self.import;
+        let ids: Vec<MessageId> = posts.iter().map(|(post, _)| self.message_id(thread, post.stamp)).collect();
+        let roots: Vec<Option<MessageId>> = posts.iter().map(|(post, _)| self.root_id(thread, post)).collect();
+        let wanted = roots.iter().flatten().copied().collect();
+        let status =
+            import.status(ImportStatusQuery { thread, ids: ids.clone(), users: Vec::new(), roots: wanted }).await?;
+        let is_stored_here =
+            |root: &MessageId| status.roots.contains(root) || (ids.contains(root) && Some(*root) > status.last);
+        let (mut messages, mut too_old) = (Vec::new(), Vec::new());
+        for ((loaded, id), root) in posts.into_iter().zip(ids.iter().copied()).zip(roots) {
+            let placed = Placed { post: &loaded.0, is_reply: loaded.1, id, root: root.filter(is_stored_here) };
+            match status.stored.iter().find(|stored| stored.id == id) {
+                Some(stored) if stored.run == import.run => messages::recount(self, &placed, stored, notes),
+                Some(_) => notes.counts.messages_already_imported += 1,
+                None if Some(id) < status.last => too_old.push(loaded),
+                None => messages.extend(messages::convert(self, &placed, notes).await?),
+            }
+        }
+        if !messages.is_empty() {
+            self.restrict(thread, &status, notes).await?;
+            // An attached file is released unless a message references it within a minute, so this follows all uploads.
+            for message in &mut messages {
+                super::files::attach(import, thread, message).await?;
+            }
+            import.run(ImportMessages { thread, run: import.run, messages, quiet: true }).await?;
+        }
+        Ok(too_old)
+    }
+}

@@ -1,0 +1,242 @@
+//! Imports of Slack and Mattermost exports.
+//!
+//! Owns: an import's options, and the order of its phases: read the archive, assign the users, add the emoji, store each
+//! conversation.
+//! Must not know: HTTP, archive formats.
+//! Invariants: nothing is stored until the whole archive has been validated. All ids are derived from the export, so repeating any
+//! step, or the whole import, creates nothing twice. Checkpoints only save time and keep the report's counts exact.
+
+mod conversation;
+mod emoji;
+mod files;
+mod members;
+mod messages;
+mod profile;
+mod publishing;
+mod report;
+mod staging;
+mod users;
+
+use crate::accounts::Accounts;
+use crate::actor::Actor;
+use crate::actor::idempotency::IdempotencyKey;
+use crate::files::assets;
+use crate::files::media::Media;
+use crate::integrations::tasks::{self, Halt, NewTask, Run};
+use crate::integrations::webhooks::WebhookSender;
+use messenger_archive::Export;
+use messenger_base::auth::{Holder, Identity, KeyMark, Scopes};
+use messenger_proto::accounts::ServerRole;
+use messenger_proto::asset::AssetId;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{CommandId, DeviceId, Millis, ThreadId, UserId};
+use messenger_proto::import::{IMPORT_DEVICE, ImportStatus, ImportStatusQuery};
+use messenger_proto::request::{CommandHeader, Operation, Replied, Routed};
+use messenger_proto::task::{PARAMS_MAX, Task, TaskKind};
+use messenger_proto::thread_id::ClusterSecret;
+use messenger_proto::version::Version;
+use messenger_proto::wire::Wire;
+use messenger_router::Router;
+use report::Journal;
+use sha2::{Digest, Sha256};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The time limit of one request to a shard.
+const STEP: Duration = Duration::from_secs(20);
+/// Attempts at one step before the run ends, and is resumed later from its checkpoint.
+const ATTEMPTS: u32 = 5;
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+
+messenger_proto::wire_struct! {
+    /// What an admin requests.
+    pub struct ImportOptions {
+        /// The uploaded archive.
+        1 => archive: AssetId,
+        /// Distinguishes installations whose users and channels can have the same names.
+        2 => source: String,
+        /// A user with no verified address here is assigned to the account with the same username.
+        3 => match_usernames: bool,
+        /// Files that the archive only links to are downloaded.
+        4 => download_files: bool,
+        5 => users: Vec<MappedUser>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// Assigns the user with this Slack id, username or email address to a user of the cluster.
+    pub struct MappedUser { 1 => name: String, 2 => user: UserId }
+}
+
+/// Starts an import. The caller has checked that the actor is an admin.
+///
+/// # Errors
+/// [`ErrorCode::InvalidRequest`] for an archive that the actor has not uploaded; a shard's refusal.
+pub async fn begin(
+    actor: Actor<'_>,
+    key: Option<&IdempotencyKey>,
+    options: &ImportOptions,
+    callback_url: Option<String>,
+) -> Result<Replied<Task>, Refusal> {
+    check_version(actor.router)?;
+    let invalid = |field: &str, detail: &'static str| Refusal {
+        field: Some(field.to_owned()),
+        ..Refusal::new(ErrorCode::InvalidRequest, detail)
+    };
+    let params = options.to_wire();
+    if params.len() > PARAMS_MAX {
+        return Err(invalid("users", "must be at most 64 KiB in total"));
+    }
+    let is_uploaded = match assets::own(actor, options.archive).await {
+        Ok(kept) => kept.asset.is_whole(),
+        // A finished import deletes its archive, and this may be a repeat of the request that started it.
+        Err(refusal) if refusal.code == ErrorCode::NotFound => key.is_some(),
+        Err(refusal) => return Err(refusal),
+    };
+    if !is_uploaded {
+        return Err(invalid("asset_id", "must be a file that you have uploaded completely"));
+    }
+    let new = NewTask { kind: TaskKind::Import, params: params.into(), input: Vec::new(), total: None, callback_url };
+    tasks::begin(actor, key, new).await
+}
+
+/// An import cannot be undone, so it waits for the version in which channels and guests are imported correctly.
+fn check_version(router: &Router) -> Result<(), Refusal> {
+    if router.version() < Version::NINE { Err(Refusal::needs_version(Version::NINE)) } else { Ok(()) }
+}
+
+/// What a node needs to execute imports.
+pub struct Importer {
+    /// The handling of accounts.
+    pub accounts: Accounts,
+    /// Where the archive is, and where attachments go.
+    pub media: Media,
+    /// The guarded client for linked files.
+    pub sender: WebhookSender,
+    /// The key from which ids are derived.
+    pub secret: ClusterSecret,
+    /// The directory for temporary files.
+    pub scratch: PathBuf,
+}
+
+/// Everything about one import that does not change while it runs.
+struct Import {
+    node: Importer,
+    router: Router,
+    admin: UserId,
+    options: ImportOptions,
+    export: Arc<Export>,
+    started_at: Millis,
+    /// Identifies this task in the messages that it stores; never 0.
+    run: u64,
+}
+
+impl Importer {
+    /// Executes an import from its checkpoint, and returns its report as JSON.
+    ///
+    /// # Errors
+    /// [`Halt`].
+    pub async fn work(self, run: Run) -> Result<String, Halt> {
+        let options = ImportOptions::decode_from(run.task.params.clone());
+        let options = options.map_err(|error| Halt::failed(ErrorCode::Internal, error.to_string()))?;
+        let (router, admin, task) = (run.router.clone(), run.user.clone(), run.task.id);
+        let (archive, identity) = (options.archive, self.identity(&admin));
+        let actor = || Actor { identity: &identity, router: &router, deadline: deadline() };
+        let mut journal = Journal::resume(run)?;
+        if !journal.state.is_complete {
+            check_version(&router)?;
+            let export = staging::read(&self, actor(), archive, &mut journal).await?;
+            let run = u64::from_be_bytes(digest(&[task.to_string().as_bytes()])) | 1;
+            let (router, started_at) = (router.clone(), task.begun_at());
+            let import = Import { node: self, router, admin, options, export: Arc::new(export), started_at, run };
+            journal.begin(&import.export);
+            let users = users::assign(&import, &mut journal).await?;
+            emoji::store(&import, &mut journal).await?;
+            while journal.state.conversations < import.export.conversations.len() {
+                conversation::store(&import, &users, &mut journal).await?;
+            }
+            journal.complete().await?;
+        }
+        // The archive holds every private conversation. If this fails, it expires within a day.
+        let _ = assets::delete(actor(), archive).await;
+        Ok(journal.result())
+    }
+
+    /// The identity under which the import acts for a user.
+    fn identity(&self, user: &UserId) -> Identity {
+        Identity {
+            user: user.clone(),
+            device: DeviceId::new(IMPORT_DEVICE).expect("the constant is a valid device id"),
+            scopes: Scopes::ALL,
+            issued_at: self.accounts.now(),
+            expires_at: Millis(u64::MAX),
+            signed_by: KeyMark::API_KEY,
+            role: ServerRole::User,
+            person: None,
+            holder: Holder::Device,
+        }
+    }
+}
+
+impl Import {
+    /// An id that every import of this source derives alike, and that cannot be guessed without the cluster's secret. Changing
+    /// this derivation would make a repeated import create everything again.
+    fn derive(&self, kind: &str, key: &str) -> ThreadId {
+        let parts = [self.export.format.as_str(), self.options.source.as_str(), kind, key].map(str::as_bytes);
+        let owner = UserId::new(IMPORT_DEVICE).expect("the constant is a valid user id");
+        self.node.secret.group(&owner, CommandId(digest(&parts)))
+    }
+
+    /// The actor for one step under an identity.
+    fn actor<'a>(&'a self, identity: &'a Identity) -> Actor<'a> {
+        Actor { identity, router: &self.router, deadline: deadline() }
+    }
+
+    async fn status(&self, query: ImportStatusQuery) -> Result<ImportStatus, Refusal> {
+        self.router.ask(query, deadline()).await
+    }
+
+    /// Runs an idempotent command.
+    async fn run<O: Operation + Routed>(&self, op: O) -> Result<O::Reply, Refusal> {
+        Ok(self.router.run(CommandHeader::INTERNAL, op, deadline()).await?.body)
+    }
+}
+
+fn deadline() -> Instant {
+    Instant::now() + STEP
+}
+
+/// The first bytes of the SHA-256 hash of a list.
+fn digest<const N: usize>(parts: &[&[u8]]) -> [u8; N] {
+    let mut hash = Sha256::new();
+    for part in parts {
+        hash.update((part.len() as u64).to_be_bytes());
+        hash.update(part);
+    }
+    let hash = hash.finalize();
+    std::array::from_fn(|at| hash[at])
+}
+
+/// Repeats an idempotent step after a temporary failure, or after a conflict with a live change.
+async fn retried<T, F: Future<Output = Result<T, Refusal>>>(step: impl Fn() -> F) -> Result<T, Halt> {
+    let mut attempt = 1;
+    loop {
+        match step().await {
+            Err(refusal) if refusal.code.retryable() || refusal.code == ErrorCode::Conflict => {
+                if attempt == ATTEMPTS {
+                    return Err(Halt::Retry(refusal.to_string()));
+                }
+                sleep(RETRY_PAUSE * (1 << attempt)).await;
+                attempt += 1;
+            }
+            ended => return Ok(ended?),
+        }
+    }
+}
+
+/// The longest prefix of up to `bytes` bytes.
+fn clipped(text: &str, bytes: usize) -> &str {
+    &text[..text.floor_char_boundary(bytes)]
+}

@@ -1,0 +1,93 @@
+//! Opening an imported thread to its members.
+//!
+//! Owns: the members and the settings that a thread gets after its history, and reporting how it differs from the export.
+//! Must not know: how messages are stored.
+//! Invariants: a thread gets its members once. A later import never widens access to it, and makes a public channel private before
+//! it adds messages that were private.
+
+use super::conversation::Target;
+use super::report::Notes;
+use crate::channels;
+use messenger_archive::{ConversationKind, Reason};
+use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, ChannelChange, ChannelSettings, ChannelVisibility};
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::{MessageId, ThreadId, UserId};
+use messenger_proto::import::{AnnounceImport, ImportStatus, ImportStatusQuery, PublishImportedThread};
+use messenger_proto::limits::THREAD_MEMBERS_MAX;
+use std::collections::BTreeSet;
+
+impl Target<'_> {
+    /// Makes a generation's thread visible to its members, and notifies them of its history.
+    pub(super) async fn publish(&self, generation: usize) -> Result<Notes, Refusal> {
+        let (thread, mut notes) = (self.thread(generation), Notes::default());
+        notes.skip(Reason::SeparateThread, (generation > 0).into(), &self.name);
+        if self.is_pair(generation) || self.admit(thread, &mut notes).await? {
+            notes.counts.threads = 1;
+            self.import.run(AnnounceImport { thread, by: self.import.admin.clone() }).await?;
+        }
+        Ok(notes)
+    }
+
+    /// Gives a thread its members unless it has them. Returns false if it cannot have any.
+    async fn admit(&self, thread: ThreadId, notes: &mut Notes) -> Result<bool, Refusal> {
+        let limit = if self.channel.is_some() { CHANNEL_MEMBERS_MAX } else { THREAD_MEMBERS_MAX };
+        let mut members = self.cast.admitted(self.import, thread, limit).await?;
+        notes.skip(Reason::MemberLimit, self.cast.members.len() - members.len(), &self.name);
+        let is_abandoned = self.source.kind == ConversationKind::Channel && self.cast.members.is_empty();
+        if is_abandoned {
+            notes.skip(Reason::NoMembers, 1, &self.name);
+            members.push(self.import.admin.clone());
+        }
+        let admins: BTreeSet<&UserId> = self.cast.admins.iter().collect();
+        let mut chunks = members.chunks(THREAD_MEMBERS_MAX).peekable();
+        while let Some(users) = chunks.next() {
+            let admins = users.iter().filter(|user| admins.contains(user)).cloned().collect();
+            let (members, channel, has_more) = (users.to_vec(), self.channel, chunks.peek().is_some());
+            self.import.run(PublishImportedThread { thread, members, admins, channel, has_more }).await?;
+            let query = ImportStatusQuery { users: users.to_vec(), ..ImportStatusQuery::of(thread) };
+            for user in self.import.status(query).await?.strangers.iter().filter(|_| !is_abandoned) {
+                notes.skip(Reason::MemberNotAdded, 1, &format!("{}: {user}", self.name));
+            }
+        }
+        // If every member is at a limit, the admin must not receive their conversation instead.
+        Ok(!members.is_empty())
+    }
+
+    /// Makes a public channel private if the export has it as private.
+    pub(super) async fn restrict(
+        &self,
+        thread: ThreadId,
+        now: &ImportStatus,
+        notes: &mut Notes,
+    ) -> Result<(), Refusal> {
+        if self.source.is_public || now.channel.is_none_or(|now| now.visibility == ChannelVisibility::Private) {
+            return Ok(());
+        }
+        let change = ChannelChange { visibility: Some(ChannelVisibility::Private), ..ChannelChange::default() };
+        let admin = self.import.node.identity(&self.import.admin);
+        channels::update(self.import.actor(&admin), thread, change, true).await?;
+        notes.skip(Reason::VisibilityChanged, 1, &self.name);
+        Ok(())
+    }
+
+    /// Reports how the conversation's threads, up to the generation `last`, differ from the export.
+    pub(super) async fn differences(&self, last: usize) -> Result<Notes, Refusal> {
+        let (source, mut notes, mut pinned) = (self.source, Notes::default(), 0);
+        for generation in 0..=last {
+            let thread = self.thread(generation);
+            let now = self.import.status(ImportStatusQuery::of(thread)).await?;
+            let ids: Vec<MessageId> = source.pins.iter().map(|pin| self.message_id(thread, pin.post)).collect();
+            pinned += now.pins.iter().filter(|id| ids.contains(id)).count();
+            let differs = |now: ChannelSettings| {
+                (now.visibility == ChannelVisibility::Public, now.archived) != (source.is_public, source.is_archived)
+            };
+            notes.skip(Reason::SettingsKept, now.channel.is_some_and(differs).into(), &self.name);
+        }
+        let is_group = source.kind == ConversationKind::Channel && self.channel.is_none();
+        notes.skip(Reason::KeptAsGroup, is_group.into(), &self.name);
+        notes.skip(Reason::PinLimit, source.pins.len().saturating_sub(pinned), &self.name);
+        notes.skip(Reason::InactiveMember, self.cast.inactive, &self.name);
+        notes.skip(Reason::NameTruncated, self.has_long_texts().into(), &self.name);
+        Ok(notes)
+    }
+}

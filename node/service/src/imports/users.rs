@@ -1,0 +1,186 @@
+//! Assigning the users of an export to users of the cluster.
+//!
+//! Owns: the order of the ways to match a user, and the accounts of those who match none.
+//! Must not know: conversations.
+//! Invariants: an assignment is permanent. It is stored as a claim on a name that only imports can derive, so a later import finds
+//! the same user after a change of address, and does not recreate a user who was deleted. A username alone matches only on request,
+//! because anyone can register one.
+
+use super::report::{Journal, NAME_MAX, Notes};
+use super::{Import, clipped, deadline, profile, retried};
+use crate::access::revocations::Revocations;
+use crate::accounts::flows::{AccountContext, Login, new_user};
+use crate::accounts::{Email, Username};
+use crate::integrations::tasks::Halt;
+use futures_util::future::try_join_all;
+use messenger_archive::{Reason, User};
+use messenger_proto::accounts::{AccountQuery, ClaimName, NameId, NameQuery};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::UserId;
+use messenger_proto::import::MarkImportedGuest;
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Users that are assigned concurrently.
+const AT_ONCE: usize = 16;
+
+/// The cluster's user for each user of the export, or `None` if that user was deleted.
+pub(super) type Users = Vec<Option<UserId>>;
+
+struct Assigned {
+    user: UserId,
+    is_deleted: bool,
+    /// This task created the account.
+    is_created: bool,
+    notes: Notes,
+}
+
+/// The names by which the user map can refer to a user, in order of precedence.
+fn names(person: &User) -> impl Iterator<Item = String> {
+    [Some(&person.key), person.email.as_ref(), Some(&person.username)]
+        .into_iter()
+        .flatten()
+        .map(|name| name.to_lowercase())
+}
+
+/// Assigns every user of the export. A resumed run finds the earlier assignments, and does not report them again.
+pub(super) async fn assign(import: &Import, journal: &mut Journal) -> Result<Users, Halt> {
+    let map: BTreeMap<String, &UserId> =
+        import.options.users.iter().map(|entry| (entry.name.to_lowercase(), &entry.user)).collect();
+    let mapped = |person: &User| names(person).find_map(|name| map.get(&name).copied());
+    let revocations = Revocations::new(import.router.clone());
+    let (mut users, reported) = (Users::new(), journal.state.users);
+    for people in import.export.users.chunks(AT_ONCE) {
+        let mut steps = Vec::new();
+        for person in people {
+            let (mapped, revocations) = (mapped(person), &revocations);
+            steps.push(retried(move || assign_one(import, revocations, person, mapped)));
+        }
+        for (person, assigned) in people.iter().zip(try_join_all(steps).await?) {
+            users.push((!assigned.is_deleted).then(|| assigned.user.clone()));
+            if users.len() > reported {
+                report(journal, person, assigned, mapped(person));
+            }
+        }
+        if users.len() == import.export.users.len() && users.len() > reported {
+            let known: BTreeSet<String> = import.export.users.iter().flat_map(names).collect();
+            let mut notes = Notes::default();
+            map.keys()
+                .filter(|name| !known.contains(*name))
+                .for_each(|name| notes.skip(Reason::MappingIgnored, 1, name));
+            journal.add(notes);
+        }
+        journal.save_if_due().await?;
+    }
+    Ok(users)
+}
+
+fn report(journal: &mut Journal, person: &User, assigned: Assigned, mapped: Option<&UserId>) {
+    let mut notes = assigned.notes;
+    notes.counts.users_created = assigned.is_created.into();
+    notes.counts.users_matched = (!assigned.is_created && !assigned.is_deleted).into();
+    if person.is_guest && !assigned.is_deleted {
+        notes.skip(Reason::Guest, 1, &person.username);
+        journal.list_guest(&person.username);
+    }
+    notes.skip(Reason::MappingIgnored, mapped.is_some_and(|user| *user != assigned.user).into(), &person.username);
+    journal.write(&json!({
+        "type": "user",
+        "source_id": clipped(&person.key, NAME_MAX),
+        "name": clipped(&person.username, NAME_MAX),
+        "user_id": assigned.user.as_str(),
+        "created": assigned.is_created,
+        "guest": person.is_guest,
+    }));
+    journal.add(notes);
+    journal.state.users += 1;
+    journal.state.done += 1;
+}
+
+/// The user to whom an earlier import assigned a key.
+async fn holder(import: &Import, key: &str) -> Result<Option<UserId>, Refusal> {
+    let name = NameId(import.derive("assignment", key).0);
+    Ok(import.router.ask(NameQuery { name }, deadline()).await?.holder.map(|holder| holder.user))
+}
+
+/// The key under which a user is assigned. An integration has an account for each name that it posted under. Which of them has the
+/// integration's own key depends on the period that was imported first.
+async fn key_of(import: &Import, person: &User) -> Result<String, Refusal> {
+    let (Some(base), Some(named)) = (&person.integration, person.named_key()) else { return Ok(person.key.clone()) };
+    if holder(import, &named).await?.is_some() {
+        return Ok(named);
+    }
+    let user = new_user(import.derive("user", base).0);
+    let Some(existing) = import.router.ask(AccountQuery { user }, deadline()).await?.profile else {
+        return Ok(person.key.clone());
+    };
+    let [theirs, ours] =
+        [existing.display_name, profile::display_name(person)].map(|name| name.map(|name| name.text.to_lowercase()));
+    // A deleted account has no name, and must not be created again.
+    Ok(if theirs == ours || (existing.deleted && person.key == *base) { base.clone() } else { named })
+}
+
+async fn assign_one(
+    import: &Import,
+    revocations: &Revocations,
+    person: &User,
+    mapped: Option<&UserId>,
+) -> Result<Assigned, Refusal> {
+    let router = &import.router;
+    let context = AccountContext { accounts: &import.node.accounts, router, revocations, deadline: deadline() };
+    let key = key_of(import, person).await?;
+    let name = NameId(import.derive("assignment", &key).0);
+    let own = new_user(import.derive("user", &key).0);
+    // An inactive user's address may belong to another person now, and would let a former employee reset the password.
+    let email = person.email.as_deref().filter(|_| person.is_active).and_then(|email| Email::new(email).ok());
+    let mut holder = holder(import, &key).await?;
+    if holder.is_none() {
+        let mut found = mapped.cloned();
+        if let (None, Some(email)) = (&found, &email) {
+            found = context.verified_owner(email).await?;
+        }
+        let username =
+            Username::new(&person.username).ok().filter(|_| import.options.match_usernames && person.is_active);
+        if let (None, Some(username)) = (&found, username) {
+            found = context.user_of(&Login::Username(username)).await?;
+        }
+        let user = found.unwrap_or_else(|| own.clone());
+        holder = Some(import.run(ClaimName { name, user, instead_of: None }).await?.user);
+    }
+    let user = holder.unwrap_or_else(|| own.clone());
+    let mut known = router.ask(AccountQuery { user: user.clone() }, deadline()).await?;
+    let mut notes = Notes::default();
+    if user == own && known.profile.is_none() {
+        let new = profile::of(import, person, &user, &mut notes).await?;
+        // The picture may have taken long to download.
+        let (context, usernames) =
+            (AccountContext { deadline: deadline(), ..context }, profile::usernames(person, &user));
+        match context.create_imported(&user, (&usernames, email.as_ref()), new, person.is_guest).await {
+            // Another import created it, or one of its names was taken over after a crash. The id is valid without an account.
+            Err(refusal) if refusal.code == ErrorCode::Conflict => {}
+            created => notes.skip(Reason::EmailTakenOver, created?.into(), &person.username),
+        }
+        known = router.ask(AccountQuery { user: user.clone() }, deadline()).await?;
+    } else if user == own
+        && let Some(existing) = known.profile.as_ref().filter(|existing| !existing.deleted)
+    {
+        let lacks_picture = person.picture.is_some() && existing.picture.is_none();
+        let place = format!("{} (the account already exists)", person.username);
+        notes.skip(Reason::ProfilePictureSkipped, lacks_picture.into(), &place);
+    }
+    let account = known.account.filter(|_| user == own);
+    if person.is_guest && account.as_ref().is_some_and(|account| !account.is_guest) {
+        import.run(MarkImportedGuest { user: user.clone() }).await?;
+    }
+    let created = account.filter(|account| account.created_at >= import.started_at);
+    if let Some(account) = &created {
+        let reason = if person.is_active { Reason::EmailNotSet } else { Reason::InactiveUser };
+        notes.skip(reason, (person.email.is_some() && account.email.is_none()).into(), &person.username);
+        let username = known.profile.as_ref().and_then(|profile| profile.username.as_ref());
+        if let Some(name) = username.filter(|name| person.is_active && name.text != person.username) {
+            notes.skip(Reason::UsernameChanged, 1, &format!("{} is {}", person.username, name.text));
+        }
+    }
+    let is_deleted = known.profile.is_some_and(|profile| profile.deleted);
+    Ok(Assigned { user, is_deleted, is_created: created.is_some(), notes })
+}

@@ -1,0 +1,13 @@
+//! Use cases of integrations: webhooks, bots, apps, API keys and background tasks.
+//!
+//! Owns: only the list of these modules.
+//! Must not know: HTTP, JSON or frames.
+
+pub mod api_keys;
+pub mod bot_commands;
+pub mod grants;
+pub mod incoming_webhooks;
+pub(crate) mod screening;
+pub mod send_hook;
+pub mod tasks;
+pub mod webhooks;

@@ -1,0 +1,152 @@
+//! The steps before readable text is stored: the send hook, then the resolution of slash commands.
+//!
+//! Owns: which writes need these steps, and their order.
+//! Must not know: how the hook is called, or how a message is stored.
+//! Invariants: without a hook, a message that does not start with a command word causes no extra request. The hook receives
+//! only text from a member of a readable thread. A retry of a stored message skips both steps and keeps the hash of its original
+//! body, so it replays whatever the hook would decide now.
+
+use super::bot_commands;
+use super::send_hook::{Proposed, SendHook};
+use crate::actor::Actor;
+use crate::actor::idempotency::{IdempotencyKey, Origin};
+use crate::messages::{Draft, Sealed};
+use futures_util::future::join_all;
+use messenger_proto::bot_commands::Invocation;
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::{CommandId, MessageId, ThreadId, UserId};
+use messenger_proto::query::MessageQuery;
+use messenger_proto::send_check::{PlannedSend, SendCheck, SendCheckQuery};
+use messenger_proto::version::Version;
+use std::collections::BTreeSet;
+
+/// Where a message comes from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Source {
+    Client,
+    /// Its text often comes from third parties, so it cannot invoke commands in the name of the webhook's creator.
+    IncomingWebhook,
+}
+
+/// The bot that a message invokes, if any, or why the message is rejected.
+pub(crate) type Screened = Result<Option<UserId>, Refusal>;
+
+fn text_of(content: &Sealed) -> Option<&str> {
+    content.readable.then(|| str::from_utf8(&content.ciphertext).ok()).flatten()
+}
+
+fn invocation_in(content: &Sealed) -> Option<Invocation<'_>> {
+    (content.ciphertext.first() == Some(&b'/')).then(|| text_of(content).and_then(Invocation::parse)).flatten()
+}
+
+/// Whether a message must pass through [`screen`].
+pub(crate) fn is_needed(actor: Actor<'_>, hook: &SendHook, content: &Sealed) -> bool {
+    content.readable
+        && (hook.is_configured() || invocation_in(content).is_some())
+        && actor.router.version() >= Version::EIGHT
+}
+
+/// Screens messages of one thread, and replaces the text of those that the hook changes. Returns one result per message.
+pub(crate) async fn screen(
+    actor: Actor<'_>,
+    (hook, source): (&SendHook, Source),
+    thread: ThreadId,
+    drafts: &mut [(Option<IdempotencyKey>, Draft)],
+) -> Vec<Screened> {
+    let (sender, device) = (actor.identity.user.clone(), actor.identity.device.clone());
+    let ids: Vec<CommandId> = drafts.iter().map(|(key, _)| Origin::of_send(&sender, thread, key.as_ref()).id).collect();
+    let planned = ids.iter().zip(&*drafts);
+    let sends = planned.map(|(id, (_, draft))| PlannedSend { command: *id, client_seq: draft.client_seq }).collect();
+    let check = actor.ask(SendCheckQuery { thread, sender, device, sends }).await;
+    let SendCheck { repeats, refusal } =
+        check.unwrap_or_else(|refusal| SendCheck { repeats: Vec::new(), refusal: Some(refusal) });
+
+    let mut results: Vec<Screened> = vec![Ok(None); drafts.len()];
+    let mut reviews = Vec::new();
+    for (index, ((_, draft), id)) in drafts.iter_mut().zip(ids).enumerate() {
+        if repeats.get(index) == Some(&true) || !is_needed(actor, hook, &draft.content) {
+            continue;
+        }
+        match &refusal {
+            Some(refusal) => results[index] = Err(refusal.clone()),
+            None => reviews.push(async move {
+                let reviewed = review_send(actor, (hook, source), (thread, id), draft).await;
+                (index, reviewed, &draft.content)
+            }),
+        }
+    }
+    let mut invocations = Vec::new();
+    for (index, reviewed, content) in join_all(reviews).await {
+        match (reviewed, invocation_in(content)) {
+            (Err(refusal), _) => results[index] = Err(refusal),
+            (Ok(()), Some(invocation)) if source == Source::Client => invocations.push((index, invocation)),
+            (Ok(()), _) => {}
+        }
+    }
+    if !invocations.is_empty() {
+        let names: BTreeSet<String> = invocations.iter().map(|(_, invocation)| invocation.name.clone()).collect();
+        let offered = bot_commands::named(actor, thread, names).await;
+        for (index, invocation) in invocations {
+            results[index] = match &offered {
+                Ok(offered) => bot_commands::resolve(offered, &invocation),
+                Err(refusal) => Err(refusal.clone()),
+            };
+        }
+    }
+    results
+}
+
+async fn review_send(
+    actor: Actor<'_>,
+    (hook, source): (&SendHook, Source),
+    (thread, id): (ThreadId, CommandId),
+    draft: &mut Draft,
+) -> Result<(), Refusal> {
+    // A key can be reused with another body after a rejection, and that request needs an id of its own.
+    let id = CommandId((u128::from_be_bytes(id.0) ^ u128::from(draft.body_hash)).to_be_bytes());
+    let proposed = Proposed {
+        id,
+        thread,
+        sender: &actor.identity.user,
+        device: &actor.identity.device,
+        is_incoming_webhook: source == Source::IncomingWebhook,
+        content: text_of(&draft.content).unwrap_or_default(),
+        content_type: draft.content_type,
+        attachments: &draft.attachments,
+        reply_to: draft.reply_to,
+        edit: None,
+    };
+    if let Some(text) = hook.review(&proposed, actor.deadline).await? {
+        draft.content = Sealed::text(text);
+    }
+    Ok(())
+}
+
+/// Passes an edit through the hook, and returns the content to store.
+pub(crate) async fn screen_edit(
+    actor: Actor<'_>,
+    hook: &SendHook,
+    id: MessageId,
+    (content, reason): (Sealed, Option<&str>),
+) -> Result<Sealed, Refusal> {
+    let (sender, device) = (&actor.identity.user, &actor.identity.device);
+    let message = actor.ask(MessageQuery { id, viewer: sender.clone(), device: device.clone() }).await?;
+    // None of these facts can change back, so the shard is certain to reject the edit.
+    if message.sender != *sender || message.deleted || !message.readable {
+        return Ok(content);
+    }
+    let proposed = Proposed {
+        id: Origin::minted().id,
+        thread: message.thread,
+        sender,
+        device,
+        is_incoming_webhook: false,
+        content: text_of(&content).unwrap_or_default(),
+        content_type: message.content_type,
+        attachments: &message.attachments,
+        reply_to: message.reply_to,
+        edit: Some((id, reason)),
+    };
+    let replacement = hook.review(&proposed, actor.deadline).await?;
+    Ok(replacement.map_or(content, Sealed::text))
+}

@@ -1,0 +1,374 @@
+//! Use cases of messages.
+//!
+//! Owns: sending, reading, changing and reacting to them, and how far a thread is read.
+//! Must not know: what a message says.
+
+pub mod history;
+pub mod message_batch;
+pub mod own_deletions;
+pub mod pins;
+pub mod replies;
+pub mod unread;
+
+use crate::access::rates::Rates;
+use crate::actor::Actor;
+use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
+use crate::files::assets;
+use crate::integrations::screening::{self, Source};
+use crate::integrations::send_hook::SendHook;
+use bytes::Bytes;
+use messenger_proto::asset::AssetId;
+use messenger_proto::command::{DeleteMessage, EditMessage, MarkRead, MessageReply, React, SendMessage};
+use messenger_proto::edit_history::{EditsAnswer, EditsQuery};
+use messenger_proto::emoji::Emoji;
+use messenger_proto::envelope::Envelopes;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
+use messenger_proto::model::{ContentType, Message, Recipient};
+use messenger_proto::query::{HistoryQuery, HistoryRange, MessageQuery, MessagesAnswer, RecipientsQuery};
+use messenger_proto::replies::SendExtras;
+use messenger_proto::request::{CommandHeader, Replied};
+use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
+use messenger_proto::wake::Notify;
+use messenger_raft::send_phase::SendPhase;
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+/// A message to be stored.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Draft {
+    /// The device's own number of it.
+    pub client_seq: ClientSeq,
+    /// What it says.
+    pub content: Sealed,
+    /// What kind of thing that is.
+    pub content_type: ContentType,
+    /// JSON objects, each on one line.
+    pub attachments: Vec<String>,
+    /// Those of them that the cluster keeps.
+    pub assets: BTreeSet<AssetId>,
+    /// The message that it answers.
+    pub reply_to: Option<MessageId>,
+    /// Seconds after which it disappears.
+    pub ttl_s: Option<u32>,
+    /// How it makes itself heard; `None` as usual.
+    pub notify: Option<Notify>,
+    /// Its root, mentions and metadata.
+    pub extras: Option<Box<SendExtras>>,
+    /// By which a repeat is told from another message.
+    pub body_hash: u64,
+}
+
+/// The content of a message: one ciphertext, an envelope for each device, or the text of a readable message.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Sealed {
+    /// Empty when there are envelopes, unless they name a device list.
+    pub ciphertext: Bytes,
+    /// One for each device, or for some devices if they name a device list.
+    pub envelopes: Option<Envelopes>,
+    /// `ciphertext` is UTF-8 text, for a server-readable thread.
+    pub readable: bool,
+}
+
+impl Sealed {
+    /// The content of a message in a server-readable thread.
+    #[must_use]
+    pub fn text(text: String) -> Self {
+        Self { ciphertext: text.into(), envelopes: None, readable: true }
+    }
+
+    /// Rejects content that the active version cannot store.
+    fn check_version(&self, active: Version) -> Result<(), Refusal> {
+        if self.readable && active < Version::EIGHT {
+            return Err(Refusal::needs_version(Version::EIGHT));
+        }
+        let names_list = self.envelopes.as_ref().is_some_and(|envelopes| envelopes.device_list.is_some());
+        if names_list && active < Version::EIGHT { Err(Refusal::needs_version(Version::EIGHT)) } else { Ok(()) }
+    }
+}
+
+/// Stores a message. Limits learn from how long it takes, the `looked_at` before it included.
+///
+/// # Errors
+/// The refusal of the send hook or of the shard.
+pub fn send<'a>(
+    actor: Actor<'a>,
+    limits: (&'a Rates, Duration),
+    hook: &'a SendHook,
+    key: Option<&'a IdempotencyKey>,
+    thread: ThreadId,
+    draft: Draft,
+) -> impl Future<Output = Result<Replied<MessageReply>, Refusal>> + 'a {
+    send_from(actor, limits, (hook, Source::Client), key, thread, draft)
+}
+
+pub(crate) async fn send_from(
+    actor: Actor<'_>,
+    (rates, looked_at): (&Rates, Duration),
+    (hook, source): (&SendHook, Source),
+    key: Option<&IdempotencyKey>,
+    thread: ThreadId,
+    draft: Draft,
+) -> Result<Replied<MessageReply>, Refusal> {
+    let (header, op) = if screening::is_needed(actor, hook, &draft.content) {
+        // Boxed, so that the future of an ordinary send does not grow.
+        let mut prepared = Box::pin(prepare_from(actor, (hook, source), thread, vec![(key.cloned(), draft)])).await;
+        prepared.pop().unwrap_or_else(no_result)?
+    } else {
+        prepare(actor, key, thread, (draft, None), Instant::now()).await?
+    };
+    let under_way = rates.begin_send(looked_at);
+    let mut outcome = actor.router.run(header, op, actor.deadline).await;
+    under_way.end(&outcome);
+    match &mut outcome {
+        Ok(Replied { replayed, body }) if *replayed || body.duplicate => actor.redact_repeated(&mut body.message),
+        Ok(_) => {}
+        Err(refusal) => refusal.existing = refusal.existing.take().map(|other| actor.redact_message(*other).into()),
+    }
+    outcome
+}
+
+/// Stores messages of a thread in their order, each under the client's key if it has one; what came of each.
+pub async fn send_each(
+    actor: Actor<'_>,
+    rates: &Rates,
+    hook: &SendHook,
+    thread: ThreadId,
+    drafts: Vec<(Option<IdempotencyKey>, Draft)>,
+) -> Vec<Result<Replied<MessageReply>, Refusal>> {
+    let (mut outcomes, mut run) = (Vec::with_capacity(drafts.len()), Vec::with_capacity(drafts.len()));
+    for prepared in prepare_each(actor, hook, thread, drafts).await {
+        outcomes.push(prepared.map(|prepared| run.push((prepared, rates.begin_send(Duration::ZERO)))));
+    }
+    let (run, under_way): (Vec<_>, Vec<_>) = run.into_iter().unzip();
+    let sent = actor.router.run_each(Slot::of_thread(thread), run, actor.deadline).await;
+    let mut sent = sent.into_iter().zip(under_way).map(|(outcome, under_way)| {
+        under_way.end(&outcome);
+        outcome
+    });
+    outcomes.into_iter().map(|prepared| prepared.and_then(|()| sent.next().unwrap_or_else(no_result))).collect()
+}
+
+fn no_result<T>() -> Result<T, Refusal> {
+    Err(Refusal::new(ErrorCode::Internal, "no result was returned for a message"))
+}
+
+/// Builds the commands of several messages, in order: calls the send hook, resolves slash commands and attaches files.
+pub async fn prepare_each(
+    actor: Actor<'_>,
+    hook: &SendHook,
+    thread: ThreadId,
+    drafts: Vec<(Option<IdempotencyKey>, Draft)>,
+) -> Vec<Result<(CommandHeader, SendMessage), Refusal>> {
+    prepare_from(actor, (hook, Source::Client), thread, drafts).await
+}
+
+async fn prepare_from(
+    actor: Actor<'_>,
+    (hook, source): (&SendHook, Source),
+    thread: ThreadId,
+    mut drafts: Vec<(Option<IdempotencyKey>, Draft)>,
+) -> Vec<Result<(CommandHeader, SendMessage), Refusal>> {
+    let begun = Instant::now();
+    let is_screened = drafts.iter().any(|(_, draft)| screening::is_needed(actor, hook, &draft.content));
+    let screened = if is_screened {
+        Box::pin(screening::screen(actor, (hook, source), thread, &mut drafts)).await
+    } else {
+        Vec::new()
+    };
+    let (mut screened, mut prepared) = (screened.into_iter(), Vec::with_capacity(drafts.len()));
+    for (key, draft) in drafts {
+        prepared.push(match screened.next().unwrap_or(Ok(None)) {
+            Ok(invokes) => prepare(actor, key.as_ref(), thread, (draft, invokes), begun).await,
+            Err(refusal) => Err(refusal),
+        });
+    }
+    prepared
+}
+
+async fn prepare(
+    actor: Actor<'_>,
+    key: Option<&IdempotencyKey>,
+    thread: ThreadId,
+    (draft, invokes): (Draft, Option<UserId>),
+    begun: Instant,
+) -> Result<(CommandHeader, SendMessage), Refusal> {
+    let Draft { client_seq, content, content_type, attachments, assets, reply_to, ttl_s, notify, extras, body_hash } =
+        draft;
+    if extras.is_some() {
+        crate::messages::replies::check_version(actor)?;
+    }
+    content.check_version(actor.router.version())?;
+    // Before, such ids are names that other programs give.
+    let assets = if actor.router.version() < Version::SEVEN { BTreeSet::new() } else { assets };
+    // Most messages name none, and all would make room for it.
+    let attached = if assets.is_empty() { Ok(assets) } else { Box::pin(assets::attach(actor, thread, assets)).await };
+    let (assets, lacks_asset) = match attached {
+        Ok(assets) => (assets, false),
+        // It may have been there when this was sent first.
+        Err(refusal) if refusal.code == ErrorCode::NotFound => (BTreeSet::new(), true),
+        Err(refusal) => return Err(refusal),
+    };
+    let (user, device) = (actor.identity.user.clone(), actor.identity.device.clone());
+    let origin = Origin::of_send(&user, thread, key);
+    let op = SendMessage {
+        thread,
+        sender: user,
+        device,
+        client_seq,
+        ciphertext: content.ciphertext,
+        content_type,
+        attachments,
+        reply_to,
+        ttl_s,
+        envelopes: content.envelopes,
+        assets: assets.into_iter().collect(),
+        lacks_asset,
+        readable: content.readable,
+        invokes,
+        extras,
+        // Before, nobody is woken.
+        notify: notify.filter(|_| actor.router.version() >= Version::SEVEN),
+    };
+    SendPhase::Prepare.record(begun.elapsed());
+    Ok((actor.header(origin, body_hash), op))
+}
+
+/// A message as the actor's device sees it.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn one(actor: Actor<'_>, id: MessageId) -> Result<Message, Refusal> {
+    let (viewer, device) = (actor.identity.user.clone(), actor.identity.device.clone());
+    actor.ask(MessageQuery { id, viewer, device }).await
+}
+
+/// A message of a thread that is known.
+///
+/// # Errors
+/// [`ErrorCode::NotFound`] for one of another thread; the shard's refusal.
+pub async fn one_of(actor: Actor<'_>, thread: ThreadId, id: MessageId) -> Result<Message, Refusal> {
+    let message = one(actor, id).await?;
+    if message.thread == thread {
+        return Ok(message);
+    }
+    Err(Refusal::new(ErrorCode::NotFound, "There is no such message in the thread."))
+}
+
+/// Who has got a message, and who has read it.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn recipients(actor: Actor<'_>, id: MessageId) -> Result<Vec<Recipient>, Refusal> {
+    Ok(actor.ask(RecipientsQuery { id, viewer: actor.identity.user.clone() }).await?.recipients)
+}
+
+/// A page of a thread's messages.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn history(
+    actor: Actor<'_>,
+    thread: ThreadId,
+    range: HistoryRange,
+    limit: u32,
+) -> Result<MessagesAnswer, Refusal> {
+    let (viewer, device) = (actor.identity.user.clone(), actor.identity.device.clone());
+    actor.ask(HistoryQuery { thread, viewer, device, range, limit }).await
+}
+
+/// Notes that a thread was read up to a message; whether that was known.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn mark_read(actor: Actor<'_>, origin: Origin, thread: ThreadId, up_to: MessageId) -> Result<bool, Refusal> {
+    let mut hash = BodyHash::new("read");
+    hash.bytes(&up_to.0.to_be_bytes());
+    let (user, device) = (actor.identity.user.clone(), Some(actor.identity.device.clone()));
+    Ok(actor.run(origin, hash.finish(), MarkRead { thread, user, up_to, device }).await?.replayed)
+}
+
+/// Replaces the content of a message.
+///
+/// # Errors
+/// The refusal of the send hook or of the shard.
+pub async fn edit(
+    actor: Actor<'_>,
+    hook: &SendHook,
+    id: MessageId,
+    mut content: Sealed,
+    reason: Option<String>,
+) -> Result<Message, Refusal> {
+    content.check_version(actor.router.version())?;
+    let reason = reason.filter(|reason| !reason.is_empty());
+    if reason.is_some() && actor.router.version() < Version::EIGHT {
+        return Err(Refusal::needs_version(Version::EIGHT));
+    }
+    if content.readable && hook.is_configured() {
+        content = Box::pin(screening::screen_edit(actor, hook, id, (content, reason.as_deref()))).await?;
+    }
+    let Sealed { ciphertext, envelopes, readable } = content;
+    let (user, device) = (actor.identity.user.clone(), Some(actor.identity.device.clone()));
+    let reply = actor.do_once(EditMessage { id, actor: user, ciphertext, envelopes, device, readable, reason }).await?;
+    Ok(actor.redact_edited(reply.message))
+}
+
+/// Returns the versions of a message that the actor's device may see.
+///
+/// # Errors
+/// [`ErrorCode::Unavailable`] before version 8; the shard's refusal.
+pub async fn edits(actor: Actor<'_>, id: MessageId) -> Result<EditsAnswer, Refusal> {
+    if actor.router.version() < Version::EIGHT {
+        return Err(Refusal::needs_version(Version::EIGHT));
+    }
+    let (viewer, device) = (actor.identity.user.clone(), actor.identity.device.clone());
+    actor.ask(EditsQuery { id, viewer, device }).await
+}
+
+/// Takes away what a message says.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn delete(actor: Actor<'_>, id: MessageId) -> Result<(), Refusal> {
+    actor.do_once(DeleteMessage { id, actor: actor.identity.user.clone(), moderates: false }).await.map(drop)
+}
+
+/// Takes away what a message says, in whatever thread it is. Whoever calls it has seen that the actor moderates.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn moderate(actor: Actor<'_>, id: MessageId) -> Result<(), Refusal> {
+    actor.do_once(DeleteMessage { id, actor: actor.identity.user.clone(), moderates: true }).await.map(drop)
+}
+
+/// Puts an emoji on a message, and gives the message.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn react(
+    actor: Actor<'_>,
+    key: Option<&IdempotencyKey>,
+    id: MessageId,
+    emoji: Emoji,
+) -> Result<Replied<Message>, Refusal> {
+    let mut hash = BodyHash::new("reaction");
+    hash.bytes(emoji.as_str().as_bytes());
+    let origin = Origin::of(&actor.identity.user, PostPath::Reactions(id), key);
+    let Replied { replayed, body } = actor.run(origin, hash.finish(), reaction(actor, id, emoji.clone(), true)).await?;
+    let nothing = || Refusal::new(ErrorCode::Internal, "the response to a reaction has no message");
+    Ok(Replied { replayed, body: actor.redact_reacted(body.ok_or_else(nothing)?.message, emoji) })
+}
+
+/// Takes an emoji of the actor's off a message.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn unreact(actor: Actor<'_>, id: MessageId, emoji: Emoji) -> Result<(), Refusal> {
+    actor.do_once(reaction(actor, id, emoji, false)).await.map(drop)
+}
+
+fn reaction(actor: Actor<'_>, id: MessageId, emoji: Emoji, present: bool) -> React {
+    let (user, device) = (actor.identity.user.clone(), Some(actor.identity.device.clone()));
+    React { id, actor: user, emoji, present, device }
+}

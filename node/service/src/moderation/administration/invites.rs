@@ -1,0 +1,74 @@
+//! Use cases of account invites, for admins.
+//!
+//! Owns: creating, listing and revoking invites.
+//! Must not know: how an invite is redeemed or mailed.
+//! Invariants: a code is returned once, when its invite is created.
+
+use super::{ListPosition, Page, page, run};
+use crate::accounts::{Accounts, Email, invite_codes};
+use crate::actor::Actor;
+use messenger_proto::accounts::{ServerRole, SignInId};
+use messenger_proto::administration::{
+    AccountInvite, AccountInvitePlace, AccountInvitesQuery, CreateAccountInvite, InviteMail, ListedAccountInvite,
+    RevokeAccountInvite,
+};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::Millis;
+
+/// An invite to create.
+pub struct NewInvite {
+    /// The role of the accounts that it creates.
+    pub role: ServerRole,
+    /// Its lifetime.
+    pub seconds: u64,
+    /// The number of accounts that it can create.
+    pub max_uses: u32,
+    /// The recipient and the origin of the web client, if it is sent by email.
+    pub mail: Option<(Email, String)>,
+}
+
+/// Creates an invite of the actor, and returns it with its code.
+///
+/// # Errors
+/// [`ErrorCode::QuotaExceeded`], [`ErrorCode::Forbidden`]; the shard's refusal.
+pub async fn create(
+    actor: Actor<'_>,
+    accounts: &Accounts,
+    new: NewInvite,
+) -> Result<(ListedAccountInvite, String), Refusal> {
+    let (now, nonce) = (accounts.now(), SignInId(rand::random()));
+    let code = accounts.secrets()?.invite_code(&actor.identity.user, nonce, now);
+    let place =
+        invite_codes::place_of(&code).ok_or_else(|| Refusal::new(ErrorCode::Internal, "invalid invite code"))?;
+    let invite = AccountInvite {
+        role: new.role,
+        created_at: now,
+        expires_at: Millis(now.0.saturating_add(new.seconds.saturating_mul(1_000))),
+        max_uses: new.max_uses,
+        uses: 0,
+        recent: Vec::new(),
+        mail: new.mail.map(|(email, origin)| InviteMail { address: email.as_str().to_owned(), origin, nonce }),
+        issuer: None,
+    };
+    actor
+        .do_once(CreateAccountInvite { user: place.user.clone(), id: place.id, invite: Box::new(invite.clone()) })
+        .await?;
+    Ok((ListedAccountInvite { place, invite, is_backed: true }, code))
+}
+
+/// Lists the invites of all admins that have not expired.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn list(actor: Actor<'_>, from: (ListPosition, u32)) -> Result<Page<ListedAccountInvite>, Refusal> {
+    let query = |after: Option<AccountInvitePlace>, limit| AccountInvitesQuery { after, limit };
+    page(actor, from, query, |found| (found.invites, found.next)).await
+}
+
+/// Revokes an invite of any admin. An invite that does not exist is not an error.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn revoke(actor: Actor<'_>, AccountInvitePlace { user, id }: AccountInvitePlace) -> Result<(), Refusal> {
+    run(actor, RevokeAccountInvite { user, id }).await
+}

@@ -1,0 +1,9 @@
+//! Use cases of moderation: reports, suspensions, retention, legal holds and administration.
+//!
+//! Owns: only the list of these modules.
+//! Must not know: HTTP, JSON or frames.
+
+pub mod administration;
+pub mod audit;
+pub mod reports;
+pub mod retention;

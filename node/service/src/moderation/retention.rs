@@ -1,0 +1,171 @@
+//! Use cases of retention and legal holds, and the work of the retention jobs.
+//!
+//! Owns: building their commands, and the pass over all shards that enforces the cluster's maximum age.
+//! Must not know: which messages are due, or who is a server admin, which the caller has checked.
+//! Invariants: every step of a job can be repeated. The cluster's maximum age is read again before each round of batches, so a
+//! change stops a pass that is in progress.
+
+use crate::actor::Actor;
+use crate::integrations::bot_commands::require_version;
+use crate::threads;
+use futures_util::future::try_join_all;
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::{ShardId, ThreadId};
+use messenger_proto::preserved::{ErasePreserved, PreservedVersions, PreservedVersionsQuery};
+use messenger_proto::request::CommandHeader;
+use messenger_proto::retention::{
+    ClusterMaxAgeQuery, ContinueRetention, EraseOldMessages, HeldThread, LegalHoldsQuery, OverdueThreadsQuery,
+    RetentionRun, SetClusterMaxAge, SetLegalHold, SetThreadMaxAge, SweepCursor,
+};
+use messenger_proto::slot::Slot;
+use messenger_proto::thread_policy::MaxAge;
+use messenger_proto::version::Version;
+use messenger_router::Router;
+use std::collections::VecDeque;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The time limit for one query or command of a job.
+const STEP_WITHIN: Duration = Duration::from_secs(10);
+/// How long the cluster's job works before it stores its position.
+const RUN_FOR: Duration = Duration::from_secs(20);
+/// The number of batches that the cluster's job has in flight, which leaves most of a shard's log to users.
+const CONCURRENT_BATCHES: usize = 4;
+
+fn deadline() -> Instant {
+    Instant::now() + STEP_WITHIN
+}
+
+/// Returns the cluster's maximum age.
+///
+/// # Errors
+/// `unavailable` before version 8; the shard's refusal.
+pub async fn of_cluster(actor: Actor<'_>) -> Result<MaxAge, Refusal> {
+    require_version(actor)?;
+    actor.ask(ClusterMaxAgeQuery {}).await
+}
+
+/// Returns the maximum ages of a thread that the actor is in, and of the cluster.
+///
+/// # Errors
+/// `unavailable` before version 8; a shard's refusal.
+pub async fn of_thread(actor: Actor<'_>, thread: ThreadId) -> Result<(MaxAge, MaxAge), Refusal> {
+    let (cluster, thread) = tokio::try_join!(of_cluster(actor), threads::one(actor, thread))?;
+    Ok((MaxAge { seconds: thread.policy.and_then(|policy| policy.max_age_s) }, cluster))
+}
+
+/// Sets or removes the cluster's maximum age.
+///
+/// # Errors
+/// `unavailable` before version 8; the shard's refusal.
+pub async fn set_for_cluster(actor: Actor<'_>, max_age: MaxAge) -> Result<(), Refusal> {
+    require_version(actor)?;
+    actor.do_once(SetClusterMaxAge { max_age }).await.map(drop)
+}
+
+/// Sets or removes a thread's maximum age.
+///
+/// # Errors
+/// `unavailable` before version 8; the shard's refusal.
+pub async fn set_for_thread(
+    actor: Actor<'_>,
+    thread: ThreadId,
+    max_age: MaxAge,
+    as_server_admin: bool,
+) -> Result<(), Refusal> {
+    require_version(actor)?;
+    let op = SetThreadMaxAge { thread, actor: actor.identity.user.clone(), max_age, as_server_admin };
+    actor.do_once(op).await.map(drop)
+}
+
+/// Places or releases a legal hold.
+///
+/// # Errors
+/// `unavailable` before version 8; the shard's refusal.
+pub async fn set_hold(actor: Actor<'_>, thread: ThreadId, held: bool, reason: Option<String>) -> Result<(), Refusal> {
+    require_version(actor)?;
+    actor.do_once(SetLegalHold { thread, actor: actor.identity.user.clone(), held, reason }).await.map(drop)
+}
+
+/// Returns a page of the held threads, and whether more follow.
+///
+/// # Errors
+/// `unavailable` before version 8; the refusal of any shard, so that no hold is silently missing.
+pub async fn holds(actor: Actor<'_>, after: Option<ThreadId>, limit: u32) -> Result<(Vec<HeldThread>, bool), Refusal> {
+    require_version(actor)?;
+    let mut held = Vec::new();
+    for (_, answer) in actor.router.ask_all(&LegalHoldsQuery { after, limit: limit + 1 }, actor.deadline).await {
+        held.extend(answer?.threads);
+    }
+    held.sort_by_key(|held| (Slot::of_thread(held.thread), held.thread));
+    let more = held.len() > limit as usize;
+    held.truncate(limit as usize);
+    Ok((held, more))
+}
+
+/// Rejects a request for preserved content before version 9.
+pub(crate) fn require_preservation(actor: Actor<'_>) -> Result<(), Refusal> {
+    if actor.router.version() < Version::NINE { Err(Refusal::needs_version(Version::NINE)) } else { Ok(()) }
+}
+
+/// Returns a page of the message versions that a thread's hold preserves.
+///
+/// # Errors
+/// `unavailable` before version 9; `not_found` without a hold; the shard's refusal.
+pub async fn preserved(actor: Actor<'_>, query: PreservedVersionsQuery) -> Result<PreservedVersions, Refusal> {
+    require_preservation(actor)?;
+    actor.ask(query).await
+}
+
+/// Erases the versions that a released hold preserved, one batch at a time.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn erase_preserved(router: &Router, thread: ThreadId) -> Result<(), Refusal> {
+    while router.run(CommandHeader::INTERNAL, ErasePreserved { thread }, deadline()).await?.body.more {}
+    Ok(())
+}
+
+/// Runs a thread's job: one batch, which also schedules the next run.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn enforce_in_thread(router: &Router, thread: ThreadId, run: &RetentionRun) -> Result<(), Refusal> {
+    let op = EraseOldMessages { thread, cluster_max_age_s: None, run: Some(run.due) };
+    router.run(CommandHeader::INTERNAL, op, deadline()).await.map(drop)
+}
+
+/// Runs the cluster's job: continues the pass for a limited time, and schedules the next run.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn enforce_in_cluster(router: &Router, run: &RetentionRun) -> Result<(), Refusal> {
+    let until = Instant::now() + RUN_FOR;
+    let mut from = Some(run.from);
+    while let Some(cursor) = from.filter(|_| Instant::now() < until) {
+        let Some(max_age_s) = router.ask(ClusterMaxAgeQuery {}, deadline()).await?.seconds else { return Ok(()) };
+        // The count is read for each page, so that the pass also visits shards that a split creates meanwhile.
+        if cursor.shard >= router.shard_count() {
+            from = None;
+            break;
+        }
+        let query = OverdueThreadsQuery { max_age_s, after: cursor.after };
+        let page = router.ask_on(ShardId(cursor.shard), query, deadline()).await?;
+        if erase(router, page.threads.into(), until).await? {
+            from = Some(SweepCursor { shard: cursor.shard + u32::from(page.next.is_none()), after: page.next });
+        }
+    }
+    router.run(CommandHeader::INTERNAL, ContinueRetention { run: run.due, from }, deadline()).await.map(drop)
+}
+
+/// Erases the overdue messages of threads in turns. Returns false if some remain at `until`.
+async fn erase(router: &Router, mut threads: VecDeque<ThreadId>, until: Instant) -> Result<bool, Refusal> {
+    while !threads.is_empty() && Instant::now() < until {
+        let cluster_max_age_s = router.ask(ClusterMaxAgeQuery {}, deadline()).await?.seconds;
+        let round: Vec<ThreadId> = threads.drain(..threads.len().min(CONCURRENT_BATCHES)).collect();
+        let batches = round.iter().copied().map(|thread| EraseOldMessages { thread, cluster_max_age_s, run: None });
+        let replies = try_join_all(batches.map(|op| router.run(CommandHeader::INTERNAL, op, deadline()))).await?;
+        threads.extend(round.into_iter().zip(replies).filter(|(_, reply)| reply.body.more).map(|(thread, _)| thread));
+    }
+    Ok(threads.is_empty())
+}

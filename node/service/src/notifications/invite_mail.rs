@@ -1,0 +1,56 @@
+//! The job that mails an account invite.
+//!
+//! Owns: the text of the mail, and whether a failure is retried.
+//! Must not know: who may invite.
+//! Invariants: a revoked, used or expired invite is not sent. The code is derived for each attempt and is never stored or logged.
+
+use crate::accounts::invite_codes;
+use crate::notifications::account_mail::Mails;
+use crate::notifications::mail::{MailError, Notice};
+use messenger_base::api::time::Rfc3339;
+use messenger_proto::accounts::{AccountQuery, NameId};
+use messenger_proto::administration::{AccountInvitePlace, AccountInviteQuery};
+use messenger_proto::job::JobSubject;
+use messenger_raft::group::jobs::kinds::{Failure, Task};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The deadline of the job's queries.
+const QUERIES_WITHIN: Duration = Duration::from_secs(5);
+
+/// Runs a job of the kind [`messenger_proto::administration::INVITE_MAIL`].
+///
+/// # Errors
+/// A [`Failure`], which says whether the job is retried.
+pub async fn send(mails: Mails, task: Task) -> Result<(), Failure> {
+    let (JobSubject::User(subject), Ok(id)) = (task.subject, <[u8; 16]>::try_from(&task.payload[..])) else {
+        return Err(Failure::for_good("the job names no invite"));
+    };
+    let place = AccountInvitePlace { user: subject.user, id: NameId(id) };
+    let starting = || Failure::new("the node is starting");
+    let (router, deadline) = (mails.cross.router().ok_or_else(starting)?, Instant::now() + QUERIES_WITHIN);
+    let query = AccountInviteQuery { user: place.user.clone(), id: place.id };
+    let invite = router.ask(query, deadline).await.map_err(Failure::new)?.invite;
+    let Some(invite) = invite.filter(|invite| invite.uses < invite.max_uses) else { return Ok(()) };
+    let Some(mail) = &invite.mail else { return Ok(()) };
+    let secrets = mails.record.get().ok_or_else(starting)?.borrow().signing_secrets.clone();
+    let code = invite_codes::recover(&secrets, &place, mail.nonce)
+        .ok_or_else(|| Failure::for_good("the signing secret of the invite was retired; create a new invite"))?;
+
+    let admin = router.ask(AccountQuery { user: place.user.clone() }, deadline).await.map_err(Failure::new)?;
+    let name = admin.profile.and_then(|profile| profile.display_name.or(profile.username));
+    let name = name.map_or_else(|| "An admin".to_owned(), |name| name.text);
+    let service = mails.mailer.service_name().ok_or_else(|| Failure::new(MailError::NotConfigured))?;
+    let text = format!(
+        "{name} has invited you to {service}.\n\nOpen this link to create your account:\n\n{origin}/#join={code}\n\n\
+         The link can be used once, and expires at {expires}. If you did not expect this invitation, ignore this email.\n",
+        origin = mail.origin,
+        expires = Rfc3339(invite.expires_at),
+    );
+    let notice = Notice { id: task.id.0, address: &mail.address, subject: format!("Join {service}"), text };
+    match mails.mailer.send_notice(notice).await.map_err(|error| error.without(&[&code])) {
+        Ok(()) => Ok(()),
+        Err(error @ (MailError::Undeliverable(_) | MailError::Refused(_))) => Err(Failure::for_good(error)),
+        Err(error) => Err(Failure::new(error)),
+    }
+}

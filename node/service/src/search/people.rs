@@ -1,0 +1,160 @@
+//! Search for people.
+//!
+//! Owns: asking every shard for its first matches, and merging them into a page.
+//! Must not know: who is found by whom; the found user's shard does.
+//! Invariants: matches come in the order of their words, each user once; a page ends where the first shard stopped looking, so
+//! that nobody is passed over.
+
+use crate::actor::Actor;
+use crate::users::profiles::{SeenUser, check_version, several};
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::limits::PAGE_MAX;
+use messenger_proto::profile::{NameWord, SearchUsers, SearchUsersAnswer};
+use messenger_text::{legacy, names};
+use std::cmp::Reverse;
+
+pub use messenger_proto::profile::NamePlace;
+
+/// The folded words of a query. Each must match the start of a name.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SearchWords {
+    /// As a node of any version understands them; at least one.
+    words: Vec<NameWord>,
+    /// In the current normalization, unless that gives the same words.
+    terms: Vec<NameWord>,
+}
+
+impl SearchWords {
+    /// Returns `None` if the text has nothing to search for.
+    #[must_use]
+    pub fn of(text: &str) -> Option<Self> {
+        let [mut words, mut terms] = [legacy::words(text), names::words(text)].map(|mut words| {
+            // The longest word is shared by the fewest users, so it is the one that is looked up.
+            words.sort_by_key(|word| Reverse(word.as_str().len()));
+            words
+        });
+        if words.is_empty() || words == terms {
+            words = std::mem::take(&mut terms);
+        }
+        (!words.is_empty()).then_some(Self { words, terms })
+    }
+
+    /// The words that identify the query in a cursor.
+    #[must_use]
+    pub fn as_slice(&self) -> &[NameWord] {
+        &self.words
+    }
+}
+
+/// What is searched for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Search {
+    /// The query.
+    pub words: SearchWords,
+    /// Where the page before ended.
+    pub after: Option<NamePlace>,
+    /// Users of a page at most.
+    pub limit: u32,
+}
+
+/// A page of those who are found, and where the next one begins unless it is the last.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn search(
+    actor: Actor<'_>,
+    search: Search,
+    now: Millis,
+) -> Result<(Vec<SeenUser>, Option<NamePlace>), Refusal> {
+    let (users, next) = find(actor, search).await?;
+    Ok((several(actor, &users, now).await?, next))
+}
+
+/// The number of matches, up to [`PAGE_MAX`], and whether that is all of them.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn count_matches(actor: Actor<'_>, words: SearchWords) -> Result<(usize, bool), Refusal> {
+    let (users, next) = find(actor, Search { words, after: None, limit: PAGE_MAX }).await?;
+    Ok((users.len(), next.is_none()))
+}
+
+async fn find(actor: Actor<'_>, search: Search) -> Result<(Vec<UserId>, Option<NamePlace>), Refusal> {
+    check_version(actor)?;
+    let Search { words: SearchWords { words, terms }, after, limit } = search;
+    // One more than the page holds, so that a full page is known to be the last one.
+    let query =
+        SearchUsers { words, terms, viewer: actor.identity.user.clone(), after, limit: limit.saturating_add(1) };
+    let answers = actor.router.ask_all(&query, actor.deadline).await;
+    let answers = answers.into_iter().map(|(_, answer)| answer).collect::<Result<Vec<_>, _>>()?;
+    let (found, next) = merge(answers, limit as usize);
+    Ok((found.into_iter().map(|place| place.user).collect(), next))
+}
+
+/// The first matches of all, and where to go on.
+fn merge(answers: Vec<SearchUsersAnswer>, limit: usize) -> (Vec<NamePlace>, Option<NamePlace>) {
+    let mut next = answers.iter().filter_map(|answer| answer.searched_to.clone()).min();
+    let mut found: Vec<NamePlace> = answers.into_iter().flat_map(|answer| answer.found).collect();
+    found.sort_unstable();
+    if let Some(next) = &next {
+        found.retain(|place| place <= next);
+    }
+    if found.len() > limit {
+        found.truncate(limit);
+        next = found.last().cloned();
+    }
+    (found, next)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn place((word, user): &(String, String)) -> NamePlace {
+        NamePlace { word: NameWord::new(word).unwrap(), user: UserId::new(user).unwrap() }
+    }
+
+    /// A shard that looks at a few rows of its own at a time, some of which don't match.
+    fn ask(rows: &[(NamePlace, bool)], after: Option<&NamePlace>, limit: usize, looks: usize) -> SearchUsersAnswer {
+        let (mut found, mut seen) = (Vec::new(), None);
+        let left: Vec<_> = rows.iter().filter(|(place, _)| Some(place) > after).collect();
+        for (place, matches) in left.iter().take(looks) {
+            seen = Some(place.clone());
+            found.extend(matches.then(|| place.clone()));
+            if found.len() == limit {
+                break;
+            }
+        }
+        let whole = left.last().is_none_or(|(last, _)| Some(last) == seen.as_ref());
+        SearchUsersAnswer { found, searched_to: seen.filter(|_| !whole) }
+    }
+
+    proptest! {
+        #[test]
+        fn pages_have_every_match_once_and_in_order(
+            rows in prop::collection::btree_map(("[ab]{1,3}", "[uv]{1,3}"), (0_usize..3, any::<bool>()), 0..60),
+            limit in 1_usize..6,
+            looks in 1_usize..6,
+        ) {
+            let mut shards = vec![Vec::new(); 3];
+            for (row, (shard, matches)) in &rows {
+                shards[*shard].push((place(row), *matches));
+            }
+            let (mut after, mut seen, mut pages) = (None, Vec::new(), 0);
+            loop {
+                let answers = shards.iter().map(|rows| ask(rows, after.as_ref(), limit, looks)).collect();
+                let (found, next) = merge(answers, limit);
+                prop_assert!(found.len() <= limit);
+                seen.extend(found);
+                pages += 1;
+                prop_assert!(pages <= rows.len() + 1, "every page gets on");
+                if next.is_none() { break }
+                after = next;
+            }
+            let expected: Vec<_> = rows.iter().filter(|(_, (_, matches))| *matches).map(|(row, _)| place(row)).collect();
+            prop_assert_eq!(seen, expected);
+        }
+    }
+}

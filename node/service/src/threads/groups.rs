@@ -1,0 +1,82 @@
+//! Use cases of running a group or channel: roles, rules and bans. Also the filtered thread list.
+//!
+//! Owns: building their commands and queries.
+//! Must not know: who is an admin, which the thread's shard decides.
+
+use crate::actor::Actor;
+use crate::integrations::bot_commands::require_version;
+use crate::threads;
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::{Millis, ThreadId, UserId};
+use messenger_proto::inbox::ThreadList;
+use messenger_proto::metadata::ThreadFilter;
+use messenger_proto::model::{Role, Thread};
+use messenger_proto::query::{ActivityQuery, ThreadActivity};
+use messenger_proto::thread_policy::{BansAnswer, BansQuery, RulesChange, SetBan, SetRole, SetRules};
+
+/// Appoints or dismisses an admin, and returns the thread.
+///
+/// # Errors
+/// `unavailable` before version 8; the shard's refusal.
+pub async fn set_role(actor: Actor<'_>, thread: ThreadId, user: UserId, role: Role) -> Result<Thread, Refusal> {
+    require_version(actor)?;
+    let op = SetRole { thread, actor: actor.identity.user.clone(), user: user.clone(), role };
+    Ok(actor.redact_thread(actor.do_once(op).await?.thread, &[user], [false; 3]))
+}
+
+/// Changes some of the rules, and returns the thread.
+///
+/// # Errors
+/// `unavailable` before version 8; the shard's refusal.
+pub async fn set_rules(actor: Actor<'_>, thread: ThreadId, change: RulesChange) -> Result<Thread, Refusal> {
+    require_version(actor)?;
+    let op = SetRules { thread, actor: actor.identity.user.clone(), change };
+    Ok(actor.redact_thread(actor.do_once(op).await?.thread, &[], [false; 3]))
+}
+
+/// Bans or unbans a user.
+///
+/// # Errors
+/// `unavailable` before version 8; the shard's refusal.
+pub async fn set_ban(actor: Actor<'_>, thread: ThreadId, user: UserId, banned: bool) -> Result<(), Refusal> {
+    require_version(actor)?;
+    actor.do_once(SetBan { thread, actor: actor.identity.user.clone(), user, banned }).await.map(drop)
+}
+
+/// Returns a page of a thread's bans.
+///
+/// # Errors
+/// `unavailable` before version 8; the shard's refusal.
+pub async fn bans(
+    actor: Actor<'_>,
+    thread: ThreadId,
+    after: Option<UserId>,
+    limit: u32,
+) -> Result<BansAnswer, Refusal> {
+    require_version(actor)?;
+    actor.ask(BansQuery { thread, viewer: actor.identity.user.clone(), after, limit }).await
+}
+
+/// [`threads::active`] for the threads that match a filter, if there is one.
+///
+/// # Errors
+/// `unavailable` for a filter before version 8, which an older node would ignore; a shard's refusal.
+pub async fn active_matching(
+    actor: Actor<'_>,
+    (list, filter): (ThreadList, Option<&ThreadFilter>),
+    threads: &[ThreadId],
+    as_of: Millis,
+) -> Result<Vec<ThreadActivity>, Refusal> {
+    if filter.is_none() {
+        return threads::active(actor, list, threads, as_of).await;
+    }
+    require_version(actor)?;
+    let viewer = &actor.identity.user;
+    let ask =
+        |threads| ActivityQuery { viewer: viewer.clone(), threads, as_of, list: Some(list), filter: filter.cloned() };
+    let mut active = Vec::new();
+    for answer in threads::ask_shards(actor, threads, ask).await {
+        active.extend(answer?.threads);
+    }
+    Ok(active)
+}

@@ -1,0 +1,317 @@
+//! Use cases of threads.
+//!
+//! Owns: making, finding and changing them, and who is in them.
+//! Must not know: how a thread is shown.
+
+pub mod groups;
+pub mod inbox;
+mod list;
+pub mod thread_exports;
+pub mod thread_invites;
+
+pub(crate) use list::ask_shards;
+pub use list::{accepted_by, active, of_user, summaries};
+
+use super::channels;
+use crate::actor::Actor;
+use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
+use crate::files::assets;
+use crate::users::contacts;
+use messenger_base::config::ThreadsConfig;
+use messenger_proto::asset::AssetId;
+use messenger_proto::channel::ChannelSettings;
+use messenger_proto::command::{
+    AddParticipants, BeginThread, ClaimKey, CreateThread, RemoveParticipant, Retention, ThreadReply,
+};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{ThreadId, UserId};
+use messenger_proto::limits::{USER_THREADS_MAX, USER_THREADS_MAX_FOR_PAIRS};
+use messenger_proto::member_snapshot::KnownAccess;
+use messenger_proto::model::{Encryption, TextChange, Thread, ThreadKind};
+use messenger_proto::query::{ThreadCapacityAnswer, ThreadCapacityQuery, ThreadQuery};
+use messenger_proto::request::{CommandHeader, Replied};
+use messenger_proto::slot::Slot;
+use messenger_proto::thread_id::ClusterSecret;
+use messenger_proto::thread_update::UpdateThread;
+use messenger_proto::version::Version;
+
+/// Whether what a stranger brings somebody into is a request, until that one accepts it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct AsksConsent(pub bool);
+
+/// A thread to be made.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NewThread {
+    /// A pair, a group or a channel.
+    pub kind: ThreadKind,
+    /// As given, repeats and the creator included: what bodies are compared by.
+    pub named: Vec<UserId>,
+    /// Without the creator, without repeats.
+    pub others: Vec<UserId>,
+    /// What a group is called.
+    pub title: Option<String>,
+    /// What it is about.
+    pub description: Option<String>,
+    /// Who can read its messages.
+    pub encryption: Encryption,
+    /// Data that an application defines.
+    pub metadata: Option<messenger_proto::metadata::Metadata>,
+    /// Set exactly for a channel. The caller has checked that only a server admin creates a default channel.
+    pub channel: Option<ChannelSettings>,
+}
+
+impl NewThread {
+    fn body_hash(&self) -> u64 {
+        let mut hash = BodyHash::new("thread");
+        hash.bytes(self.kind.as_str().as_bytes());
+        hash.list(self.named.iter().map(UserId::as_str));
+        hash.optional(self.title.as_deref());
+        hash.optional(self.description.as_deref());
+        // The hash of a request for an encrypted thread is the same as in earlier releases.
+        if let Some(metadata) = &self.metadata {
+            hash.bytes(&messenger_proto::wire::Wire::to_wire(metadata));
+        }
+        if self.encryption.is_readable() {
+            hash.bytes(self.encryption.as_str().as_bytes());
+        }
+        if let Some(channel) = self.channel {
+            hash.bytes(channel.visibility.as_str().as_bytes());
+            hash.integer(channel.is_default.into());
+        }
+        hash.finish()
+    }
+}
+
+fn is_allowed(allowed: ThreadsConfig, encryption: Encryption) -> bool {
+    match encryption {
+        Encryption::E2e => allowed.allow_e2e,
+        Encryption::Server => allowed.allow_server,
+    }
+}
+
+/// The kinds of thread that can be created while this version is active.
+#[must_use]
+pub fn creatable(allowed: ThreadsConfig, active: Version) -> Vec<Encryption> {
+    let kinds = Encryption::ALL.iter().copied().filter(|kind| is_allowed(allowed, *kind));
+    kinds.filter(|kind| !kind.is_readable() || active >= Version::EIGHT).collect()
+}
+
+/// Rejects a kind of thread that cannot be created. Clients open an existing 1:1 by creating it again, so `pair` is accepted
+/// if it exists.
+async fn check_encryption(
+    actor: Actor<'_>,
+    allowed: ThreadsConfig,
+    encryption: Encryption,
+    pair: Option<ThreadId>,
+) -> Result<(), Refusal> {
+    if is_allowed(allowed, encryption) {
+        let is_supported = creatable(allowed, actor.router.version()).contains(&encryption);
+        return if is_supported { Ok(()) } else { Err(Refusal::needs_version(Version::EIGHT)) };
+    }
+    if let Some(thread) = pair {
+        match one(actor, thread).await {
+            // The thread is hidden from a member who declined it.
+            Ok(_) | Err(Refusal { code: ErrorCode::NotAMember, .. }) => return Ok(()),
+            Err(Refusal { code: ErrorCode::NotFound, .. }) => {}
+            Err(refusal) => return Err(refusal),
+        }
+    }
+    let detail = match encryption {
+        Encryption::E2e => {
+            "This cluster does not allow new end-to-end encrypted threads. Set encryption to \"server\"."
+        }
+        Encryption::Server => "This cluster does not allow new server-readable threads. Set encryption to \"e2e\".",
+    };
+    Err(Refusal::new(ErrorCode::Forbidden, detail))
+}
+
+/// Makes a thread, or gives the one that the pair has. Those to whom the actor is a stranger are asked first, where that is so.
+///
+/// # Errors
+/// [`ErrorCode::Conflict`] that names who is in too many threads, [`ErrorCode::UserDeleted`], [`ErrorCode::Forbidden`] for a
+/// kind that is not `allowed`; a shard's refusal.
+pub async fn create(
+    actor: Actor<'_>,
+    secret: &ClusterSecret,
+    asks: AsksConsent,
+    allowed: ThreadsConfig,
+    key: Option<&IdempotencyKey>,
+    new: NewThread,
+) -> Result<Replied<ThreadReply>, Refusal> {
+    let creator = &actor.identity.user;
+    let (origin, body_hash) = (Origin::of(creator, PostPath::Threads, key), new.body_hash());
+    let NewThread { kind, named, others, title, description, encryption, channel, metadata } = new;
+    if metadata.is_some() {
+        crate::integrations::bot_commands::require_version(actor)?;
+    }
+    let sent = (title.clone(), description.clone());
+    let group = secret.group(creator, origin.id);
+    let other = others.first().filter(|_| kind == ThreadKind::OneToOne);
+    let thread = other.map_or(group, |other| secret.pair(creator, other, encryption));
+    check_encryption(actor, allowed, encryption, other.map(|_| thread)).await?;
+    if channel.is_some_and(|channel| channel.is_default) {
+        channels::check_default_limit(actor, thread).await?;
+    }
+    let everyone: Vec<UserId> = others.iter().chain([creator]).cloned().collect();
+    let pair = other.is_some();
+    // Before the key is claimed, which a refusal leaves free.
+    let room = ThreadCapacityQuery { users: everyone, thread, creates: true, pair };
+    let said = check_thread_capacity(actor, room).await?;
+    let requests = contacts::requests(actor, asks.0, &others, said).await?;
+    let access = begin(actor, thread).await?;
+    let origin = if pair { claim_key(actor, Slot::of_thread(group), origin, body_hash).await? } else { origin };
+    let op = CreateThread {
+        thread,
+        kind,
+        creator: creator.clone(),
+        others,
+        title,
+        description,
+        access,
+        requests,
+        encryption,
+        channel,
+        metadata,
+    };
+    let Replied { replayed, body } = actor.run(origin, body_hash, op).await?;
+    // A repeated request returns the thread in its current state.
+    let unchanged = [body.thread.title == sent.0, body.thread.description == sent.1, false];
+    Ok(Replied { replayed, body: ThreadReply { thread: actor.redact_thread(body.thread, &named, unchanged), ..body } })
+}
+
+/// Has the creator's shard let the thread be made, and tell the thread's shard from now on of what changes of the creator's
+/// devices. Where shards don't check who writes, there is nothing to be said.
+pub(crate) async fn begin(actor: Actor<'_>, thread: ThreadId) -> Result<Option<KnownAccess>, Refusal> {
+    if actor.router.version() < Version::SEVEN {
+        return Ok(None);
+    }
+    let origin = Origin::unremembered();
+    let op = BeginThread { user: actor.identity.user.clone(), thread };
+    Ok(Some(actor.run(origin, 0, op).await?.body))
+}
+
+/// Prepares the command by which the actor joins a thread without being added: checks the actor's limit of threads, and returns
+/// the devices that may not write, which the thread's shard does not know yet.
+///
+/// # Errors
+/// [`ErrorCode::Conflict`] if the actor is in too many threads; the shard's refusal.
+pub async fn prepare_join(actor: Actor<'_>, thread: ThreadId) -> Result<Option<KnownAccess>, Refusal> {
+    let query = ThreadCapacityQuery { users: vec![actor.identity.user.clone()], thread, creates: false, pair: false };
+    let (access, capacity) = tokio::join!(begin(actor, thread), check_thread_capacity(actor, query));
+    access.and_then(|access| capacity.map(|_| access))
+}
+
+/// Before a keyed creation of a pair's thread, whose shard depends on the pair: remembers the key where a group made
+/// under it would be, so that the key meets any other body there. Gives the id of the creation itself.
+async fn claim_key(actor: Actor<'_>, slot: Slot, origin: Origin, body_hash: u64) -> Result<Origin, Refusal> {
+    if origin.retention != Retention::Keyed {
+        return Ok(origin);
+    }
+    let header = CommandHeader { bearer: None, ..actor.header(origin, body_hash) };
+    actor.router.run_at(slot, header, ClaimKey {}, actor.deadline).await?;
+    Ok(origin.second_step())
+}
+
+/// Asks the users' shards whether they can be in one more thread, and names who cannot; gives what else they say.
+async fn check_thread_capacity(actor: Actor<'_>, room: ThreadCapacityQuery) -> Result<ThreadCapacityAnswer, Refusal> {
+    let query = |users| ThreadCapacityQuery { users, ..room.clone() };
+    let mut said = ThreadCapacityAnswer { full: Vec::new(), closed: Vec::new(), wary: Vec::new(), deleted: Vec::new() };
+    for answer in actor.router.ask_grouped(room.users.clone(), Slot::of_user, query, actor.deadline).await {
+        let ThreadCapacityAnswer { full, closed, wary, deleted } = answer?;
+        said.full.extend(full);
+        said.closed.extend(closed);
+        said.wary.extend(wary);
+        said.deleted.extend(deleted);
+    }
+    if !said.deleted.is_empty() {
+        let names: Vec<_> = said.deleted.iter().map(UserId::as_str).collect();
+        return Err(Refusal::new(ErrorCode::UserDeleted, format!("These users were deleted: {}.", names.join(", "))));
+    }
+    if said.full.is_empty() {
+        return Ok(said);
+    }
+    let names: Vec<_> = said.full.iter().map(UserId::as_str).collect();
+    let most = if room.pair { USER_THREADS_MAX_FOR_PAIRS } else { USER_THREADS_MAX };
+    let detail = format!("These users have reached the limit of {most} threads: {}.", names.join(", "));
+    Err(Refusal::new(ErrorCode::Conflict, detail))
+}
+
+/// A thread as the actor sees it.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn one(actor: Actor<'_>, thread: ThreadId) -> Result<Thread, Refusal> {
+    actor.ask(ThreadQuery { thread, viewer: actor.identity.user.clone() }).await
+}
+
+/// What changes of a group; what is `None` stays as it is.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct ThreadChange {
+    /// What it is called.
+    pub title: Option<TextChange>,
+    /// What it is about.
+    pub description: Option<TextChange>,
+    /// A URL.
+    pub picture: Option<TextChange>,
+    /// Replaces the metadata.
+    pub metadata: Option<messenger_proto::metadata::Metadata>,
+}
+
+/// Changes what a group is called, and its picture.
+///
+/// # Errors
+/// [`ErrorCode::InvalidRequest`] for a file that is no picture of the actor's; the shard's refusal.
+pub async fn update(actor: Actor<'_>, thread: ThreadId, change: ThreadChange) -> Result<Thread, Refusal> {
+    let ThreadChange { title, description, mut picture, metadata } = change;
+    if metadata.is_some() {
+        crate::integrations::bot_commands::require_version(actor)?;
+    }
+    let sent = [title.is_some(), description.is_some(), picture.is_some()];
+    if picture.is_some() && actor.router.version() < Version::SEVEN {
+        return Err(Refusal::needs_version(Version::SEVEN));
+    }
+    let url = picture.as_ref().and_then(|picture| picture.to.clone());
+    if let Some(asset) = url.as_deref().and_then(AssetId::at)
+        && let Err(refusal) = assets::attach_picture(actor, thread, asset).await
+    {
+        // It is there already, from another admin.
+        if refusal.code != ErrorCode::InvalidRequest || one(actor, thread).await?.picture != url {
+            return Err(refusal);
+        }
+        picture = None;
+    }
+    let op = UpdateThread { thread, actor: actor.identity.user.clone(), title, description, picture, metadata };
+    Ok(actor.redact_thread(actor.do_once(op).await?.thread, &[], sent))
+}
+
+/// Adds users to a group: those that are `named`, of whom `users` are each once. Strangers are asked first, as in [`create`].
+///
+/// # Errors
+/// [`ErrorCode::Conflict`] that names who is in too many threads; the shard's refusal.
+pub async fn add_participants(
+    actor: Actor<'_>,
+    asks: AsksConsent,
+    key: Option<&IdempotencyKey>,
+    thread: ThreadId,
+    named: &[UserId],
+    users: Vec<UserId>,
+) -> Result<Replied<Thread>, Refusal> {
+    let mut hash = BodyHash::new("participants");
+    hash.list(named.iter().map(UserId::as_str));
+    let by = &actor.identity.user;
+    let origin = Origin::of(by, PostPath::Participants(thread), key);
+    let room = ThreadCapacityQuery { users: users.clone(), thread, creates: false, pair: false };
+    let said = check_thread_capacity(actor, room).await?;
+    let requests = contacts::requests(actor, asks.0, &users, said).await?;
+    let op = AddParticipants { thread, actor: by.clone(), users, requests };
+    let Replied { replayed, body } = actor.run(origin, hash.finish(), op).await?;
+    Ok(Replied { replayed, body: actor.redact_thread(body.thread, named, [false; 3]) })
+}
+
+/// Removes a member, or has the actor leave.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn remove_participant(actor: Actor<'_>, thread: ThreadId, user: UserId) -> Result<(), Refusal> {
+    actor.do_once(RemoveParticipant { thread, actor: actor.identity.user.clone(), user }).await.map(drop)
+}

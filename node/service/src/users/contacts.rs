@@ -1,0 +1,74 @@
+//! Use cases of whom a user lets near.
+//!
+//! Owns: the user's choice; and, of users who are about to be brought into a thread, who may be, and for whom it is a request.
+//! Must not know: what becomes of a request.
+
+use crate::actor::Actor;
+use crate::threads;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::UserId;
+use messenger_proto::inbox::{Contacts, ContactsQuery, SetContacts, StrangersQuery};
+use messenger_proto::query::ThreadCapacityAnswer;
+use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
+use std::collections::BTreeSet;
+
+/// Whom the actor lets near.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn of(actor: Actor<'_>) -> Result<Contacts, Refusal> {
+    if actor.router.version() < Version::SEVEN {
+        return Ok(Contacts::Everyone);
+    }
+    Ok(actor.ask(ContactsQuery { user: actor.identity.user.clone() }).await?.contacts)
+}
+
+/// Changes whom the actor lets near.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn set(actor: Actor<'_>, contacts: Contacts) -> Result<(), Refusal> {
+    actor.do_once(SetContacts { user: actor.identity.user.clone(), contacts }).await.map(drop)
+}
+
+/// Of users whom the actor is about to bring into a thread, those for whom it is a request; none where strangers are not held
+/// apart. `said` is what their shards said of them.
+///
+/// # Errors
+/// [`ErrorCode::ContactRefused`] that names who does not let the actor near; a shard's refusal.
+pub(crate) async fn requests(
+    actor: Actor<'_>,
+    asks: bool,
+    users: &[UserId],
+    said: ThreadCapacityAnswer,
+) -> Result<Vec<UserId>, Refusal> {
+    let own = &actor.identity.user;
+    let others = |users: Vec<UserId>| users.into_iter().filter(|user| user != own).collect::<Vec<_>>();
+    let (mut refused, wary) = (others(said.closed), others(said.wary));
+    let asks = asks && actor.router.version() >= Version::SEVEN;
+    let asked = if asks { others(users.to_vec()) } else { wary.clone() };
+    let strangers = if refused.is_empty() { strangers(actor, asked).await? } else { BTreeSet::new() };
+    refused.extend(wary.into_iter().filter(|user| strangers.contains(user)));
+    if !refused.is_empty() {
+        let names: Vec<_> = refused.iter().map(UserId::as_str).collect();
+        let detail = format!("These users do not allow you to add them to new threads: {}.", names.join(", "));
+        return Err(Refusal::new(ErrorCode::ContactRefused, detail));
+    }
+    Ok(if asks { strangers.into_iter().collect() } else { Vec::new() })
+}
+
+/// Those of some users who are in no thread with the actor that they accepted.
+async fn strangers(actor: Actor<'_>, users: Vec<UserId>) -> Result<BTreeSet<UserId>, Refusal> {
+    if users.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+    let threads = threads::of_user(actor, &actor.identity.user).await?;
+    let query = |users| StrangersQuery { users, threads: threads.clone() };
+    let answers = actor.router.ask_grouped(users, Slot::of_user, query, actor.deadline).await;
+    let mut strangers = BTreeSet::new();
+    for answer in answers {
+        strangers.extend(answer?.strangers);
+    }
+    Ok(strangers)
+}

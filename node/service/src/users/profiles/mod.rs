@@ -1,0 +1,195 @@
+//! Use cases of profiles.
+//!
+//! Owns: reading and changing what users say of themselves; giving those a profile who have none; what a text that a user
+//! wrote comes to as a name.
+//! Must not know: who is shown what; the user's shard does.
+//! Invariants: when somebody was active is told to those alone who may see the user's presence, by the same rules.
+
+mod claims;
+mod mutual_contacts;
+mod text;
+
+pub use crate::search::people::{NamePlace, Search, SearchWords, count_matches, search};
+pub use claims::{begin, introduce, is_picture, of_claims};
+pub use messenger_text::legacy::words as legacy_words;
+pub use messenger_text::names::name;
+pub use mutual_contacts::mutual_contacts;
+pub use text::tidy;
+
+use crate::actor::Actor;
+use crate::files::assets;
+use crate::{threads, users};
+use messenger_proto::asset::AssetId;
+use messenger_proto::ephemeral::{Presence, PresenceStatus};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{Millis, ThreadId, UserId};
+use messenger_proto::limits::COMPARED_THREADS_MAX;
+use messenger_proto::model::TextChange;
+use messenger_proto::privacy::PresencePart;
+use messenger_proto::profile::{NameChange, Profile, ProfilesQuery, ShownUser, UpdateProfile};
+use messenger_proto::query::BlocksQuery;
+use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
+use std::collections::HashMap;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long the answer waits for when users were active.
+const PRESENCE_TIME: Duration = Duration::from_secs(1);
+
+/// A user as the actor sees it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SeenUser {
+    /// The user.
+    pub user: UserId,
+    /// What it says of itself, as far as the actor may know.
+    pub profile: Profile,
+    /// When it was active last, if that is known and the actor may know it.
+    pub last_active_at: Option<Millis>,
+    /// The online status, if it is known and the actor may see it.
+    pub status: Option<PresenceStatus>,
+}
+
+/// What one changes of one's own profile; what is `None` stays as it is.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct ProfileChange {
+    /// In full.
+    pub display_name: Option<TextChange>,
+    /// The given name.
+    pub first_name: Option<TextChange>,
+    /// The family name.
+    pub last_name: Option<TextChange>,
+    /// A URL.
+    pub picture: Option<TextChange>,
+    /// What one is up to.
+    pub status_message: Option<TextChange>,
+    /// Replaces the metadata.
+    pub metadata: Option<messenger_proto::metadata::Metadata>,
+}
+
+/// Refuses while nodes that know of no profiles may take part.
+pub(crate) fn check_version(actor: Actor<'_>) -> Result<(), Refusal> {
+    if actor.router.version() >= Version::SEVEN {
+        return Ok(());
+    }
+    Err(Refusal::needs_version(Version::SEVEN))
+}
+
+/// One user.
+///
+/// # Errors
+/// [`ErrorCode::NotFound`] for one without a profile; a shard's refusal.
+pub async fn one(actor: Actor<'_>, user: UserId, now: Millis) -> Result<SeenUser, Refusal> {
+    let found = several(actor, std::slice::from_ref(&user), now).await?.pop();
+    found.ok_or_else(|| Refusal::new(ErrorCode::NotFound, "The user does not exist or has never signed in."))
+}
+
+/// The actor itself, who gets a profile if it has none.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn own(actor: Actor<'_>, now: Millis) -> Result<SeenUser, Refusal> {
+    let user = &actor.identity.user;
+    if let Some(seen) = several(actor, std::slice::from_ref(user), now).await?.pop() {
+        return Ok(seen);
+    }
+    begin(actor).await?;
+    one(actor, user.clone(), now).await
+}
+
+/// Those of some users who have a profile, in the order asked; none twice, unless it is asked for twice.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn several(actor: Actor<'_>, users: &[UserId], now: Millis) -> Result<Vec<SeenUser>, Refusal> {
+    check_version(actor)?;
+    let own = &actor.identity.user;
+    let viewer = if users.iter().all(|user| user == own) { Viewer::default() } else { Viewer::of(actor).await? };
+    let query = |users| ProfilesQuery { users, viewer: own.clone(), threads: viewer.threads.clone() };
+    let profiles = actor.router.ask_grouped(users.to_vec(), Slot::of_user, query, actor.deadline);
+    let (answers, current) = tokio::join!(profiles, presences(actor, users.to_vec(), false));
+    let mut found = HashMap::with_capacity(users.len());
+    let mut appear_offline = Vec::new();
+    for answer in answers {
+        for ShownUser { user, profile, shows_presence, hidden_part } in answer?.users {
+            let is_shown = shows_presence && viewer.away.binary_search(&user).is_err();
+            if is_shown && hidden_part == Some(PresencePart::OnlineStatus) {
+                appear_offline.push(user.clone());
+            }
+            let presence = current.get(&user).filter(|_| is_shown && hidden_part != Some(PresencePart::OnlineStatus));
+            let active_at = |of: &Presence| if of.status == PresenceStatus::Offline { of.last_seen } else { Some(now) };
+            let last_active_at = presence.filter(|_| hidden_part.is_none()).and_then(active_at);
+            let status = presence.map(|presence| presence.status);
+            found.insert(user.clone(), SeenUser { user, profile, last_active_at, status });
+        }
+    }
+    for (user, published) in presences(actor, appear_offline, true).await {
+        found.entry(user).and_modify(|seen| seen.last_active_at = published.last_seen);
+    }
+    Ok(users.iter().filter_map(|user| found.get(user).cloned()).collect())
+}
+
+/// What decides on the actor's side whose presence it is shown.
+#[derive(Default)]
+struct Viewer {
+    /// The first threads that the viewer has accepted, in order. Empty if the viewer hides their own presence.
+    threads: Vec<ThreadId>,
+    /// Whom it keeps away, in order.
+    away: Vec<UserId>,
+}
+
+impl Viewer {
+    async fn of(actor: Actor<'_>) -> Result<Self, Refusal> {
+        let user = &actor.identity.user;
+        let blocks = actor.ask(BlocksQuery { user: user.clone() });
+        let (mut threads, hides, blocks) =
+            tokio::try_join!(threads::accepted_by(actor, user), users::hides(actor, user, None), blocks)?;
+        threads.truncate(if hides { 0 } else { COMPARED_THREADS_MAX });
+        Ok(Self { threads, away: blocks.users })
+    }
+}
+
+/// The presence of users, omitting shards that time out. With `published`, it is what other users were sent
+/// last, which does not reveal a hidden online status.
+async fn presences(actor: Actor<'_>, users: Vec<UserId>, published: bool) -> HashMap<UserId, Presence> {
+    let until = actor.deadline.min(Instant::now() + PRESENCE_TIME);
+    let groups = actor.router.presence_of(users, published, until).await;
+    groups
+        .into_iter()
+        .filter_map(|group| group.result.ok())
+        .flat_map(|answer| answer.people)
+        .map(|of| (of.user.clone(), of))
+        .collect()
+}
+
+/// Changes the actor's profile.
+///
+/// # Errors
+/// [`ErrorCode::InvalidRequest`] for a name that is too long; the shard's refusal.
+pub async fn update(actor: Actor<'_>, change: ProfileChange, now: Millis) -> Result<SeenUser, Refusal> {
+    check_version(actor)?;
+    if change.metadata.is_some() {
+        crate::integrations::bot_commands::require_version(actor)?;
+    }
+    // Or what its token says of it would never be looked at.
+    let current = own(actor, now).await?.profile.picture;
+    let picture = change.picture.as_ref().and_then(|change| change.to.as_deref());
+    if let Some(picture) = picture.filter(|url| Some(*url) != current.as_deref()).and_then(AssetId::at) {
+        assets::check_picture(actor, picture).await?;
+    }
+    let tidied = |change: TextChange| TextChange { to: change.to.as_deref().and_then(tidy) };
+    let named =
+        |change: Option<TextChange>| change.map(|change| NameChange { to: tidied(change).to.map(name).map(Box::new) });
+    let user = actor.identity.user.clone();
+    let op = UpdateProfile {
+        user: user.clone(),
+        display_name: named(change.display_name),
+        first_name: named(change.first_name),
+        last_name: named(change.last_name),
+        picture: change.picture,
+        status_message: change.status_message.map(tidied),
+        metadata: change.metadata,
+    };
+    let profile = actor.do_once(op).await?.profile;
+    Ok(SeenUser { user, profile, last_active_at: Some(now), status: None })
+}

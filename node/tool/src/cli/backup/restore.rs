@@ -1,0 +1,267 @@
+//! `messenger restore`: restores a backup into a new cluster.
+//!
+//! Owns: its arguments; handing each shard its rows, in order, and going on where an earlier try ended.
+//! Must not know: what becomes of a row.
+//! Invariants: whatever is asked twice is done once, so the command may be killed and run again at any moment; what is read
+//! is checked before it is sent.
+
+use crate::cli::backup::{PlaceArgs, chosen, copy_files_back, line, missing_files_warning, row, size};
+use crate::cli::operators::{AdminArgs, Query, pause_before_retry};
+use crate::cli::{CliError, Output, key, terminal};
+use bytes::Bytes;
+use clap::Args;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use http::{HeaderValue, Method, header};
+use messenger_base::operator_api::{RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
+use messenger_client::Call;
+use messenger_proto::ids::BackupId;
+use messenger_proto::restore::{Rows, Whole, chain};
+use messenger_proto::wire::Wire;
+use messenger_service::cluster::backup::manifest::{Manifest, ShardEntry};
+use messenger_service::cluster::backup::{BackupStore, RestoredFiles, parts};
+use serde::de::DeserializeOwned;
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const EXAMPLES: &str = "Examples:
+  messenger restore /var/backups/messenger --admin http://10.0.0.1:7601
+  messenger restore s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
+  messenger restore /var/backups/messenger --revoke-api-keys
+
+The target must be a new cluster, of any size, whose first node has `restore = true` under [cluster]. It does not
+serve clients until the restore is complete. If the command is interrupted, run it again to resume.
+
+A restore undoes everything that happened after the backup: revoked API keys and old passwords are valid again, and
+deleted users exist again. See docs/restore.md.";
+
+/// Shards that take rows at once.
+const SHARDS: usize = 4;
+/// How long nothing may go on.
+const PATIENCE: Duration = Duration::from_mins(3);
+/// How long shards may take to tell each other who is in which thread, when all rows are there.
+const AGREE_WITHIN: Duration = Duration::from_hours(1);
+
+/// Restore a backup into a new cluster
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct RestoreArgs {
+    #[command(flatten)]
+    place: PlaceArgs,
+    /// Backup id [default: the newest backup]
+    #[arg(long, value_name = "ID")]
+    backup: Option<BackupId>,
+    /// Revoke all API keys before the cluster serves clients, because the backup may contain keys that were revoked later
+    #[arg(long)]
+    revoke_api_keys: bool,
+    /// Do not copy the files that the backup includes; `messenger files restore` can copy them later
+    #[arg(long)]
+    no_files: bool,
+    #[command(flatten)]
+    admin: AdminArgs,
+}
+
+/// Runs the command.
+///
+/// # Errors
+/// [`CliError`].
+pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
+    let store = BackupStore::open(&args.place.place)?;
+    let admin = &args.admin;
+    let (manifest, is_complete) = begin(&store, args.backup, admin).await?;
+    let mut files = None;
+    if !is_complete {
+        // Files come first, because a shard runs the jobs that process and delete files as soon as it has its rows.
+        if !args.no_files && manifest.files().is_some() {
+            files = Some(copy_files_back(&store, &manifest, admin).await.map_err(suggest_no_files)?);
+        }
+        load(&store, &manifest, admin).await?;
+    }
+    // After a completed restore, the cluster may have new keys that repeating the command must not revoke.
+    let revoked = if args.revoke_api_keys && !is_complete { Some(key::revoke_all(admin).await?.len()) } else { None };
+    if !is_complete {
+        let end = of(&manifest).of("/admin/restore/end");
+        let _: RestoreBegun = insist(admin, &Call::new(Method::POST, end), AGREE_WITHIN).await?;
+    }
+    report(&manifest, files.as_ref(), revoked, args.place.output);
+    warn_of_undone_changes(&manifest, revoked.is_some());
+    Ok(())
+}
+
+fn suggest_no_files(error: CliError) -> CliError {
+    match error {
+        CliError::Refused(why) => {
+            CliError::Refused(format!("cannot restore the backup's files (--no-files skips them): {why}"))
+        }
+        error => error,
+    }
+}
+
+fn report(manifest: &Manifest, files: Option<&RestoredFiles>, revoked: Option<usize>, output: Output) {
+    if output == Output::Json {
+        let mut row = row(manifest);
+        row["restored_files"] =
+            json!(files.map(|it| json!({ "count": it.count, "bytes": it.bytes, "damaged": it.damaged })));
+        row["revoked_api_keys"] = json!(revoked);
+        outln!("{row}");
+    } else {
+        outln!("{}: restored", line(manifest));
+        if let Some(files) = files {
+            outln!("copied {} files, {}, that file storage lacked", files.count, size(files.bytes));
+        }
+        if let Some(revoked) = revoked {
+            outln!("revoked {revoked} API keys");
+        }
+    }
+    for damage in files.iter().flat_map(|files| &files.damaged) {
+        eprintln!("warning: a file was not restored: {damage}");
+    }
+    if let Some(warning) = missing_files_warning(manifest) {
+        eprintln!("warning: {warning}");
+    }
+}
+
+fn warn_of_undone_changes(manifest: &Manifest, has_revoked_keys: bool) {
+    eprintln!("warning: the restore undid every change made after {}:", manifest.made_at);
+    if !has_revoked_keys {
+        eprintln!("  - Revoked API keys are valid again. To revoke all keys, run `messenger key revoke --all`.");
+    }
+    eprintln!(
+        "  - Old passwords are valid again. Ask users who changed or reset their password to do so again.
+  - Deleted users exist again, with their data. Delete them again with `messenger user delete`.
+  - Deleted apps, devices and messages are back, and later suspensions, blocks and role changes are lost."
+    );
+}
+
+/// Starts or resumes a restore, and returns the backup and whether its restore is already complete. The default backup is the
+/// one that the cluster has started to restore, or else the newest.
+async fn begin(store: &BackupStore, backup: Option<BackupId>, admin: &AdminArgs) -> Result<(Manifest, bool), CliError> {
+    let backup = match backup {
+        Some(backup) => Some(backup),
+        None => begun_with(admin).await?,
+    };
+    if backup.is_none() {
+        of_one_cluster(store).await?;
+    }
+    let manifest = chosen(store, backup).await?;
+    let request = RestoreRequest {
+        backup_id: manifest.backup_id.to_string(),
+        made_at: manifest.made_at,
+        shards: manifest.shards.len() as u32,
+        splits: manifest.splits.clone(),
+        store_format: manifest.store_format,
+        secret: manifest.secret.clone(),
+    };
+    let request = serde_json::to_vec(&request).map_err(|error| CliError::Failed(error.to_string()))?;
+    let call = Call::new(Method::POST, "/admin/restore").body(request);
+    let answer: RestoreBegun = insist(admin, &call, PATIENCE).await?;
+    Ok((manifest, answer.restored))
+}
+
+/// Sends every shard the rows that it does not have yet.
+async fn load(store: &BackupStore, manifest: &Manifest, admin: &AdminArgs) -> Result<(), CliError> {
+    let bar = terminal::count("shards", manifest.shards.len() as u64);
+    // All of them begin before any ends: what that one has to tell others must find them waiting.
+    let begin = |entry| send(manifest, entry, admin, 0, Bytes::new(), None);
+    stream::iter(&manifest.shards).map(begin).buffer_unordered(SHARDS).try_collect::<Vec<RowsTaken>>().await?;
+    let load = |entry| {
+        let bar = &bar;
+        async move {
+            shard(store, manifest, entry, admin).await?;
+            bar.inc(1);
+            Ok::<_, CliError>(())
+        }
+    };
+    stream::iter(&manifest.shards).map(load).buffer_unordered(SHARDS).try_collect::<()>().await?;
+    bar.finish_and_clear();
+    Ok(())
+}
+
+/// There may be newer ones by the time that a restore which was cut off goes on.
+async fn begun_with(admin: &AdminArgs) -> Result<Option<BackupId>, CliError> {
+    let known: RestoreKnown = insist(admin, &Call::new(Method::GET, "/admin/restore"), PATIENCE).await?;
+    let unread = |_| CliError::Failed("the cluster returned an invalid backup id".into());
+    known.backup_id.map(|backup| backup.parse().map_err(unread)).transpose()
+}
+
+/// The newest backup of several clusters may be of another one than is meant.
+async fn of_one_cluster(store: &BackupStore) -> Result<(), CliError> {
+    let mut clusters = BTreeSet::new();
+    for backup in store.backups().await? {
+        // One that can't be read can't be taken in by mistake.
+        clusters.extend(store.manifest(backup).await.ok().map(|manifest| manifest.cluster_id));
+    }
+    if clusters.len() < 2 {
+        return Ok(());
+    }
+    Err(CliError::Usage(format!(
+        "{store} contains backups of {} clusters: select a backup with --backup",
+        clusters.len()
+    )))
+}
+
+fn of(manifest: &Manifest) -> Query {
+    Query::default().with("backup", Some(manifest.backup_id)).with("made_at", Some(manifest.made_at))
+}
+
+/// Asks until there is an answer.
+async fn insist<T: DeserializeOwned>(admin: &AdminArgs, call: &Call, patience: Duration) -> Result<T, CliError> {
+    let begun = Instant::now();
+    loop {
+        match admin.ask(call).await {
+            Err(CliError::Unreachable(why)) if begun.elapsed() > patience => {
+                return Err(CliError::Unreachable(format!("{why}; run the same command again to resume")));
+            }
+            Err(error @ CliError::Unreachable(_)) => pause_before_retry(begun, &error).await,
+            said => return said?.read(),
+        }
+    }
+}
+
+/// Sends rows to a shard, and hears how far it is.
+async fn send(
+    manifest: &Manifest,
+    entry: &ShardEntry,
+    admin: &AdminArgs,
+    after: u64,
+    rows: Bytes,
+    whole: Option<Whole>,
+) -> Result<RowsTaken, CliError> {
+    let query = of(manifest).with("after", Some(after));
+    let query = query.with("rows", whole.as_ref().map(|it| it.rows)).with("digest", whole.map(|it| it.digest));
+    let call = Call::new(Method::POST, query.of(&format!("/admin/restore/shards/{}", entry.shard)));
+    let octets = HeaderValue::from_static("application/octet-stream");
+    insist(admin, &call.body(rows).header(header::CONTENT_TYPE, octets), PATIENCE).await
+}
+
+async fn shard(
+    store: &BackupStore,
+    manifest: &Manifest,
+    entry: &ShardEntry,
+    admin: &AdminArgs,
+) -> Result<(), CliError> {
+    let known = send(manifest, entry, admin, 0, Bytes::new(), None).await?;
+    if known.whole {
+        return Ok(());
+    }
+    // A backup that took rows over from an earlier one has no digest of them all, so they are read from the first one on.
+    let beyond = if entry.digest.is_some() { known.rows } else { 0 };
+    let mut whole = Whole { rows: entry.rows, digest: entry.digest.unwrap_or_default() };
+    let parts = parts(store, entry, beyond).await?;
+    let mut parts = std::pin::pin!(parts);
+    while let Some(part) = parts.try_next().await? {
+        let mut end = u64::MAX;
+        if entry.digest.is_none() {
+            let unread =
+                |error| CliError::CorruptData(format!("shard {}: cannot decode its rows: {error}", entry.shard));
+            let Rows { rows } = Rows::decode_from(part.rows.clone()).map_err(unread)?;
+            whole.digest = rows.iter().fold(whole.digest, |digest, row| chain(digest, &row.key, &row.value));
+            end = part.after + rows.len() as u64;
+        }
+        if end > known.rows {
+            send(manifest, entry, admin, part.after, part.rows, None).await?;
+        }
+    }
+    send(manifest, entry, admin, entry.rows, Bytes::new(), Some(whole)).await.map(drop)
+}

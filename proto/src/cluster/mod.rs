@@ -1,0 +1,13 @@
+//! Commands, queries and values of the cluster: its record, splits, backups and restores.
+//!
+//! Owns: only the list of these modules, which the crate exports at its root.
+//! Must not know: how a shard executes them.
+
+pub mod meta;
+pub mod node_settings;
+pub mod node_stats;
+pub mod restore;
+#[cfg(feature = "rpc")]
+pub mod rpc;
+pub mod slot;
+pub mod split;

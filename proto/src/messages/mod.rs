@@ -1,0 +1,15 @@
+//! Commands, queries and values of messages: sending, editing, reactions, replies, receipts and history.
+//!
+//! Owns: only the list of these modules, which the crate exports at its root.
+//! Must not know: how a shard executes them.
+
+pub mod custom_emoji;
+pub mod edit_history;
+pub mod emoji;
+pub mod expiry;
+pub mod mention_text;
+pub mod message_batch;
+pub mod own_deletions;
+pub mod pins;
+pub mod replies;
+pub mod unread;

@@ -1,0 +1,8 @@
+//! Commands, queries and values of notifications by push and mail.
+//!
+//! Owns: only the list of these modules, which the crate exports at its root.
+//! Must not know: how a shard executes them.
+
+pub mod mail;
+pub mod push;
+pub mod wake;

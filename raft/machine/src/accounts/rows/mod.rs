@@ -1,0 +1,8 @@
+//! Row families of the `accounts` feature.
+//!
+//! Owns: only the list of these modules; [`crate::rows`] documents their tags and keys.
+//! Must not know: when a row is written or read.
+
+pub mod account;
+pub mod login_name;
+pub mod sign_in;

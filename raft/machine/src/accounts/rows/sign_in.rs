@@ -1,0 +1,84 @@
+//! Row of a device that is signed in.
+//!
+//! Layout: `72 | slot BE16 | user NUL | device NUL`.
+//! Owns: which sign-in the device is in, and which of its refresh tokens is good.
+//! Must not know: when the row is written or read.
+//! Invariants: the tag and the layout never change; the value only gains fields.
+
+use crate::engine::rows::key::{Key, KeyReader, KeyWriter};
+use messenger_proto::accounts::SignInId;
+use messenger_proto::app::AppGrant;
+use messenger_proto::ids::{DeviceId, Millis, UserId};
+
+/// The key.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SignInKey {
+    /// The user.
+    pub user: UserId,
+    /// The device.
+    pub device: DeviceId,
+}
+
+impl Key for SignInKey {
+    const TAG: u8 = 0x72;
+    type Row = SignInRow;
+
+    fn write(&self, key: &mut KeyWriter) {
+        key.slotted_user(&self.user).device(&self.device);
+    }
+
+    fn read(key: &mut KeyReader<'_>) -> Option<Self> {
+        Some(Self { user: key.slotted_user()?, device: key.device()? })
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The sign-in.
+    pub struct SignInRow {
+        1 => id: SignInId,
+        2 => created_at: Millis,
+        /// When its refresh token was last used; also from when on the one before is only taken for a repeat.
+        3 => used_at: Millis,
+        /// How many refresh tokens were used.
+        4 => generation: u64,
+        5 => device_type: Option<String>,
+        6 => platform: Option<String>,
+        /// What it may do, if it is an app of a third party's.
+        7 => app: Option<AppGrant>,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::rows::key::tests::{device, user};
+    use crate::engine::rows::testing::{keys_keep_order, row_round_trips};
+    use messenger_proto::api_key::KeyScope;
+    use messenger_proto::app::AppId;
+    use proptest::prelude::*;
+
+    fn key() -> impl Strategy<Value = SignInKey> {
+        (user(), device()).prop_map(|(user, device)| SignInKey { user, device })
+    }
+
+    proptest! {
+        #[test]
+        fn keys_round_trip_in_order(a in key(), b in key()) {
+            keys_keep_order(&a, &b, |key| messenger_proto::slot::Slot::of_user(&key.user).get());
+        }
+
+        #[test]
+        fn rows_round_trip(id: [u8; 16], at: u64, generation: u64, platform: Option<String>) {
+            let (created_at, used_at) = (Millis(at), Millis(at / 2));
+            let app = Some(AppGrant { app: AppId(id), scopes: KeyScope::ALL.to_vec() });
+            let id = SignInId(id);
+            row_round_trips(&SignInRow { id, created_at, used_at, generation, device_type: None, platform, app });
+        }
+    }
+
+    #[test]
+    fn the_layout_is_pinned() {
+        let key = SignInKey { user: UserId::new("alice").unwrap(), device: DeviceId::new("d").unwrap() };
+        assert_eq!(key.encode(), [&[0x72, 0x16, 0xb0], b"alice\0d\0".as_slice()].concat());
+    }
+}

@@ -1,0 +1,6 @@
+//! Tests of accounts: registration, sign-in, second factors and credentials.
+
+pub(crate) mod account_upgrade;
+pub(crate) mod accounts;
+pub(crate) mod standing;
+pub(crate) mod two_factor;

@@ -1,0 +1,227 @@
+//! Tests of the events that end credentials, for the cases that the end-to-end table does not reach.
+
+use crate::engine::jobs::waiting;
+use crate::engine::tests::*;
+use crate::threads::tests::group_admin::ask;
+use messenger_proto::accounts::{
+    Account, AccountChange, AccountQuery, Challenge, ChangeAccount, CreateAccount, LinkedIdentity, NameId, NewEmail,
+    NewPassword, NewRole, PasswordHash, ServerRole, SignIn, SignInId, SignInsQuery,
+};
+use messenger_proto::administration::{AccountInvite, AccountInviteQuery, CreateAccountInvite};
+use messenger_proto::api_key::{ApiKey, ApiKeyQuery, CreateApiKey};
+use messenger_proto::app::{AppGrant, AppId};
+use messenger_proto::command::Bearer;
+use messenger_proto::credentials::END_ISSUED_KEYS;
+use messenger_proto::keys::{DeleteDevice, DeviceStatusQuery};
+use messenger_proto::leaving::{DeleteUser, LeftMessages};
+use messenger_proto::two_factor::{
+    AddFactor, ChangeFactors, Credential, Factor, FactorChange, FactorId, PasskeyKey, ResetFactors,
+};
+
+/// A shard with this account of Ann's.
+fn shard_with(version: Version, account: Account) -> Shard {
+    let mut shard = Shard { version, ..Shard::new() };
+    shard.run(CreateAccount { user: user("ann"), account: account.into(), profile: Box::default() }.into()).unwrap();
+    shard
+}
+
+fn admin() -> Account {
+    Account { role: Some(ServerRole::Admin), password: Some(PasswordHash("$".into())), ..Account::default() }
+}
+
+fn account(shard: &Shard) -> Account {
+    *ask(shard, AccountQuery { user: user("ann") }).unwrap().account.unwrap()
+}
+
+fn run_on(shard: &mut Shard, on: &str, op: Op) {
+    let bearer = Some(Bearer { device: device(on), issued_at: Millis(u64::MAX) });
+    shard
+        .command(Command { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, nonce: 0, bearer, op })
+        .unwrap();
+}
+
+fn change(shard: &Shard, change: AccountChange) -> Op {
+    ChangeAccount { user: user("ann"), based_on: account(shard).version, change, names: None }.into()
+}
+
+fn set_password(shard: &mut Shard, keep: Option<&str>) {
+    let new = NewPassword { hash: PasswordHash("$new".into()), keep: keep.map(device) };
+    shard.run(change(shard, AccountChange::Password(new))).unwrap();
+}
+
+fn switch_factors(shard: &mut Shard, change: FactorChange) {
+    shard.run(ChangeFactors { user: user("ann"), mark: None, change }.into()).unwrap();
+}
+
+fn add_factor(shard: &mut Shard) {
+    let key = PasskeyKey { credential_id: Bytes::new(), public_key: Bytes::new(), algorithm: 7, transports: vec![] };
+    let (id, credential) = (FactorId([1; 16]), Credential::Passkey(key));
+    let factor = Factor { id, name: None, credential, counter: 0, created_at: Millis(0), used_at: None }.into();
+    let challenge = Challenge { nonce: SignInId([1; 16]), expires: Millis(u64::MAX) };
+    let new = AddFactor { factor, challenge, recovery_codes: vec![], device: Some(device("laptop")) };
+    switch_factors(shard, FactorChange::Add(new));
+}
+
+fn revoke_phone(shard: &mut Shard) {
+    run_on(shard, "laptop", DeleteDevice { user: user("ann"), device: device("phone") }.into());
+}
+
+fn demote_and_promote(shard: &mut Shard) {
+    for role in [ServerRole::User, ServerRole::Admin] {
+        shard.run(change(shard, AccountChange::Role(NewRole { role }))).unwrap();
+    }
+}
+
+fn key_jobs(shard: &Shard) -> u32 {
+    waiting(&shard.tables, &user("ann").into(), &END_ISSUED_KEYS).unwrap()
+}
+
+type Ending = fn(&mut Shard);
+
+#[test]
+fn an_invite_from_version_8_ends_with_the_first_event_of_version_9_that_concerns_all_devices() {
+    let events: [(Ending, bool); 4] = [
+        (|shard| set_password(shard, None), false),
+        (add_factor, false),
+        (demote_and_promote, false),
+        (revoke_phone, true),
+    ];
+    for (index, (event, survives)) in events.into_iter().enumerate() {
+        let mut eighth = shard_with(Version::EIGHT, admin());
+        let (role, created_at, expires_at, id) = (ServerRole::Admin, Millis(0), Millis(u64::MAX), NameId([1; 16]));
+        let invite = AccountInvite {
+            role,
+            created_at,
+            expires_at,
+            max_uses: 1,
+            uses: 0,
+            recent: vec![],
+            mail: None,
+            issuer: None,
+        };
+        run_on(
+            &mut eighth,
+            "phone",
+            CreateAccountInvite { user: user("ann"), id, invite: invite.clone().into() }.into(),
+        );
+        let mut ninth = Shard { version: Version::NINE, ..eighth.clone() };
+        let stored = |shard: &Shard| ask(shard, AccountInviteQuery { user: user("ann"), id }).unwrap().invite;
+        assert!(stored(&ninth).is_some(), "the upgrade ends nothing");
+
+        event(&mut eighth);
+        assert_eq!((stored(&eighth), account(&eighth).standing, key_jobs(&eighth)), (Some(invite.into()), None, 0));
+        event(&mut ninth);
+        assert_eq!((stored(&ninth).is_some(), key_jobs(&ninth)), (survives, 1), "{index}");
+    }
+}
+
+#[test]
+fn only_admins_have_key_jobs_and_their_number_is_bounded() {
+    let mut shard = shard_with(Version::NINE, Account::default());
+    set_password(&mut shard, None);
+    assert_eq!(key_jobs(&shard), 0);
+    let mut shard = shard_with(Version::NINE, admin());
+    let mut deleted = shard.clone();
+    deleted.run(DeleteUser { user: user("ann"), messages: LeftMessages::Keep }.into()).unwrap();
+    (0..20).for_each(|_| revoke_phone(&mut shard));
+    assert_eq!((key_jobs(&deleted), key_jobs(&shard)), (1, 8));
+}
+
+#[test]
+fn the_first_factor_signs_out_apps_and_other_devices_from_version_9() {
+    for (version, revoked, left) in [(Version::EIGHT, [false; 3], 3), (Version::NINE, [false, true, true], 2)] {
+        let mut shard = shard_with(version, admin());
+        let grant = AppGrant { app: AppId([1; 16]), scopes: vec![] };
+        for (on, app) in [("laptop", None), ("phone", None), ("app", Some(grant))] {
+            let (user, device, id) = (user("ann"), device(on), SignInId([1; 16]));
+            let op = SignIn { user, device, id, device_type: None, platform: None, app, password_mark: None };
+            shard.run(op.into()).unwrap();
+        }
+        add_factor(&mut shard);
+        let status = |on| ask(&shard, DeviceStatusQuery { user: user("ann"), device: device(on) }).unwrap();
+        assert_eq!(["laptop", "phone", "app"].map(|on| status(on).revoked_at.is_some()), revoked);
+        assert_eq!(ask(&shard, SignInsQuery { user: user("ann") }).unwrap().sign_ins.len(), left);
+    }
+}
+
+fn link(shard: &Shard, number: u8) -> Op {
+    change(shard, AccountChange::Link(LinkedIdentity { name: NameId([number; 16]), issuer: number.to_string() }))
+}
+
+#[test]
+fn an_identity_ends_with_the_session_that_linked_it() {
+    let reset_factors: Ending = |shard| {
+        add_factor(shard);
+        switch_factors(shard, FactorChange::Reset(ResetFactors {}));
+    };
+    let events: [(Ending, &[u8]); 6] = [
+        (
+            |shard| run_on(shard, "phone", DeleteDevice { user: user("ann"), device: device("phone") }.into()),
+            &[1, 2, 3],
+        ),
+        (add_factor, &[1, 2, 3]),
+        (revoke_phone, &[1, 2]),
+        (|shard| set_password(shard, Some("laptop")), &[1, 2]),
+        (|shard| set_password(shard, None), &[1]),
+        (reset_factors, &[1]),
+    ];
+    for (index, (event, left)) in events.into_iter().enumerate() {
+        let mut shard = shard_with(Version::NINE, admin());
+        shard.run(link(&shard, 1)).unwrap();
+        for (number, on) in [(2, "laptop"), (3, "phone")] {
+            let op = link(&shard, number);
+            run_on(&mut shard, on, op);
+        }
+        event(&mut shard);
+        let Account { identities, names, .. } = account(&shard);
+        assert_eq!(identities.iter().map(|identity| identity.name.0[0]).collect::<Vec<_>>(), left, "{index}");
+        assert_eq!(names.len(), left.len());
+    }
+
+    let mut shard = shard_with(Version::NINE, Account::default());
+    let op = link(&shard, 1);
+    run_on(&mut shard, "phone", op);
+    revoke_phone(&mut shard);
+    assert_eq!(account(&shard).identities.len(), 1, "the last way to sign in stays");
+}
+
+#[test]
+fn a_new_password_cancels_a_pending_address() {
+    let next_email = Some(NewEmail { email: "eve@example.org".into(), name: NameId([1; 16]), old: None });
+    let verification = Some(Challenge { nonce: SignInId([1; 16]), expires: Millis(u64::MAX) });
+    let mut shard = shard_with(Version::NINE, Account { next_email, verification, ..admin() });
+    set_password(&mut shard, None);
+    assert_eq!((account(&shard).next_email, account(&shard).verification), (None, None));
+}
+
+#[test]
+fn the_keys_of_a_bot_end_when_a_person_can_sign_in_to_it() {
+    let create = |on: &str| {
+        let key = ApiKey {
+            hash: Bytes::new(),
+            name: None,
+            scopes: vec![],
+            networks: vec![],
+            created_at: Millis(0),
+            expires_at: None,
+            used_at: None,
+            issuer: on.starts_with("admin").then(|| admin().issuer(&user("root"), &device("laptop"))),
+            by_operator: on == "operator",
+        };
+        Op::from(CreateApiKey { user: user("ann"), device: device(on), key: key.into() })
+    };
+    let events: [Ending; 2] = [|shard| set_password(shard, None), |shard| drop(shard.run(link(shard, 1)).unwrap())];
+    let makers = ["admin", "operator", "unknown"];
+    for (email, left) in [(None, [false, true, false]), (Some("ann@example.org".to_owned()), [false, true, true])] {
+        for event in events {
+            let mut shard = shard_with(Version::NINE, Account { email: email.clone(), ..Account::default() });
+            for on in makers {
+                shard.run(create(on)).unwrap();
+            }
+            event(&mut shard);
+            let exists = |on| ask(&shard, ApiKeyQuery { user: user("ann"), device: device(on) }).unwrap().key.is_some();
+            assert_eq!(makers.map(exists), left);
+            assert_eq!(shard.refused(create("admin-late")), ErrorCode::Forbidden);
+        }
+    }
+}

@@ -1,0 +1,4 @@
+//! Tests of channels: server-readable threads with many members.
+
+pub(crate) mod channel_costs;
+pub(crate) mod channels;

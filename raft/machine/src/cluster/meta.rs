@@ -1,0 +1,200 @@
+//! State machine of the meta group: the cluster record.
+//!
+//! Owns: what may change the record, and its epoch.
+//! Must not know: how a placement is computed or carried out.
+//! Invariants: the record is made once; its epoch grows by one with every change; a command that finds its change
+//! already made succeeds, so that a retry whose first answer was lost is no error.
+
+mod nodes;
+mod restore;
+mod signing;
+mod splits;
+mod version;
+
+use super::rows::cluster::ClusterKey;
+use crate::engine::apply::Applied;
+use crate::engine::rows;
+use crate::engine::step::{Step, Stop, refuse, run_one};
+use crate::engine::tables::{Overlay, TableError, Tables};
+use messenger_proto::asset::FILES_MARK;
+use messenger_proto::command::{CommandBatch, Done, Op, Reply, ReplyBody};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{LogIndex, ShardId};
+use messenger_proto::meta::{
+    CheckIn, ClusterState, MetaCommand, NodeInfo, NodeState, ReplacePlacement, ShardPlacement,
+};
+use messenger_proto::query::{Answer, Query, QueryResult};
+use messenger_proto::version::Version;
+
+/// Bytes of the cluster's secret.
+const SECRET_BYTES: usize = 32;
+
+/// Applies the log entry at `index`; there are no events.
+///
+/// # Errors
+/// [`TableError`] when storage fails or the record is corrupt.
+pub fn apply(
+    tables: &mut Overlay<'_, impl Tables>,
+    index: LogIndex,
+    batch: &CommandBatch,
+) -> Result<Applied, TableError> {
+    let mut applied = Applied::default();
+    for command in &batch.commands {
+        let result = run_one(tables, batch, &mut applied.events, |step| match &command.op {
+            Op::Meta(MetaCommand::Bootstrap(state)) => bootstrap(step, state),
+            Op::Meta(MetaCommand::CheckIn(check_in)) => self::check_in(step, check_in),
+            Op::Meta(MetaCommand::Replace(replace)) => self::replace(step, replace),
+            Op::Meta(MetaCommand::Join(join)) => nodes::join(step, join),
+            Op::Meta(MetaCommand::Change(change)) => nodes::change(step, change),
+            Op::Meta(MetaCommand::Moves(moves)) => nodes::moves(step, moves),
+            Op::Meta(MetaCommand::Finalize(finalize)) => version::finalize(step, finalize),
+            Op::Meta(MetaCommand::BeginRestore(begin)) => restore::begin(step, begin),
+            Op::Meta(MetaCommand::EndRestore(end)) => restore::end(step, end),
+            Op::Meta(MetaCommand::AddSigningSecret(add)) => signing::add(step, add),
+            Op::Meta(MetaCommand::BeginSplit(begin)) => splits::begin(step, begin),
+            Op::Meta(MetaCommand::FinishSplit(end)) => splits::finish(step, end),
+            Op::Meta(MetaCommand::ClearSplit(end)) => splits::clear(step, end),
+            Op::Meta(MetaCommand::AutoSplit(change)) => splits::switch(step, change),
+            _ => refuse(ErrorCode::Internal, "the meta group does not store threads"),
+        });
+        let fail = |TableError(error)| TableError(format!("applying meta log entry {index}: {error}"));
+        applied.results.push(result.map_err(fail)?);
+    }
+    Ok(applied)
+}
+
+/// Answers [`Query::ClusterState`]; `not_found` before the bootstrap.
+///
+/// # Errors
+/// [`TableError`] when storage fails or the record is corrupt.
+pub fn answer(tables: &impl Tables, query: &Query) -> Result<QueryResult, TableError> {
+    Ok(match query {
+        Query::ClusterState(_) => match rows::get(tables, &ClusterKey)? {
+            Some(state) => Ok(Answer::ClusterState(state)),
+            None => Err(Refusal::new(ErrorCode::NotFound, "the cluster has not been created yet")),
+        },
+        _ => Err(Refusal::new(ErrorCode::Internal, "the meta group does not store threads")),
+    })
+}
+
+fn done() -> Reply {
+    Reply { replayed: false, body: ReplyBody::Done(Done {}), barrier: None }
+}
+
+fn in_order(shards: &[ShardPlacement]) -> bool {
+    !shards.is_empty() && (0u32..).zip(shards).all(|(number, placement)| placement.shard == ShardId(number))
+}
+
+fn bootstrap<T: Tables>(step: &mut Step<'_, T>, state: &ClusterState) -> Result<Reply, Stop> {
+    match step.get(&ClusterKey)? {
+        Some(known) if known.cluster == state.cluster => return Ok(Reply { replayed: true, ..done() }),
+        Some(_) => return refuse(ErrorCode::Conflict, "the cluster already exists"),
+        None => {}
+    }
+    let waits = state.restore.is_some() && state.shards.is_empty();
+    if state.secret.len() != SECRET_BYTES || state.nodes.is_empty() || !(waits || in_order(&state.shards)) {
+        return refuse(
+            ErrorCode::InvalidRequest,
+            "a cluster requires a 32-byte secret, at least one node and an ordered shard list",
+        );
+    }
+    step.put(&ClusterKey, &ClusterState { epoch: 1, ..state.clone() });
+    Ok(done())
+}
+
+/// The record, to be changed.
+fn record<T: Tables>(step: &Step<'_, T>) -> Result<ClusterState, Stop> {
+    match step.get(&ClusterKey)? {
+        Some(state) => Ok(state),
+        None => refuse(ErrorCode::NotFound, "the cluster has not been created yet"),
+    }
+}
+
+fn save<T: Tables>(step: &mut Step<'_, T>, mut state: ClusterState) -> Result<Reply, Stop> {
+    let epoch = state.epoch.checked_add(1);
+    state.epoch = epoch.ok_or_else(|| TableError("corrupt epoch".into()))?;
+    step.put(&ClusterKey, &state);
+    Ok(done())
+}
+
+fn check_in<T: Tables>(step: &mut Step<'_, T>, op: &CheckIn) -> Result<Reply, Stop> {
+    let mut state = record(step)?;
+    version::speaks(&state, op.versions)?;
+    let version = state.version;
+    let differs = |files| op.files.is_some_and(|own| own != files);
+    let is_elsewhere = |node: &&NodeInfo| node.id != op.node && node.files.is_some_and(differs);
+    let elsewhere = state.present().filter(|node| node.state != NodeState::Absent).find(is_elsewhere);
+    let elsewhere = elsewhere.and_then(|node| Some((node.id, node.files?)));
+    let Some(node) = state.nodes.iter_mut().find(|node| node.id == op.node) else {
+        return refuse(ErrorCode::NotFound, "the node does not belong to this cluster");
+    };
+    if node.state == NodeState::Removed {
+        return refuse(ErrorCode::Conflict, "the node was removed");
+    }
+    if node.store.is_some_and(|store| store != op.store) {
+        return refuse(ErrorCode::Conflict, "the node is registered with another data directory");
+    }
+    let known = node.run.filter(|known| op.run != Some(*known));
+    if known.is_some_and(|known| op.found != Some(known.id)) {
+        return refuse(ErrorCode::Conflict, "the node has checked in from another copy of its data directory");
+    }
+    // Programs of before would not write these.
+    let run = op.run.filter(|_| version >= Version::SEVEN).or(node.run);
+    let files = op.files.filter(|_| version >= Version::SEVEN).or(node.files);
+    if let Some((other, mark)) = elsewhere.filter(|_| version >= Version::SEVEN) {
+        let detail = format!(
+            "node {other} uses different file storage (media.place): all nodes must be able to read each other's \
+             uploads. Configure the same location on every node. If the files were moved or lost, the object \
+             `{FILES_MARK}` in the new location must contain {mark}"
+        );
+        return refuse(ErrorCode::Conflict, &detail);
+    }
+    let now = NodeInfo { store: Some(op.store), versions: op.versions, run, files, ..node.clone() };
+    if *node == now {
+        return Ok(Reply { replayed: true, ..done() });
+    }
+    *node = now;
+    save(step, state)
+}
+
+/// A shard's new place. Who was first stays known, and that it moved once is never forgotten: a replica that comes back
+/// empty must not take itself for a first one.
+fn placed(new: &ShardPlacement, old: &ShardPlacement) -> ShardPlacement {
+    let mut members: Vec<_> = old.first_members.clone();
+    let mut replicas: Vec<_> = new.replicas.clone();
+    members.sort_unstable();
+    replicas.sort_unstable();
+    let moved = old.moved || new.moved || members != replicas;
+    ShardPlacement { first_members: old.first_members.clone(), moved, ..new.clone() }
+}
+
+fn replace<T: Tables>(step: &mut Step<'_, T>, op: &ReplacePlacement) -> Result<Reply, Stop> {
+    let mut state = record(step)?;
+    let replication = op.replication == 0 || op.replication == state.replication;
+    let there = |(new, old): (&ShardPlacement, &ShardPlacement)| {
+        new.shard == old.shard && new.replicas == old.replicas && new.held == old.held
+    };
+    let shards = state.shards.len() == op.shards.len() && op.shards.iter().zip(&state.shards).all(there);
+    let same = state.nodes == op.nodes && shards && replication;
+    if same && op.based_on.checked_add(1) == Some(state.epoch) {
+        return Ok(Reply { replayed: true, ..done() });
+    }
+    if op.based_on != state.epoch {
+        return refuse(ErrorCode::Conflict, "the cluster metadata was modified concurrently");
+    }
+    if op.nodes.is_empty() || !in_order(&op.shards) || op.shards.len() != state.shards.len() {
+        return refuse(
+            ErrorCode::InvalidRequest,
+            "a placement cannot change the number of shards, and needs at least one node",
+        );
+    }
+    if state.wished == 0 {
+        state.wished = state.replication;
+    }
+    if op.replication > 0 {
+        state.replication = op.replication;
+    }
+    state.nodes.clone_from(&op.nodes);
+    state.shards = op.shards.iter().zip(&state.shards).map(|(new, old)| placed(new, old)).collect();
+    save(step, state)
+}

@@ -1,0 +1,67 @@
+//! State of a cluster that restores a backup.
+//!
+//! Owns: when it has its shards and its secret, and when it serves.
+//! Must not know: what is in the backup, or how it is taken in.
+//! Invariants: only a cluster that was made for it takes a backup in, and one alone; until that has ended no node serves
+//! anybody, so that no client sees a part of it; doing a step again changes nothing.
+
+use super::{SECRET_BYTES, done, in_order, record, save};
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::Tables;
+use messenger_proto::command::Reply;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::meta::{BeginRestore, EndRestore, Restore};
+use messenger_proto::split::SlotTable;
+use messenger_proto::version::Version;
+
+/// Gives a cluster that waits for a backup the shards and the secret of the one that it is of.
+pub(super) fn begin<T: Tables>(step: &mut Step<'_, T>, op: &BeginRestore) -> Result<Reply, Stop> {
+    let mut state = record(step)?;
+    match state.restore.as_ref().map(|restore| restore.backup) {
+        None if state.restored == Some(op.backup) => return Ok(Reply { replayed: true, ..done() }),
+        None => {
+            return refuse(
+                ErrorCode::Conflict,
+                "the cluster already has data: a backup can only be restored into a new cluster",
+            );
+        }
+        Some(Some(backup)) if backup == op.backup => return Ok(Reply { replayed: true, ..done() }),
+        Some(Some(backup)) => {
+            let why = format!(
+                "backup {backup} is being restored: continue that restore, or create a new cluster for a different \
+                 backup"
+            );
+            return refuse(ErrorCode::Conflict, &why);
+        }
+        Some(None) => {}
+    }
+    if op.secret.len() != SECRET_BYTES || !in_order(&op.shards) || op.replication == 0 {
+        return refuse(ErrorCode::InvalidRequest, "a cluster requires a 32-byte secret and an ordered shard list");
+    }
+    // Version 7 does not know the field, so it must not affect the rows before version 8.
+    if state.version >= Version::EIGHT {
+        if !op.splits.is_empty() && SlotTable::new(op.shards.len(), &op.splits).is_none() {
+            return refuse(ErrorCode::InvalidRequest, "the splits do not match the shards");
+        }
+        state.splits.clone_from(&op.splits);
+    }
+    state.secret = op.secret.clone();
+    state.shards.clone_from(&op.shards);
+    state.replication = op.replication;
+    state.restore = Some(Restore { backup: Some(op.backup) });
+    save(step, state)
+}
+
+/// Has the nodes serve.
+pub(super) fn end<T: Tables>(step: &mut Step<'_, T>, op: &EndRestore) -> Result<Reply, Stop> {
+    let mut state = record(step)?;
+    match &state.restore {
+        None => return Ok(Reply { replayed: true, ..done() }),
+        Some(restore) if restore.backup == Some(op.backup) => {}
+        Some(_) => {
+            return refuse(ErrorCode::Conflict, "a different backup is being restored, or no restore has started");
+        }
+    }
+    (state.restore, state.restored) = (None, Some(op.backup));
+    save(step, state)
+}

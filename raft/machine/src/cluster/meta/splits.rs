@@ -1,0 +1,103 @@
+//! Shard splits in the cluster record.
+//!
+//! Owns: which split may begin, how the record lists its child, and the switch for automatic splits.
+//! Must not know: when a shard should split, or how far the parent's log has got.
+//! Invariants: one split is in progress at a time; the record always has a valid slot table; no replica ever initializes a child's
+//! group, because it inherits its members from the parent; repeating a command changes nothing.
+
+use super::{done, record, save};
+use crate::engine::step::{Step, Stop, refuse, refuse_field};
+use crate::engine::tables::Tables;
+use messenger_proto::command::Reply;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::ShardId;
+use messenger_proto::meta::{BeginSplit, ChangeAutoSplit, ClusterState, EndSplit, SHARDS_MAX, ShardPlacement};
+use messenger_proto::split::Split;
+use messenger_proto::version::Version;
+
+fn replayed() -> Reply {
+    Reply { replayed: true, ..done() }
+}
+
+/// The record, if its version has splits.
+fn record_with_splits<T: Tables>(step: &Step<'_, T>) -> Result<ClusterState, Stop> {
+    let state = record(step)?;
+    if state.version < Version::EIGHT {
+        return refuse(ErrorCode::Conflict, "shard splits require version 8, which is not active yet");
+    }
+    Ok(state)
+}
+
+/// Starts a split, unless the same one is in progress or complete.
+pub(super) fn begin<T: Tables>(step: &mut Step<'_, T>, op: &BeginSplit) -> Result<Reply, Stop> {
+    let mut state = record_with_splits(step)?;
+    let BeginSplit { parent, at, automatic } = *op;
+    if state.split_at(parent, at).is_some() {
+        return Ok(replayed());
+    }
+    if state.restore.is_some() {
+        return refuse(ErrorCode::Conflict, "shards cannot split until the restore is complete");
+    }
+    if automatic && !state.auto_split {
+        return refuse(ErrorCode::Conflict, "automatic splitting is off");
+    }
+    let slots = state.slot_table().map(|table| table.slots_of(parent)).unwrap_or_default();
+    let (first, end) = (u32::from(slots.start), u32::from(slots.end));
+    match slots.len() {
+        0 => return refuse(ErrorCode::Conflict, &format!("there is no shard {parent}")),
+        1 => return refuse(ErrorCode::Conflict, &format!("shard {parent} has only one slot, so it cannot split")),
+        _ if at <= first || at >= end => {
+            return refuse_field("at", &format!("must be a slot from {} to {} for shard {parent}", first + 1, end - 1));
+        }
+        _ => {}
+    }
+    if let Some(other) = state.splitting {
+        let detail = format!("shard {} is splitting; wait for that split to finish, or cancel it", other.parent);
+        return refuse(ErrorCode::Conflict, &detail);
+    }
+    let Some(child) = u32::try_from(state.shards.len()).ok().filter(|shards| *shards < SHARDS_MAX) else {
+        return refuse(ErrorCode::Conflict, &format!("the cluster has reached its limit of {SHARDS_MAX} shards"));
+    };
+    state.splitting = Some(Split { number: state.epoch.saturating_add(1), parent, child: ShardId(child), at });
+    save(step, state)
+}
+
+/// Lists the child of a split that the parent's log has committed.
+pub(super) fn finish<T: Tables>(step: &mut Step<'_, T>, op: &EndSplit) -> Result<Reply, Stop> {
+    let mut state = record_with_splits(step)?;
+    if state.splits.contains(&op.split) {
+        return Ok(replayed());
+    }
+    let split = state.splitting.take().filter(|split| *split == op.split);
+    let Some(parent) = split.and_then(|split| state.shards.get(split.parent.0 as usize)) else {
+        return refuse(ErrorCode::Conflict, "the split is not in progress");
+    };
+    let replicas = parent.replicas.clone();
+    let child = ShardPlacement { shard: op.split.child, replicas, first_members: Vec::new(), moved: true, held: false };
+    state.shards.push(child);
+    state.splits.push(op.split);
+    save(step, state)
+}
+
+/// Removes a split that the parent's log has aborted.
+pub(super) fn clear<T: Tables>(step: &mut Step<'_, T>, op: &EndSplit) -> Result<Reply, Stop> {
+    let mut state = record_with_splits(step)?;
+    if state.splits.contains(&op.split) {
+        return refuse(ErrorCode::Conflict, "the split is already complete");
+    }
+    if state.splitting != Some(op.split) {
+        return Ok(replayed());
+    }
+    state.splitting = None;
+    save(step, state)
+}
+
+/// Switches automatic splitting on or off. A split in progress continues.
+pub(super) fn switch<T: Tables>(step: &mut Step<'_, T>, op: &ChangeAutoSplit) -> Result<Reply, Stop> {
+    let mut state = record_with_splits(step)?;
+    if state.auto_split == op.enabled {
+        return Ok(replayed());
+    }
+    state.auto_split = op.enabled;
+    save(step, state)
+}

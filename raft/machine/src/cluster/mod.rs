@@ -1,0 +1,11 @@
+//! Rules, rows and tests of the cluster: its record, splits, backups and restores.
+//!
+//! Owns: only the list of these modules.
+//! Must not know: consensus, or how rows are stored.
+
+pub mod meta;
+pub(crate) mod restore;
+pub(crate) mod rows;
+pub mod split;
+#[cfg(test)]
+pub(crate) mod tests;

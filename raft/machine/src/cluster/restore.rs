@@ -1,0 +1,209 @@
+//! Restore of a shard's rows from a backup.
+//!
+//! Owns: what becomes of each row, and how far a shard is with them.
+//! Must not know: where the rows come from, other shards.
+//! Invariants: only a shard in which nothing ever happened takes rows, each once and in their order, and takes nothing else
+//! until all are there and are those of the backup. Shards were backed up one by one, so that one may know what another
+//! does not; afterwards they agree, since what one shard keeps of another is not taken from the backup, but told anew:
+//!
+//! - users' indexes are empty, and every thread tells who is in it and who was (the outbox, to which that is nothing new);
+//! - what threads know of users (devices, which of them may not write, whom they keep away) comes with the answer.
+//!
+//! What was counted after the backup is lost here, but not where it was told: on devices, and in other shards. So event
+//! numbers and versions go on beyond any that can have been given. One-time keys may have been given as well, so none is
+//! taken in, and their device has to begin a new registration.
+
+use crate::devices::rows::device::{DeviceKey, DeviceRow, Pool};
+use crate::devices::rows::member_access::MemberAccessKey;
+use crate::devices::rows::member_devices::MemberDevicesKey;
+use crate::devices::rows::prekey::PrekeyKey;
+use crate::devices::rows::spent::SpentKey;
+use crate::engine::apply::Outcome;
+use crate::engine::outbox::{self, Word};
+use crate::engine::rows::key::Key;
+use crate::engine::rows::outbox::OutboxRowKey;
+use crate::engine::rows::shard::{Load, ShardKey, ShardRow};
+use crate::engine::rows::{self, families};
+use crate::engine::rule::Rule;
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::Tables;
+use crate::messages::rows::client_seq::ClientSeqKey;
+use crate::threads::rows::begun_thread::BegunThreadKey;
+use crate::threads::rows::departure::DepartureKey;
+use crate::threads::rows::former_thread::FormerThreadKey;
+use crate::threads::rows::head::{HeadKey, HeadRow, Skipped};
+use crate::threads::rows::member::{MemberKey, MemberRow};
+use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
+use crate::threads::rows::user_thread::UserThreadKey;
+use crate::users::rows::user::{UserKey, UserRow};
+use messenger_proto::command::{AllBarrier, Command, OutboxBarrier, Reply, ReplyBody};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{Millis, Seq};
+use messenger_proto::restore::{LoadRows, Loaded, Row, Rows, Whole, chain};
+use messenger_proto::wire::Wire;
+
+/// More events than a thread takes in a millisecond.
+const NUMBERS_PER_MS: u64 = 16;
+/// So far the clocks of the old and the new cluster may be apart.
+const CLOCKS_APART_MS: u64 = 60_000;
+
+/// Whether the shard takes rows of a backup, and nothing else.
+pub(crate) fn is_loading<T: Tables>(step: &Step<'_, T>) -> bool {
+    step.shard.load.as_ref().is_some_and(|load| !load.whole)
+}
+
+impl Rule for LoadRows {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        load(step, self)
+    }
+}
+
+/// Takes rows, and says how far the shard is. Being asked is enough for it to begin: from then on it takes nothing else, such as
+/// what other shards have to tell it that are done.
+fn load<T: Tables>(step: &mut Step<'_, T>, op: &LoadRows) -> Result<Outcome, Stop> {
+    let mut load = match step.shard.load.clone() {
+        Some(load) if load.backup == op.backup => load,
+        Some(_) => return refuse(ErrorCode::Conflict, "the shard already contains all or part of a different backup"),
+        None if step.is_first() => begin(step, op),
+        None => return refuse(ErrorCode::Conflict, "the shard already has data"),
+    };
+    if !load.whole {
+        take_in(step, op, &mut load)?;
+        // Also when none of the rows is kept.
+        step.shard.load = Some(load.clone());
+        let shard = step.shard.clone();
+        step.put(&ShardKey, &shard);
+    }
+    Ok(answer(&load, load.whole && op.settled))
+}
+
+fn answer(load: &Load, waits: bool) -> Outcome {
+    let body = ReplyBody::Loaded(Loaded { rows: load.rows, whole: load.whole });
+    let barrier = waits.then_some(OutboxBarrier::All(AllBarrier {}));
+    Outcome { reply: Reply { replayed: false, body, barrier }, reference: None }
+}
+
+fn begin<T: Tables>(step: &mut Step<'_, T>, op: &LoadRows) -> Load {
+    let skip = numbers_since(op.made_at, step.now);
+    step.shard.ahead = skip;
+    Load { backup: op.backup, rows: 0, digest: 0, skip, whole: false }
+}
+
+/// No less than can have been counted of anything since then.
+fn numbers_since(then: Millis, now: Millis) -> u64 {
+    now.0.saturating_sub(then.0).saturating_add(CLOCKS_APART_MS).saturating_mul(NUMBERS_PER_MS)
+}
+
+fn take_in<T: Tables>(step: &mut Step<'_, T>, op: &LoadRows, load: &mut Load) -> Result<(), Stop> {
+    let Ok(Rows { rows }) = Rows::decode_from(op.rows.clone()) else {
+        return refuse(ErrorCode::InvalidRequest, "the rows can't be read");
+    };
+    let Some(known) = load.rows.checked_sub(op.after) else {
+        return refuse(ErrorCode::Conflict, "earlier rows are missing");
+    };
+    for row in rows.into_iter().skip(usize::try_from(known).unwrap_or(usize::MAX)) {
+        load.digest = chain(load.digest, &row.key, &row.value);
+        load.rows = load.rows.saturating_add(1);
+        put(step, load.skip, row)?;
+    }
+    if let Some(Whole { rows, digest }) = op.whole {
+        if (rows, digest) != (load.rows, load.digest) {
+            return refuse(ErrorCode::Conflict, "the restored rows do not match the backup");
+        }
+        load.whole = true;
+    }
+    Ok(())
+}
+
+/// Puts a row as it is to go on from.
+fn put<T: Tables>(step: &mut Step<'_, T>, skip: u64, row: Row) -> Result<(), Stop> {
+    let Row { key, value } = row;
+    if let Err(error) = families::check(&key, value.clone()) {
+        return refuse(ErrorCode::InvalidRequest, &format!("cannot read a row of the backup: {error}"));
+    }
+    match key.first().copied() {
+        // What is told anew, and what may have been handed out.
+        Some(
+            OutboxRowKey::TAG
+            | MemberSnapshotDueKey::TAG
+            | UserThreadKey::TAG
+            | FormerThreadKey::TAG
+            | DepartureKey::TAG
+            | BegunThreadKey::TAG
+            | MemberDevicesKey::TAG
+            | MemberAccessKey::TAG
+            | PrekeyKey::TAG
+            | SpentKey::TAG,
+        ) => {}
+        Some(ShardKey::TAG) => go_on(&mut step.shard, rows::decode::<ShardKey>(value)?),
+        Some(HeadKey::TAG) => {
+            let head = rows::decode::<HeadKey>(value)?;
+            step.put(&HeadKey::decode(&key)?, &beyond(head, skip));
+        }
+        Some(MemberKey::TAG) => {
+            let (member, row) = (MemberKey::decode(&key)?, rows::decode::<MemberKey>(value)?);
+            tell(step, &member, &row)?;
+            step.put(&member, &row);
+        }
+        Some(ClientSeqKey::TAG) => {
+            crate::imports::restore_author(step, &ClientSeqKey::decode(&key)?)?;
+            step.put_raw(key.to_vec(), value);
+        }
+        Some(UserKey::TAG) => {
+            let user = rows::decode::<UserKey>(value)?;
+            step.put(&UserKey::decode(&key)?, &known_anew(&user, skip));
+        }
+        Some(DeviceKey::TAG) => {
+            let device = rows::decode::<DeviceKey>(value)?;
+            step.put(&DeviceKey::decode(&key)?, &without_keys(device));
+        }
+        _ => step.put_raw(key.to_vec(), value),
+    }
+    Ok(())
+}
+
+/// The shard's time and its sweep go on from where they were. Its extent is dropped, because the splits that it names belong to
+/// the old cluster.
+fn go_on(shard: &mut ShardRow, was: ShardRow) {
+    if was.last > shard.last {
+        (shard.last, shard.counter) = (was.last, was.counter);
+    }
+    (shard.swept_to, shard.sweep_at) = (was.swept_to, was.sweep_at);
+    shard.version = shard.version.max(was.version);
+    shard.has_webhooks = was.has_webhooks;
+    shard.usernames_from = was.usernames_from;
+    shard.ahead = shard.ahead.saturating_add(was.ahead);
+}
+
+/// A thread whose next event has a number that none had.
+fn beyond(mut head: HeadRow, skip: u64) -> HeadRow {
+    head.skipped.push(Skipped { after: head.seq, numbers: skip });
+    HeadRow { seq: Seq(head.seq.0.saturating_add(skip)), ..head }
+}
+
+/// Leaves word to the user's shard of how the user stands here. Its number is that of no event, so that it says nothing of
+/// when the user joined.
+fn tell<T: Tables>(step: &mut Step<'_, T>, member: &MemberKey, row: &MemberRow) -> Result<(), Stop> {
+    let head = rows::expect(&step.rows, &HeadKey { thread: member.thread })?;
+    let word = if row.present() { Word::Joined { requested: row.is_request() } } else { Word::Left };
+    outbox::post(step, member.thread, head.seq, &member.user, word);
+    Ok(())
+}
+
+/// A user in no thread yet, of whom every thread will take what it is told.
+fn known_anew(user: &UserRow, skip: u64) -> UserRow {
+    let later = |version: u64| if version == 0 { 0 } else { version.saturating_add(skip) };
+    UserRow {
+        snapshot_version: later(user.snapshot_version),
+        devices_version: later(user.devices_version),
+        profile_version: later(user.profile_version),
+        ..UserRow::default()
+    }
+}
+
+/// A device that can be written to by its lasting keys, until it publishes new ones.
+fn without_keys(device: DeviceRow) -> DeviceRow {
+    let emptied = |pool: &Pool| Pool { used: pool.used, ..Pool::default() };
+    let (one_time, pq_one_time) = (emptied(&device.one_time), emptied(&device.pq_one_time));
+    DeviceRow { one_time, pq_one_time, given_up: true, ..device }
+}

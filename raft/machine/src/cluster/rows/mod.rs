@@ -1,0 +1,6 @@
+//! Row families of the `cluster` feature.
+//!
+//! Owns: only the list of these modules; [`crate::rows`] documents their tags and keys.
+//! Must not know: when a row is written or read.
+
+pub mod cluster;

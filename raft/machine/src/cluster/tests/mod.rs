@@ -1,0 +1,6 @@
+//! Tests of the cluster: its record, splits, backups and restores.
+
+pub(crate) mod meta;
+pub(crate) mod restore;
+pub(crate) mod split;
+pub(crate) mod split_model;

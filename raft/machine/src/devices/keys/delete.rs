@@ -1,0 +1,138 @@
+//! Deletion of devices, and revocation of their tokens.
+//!
+//! Owns: what goes with a device, and what is remembered of it.
+//! Must not know: tokens, sockets; others end them by what is remembered here.
+//! Invariants: a device may be deleted whether or not it published keys, and as often as one likes: what counts is the
+//! last time. Deletions of a user are remembered up to a bound, the last ones.
+
+use super::publish::{give_up, retire};
+use super::{connected, devices, tell};
+use crate::accounts::rows::sign_in::SignInKey;
+use crate::accounts::standing;
+use crate::devices::rows::device::DeviceKey;
+use crate::devices::rows::device_past::{DevicePastKey, DevicePastRow};
+use crate::devices::rows::devices::{DevicesKey, DevicesRow};
+use crate::engine::apply::Outcome;
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::Rule;
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::{Direction, Tables};
+use crate::integrations::rows::api_key::ApiKeyKey;
+use crate::notifications::push;
+use crate::threads::member_snapshot;
+use messenger_proto::command::{Command, OutboxBarrier};
+use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_proto::keys::DeleteDevice;
+use messenger_proto::limits::DELETED_DEVICES_MAX;
+use messenger_proto::version::Version;
+use std::collections::BTreeSet;
+
+impl Rule for DeleteDevice {
+    fn own_user(&self) -> Option<&UserId> {
+        Some(&self.user)
+    }
+
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        standing::session_revoked(step, (&self.user, &self.device), command.id)?;
+        delete(step, self)
+    }
+}
+
+/// Deletes a device.
+pub(crate) fn delete<T: Tables>(step: &mut Step<'_, T>, op: &DeleteDevice) -> Result<Outcome, Stop> {
+    let key = DeviceKey { user: op.user.clone(), device: op.device.clone() };
+    let past_key = DevicePastKey { user: op.user.clone(), device: op.device.clone() };
+    let past = step.get(&past_key)?;
+    let known = step.get(&key)?;
+    let is_new = past.is_none();
+    let mut past = past.unwrap_or_default();
+    past.revoked_at = Some(revocation_time(step, &past_key, &past)?);
+    let counts_key = DevicesKey { user: op.user.clone() };
+    let mut counts = step.get(&counts_key)?.unwrap_or_default();
+    if let Some(row) = &known {
+        give_up(step, &key, row)?;
+        retire(&mut past, row);
+        step.delete(&key);
+        counts.devices = counts.devices.saturating_sub(1);
+    }
+    connected::forget(step, &op.user, &op.device)?;
+    // Or it would come back by itself.
+    let api_key = ApiKeyKey { user: op.user.clone(), device: op.device.clone() };
+    if step.get(&api_key)?.is_some() {
+        step.delete(&api_key);
+    }
+    let sign_in = SignInKey { user: op.user.clone(), device: op.device.clone() };
+    if step.get(&sign_in)?.is_some() {
+        step.delete(&sign_in);
+    }
+    push::forget(step, &op.user, &op.device)?;
+    remember(step, (&past_key, &past), counts, known.is_some() || is_new)?;
+    let barrier = match known {
+        Some(_) => member_snapshot::changed(step, &op.user, member_snapshot::Change::Devices)?,
+        None if step.shard.version >= Version::SEVEN => {
+            member_snapshot::changed(step, &op.user, member_snapshot::Change::Access)?
+        }
+        None => member_snapshot::outstanding(step, &op.user)?,
+    };
+    Ok(Outcome::done(barrier))
+}
+
+/// Revokes a device's tokens and push registration and closes its sockets, but keeps its keys. The reply must wait for the
+/// returned barrier.
+pub(crate) fn revoke_tokens<T: Tables>(
+    step: &mut Step<'_, T>,
+    user: &UserId,
+    device: &DeviceId,
+) -> Result<Option<OutboxBarrier>, Stop> {
+    let key = DevicePastKey { user: user.clone(), device: device.clone() };
+    let past = step.get(&key)?;
+    let has_keys = step.get(&DeviceKey { user: user.clone(), device: device.clone() })?.is_some();
+    let is_counted = past.is_none() && !has_keys;
+    let mut past = past.unwrap_or_default();
+    past.revoked_at = Some(revocation_time(step, &key, &past)?);
+    let counts = step.get(&DevicesKey { user: user.clone() })?.unwrap_or_default();
+    // The replaced sign-in may have registered an endpoint that the new one knows nothing of.
+    push::forget(step, user, device)?;
+    remember(step, (&key, &past), counts, is_counted)?;
+    member_snapshot::changed(step, user, member_snapshot::Change::Access)
+}
+
+/// The latest time at which a token of the device can have been issued.
+fn revocation_time<T: Tables>(step: &Step<'_, T>, key: &DevicePastKey, past: &DevicePastRow) -> Result<Millis, Stop> {
+    let Some(before) = past.revoked_at.filter(|_| step.shard.version >= Version::EIGHT) else { return Ok(step.now) };
+    // A sign-in in the millisecond of an earlier revocation receives a token that is dated just after it.
+    let is_signed_in = step.get(&SignInKey { user: key.user.clone(), device: key.device.clone() })?.is_some();
+    Ok(step.now.max(Millis(before.0.saturating_add(is_signed_in.into()))))
+}
+
+/// Stores a revocation and notifies the user's sockets. `is_counted` adds it to the bounded records of devices without keys.
+fn remember<T: Tables>(
+    step: &mut Step<'_, T>,
+    (key, past): (&DevicePastKey, &DevicePastRow),
+    mut counts: DevicesRow,
+    is_counted: bool,
+) -> Result<(), Stop> {
+    counts.deleted = counts.deleted.saturating_add(is_counted.into());
+    step.put(key, past);
+    if counts.deleted as usize > DELETED_DEVICES_MAX {
+        forget_oldest(step, &key.user)?;
+        counts.deleted = counts.deleted.saturating_sub(1);
+    }
+    step.put(&DevicesKey { user: key.user.clone() }, &counts);
+    tell(step, &key.user, &key.device, past.revoked_at);
+    Ok(())
+}
+
+/// Forgets the device that was deleted first, of those that did not come back.
+fn forget_oldest<T: Tables>(step: &mut Step<'_, T>, user: &UserId) -> Result<(), Stop> {
+    let present: BTreeSet<_> = devices(&step.rows, user)?.into_iter().map(|(key, _)| key.device).collect();
+    let mut all = KeyWriter::of::<DevicePastKey>();
+    let range = all.slotted_user(user).range();
+    let pasts = rows::collect::<DevicePastKey>(&step.rows, &range, Direction::Forward, usize::MAX)?;
+    let gone = pasts.into_iter().filter(|(key, _)| !present.contains(&key.device));
+    if let Some((key, _)) = gone.min_by_key(|(_, past)| past.revoked_at) {
+        step.delete(&key);
+    }
+    Ok(())
+}

@@ -1,0 +1,179 @@
+//! Application of a command batch.
+//!
+//! Owns: the order of a command's parts: a repeat is answered first, then the rule runs, then it is remembered.
+//! Must not know: what a rule does.
+//! Invariants: commands of a batch see the ones before them; a refusal touches none of them and is not remembered;
+//! results don't depend on how commands are grouped in batches.
+
+use super::dedupe;
+use super::rows::Nothing;
+use super::rows::dedupe::{DoneRef, Reference};
+use super::rule::{Replay, Rule};
+use super::step::{Step, Stop, refuse, run_one};
+use super::tables::{Overlay, TableError, Tables};
+use crate::cluster::{restore, split};
+use crate::devices::access;
+use crate::integrations::webhooks;
+use crate::messages::disappear;
+use messenger_proto::command::{
+    ClaimKey, Command, CommandBatch, CommandResult, Done, Op, OutboxBarrier, Reply, ReplyBody, Retention,
+};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::event::Event;
+use messenger_proto::ids::{LogIndex, UserId};
+use messenger_proto::meta::MetaCommand;
+use messenger_proto::split::Split;
+use messenger_proto::trace::SpanName;
+
+/// What a batch gave.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Applied {
+    /// One per command, in order.
+    pub results: Vec<CommandResult>,
+    /// For the shard's stream, in order.
+    pub events: Vec<Event>,
+    /// The split that the batch committed. The rows must be divided before the next batch; see [`split`].
+    pub split: Option<Split>,
+    /// Whether the shard's extent changed.
+    pub reshaped: bool,
+}
+
+/// What a rule did.
+pub(crate) struct Outcome {
+    /// The answer.
+    pub(crate) reply: Reply,
+    /// Where a repeat finds it; `None` leaves the command forgotten, since nothing was done.
+    pub(crate) reference: Option<Reference>,
+}
+
+impl Outcome {
+    /// Nothing to say but that it is done.
+    pub(crate) fn done(barrier: Option<OutboxBarrier>) -> Self {
+        let reply = Reply { replayed: false, body: ReplyBody::Done(Done {}), barrier: barrier.clone() };
+        Self { reply, reference: Some(Reference::Done(DoneRef { barrier })) }
+    }
+}
+
+/// Applies the log entry at `index` to the tables.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt; the overlay is then worth nothing.
+pub fn apply(
+    tables: &mut Overlay<'_, impl Tables>,
+    index: LogIndex,
+    batch: &CommandBatch,
+) -> Result<Applied, TableError> {
+    let mut applied = Applied { results: Vec::with_capacity(batch.commands.len()), ..Applied::default() };
+    for (position, command) in (0..).zip(&batch.commands) {
+        let before = applied.events.len();
+        let may_reshape = matches!(command.op, Op::PrepareSplit(_) | Op::CommitSplit(_) | Op::AbortSplit(_));
+        let extent = if may_reshape { split::extent(tables)? } else { None };
+        let result = run_one(tables, batch, &mut applied.events, |step| run(step, command))
+            .map_err(|TableError(error)| TableError(format!("applying log entry {index}: {error}")))?;
+        applied.results.push(result);
+        if may_reshape && split::extent(tables)? != extent {
+            applied.reshaped = true;
+            if let Op::CommitSplit(op) = &command.op {
+                applied.split = Some(op.split);
+            }
+        }
+        if let Some(traced) = batch.traced.iter().find(|traced| traced.position == position) {
+            name_cause(&mut applied.events[before..], &traced.span);
+        }
+    }
+    Ok(applied)
+}
+
+/// Says of events which span led to them.
+fn name_cause(events: &mut [Event], span: &SpanName) {
+    for event in events {
+        if let Event::Thread(event) = event {
+            event.span = Some(span.clone());
+        }
+    }
+}
+
+fn run<T: Tables>(step: &mut Step<'_, T>, command: &Command) -> Result<Reply, Stop> {
+    // This precedes deduplication: both halves remember the command, but only one has the rows that its reply is made from.
+    if step.shard.extent.is_some_and(|extent| !command.op.is_within(&extent)) {
+        return Err(Refusal::wrong_shard().into());
+    }
+    step.bearer.clone_from(&command.bearer);
+    let mut reply = answer(step, command)?;
+    disappear::conceal_in_reply(&mut reply, step.now);
+    Ok(reply)
+}
+
+fn answer<T: Tables>(step: &mut Step<'_, T>, command: &Command) -> Result<Reply, Stop> {
+    let remembered = command.retention != Retention::None;
+    let known = if remembered { dedupe::find(step, command)? } else { dedupe::Known::Nothing };
+    if let dedupe::Known::Done(row) = known {
+        return dedupe::replay(step, command, row);
+    }
+    let Outcome { reply, reference } = carry_out(step, command)?;
+    webhooks::events::of_command(step, command)?;
+    if let (true, Some(reference)) = (remembered, reference) {
+        dedupe::remember(step, command, reference, &known)?;
+    }
+    Ok(reply)
+}
+
+fn carry_out<T: Tables>(step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+    if let Some(user) = own_user(&command.op) {
+        access::check_own(step, user)?;
+    }
+    if restore::is_loading(step) && !matches!(command.op, Op::LoadRows(_)) {
+        return refuse(ErrorCode::Overloaded, "a backup is being restored");
+    }
+    dispatch(step, &command.op, command)
+}
+
+macro_rules! define_dispatch {
+    ($($tag:literal => $variant:ident($op:ty) -> $reply:ty, $key:ident $(, $weight:expr)?;)*) => {
+        fn own_user(op: &Op) -> Option<&UserId> {
+            match op {
+                $(Op::$variant(op) => op.own_user(),)*
+            }
+        }
+
+        fn dispatch<T: Tables>(step: &mut Step<'_, T>, op: &Op, command: &Command) -> Result<Outcome, Stop> {
+            match op {
+                $(Op::$variant(op) => op.carry_out(step, command),)*
+            }
+        }
+
+        /// Answers a repeat of a command that was more than just done.
+        pub(crate) fn replay<T: Tables>(
+            step: &Step<'_, T>,
+            op: &Op,
+            command: &Command,
+            done: Reference,
+        ) -> Result<Replay, Stop> {
+            match op {
+                $(Op::$variant(op) => op.replay(step, command, done),)*
+            }
+        }
+    };
+}
+messenger_proto::command_table!(define_dispatch);
+
+#[cfg(test)]
+pub(crate) use define_dispatch;
+
+/// Being remembered is all there is to it.
+impl Rule for ClaimKey {
+    fn carry_out<T: Tables>(&self, _: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        Ok(Outcome { reference: Some(Reference::Claimed(Nothing {})), ..Outcome::done(None) })
+    }
+
+    fn replay<T: Tables>(&self, _: &Step<'_, T>, _: &Command, _: Reference) -> Result<Replay, Stop> {
+        Ok((ReplyBody::Done(Done {}), None))
+    }
+}
+
+/// The meta group has its own entry point.
+impl Rule for MetaCommand {
+    fn carry_out<T: Tables>(&self, _: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        refuse(ErrorCode::Internal, "shards do not store the cluster metadata")
+    }
+}

@@ -1,0 +1,108 @@
+//! Row families that go with a user who is deleted.
+//!
+//! Owns: that list, which a feature extends that keeps something of a user; where on disk what a user said of itself may lie.
+//! Must not know: when a user is deleted.
+//! Invariants: every family whose keys begin with a user is in one of the three lists; a test holds them against the table of
+//! families.
+
+#[cfg(test)]
+use super::key::Key;
+use super::key::{KeyRange, KeyWriter};
+use messenger_proto::ids::UserId;
+
+macro_rules! families {
+    ($(#[$meta:meta])* $vis:vis fn $ranges:ident, $tags:ident: $($module:ident: $key:ident),* $(,)?) => {
+        $(#[$meta])*
+        $vis fn $ranges(user: &UserId) -> Vec<KeyRange> {
+            vec![$(KeyWriter::of::<super::$module::$key>().slotted_user(user).range()),*]
+        }
+
+        #[cfg(test)]
+        const $tags: &[u8] = &[$(<super::$module::$key as Key>::TAG),*];
+    };
+}
+
+families! {
+    /// Rows by which a user is reached or signed in: the deletion itself deletes them, so there must not be many.
+    pub(crate) fn at_once, AT_ONCE:
+    device: DeviceKey,
+    connected_device: ConnectedDeviceKey,
+    sign_in: SignInKey,
+    api_key: ApiKeyKey,
+    blocks: BlocksKey,
+    privacy: PrivacyKey,
+    contacts: ContactsKey,
+    suspension: SuspensionKey,
+    push_target: PushTargetKey,
+    push_preferences: PushPreferencesKey,
+    bot_commands: BotCommandsKey,
+    account_invite: AccountInviteKey,
+}
+
+families! {
+    /// Rows that go after that, some by some.
+    pub(crate) fn later, LATER:
+    devices: DevicesKey,
+    device_past: DevicePastKey,
+    prekey: PrekeyKey,
+    spent: SpentKey,
+    departure: DepartureKey,
+    begun_thread: BegunThreadKey,
+    export: ExportKey,
+    task: TaskKey,
+    task_part: TaskPartKey,
+    user_tasks: UserTasksKey,
+    private_data: PrivateDataKey,
+    private_data_size: PrivateDataSizeKey,
+    woken_thread: WokenThreadKey,
+    event_sequence: EventSequenceKey,
+}
+
+families! {
+    /// Rows that stay, or go otherwise: those that say that the user is deleted, those by which shards agree, its threads, which
+    /// are told first, and its reports, which go when they are old.
+    fn kept, KEPT:
+    member_blocks: MemberBlocksKey,
+    member_access: MemberAccessKey,
+    member_snapshot_due: MemberSnapshotDueKey,
+    user_thread: UserThreadKey,
+    user: UserKey,
+    former_thread: FormerThreadKey,
+    user_report: UserReportKey,
+    account: AccountKey,
+    profile: ProfileKey,
+    deleted_user: DeletedUserKey,
+    // Its assets go with the last messages that name them, and groups that show them.
+    asset_room: AssetRoomKey,
+}
+
+/// Where older versions of a user's rows may be on disk, in its own shard and in those of its threads.
+#[must_use]
+pub fn places(user: &UserId) -> Vec<KeyRange> {
+    let blocks = KeyWriter::of::<crate::users::rows::member_blocks::MemberBlocksKey>().user(user).range();
+    let access = KeyWriter::of::<crate::devices::rows::member_access::MemberAccessKey>().user(user).range();
+    // Which words its names had is not known any more.
+    let names = KeyWriter::of::<crate::search::rows::name_word::NameWordKey>().range();
+    at_once(user).into_iter().chain(later(user)).chain(kept(user)).chain([blocks, access, names]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DOCUMENTED: &str = include_str!("mod.rs");
+
+    #[test]
+    fn every_family_of_a_user_is_in_one_of_the_lists() {
+        // `//! | 33 | [`device`] | user, device | …`
+        let of_user = |line: &str| {
+            let mut cells = line.strip_prefix("//! | ")?.split(" | ");
+            let (tag, key) = (cells.next()?, cells.nth(1)?);
+            key.starts_with("user").then(|| u8::from_str_radix(tag, 16).unwrap())
+        };
+        let documented: Vec<u8> = DOCUMENTED.lines().filter_map(of_user).collect();
+        let mut listed = [AT_ONCE, LATER, KEPT].concat();
+        listed.sort_unstable();
+        assert_eq!(listed, documented, "a feature that keeps rows of a user says here whether they go with it");
+    }
+}

@@ -1,0 +1,120 @@
+//! Row of the shard itself: its clock, the counter of its message ids, its dedupe sweep and its log's version.
+//!
+//! Layout: `01`.
+//! Owns: the one row that is not about a thread or a user.
+//! Must not know: when the row is written or read.
+//! Invariants: the tag and the layout never change; the value only gains fields.
+
+use super::key::{Key, KeyReader, KeyWriter};
+use bytes::Bytes;
+use messenger_proto::ids::{BackupId, CommandId, Millis};
+use messenger_proto::split::Extent;
+use messenger_proto::version::Version;
+
+/// The value of [`ShardRow::usernames_from`] when no account is left. It sorts after the key of every account.
+pub(crate) const ALL_INDEXED: Bytes = Bytes::from_static(&[0xff]);
+
+/// The key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ShardKey;
+
+impl Key for ShardKey {
+    const TAG: u8 = 0x01;
+    type Row = ShardRow;
+
+    fn write(&self, _: &mut KeyWriter) {}
+
+    fn read(_: &mut KeyReader<'_>) -> Option<Self> {
+        Some(Self)
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// What applying a command goes on from.
+    pub struct ShardRow {
+        /// The shard's time: no time it stored is later.
+        1 => last: Millis,
+        /// The counter of the last message id made at `last`.
+        2 => counter: u32,
+        /// Expiry rows up to this one are gone.
+        3 => swept_to: Option<ExpiryWire>,
+        /// Nothing expires before this.
+        4 => sweep_at: Millis,
+        /// The highest version that a batch of its log named.
+        5 => version: Version,
+        /// Where the search for deletions and suspensions that threads are yet to be told of goes on: a key. See
+        /// [`crate::threads::backfill`].
+        6 => access_from: Bytes,
+        /// The key of the first profile whose names have not been upgraded. See [`crate::accounts::name_upgrade`].
+        7 => names_from: Bytes,
+        /// Whether a webhook is enabled. Without one, a command reads no row about webhooks. Since version 8.
+        8 => has_webhooks: bool,
+        /// The shard's slots, once a split has involved it. Since version 8.
+        9 => extent: Option<Extent>,
+        /// The slot after the child's last, from the commit of a split until its rows are divided. Since version 8.
+        10 => child_to: Option<u32>,
+        /// The key of the first account whose username may not be indexed by its skeleton. Since version 9.
+        45 => usernames_from: Bytes,
+        /// The position of [`crate::accounts::name_upgrade`] in the pass of version 9. Since version 9.
+        55 => terms_from: Bytes,
+        /// Threads and versions begin to count behind this: what had a lower number may have been lost with a cluster that
+        /// this one was restored from.
+        95 => ahead: u64,
+        /// The backup that the shard began with, if it did.
+        96 => load: Option<Load>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// How far a shard is with the rows of a backup.
+    pub struct Load {
+        1 => backup: BackupId,
+        /// Rows that it has taken, those that it did not keep included.
+        2 => rows: u64,
+        /// [`messenger_proto::restore::chain`] over them.
+        3 => digest: u64,
+        /// Numbers that each thread passes over.
+        4 => skip: u64,
+        /// There are no more.
+        5 => whole: bool,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The key of an expiry row, as a value.
+    pub struct ExpiryWire { 1 => expires: Millis, 2 => command: CommandId }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::rows::testing::row_round_trips;
+    use proptest::prelude::*;
+
+    proptest! {
+        #[test]
+        fn rows_round_trip(last: u64, counter: u32, swept: Option<(u64, [u8; 16])>, sweep_at: u64, rows: Option<u64>) {
+            let swept_to =
+                swept.map(|(ms, id)| ExpiryWire { expires: Millis(ms), command: CommandId(id) });
+            let load = rows.map(|rows| Load { backup: BackupId(1), rows, digest: last, skip: 7, whole: rows % 2 == 0 });
+            let (last, sweep_at, version) = (Millis(last), Millis(sweep_at), Version(counter.max(1)));
+            let access_from = Bytes::from(vec![0x36; rows.map_or(0, |rows| (rows % 4) as usize)]);
+            let (names_from, terms_from, ahead) = (access_from.clone(), access_from.clone(), 5);
+            let usernames_from = access_from.clone();
+            let has_webhooks = counter % 2 == 0;
+            let extent = rows.map(|settled| Extent { from: 0, to: counter, pending: None, committed: None, settled });
+            let child_to = has_webhooks.then_some(counter);
+            row_round_trips(&ShardRow {
+                last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to,
+                usernames_from, terms_from, ahead, load,
+            });
+        }
+    }
+
+    #[test]
+    fn the_layout_is_pinned() {
+        assert_eq!(ShardKey.encode(), [0x01]);
+        assert_eq!(ShardKey::decode(&[0x01]).unwrap(), ShardKey);
+        assert!(ShardKey::decode(&[0x01, 0]).is_err());
+    }
+}

@@ -1,0 +1,54 @@
+//! Traits by which a shard's rules are found.
+//!
+//! Owns: what a rule of a request is given, and gives; there is one implementation for each request of the tables in
+//! [`messenger_proto::request`], beside the rule.
+//! Must not know: any rule.
+
+use super::apply::Outcome;
+use super::rows::dedupe::Reference;
+use super::step::{Step, Stop, refuse};
+use super::tables::{TableError, Tables};
+use messenger_proto::command::{Command, OutboxBarrier, ReplyBody};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::request::ShardQuery;
+
+/// What a command does in a shard.
+pub(crate) trait Rule {
+    /// The user whose own shard this is, if only its devices that may write may ask for it. Of commands to a thread the rules
+    /// ask themselves, with the member's row at hand.
+    fn own_user(&self) -> Option<&UserId> {
+        None
+    }
+
+    /// Changes rows, or refuses.
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop>;
+
+    /// Answers a repeat from what is there now, by what was kept of the command; [`Reference::Done`] needs no rule.
+    fn replay<T: Tables>(&self, _: &Step<'_, T>, _: &Command, _: Reference) -> Result<Replay, Stop> {
+        reused()
+    }
+}
+
+/// The answer to a repeat.
+pub(crate) type Replay = (ReplyBody, Option<OutboxBarrier>);
+
+/// The id stands for another command.
+pub(crate) fn reused<R>() -> Result<R, Stop> {
+    refuse(ErrorCode::IdempotencyKeyReused, "the idempotency key was used with a different request")
+}
+
+/// How a shard answers a question.
+pub(crate) trait Lookup: ShardQuery {
+    /// Reads rows, or refuses.
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<Self::Answer, Stop>;
+
+    /// Takes out of the answer what nobody may read any more.
+    fn conceal(&self, _: &mut Self::Answer, _: Millis) {}
+
+    /// The question without threads whose word of the user's joining is on its way; `None` when it has to wait for them. See
+    /// [`crate::threads::arrival`].
+    fn answerable<T: Tables>(self, _: &T) -> Result<Option<Self>, TableError> {
+        Ok(Some(self))
+    }
+}

@@ -1,0 +1,231 @@
+//! Execution context of one command.
+//!
+//! Owns: the overlay that holds a command's writes until it is known to succeed, its time, the ids it makes, and the
+//! events it gives.
+//! Must not know: what the command does.
+//! Invariants: time never goes back and message ids of a shard never repeat; whatever a step that fails wrote is lost
+//! with it; the shard's row is written by steps that changed something, and by no others.
+
+use super::rows::key::Key;
+use super::rows::shard::{ALL_INDEXED, ShardKey, ShardRow};
+use super::rows::{self};
+use super::tables::{Overlay, TableError, Tables, Writes};
+use crate::threads::rows::head::{HeadKey, HeadRow};
+use bytes::Bytes;
+use messenger_proto::bug_injection::{self, Bug};
+use messenger_proto::command::{Bearer, CommandBatch, CommandResult, Reply};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
+use messenger_proto::ids::{CommandId, MessageId, Millis, Rev, Seq, ThreadId};
+use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
+
+/// Why a command or a query ended early.
+#[derive(Debug)]
+pub(crate) enum Stop {
+    /// The answer is a refusal.
+    Refused(Refusal),
+    /// Storage failed: fatal.
+    Failed(TableError),
+}
+
+impl From<TableError> for Stop {
+    fn from(error: TableError) -> Self {
+        Self::Failed(error)
+    }
+}
+
+impl From<Refusal> for Stop {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refused(refusal)
+    }
+}
+
+/// A refusal, ready for `?`.
+pub(crate) fn refuse<R>(code: ErrorCode, detail: &str) -> Result<R, Stop> {
+    Err(Stop::Refused(Refusal::new(code, detail)))
+}
+
+/// A refusal of one member of the request.
+pub(crate) fn refuse_field<R>(field: &str, detail: &str) -> Result<R, Stop> {
+    let refusal = Refusal::new(ErrorCode::InvalidRequest, detail);
+    Err(Stop::Refused(Refusal { field: Some(field.to_owned()), ..refusal }))
+}
+
+/// A command's overlay, time and events.
+pub(crate) struct Step<'a, T: Tables> {
+    /// The rows as the command left them so far.
+    pub(crate) rows: Overlay<'a, T>,
+    /// When it happens: not before anything that happened.
+    pub(crate) now: Millis,
+    /// Under whose token the command was asked for.
+    pub(crate) bearer: Option<Bearer>,
+    /// How far the sweep is, the clock, and the version that rules go by.
+    pub(crate) shard: ShardRow,
+    stored: ShardRow,
+    events: Vec<Event>,
+    webhooks_muted: bool,
+}
+
+/// Without a row, a shard is at the beginning of time.
+const FRESH: ShardRow = ShardRow {
+    last: Millis(0),
+    counter: 0,
+    swept_to: None,
+    sweep_at: Millis(0),
+    version: Version::FIRST,
+    access_from: Bytes::new(),
+    names_from: Bytes::new(),
+    terms_from: Bytes::new(),
+    has_webhooks: false,
+    extent: None,
+    child_to: None,
+    usernames_from: Bytes::new(),
+    ahead: 0,
+    load: None,
+};
+
+impl<'a, T: Tables> Step<'a, T> {
+    /// A step over `tables` at the time of its batch.
+    pub(crate) fn new(tables: &'a T, batch: &CommandBatch) -> Result<Self, TableError> {
+        let mut stored = rows::get(tables, &ShardKey)?.unwrap_or(FRESH);
+        let stamp = if bug_injection::is(Bug::IdsCollide) { Millis(batch.stamp.0 / 100 * 100) } else { batch.stamp };
+        if (bug_injection::is(Bug::IdsGoBack) || bug_injection::is(Bug::IdsCollide)) && stamp < stored.last {
+            (stored.last, stored.counter) = (stamp, 0);
+        }
+        let now = stored.last.max(Millis(stamp.0.min(MessageId::MS_MAX)));
+        // A leader that has not heard yet what is in force takes nothing back.
+        let mut shard = ShardRow { version: stored.version.max(batch.version), ..stored.clone() };
+        if batch.version >= Version::NINE && stored == FRESH {
+            // The shard has no accounts from an earlier version.
+            shard.usernames_from = ALL_INDEXED;
+        }
+        Ok(Self {
+            rows: Overlay::new(tables),
+            now,
+            bearer: None,
+            stored,
+            shard,
+            events: Vec::new(),
+            webhooks_muted: false,
+        })
+    }
+
+    /// The row at a key.
+    pub(crate) fn get<K: Key>(&self, key: &K) -> Result<Option<K::Row>, TableError> {
+        rows::get(&self.rows, key)
+    }
+
+    /// Puts a row.
+    pub(crate) fn put<K: Key>(&mut self, key: &K, row: &K::Row) {
+        rows::put(&mut self.rows, key, row);
+    }
+
+    /// Puts a row of whichever family.
+    pub(crate) fn put_raw(&mut self, key: Vec<u8>, value: Bytes) {
+        self.rows.put_bytes(key, value);
+    }
+
+    /// Whether a block hides edits, reactions, titles and new threads, and not messages alone.
+    pub(crate) fn hides_changes(&self) -> bool {
+        self.shard.version >= Version::SEVEN
+    }
+
+    /// Whether nothing ever happened in the shard.
+    pub(crate) fn is_first(&self) -> bool {
+        self.stored == FRESH
+    }
+
+    /// Deletes a row.
+    pub(crate) fn delete<K: Key>(&mut self, key: &K) {
+        self.rows.delete(key.encode());
+    }
+
+    /// A thread's counters.
+    pub(crate) fn head(&self, thread: ThreadId) -> Result<HeadRow, Stop> {
+        match self.get(&HeadKey { thread })? {
+            Some(head) => Ok(head),
+            None => refuse(ErrorCode::NotFound, "there is no such thread"),
+        }
+    }
+
+    /// Makes the next message id; its time may be a millisecond ahead of `now` when a millisecond's ids are used up.
+    pub(crate) fn next_message_id(&mut self, slot: Slot, command: CommandId) -> Result<MessageId, Stop> {
+        self.touch();
+        if self.shard.counter < MessageId::COUNTER_MAX {
+            self.shard.counter += 1;
+        } else if self.shard.last.0 < MessageId::MS_MAX {
+            self.shard.last = Millis(self.shard.last.0 + 1);
+            self.shard.counter = 1;
+        } else {
+            return refuse(ErrorCode::Internal, "the clock has reached the maximum timestamp");
+        }
+        // The low 48 bits are taken.
+        let entropy = if bug_injection::is(Bug::IdsCollide) { 0 } else { u128::from_be_bytes(command.0) as u64 };
+        Ok(MessageId::new(self.shard.last, slot, self.shard.counter, entropy))
+    }
+
+    /// Keeps the time, so that what happens next is not before this; counters start at 1 in every millisecond.
+    fn touch(&mut self) {
+        if self.now > self.shard.last {
+            self.shard.last = self.now;
+            self.shard.counter = 0;
+        }
+    }
+
+    /// Gives an event of a thread.
+    pub(crate) fn emit(&mut self, thread: ThreadId, rev: Rev, seq: Option<Seq>, at: Millis, body: ThreadEventBody) {
+        self.emit_event(Event::Thread(ThreadEvent::new(thread, rev, seq, at, body)));
+    }
+
+    /// Gives any event.
+    pub(crate) fn emit_event(&mut self, event: Event) {
+        self.events.push(event);
+    }
+
+    /// The events so far.
+    pub(crate) fn events(&self) -> &[Event] {
+        &self.events
+    }
+
+    /// Queues no webhook events for this command.
+    pub(crate) fn mute_webhooks(&mut self) {
+        self.webhooks_muted = true;
+    }
+
+    /// Whether this command queues webhook events.
+    pub(crate) fn feeds_webhooks(&self) -> bool {
+        self.shard.has_webhooks && !self.webhooks_muted
+    }
+
+    /// What the step wrote and the events it gave.
+    pub(crate) fn finish(mut self) -> (Writes, Vec<Event>) {
+        if !self.rows.writes().is_empty() {
+            self.touch();
+            if self.shard != self.stored {
+                rows::put(&mut self.rows, &ShardKey, &self.shard);
+            }
+        }
+        (self.rows.into_writes(), self.events)
+    }
+}
+
+/// Runs one command in a step of its own and, when it succeeds, takes over its writes and events.
+pub(crate) fn run_one<T: Tables>(
+    tables: &mut Overlay<'_, T>,
+    batch: &CommandBatch,
+    events: &mut Vec<Event>,
+    command: impl FnOnce(&mut Step<'_, Overlay<'_, T>>) -> Result<Reply, Stop>,
+) -> Result<CommandResult, TableError> {
+    let mut step = Step::new(&*tables, batch)?;
+    match command(&mut step) {
+        Ok(reply) => {
+            let (writes, given) = step.finish();
+            tables.absorb(writes);
+            events.extend(given);
+            Ok(Ok(reply))
+        }
+        Err(Stop::Refused(refusal)) => Ok(Err(refusal)),
+        Err(Stop::Failed(error)) => Err(error),
+    }
+}

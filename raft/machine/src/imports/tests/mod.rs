@@ -1,0 +1,3 @@
+//! Tests of imports of history from other products.
+
+pub(crate) mod imports;

@@ -1,0 +1,15 @@
+//! Rules, rows and tests of integrations: webhooks, bots, apps, API keys and background tasks.
+//!
+//! Owns: only the list of these modules.
+//! Must not know: consensus, or how rows are stored.
+
+pub(crate) mod api_keys;
+pub(crate) mod apps;
+pub(crate) mod bot_commands;
+pub(crate) mod incoming_webhooks;
+pub(crate) mod rows;
+pub(crate) mod send_check;
+pub(crate) mod tasks;
+#[cfg(test)]
+pub(crate) mod tests;
+pub mod webhooks;

@@ -1,0 +1,140 @@
+//! Row of the counters of a webhook's deliveries in this shard.
+//!
+//! Layout: `b2 | webhook 16`.
+//! Owns: the row's key and value.
+//! Must not know: when the row is written or read.
+//! Invariants: the tag and the layout never change; the value only gains fields.
+
+use crate::engine::rows::key::{Key, KeyReader, KeyWriter};
+use messenger_proto::delivery::{DeliveryId, DeliveryStatus, QueueHistory};
+use messenger_proto::ids::Millis;
+use messenger_proto::webhook::WebhookId;
+
+/// The key.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DeliveryQueueKey {
+    /// The webhook.
+    pub webhook: WebhookId,
+}
+
+impl Key for DeliveryQueueKey {
+    const TAG: u8 = 0xb2;
+    type Row = DeliveryQueueRow;
+
+    fn write(&self, key: &mut KeyWriter) {
+        key.wide(self.webhook.0);
+    }
+
+    fn read(key: &mut KeyReader<'_>) -> Option<Self> {
+        Some(Self { webhook: WebhookId(key.wide()?) })
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// Everything that is needed to decide whether the queue has work.
+    #[derive(Default)]
+    pub struct DeliveryQueueRow {
+        1 => pending: Lane,
+        2 => retrying: Lane,
+        3 => delivered: Lane,
+        4 => dead: Lane,
+        /// When the first retry is due.
+        5 => next_retry: Option<Millis>,
+        6 => history: QueueHistory,
+        /// The shard's leader attempts the deliveries: the webhook is enabled and is not a listener.
+        7 => sends: bool,
+        /// The webhook was deleted, and its deliveries are being deleted.
+        8 => removed: bool,
+        9 => backlog_max: u32,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The deliveries that have one status.
+    #[derive(Default)]
+    pub struct Lane {
+        1 => count: u32,
+        /// When the oldest was queued. Scans start here, so that they do not step over the markers of deleted rows.
+        2 => from: Millis,
+        /// After a split, `count` does not include the deliveries from this id on until they have been counted.
+        3 => uncounted: Option<DeliveryId>,
+    }
+}
+
+impl Lane {
+    /// When the oldest delivery was queued, if there is one.
+    #[must_use]
+    pub fn oldest(&self) -> Option<Millis> {
+        (self.count > 0).then_some(self.from)
+    }
+
+    fn counts(&self, id: DeliveryId) -> bool {
+        self.uncounted.is_none_or(|first| id < first)
+    }
+
+    /// Counts a delivery that was added.
+    pub fn add(&mut self, id: DeliveryId) {
+        if self.counts(id) {
+            self.from = self.oldest().map_or(id.queued_at(), |oldest| oldest.min(id.queued_at()));
+            self.count = self.count.saturating_add(1);
+        }
+    }
+
+    /// Stops counting a delivery that was removed.
+    pub fn remove(&mut self, id: DeliveryId) {
+        self.count = self.count.saturating_sub(self.counts(id).into());
+    }
+}
+
+impl DeliveryQueueRow {
+    /// The deliveries that have a status.
+    #[must_use]
+    pub fn lane(&self, status: DeliveryStatus) -> &Lane {
+        match status {
+            DeliveryStatus::Pending => &self.pending,
+            DeliveryStatus::Retrying => &self.retrying,
+            DeliveryStatus::Delivered => &self.delivered,
+            DeliveryStatus::Dead => &self.dead,
+        }
+    }
+
+    /// The same, for changing.
+    pub fn lane_mut(&mut self, status: DeliveryStatus) -> &mut Lane {
+        match status {
+            DeliveryStatus::Pending => &mut self.pending,
+            DeliveryStatus::Retrying => &mut self.retrying,
+            DeliveryStatus::Delivered => &mut self.delivered,
+            DeliveryStatus::Dead => &mut self.dead,
+        }
+    }
+
+    /// The number of deliveries that are pending or retrying.
+    #[must_use]
+    pub fn waiting(&self) -> u32 {
+        self.pending.count.saturating_add(self.retrying.count)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::rows::testing::keys_keep_order;
+    use proptest::prelude::*;
+
+    fn key() -> impl Strategy<Value = DeliveryQueueKey> {
+        any::<u128>().prop_map(|id| DeliveryQueueKey { webhook: WebhookId(id) })
+    }
+
+    proptest! {
+        #[test]
+        fn keys_round_trip_in_order(a in key(), b in key()) {
+            keys_keep_order(&a, &b, |_| 0);
+        }
+    }
+
+    #[test]
+    fn the_layout_is_pinned() {
+        let key = DeliveryQueueKey { webhook: WebhookId(7) };
+        assert_eq!(key.encode(), [[0xb2].as_slice(), &7_u128.to_be_bytes()].concat());
+    }
+}

@@ -1,0 +1,19 @@
+//! Row families of the `integrations` feature.
+//!
+//! Owns: only the list of these modules; [`crate::rows`] documents their tags and keys.
+//! Must not know: when a row is written or read.
+
+pub mod api_key;
+pub mod app;
+pub mod bot_commands;
+pub mod delivery;
+pub mod delivery_due;
+pub mod delivery_queue;
+pub mod delivery_response;
+pub mod event_sequence;
+pub mod incoming_webhooks;
+pub mod task;
+pub mod task_part;
+pub mod user_tasks;
+pub mod webhook;
+pub mod webhook_filters;

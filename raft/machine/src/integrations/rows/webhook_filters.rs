@@ -1,0 +1,86 @@
+//! Row that says which events each webhook receives. It is small, because every event reads it.
+//!
+//! Layout: `b1`.
+//! Owns: the row's key and value.
+//! Must not know: when the row is written or read.
+//! Invariants: the tag and the layout never change; the value only gains fields.
+
+use crate::engine::rows::key::{Key, KeyReader, KeyWriter};
+use messenger_proto::ids::UserId;
+use messenger_proto::webhook::{EventType, PayloadVersion, Webhook, WebhookId};
+
+/// The key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct WebhookFiltersKey;
+
+impl Key for WebhookFiltersKey {
+    const TAG: u8 = 0xb1;
+    type Row = WebhookFiltersRow;
+
+    fn write(&self, _: &mut KeyWriter) {}
+
+    fn read(_: &mut KeyReader<'_>) -> Option<Self> {
+        Some(Self)
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The filters of the enabled webhooks.
+    #[derive(Default)]
+    pub struct WebhookFiltersRow {
+        /// The version of the registry.
+        1 => version: u64,
+        2 => filters: Vec<Filter>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// What one webhook receives.
+    pub struct Filter {
+        1 => webhook: WebhookId,
+        2 => owner: Option<UserId>,
+        3 => all_threads: bool,
+        /// One bit for each event type, by its position in [`EventType::ALL`].
+        4 => events: u64,
+        5 => versions: Vec<PayloadVersion>,
+    }
+}
+
+impl Filter {
+    /// The filter of a webhook.
+    #[must_use]
+    pub fn of(webhook: &Webhook) -> Self {
+        let next = webhook.next_version.filter(|next| *next != webhook.version);
+        Self {
+            webhook: webhook.id,
+            owner: webhook.owner.clone(),
+            all_threads: webhook.all_threads,
+            events: webhook.events.iter().fold(0, |events, kind| events | bit(*kind)),
+            versions: [webhook.version].into_iter().chain(next).collect(),
+        }
+    }
+
+    /// Whether the webhook subscribes to an event type.
+    #[must_use]
+    pub fn wants(&self, kind: EventType) -> bool {
+        self.events & bit(kind) != 0
+    }
+}
+
+fn bit(kind: EventType) -> u64 {
+    1 << kind as u32
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_layout_is_pinned() {
+        assert_eq!(WebhookFiltersKey.encode(), [0xb1]);
+        assert_eq!(
+            [EventType::MessageCreated, EventType::CommandInvoked, EventType::Test].map(bit),
+            [1, 1 << 13, 1 << 20]
+        );
+    }
+}

@@ -1,0 +1,8 @@
+//! Tests of integrations: webhooks, bots, apps, API keys and background tasks.
+
+pub(crate) mod api_keys;
+pub(crate) mod apps;
+pub(crate) mod bots;
+pub(crate) mod deliveries;
+pub(crate) mod tasks;
+pub(crate) mod webhooks;

@@ -1,0 +1,240 @@
+//! Queues webhook events.
+//!
+//! Owns: which change is which event, and which webhooks receive it.
+//! Must not know: what happens to a delivery afterward.
+//! Invariants: an event is queued in the same write as its change, and not again when the command is repeated. A full queue
+//! drops and counts the event. A webhook of one member receives only what that member's devices may see.
+
+use super::queue::Queue;
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::Tables;
+use crate::integrations::rows::event_sequence::{EventSequenceKey, EventSequenceRow};
+use crate::integrations::rows::webhook_filters::{Filter, WebhookFiltersKey};
+use crate::threads::rows::member::MemberKey;
+use crate::users::blocks::hidden;
+use messenger_proto::command::{Command, Op};
+use messenger_proto::delivery::{DeliveryId, EventId, WebhookEvent};
+use messenger_proto::envelope::are_control;
+use messenger_proto::event::{Event, Subject, ThreadEvent, ThreadEventBody};
+use messenger_proto::ids::{CommandId, Millis, ReportId, ThreadId, UserId};
+use messenger_proto::model::ReceiptKind;
+use messenger_proto::slot::Slot;
+use messenger_proto::thread_policy::{JoinRequestState, PolicyUpdate};
+use messenger_proto::webhook::EventType;
+
+/// An event without its id and subject.
+pub(super) fn blank(kind: EventType, at: Millis, sequence: u64) -> WebhookEvent {
+    WebhookEvent {
+        id: EventId(0),
+        kind,
+        at,
+        sequence,
+        thread: None,
+        message: None,
+        user: None,
+        actor: None,
+        emoji: None,
+        report: None,
+        reason: None,
+    }
+}
+
+/// The filters that subscribe to an event type.
+fn subscribers<T: Tables>(step: &Step<'_, T>, kind: EventType) -> Result<Vec<Filter>, Stop> {
+    if !step.feeds_webhooks() {
+        return Ok(Vec::new());
+    }
+    let mut filters = step.get(&WebhookFiltersKey)?.unwrap_or_default().filters;
+    filters.retain(|filter| filter.wants(kind));
+    Ok(filters)
+}
+
+/// Queues the events that a command has emitted to the shard's stream.
+pub(crate) fn of_command<T: Tables>(step: &mut Step<'_, T>, command: &Command) -> Result<(), Stop> {
+    if !step.feeds_webhooks() {
+        return Ok(());
+    }
+    for index in 0..step.events().len() {
+        match &step.events()[index] {
+            Event::Thread(source) => {
+                let Some(event) = translate(source, &command.op) else { continue };
+                let (thread, hidden_from) = (source.thread, source.hidden_from.clone());
+                let filters = subscribers(step, event.kind)?;
+                of_thread(step, filters, (thread, event), &hidden_from, command.id)?;
+            }
+            Event::Profile(profile) if profile.thread.is_none() => {
+                let kind = match command.op {
+                    // Their rules queue a more specific event.
+                    Op::CreateAccount(_) | Op::DeleteUser(_) => continue,
+                    Op::BeginProfile(_) => EventType::UserCreated,
+                    _ => EventType::UserUpdated,
+                };
+                let user = profile.user.clone();
+                of_user(step, kind, &user, None, command.id)?;
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Queues `command.invoked` for the webhooks of a bot. The step's last event must be that of the message.
+pub(crate) fn invoked<T: Tables>(step: &mut Step<'_, T>, bot: &UserId, command: &Command) -> Result<(), Stop> {
+    let Some(Event::Thread(source)) = step.events().last() else { return Ok(()) };
+    let Some(event) = translate(source, &command.op) else { return Ok(()) };
+    let (thread, hidden_from) = (source.thread, source.hidden_from.clone());
+    let mut filters = subscribers(step, EventType::CommandInvoked)?;
+    filters.retain(|filter| filter.owner.as_ref() == Some(bot));
+    let event = WebhookEvent { kind: EventType::CommandInvoked, ..event };
+    of_thread(step, filters, (thread, event), &hidden_from, command.id)
+}
+
+/// Queues an event of a user for the webhooks that receive all threads.
+pub(crate) fn of_user<T: Tables>(
+    step: &mut Step<'_, T>,
+    kind: EventType,
+    user: &UserId,
+    report: Option<ReportId>,
+    command: CommandId,
+) -> Result<(), Stop> {
+    let mut filters = subscribers(step, kind)?;
+    filters.retain(|filter| filter.all_threads);
+    if filters.is_empty() {
+        return Ok(());
+    }
+    let key = EventSequenceKey { user: user.clone() };
+    let last = step.get(&key)?.unwrap_or_default().last.saturating_add(1);
+    step.put(&key, &EventSequenceRow { last });
+    let event = blank(kind, step.now, last.saturating_add(step.shard.ahead));
+    queue(step, &filters, WebhookEvent { user: Some(user.clone()), report, ..event }, Slot::of_user(user), command)
+}
+
+fn of_thread<T: Tables>(
+    step: &mut Step<'_, T>,
+    filters: Vec<Filter>,
+    (thread, mut event): (ThreadId, WebhookEvent),
+    hidden_from: &[UserId],
+    command: CommandId,
+) -> Result<(), Stop> {
+    let mut receivers = Vec::new();
+    for filter in filters {
+        let is_entitled = match &filter.owner {
+            _ if filter.all_threads => true,
+            Some(owner) => !hidden_from.contains(owner) && is_witness(step, thread, owner, &event)?,
+            None => false,
+        };
+        if is_entitled {
+            receivers.push(filter);
+        }
+    }
+    event.sequence = event.sequence.saturating_add(step.shard.ahead);
+    queue(step, &receivers, event, Slot::of_thread(thread), command)
+}
+
+/// Whether a user is in the thread and may see the event. A user who is removed sees the removal.
+fn is_witness<T: Tables>(
+    step: &Step<'_, T>,
+    thread: ThreadId,
+    user: &UserId,
+    event: &WebhookEvent,
+) -> Result<bool, Stop> {
+    let Some(member) = step.get(&MemberKey { thread, user: user.clone() })? else { return Ok(false) };
+    let is_removed = event.kind == EventType::MemberRemoved && event.user.as_ref() == Some(user);
+    let sees_message = event.message.as_ref().is_none_or(|message| member.sees(message.seq));
+    Ok((member.present() || is_removed)
+        && sees_message
+        && !hidden::is_hidden(&step.rows, &step.head(thread)?, thread, user)?)
+}
+
+fn queue<T: Tables>(
+    step: &mut Step<'_, T>,
+    filters: &[Filter],
+    mut event: WebhookEvent,
+    slot: Slot,
+    command: CommandId,
+) -> Result<(), Stop> {
+    if filters.is_empty() {
+        return Ok(());
+    }
+    event.id = EventId(step.next_message_id(slot, command)?.0);
+    for filter in filters {
+        let Some(mut queue) = Queue::open(&step.rows, filter.webhook)? else { continue };
+        for version in &filter.versions {
+            if queue.is_full() {
+                queue.count_dropped(step.now);
+            } else {
+                let id = DeliveryId(step.next_message_id(slot, command)?.0);
+                queue.push(step, id, event.clone(), *version);
+            }
+        }
+        queue.save(step)?;
+    }
+    Ok(())
+}
+
+/// The event type and the user of a thread's update, if webhooks receive it.
+fn of_update(update: Option<&PolicyUpdate>) -> Option<(EventType, Option<&UserId>)> {
+    Some(match update {
+        Some(PolicyUpdate::Role(member)) => (EventType::MemberUpdated, Some(&member.user)),
+        Some(PolicyUpdate::Ban(ban)) if ban.banned => (EventType::MemberBanned, Some(&ban.user)),
+        Some(PolicyUpdate::Ban(ban)) => (EventType::MemberUnbanned, Some(&ban.user)),
+        Some(PolicyUpdate::JoinRequest(request)) if request.state != JoinRequestState::Pending => return None,
+        Some(PolicyUpdate::JoinRequest(request)) => (EventType::MemberRequested, Some(&request.user)),
+        _ => (EventType::ThreadUpdated, None),
+    })
+}
+
+/// The webhook event for an event of a thread, if there is one.
+fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
+    use ThreadEventBody as Body;
+    let either = |present: bool, added, removed| if present { added } else { removed };
+    let about = |kind, actor: Option<&UserId>| WebhookEvent {
+        thread: Some(source.thread),
+        message: source.body.subject().cloned(),
+        actor: actor.cloned(),
+        ..blank(kind, source.at, source.rev.0)
+    };
+    let actor = match op {
+        Op::EditMessage(op) => Some(&op.actor),
+        Op::DeleteMessage(op) => Some(&op.actor),
+        _ => None,
+    };
+    Some(match &source.body {
+        Body::Message(_) if are_control(&source.envelopes) => return None,
+        Body::Message(message) => WebhookEvent {
+            message: Some(Subject { id: message.id, seq: message.seq }),
+            ..about(EventType::MessageCreated, Some(&message.sender))
+        },
+        Body::Edited(_) => about(EventType::MessageUpdated, actor),
+        Body::Deleted(deleted) => {
+            WebhookEvent { reason: Some(deleted.reason), ..about(EventType::MessageDeleted, actor) }
+        }
+        Body::Pinned(pinned) => {
+            about(either(pinned.present, EventType::MessagePinned, EventType::MessageUnpinned), Some(&pinned.by))
+        }
+        Body::Reacted(reacted) => WebhookEvent {
+            emoji: Some(reacted.emoji.clone()),
+            ..about(either(reacted.present, EventType::ReactionAdded, EventType::ReactionRemoved), Some(&reacted.by))
+        },
+        Body::Created(created) => about(EventType::ThreadCreated, Some(&created.thread.created_by)),
+        Body::Updated(updated) => {
+            let (kind, user) = of_update(updated.policy.as_ref())?;
+            WebhookEvent { user: user.cloned(), ..about(kind, Some(&updated.by)) }
+        }
+        Body::ParticipantAdded(added) => WebhookEvent {
+            user: Some(added.participant.user.clone()),
+            ..about(EventType::MemberAdded, Some(&added.by))
+        },
+        Body::ParticipantRemoved(removed) => {
+            WebhookEvent { user: Some(removed.user.clone()), ..about(EventType::MemberRemoved, Some(&removed.by)) }
+        }
+        Body::Receipt(receipt) if !receipt.private => WebhookEvent {
+            message: Some(Subject { id: receipt.up_to, seq: receipt.up_to_seq }),
+            ..about(
+                either(receipt.kind == ReceiptKind::Read, EventType::ReceiptRead, EventType::ReceiptDelivered),
+                Some(&receipt.by),
+            )
+        },
+        Body::Receipt(_) | Body::Resent(_) | Body::Shown(_) | Body::Settings(_) | Body::Imported(_) => return None,
+    })
+}

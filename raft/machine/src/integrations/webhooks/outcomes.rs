@@ -1,0 +1,173 @@
+//! Status changes of queued deliveries.
+//!
+//! Owns: recording attempts, removing old deliveries, and queuing a delivery on request.
+//! Must not know: the retry schedule, which the outcomes carry.
+//! Invariants: an outcome applies once, and only to the attempt that it names. A delivery that waits is removed only by an
+//! attempt, by becoming a dead letter, by its replacement, or with its webhook.
+
+use super::events::blank;
+use super::queue::{Queue, REMOVED_MAX};
+use super::{recount, responses};
+use crate::engine::apply::Outcome;
+use crate::engine::rule::Rule;
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{TableError, Tables};
+use crate::integrations::rows::webhook::WebhookKey;
+use messenger_proto::command::{Command, ReplyBody};
+use messenger_proto::delivery::{
+    ATTEMPTS_MAX, Attempt, Attempted, BATCH_MAX, DEAD_KEPT_MS, DELIVERED_KEPT_MS, DeadReason, Delivery, DeliveryId,
+    DeliveryStatus, ERROR_MAX, EventId, PERIOD_MS, PERIODS_KEPT, Period, QueueHistory, QueueTestEvent, Queued,
+    RESPONSE_MAX, Redeliver, SettleDeliveries, SweepDeliveries, WAITING_MS, WebhookEvent,
+};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::Millis;
+use messenger_proto::webhook::{EventType, Webhook, WebhookId, registry_slot};
+
+const WAITING: [DeliveryStatus; 2] = [DeliveryStatus::Pending, DeliveryStatus::Retrying];
+
+/// When a delivery that was queued at `queued_at` is too old for a status.
+pub(super) fn expiry(status: DeliveryStatus, queued_at: Millis) -> Millis {
+    Millis(queued_at.0.saturating_add(match status {
+        DeliveryStatus::Pending | DeliveryStatus::Retrying => WAITING_MS,
+        DeliveryStatus::Delivered => DELIVERED_KEPT_MS,
+        DeliveryStatus::Dead => DEAD_KEPT_MS,
+    }))
+}
+
+impl Rule for SettleDeliveries {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        if self.outcomes.len() > BATCH_MAX {
+            return refuse(ErrorCode::InvalidRequest, "there are too many outcomes");
+        }
+        if let Some(mut queue) = Queue::open(&step.rows, self.webhook)? {
+            self.outcomes.iter().try_for_each(|outcome| settle(step, &mut queue, outcome))?;
+            queue.trim(step)?;
+            queue.save(step)?;
+        }
+        Ok(Outcome::done(None))
+    }
+}
+
+fn settle<T: Tables>(step: &mut Step<'_, T>, queue: &mut Queue, outcome: &Attempted) -> Result<(), TableError> {
+    let found = queue.find(&step.rows, outcome.id, &WAITING)?;
+    let Some(mut delivery) = found.filter(|delivery| delivery.attempts.len() == outcome.earlier as usize) else {
+        return Ok(());
+    };
+    queue.take(step, &delivery);
+    let error = outcome.attempt.error.as_deref().map(|error| cut(error, ERROR_MAX));
+    delivery.attempts.push(Attempt { error, ..outcome.attempt.clone() });
+    (delivery.status, delivery.due, delivery.dead) = match (outcome.dead, outcome.retry_at) {
+        (Some(reason), _) => (DeliveryStatus::Dead, None, Some(reason)),
+        (None, Some(_)) if delivery.attempts.len() >= ATTEMPTS_MAX => {
+            (DeliveryStatus::Dead, None, Some(DeadReason::Exhausted))
+        }
+        (None, Some(due)) => (DeliveryStatus::Retrying, Some(due), None),
+        (None, None) => (DeliveryStatus::Delivered, None, None),
+    };
+    let response = outcome.response.as_deref().map(|body| cut(body, RESPONSE_MAX));
+    responses::set(step, queue.webhook, &mut delivery, response)?;
+    count(&mut queue.row.history, &delivery, step.now);
+    queue.insert(step, &delivery);
+    Ok(())
+}
+
+fn cut(text: &str, most: usize) -> String {
+    text[..text.floor_char_boundary(most)].to_owned()
+}
+
+/// Adds a delivery's last attempt to the statistics.
+fn count(history: &mut QueueHistory, delivery: &Delivery, now: Millis) {
+    let succeeded = delivery.status == DeliveryStatus::Delivered;
+    if succeeded {
+        history.last_success_at = Some(now);
+    } else if delivery.dead == Some(DeadReason::Rejected) {
+        history.last_rejected_at = Some(now);
+    }
+    let from = Millis(now.0 - now.0 % PERIOD_MS);
+    let mut period =
+        history.periods.pop_if(|last| last.from == from).unwrap_or(Period { from, attempts: 0, failures: 0 });
+    period.attempts = period.attempts.saturating_add(1);
+    period.failures = period.failures.saturating_add(u32::from(!succeeded));
+    history.periods.push(period);
+    if history.periods.len() > PERIODS_KEPT {
+        history.periods.remove(0);
+    }
+}
+
+impl Rule for SweepDeliveries {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        let Some(mut queue) = Queue::open(&step.rows, self.webhook)? else { return Ok(Outcome::done(None)) };
+        let (now, removed) = (step.now, queue.row.removed);
+        for &status in DeliveryStatus::ALL {
+            recount::count_more(&step.rows, (self.webhook, status), queue.row.lane_mut(status), recount::SWEEP_COUNTS)?;
+            let is_over = |queued_at| removed || expiry(status, queued_at) <= now;
+            if !queue.row.lane(status).oldest().is_some_and(is_over) {
+                continue;
+            }
+            let oldest = queue.oldest(&step.rows, status, REMOVED_MAX)?;
+            for delivery in oldest.into_iter().take_while(|delivery| is_over(delivery.id.queued_at())) {
+                if WAITING.contains(&status) && !removed {
+                    queue.take(step, &delivery);
+                    let (status, dead) = (DeliveryStatus::Dead, Some(DeadReason::Expired));
+                    queue.insert(step, &Delivery { status, due: None, dead, ..delivery });
+                } else {
+                    queue.delete(step, &delivery);
+                }
+            }
+        }
+        queue.trim(step)?;
+        queue.save(step)?;
+        Ok(Outcome::done(None))
+    }
+}
+
+/// An enabled webhook whose queue has capacity.
+fn accepting<T: Tables>(step: &Step<'_, T>, id: WebhookId) -> Result<(Webhook, Queue), Stop> {
+    let (Some(webhook), Some(queue)) = (step.get(&WebhookKey { webhook: id })?, Queue::open(&step.rows, id)?) else {
+        return refuse(ErrorCode::NotFound, "there is no such webhook");
+    };
+    if webhook.disabled.is_some() {
+        return refuse(ErrorCode::Conflict, "the webhook is disabled; enable it first");
+    }
+    if queue.is_full() {
+        return refuse(ErrorCode::Conflict, "the webhook's backlog is full; retry when it has caught up");
+    }
+    Ok((webhook, queue))
+}
+
+fn queued(id: DeliveryId, event: EventId) -> Outcome {
+    let mut outcome = Outcome::done(None);
+    outcome.reply.body = ReplyBody::Queued(Queued { id, event });
+    outcome
+}
+
+impl Rule for Redeliver {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        let (_, mut queue) = accepting(step, self.webhook)?;
+        let Some(old) = queue.find(&step.rows, self.id, DeliveryStatus::ALL)? else {
+            return refuse(ErrorCode::NotFound, "there is no such delivery; it may have been resent or have expired");
+        };
+        if old.status != DeliveryStatus::Delivered {
+            queue.delete(step, &old);
+        }
+        let (id, event) = (DeliveryId(step.next_message_id(self.id.slot(), command.id)?.0), old.event.id);
+        queue.push(step, id, old.event, old.version);
+        queue.save(step)?;
+        Ok(queued(id, event))
+    }
+}
+
+impl Rule for QueueTestEvent {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        let (webhook, mut queue) = accepting(step, self.webhook)?;
+        let first = step.next_message_id(registry_slot(), command.id)?.0;
+        let event = WebhookEvent { id: EventId(first), ..blank(EventType::Test, step.now, 0) };
+        queue.push(step, DeliveryId(first), event.clone(), webhook.version);
+        if let Some(version) = webhook.next_version {
+            let id = DeliveryId(step.next_message_id(registry_slot(), command.id)?.0);
+            queue.push(step, id, event, version);
+        }
+        queue.save(step)?;
+        Ok(queued(DeliveryId(first), EventId(first)))
+    }
+}

@@ -1,0 +1,78 @@
+//! The resources in a payload.
+//!
+//! Owns: reading the current message, thread, profile or report of an event.
+//! Must not know: the JSON of a payload.
+//! Invariants: the text and the reactions of a deleted or expired message are never returned. A member's webhook receives
+//! only what that member can currently see.
+
+use crate::engine::rows;
+use crate::engine::tables::{TableError, Tables};
+use crate::messages::disappear;
+use crate::messages::rows::message::MessageKey;
+use crate::moderation::rows::report::ReportKey;
+use crate::threads::rows::head::HeadKey;
+use crate::threads::rows::thread::ThreadKey;
+use crate::threads::view::{self, View};
+use crate::users::profiles;
+use messenger_proto::delivery::{Delivery, Parcel, WebhookEvent};
+use messenger_proto::ids::{Millis, ThreadId, UserId};
+use messenger_proto::model::{Message, Thread};
+use messenger_proto::moderation::KeptReport;
+use messenger_proto::webhook::{EventType, Webhook};
+
+/// Whether a message is neither deleted nor expired.
+pub(super) fn is_present(tables: &impl Tables, key: MessageKey, now: Millis) -> Result<bool, TableError> {
+    let message = rows::get(tables, &key)?;
+    Ok(message.is_some_and(|message| !message.meta.deleted && !disappear::is_over(message.expires_at, now)))
+}
+
+/// A delivery with its resource, if the webhook's payloads include it.
+pub(super) fn of(
+    tables: &impl Tables,
+    webhook: &Webhook,
+    mut delivery: Delivery,
+    now: Millis,
+) -> Result<Parcel, TableError> {
+    if let WebhookEvent { emoji: Some(_), thread: Some(thread), message: Some(subject), .. } = &delivery.event
+        && !is_present(tables, MessageKey { thread: *thread, seq: subject.seq }, now)?
+    {
+        delivery.event.emoji = None;
+    }
+    let mut parcel = Parcel { delivery, message: None, thread: None, profile: None, report: None };
+    let event = &parcel.delivery.event;
+    let is_receipt = matches!(event.kind, EventType::ReceiptDelivered | EventType::ReceiptRead);
+    if is_receipt || !(webhook.fat || event.kind == EventType::CommandInvoked) {
+        return Ok(parcel);
+    }
+    let viewer = webhook.owner.as_ref().filter(|_| !webhook.all_threads);
+    match (event.thread, &event.message, event.report, &event.user) {
+        (Some(thread), Some(subject), ..) => {
+            parcel.message = message(tables, MessageKey { thread, seq: subject.seq }, viewer)?;
+            parcel.message.iter_mut().for_each(|message| disappear::conceal(message, now));
+        }
+        (Some(id), None, ..) => parcel.thread = thread(tables, id, viewer)?,
+        (None, _, Some(id), _) => {
+            parcel.report = rows::get(tables, &ReportKey { report: id })?.map(|report| KeptReport { id, report });
+        }
+        (None, _, None, Some(user)) => parcel.profile = profiles::of(tables, user)?,
+        (None, _, None, None) => {}
+    }
+    Ok(parcel)
+}
+
+fn message(tables: &impl Tables, key: MessageKey, viewer: Option<&UserId>) -> Result<Option<Message>, TableError> {
+    let Some(row) = rows::get(tables, &key)? else { return Ok(None) };
+    let Some(viewer) = viewer else { return Ok(Some(row.into_message(key))) };
+    match View::find(tables, key.thread, viewer)? {
+        Some(view) if view.sees(key.seq)? => view.message(None, key, row).map(Some),
+        _ => Ok(None),
+    }
+}
+
+fn thread(tables: &impl Tables, id: ThreadId, viewer: Option<&UserId>) -> Result<Option<Thread>, TableError> {
+    if let Some(viewer) = viewer {
+        return View::find(tables, id, viewer)?.map(|view| view.thread()).transpose();
+    }
+    let Some(head) = rows::get(tables, &HeadKey { thread: id })? else { return Ok(None) };
+    view::whole(tables, id, &head, rows::expect(tables, &ThreadKey { thread: id })?, head.last.as_ref()).map(Some)
+}

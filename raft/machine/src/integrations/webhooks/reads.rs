@@ -1,0 +1,178 @@
+//! Reads of the delivery queues, for the shard's leader and for the API.
+//!
+//! Owns: which queue has work and when, the next batch, the delivery log, and the statistics.
+//! Must not know: how a batch is sent.
+//! Invariants: the cost of a read depends on the number of webhooks and on its limit, not on the backlog.
+
+use super::outcomes::expiry;
+use super::queue::Queue;
+use super::{parcels, responses};
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rows::shard::ShardKey;
+use crate::engine::rule::Lookup;
+use crate::engine::step::{Stop, refuse};
+use crate::engine::tables::{Direction, TableError, Tables, Writes};
+use crate::integrations::rows::delivery_queue::{DeliveryQueueKey, DeliveryQueueRow};
+use crate::integrations::rows::webhook::WebhookKey;
+use crate::integrations::rows::webhook_filters::WebhookFiltersKey;
+use messenger_proto::delivery::{
+    BATCH_MAX, Deliveries, DeliveriesQuery, DeliveryStatus, DueParcelsQuery, Parcel, ParcelQuery, Parcels, QueueStats,
+    Queues, QueuesQuery,
+};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::Millis;
+use messenger_proto::webhook::{Webhook, WebhookId};
+use messenger_proto::weight::{of_message, of_thread};
+use std::cmp::Reverse;
+
+/// A batch ends once its resources exceed this many bytes.
+const BATCH_BYTES: usize = 256 * 1024;
+/// Deliveries are swept this long after the oldest expires, so that one command removes many.
+const SWEEP_DELAY_MS: u64 = 60_000;
+
+/// What the shard's leader does for a webhook.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Work {
+    /// Attempts a batch of deliveries.
+    Send(WebhookId),
+    /// Removes deliveries that are too old, or whose webhook was deleted, and continues counting them after a split.
+    Sweep(WebhookId),
+}
+
+fn queues(tables: &impl Tables) -> Result<Vec<(DeliveryQueueKey, DeliveryQueueRow)>, TableError> {
+    rows::collect(tables, &KeyWriter::of::<DeliveryQueueKey>().range(), Direction::Forward, usize::MAX)
+}
+
+/// All work, each with the time when it is due. There is none while the shard is being restored.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn next_work(tables: &impl Tables) -> Result<Vec<(Work, Millis)>, TableError> {
+    let mut work = Vec::new();
+    for (DeliveryQueueKey { webhook }, queue) in queues(tables)? {
+        let send = if queue.pending.count > 0 { Some(Millis(0)) } else { queue.next_retry };
+        work.extend(send.filter(|_| queue.sends).map(|due| (Work::Send(webhook), due)));
+        let expiries =
+            DeliveryStatus::ALL.iter().filter_map(|status| Some(expiry(*status, queue.lane(*status).oldest()?)));
+        let sweep = expiries.min().map(|first| Millis(first.0.saturating_add(SWEEP_DELAY_MS)));
+        let is_counting = DeliveryStatus::ALL.iter().any(|status| queue.lane(*status).uncounted.is_some());
+        work.extend(
+            if queue.removed || is_counting { Some(Millis(0)) } else { sweep }.map(|due| (Work::Sweep(webhook), due)),
+        );
+    }
+    if !work.is_empty() && rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|load| !load.whole) {
+        work.clear();
+    }
+    Ok(work)
+}
+
+/// Whether the writes may change the result of [`next_work`].
+#[must_use]
+pub fn changes_queues(writes: &Writes) -> bool {
+    let range = KeyWriter::of::<DeliveryQueueKey>().range();
+    writes.range(range.from..range.to).next().is_some()
+}
+
+/// A webhook, as this shard knows it.
+///
+/// # Errors
+/// [`TableError`] when storage fails or the row is corrupt.
+pub fn webhook(tables: &impl Tables, id: WebhookId) -> Result<Option<Webhook>, TableError> {
+    rows::get(tables, &WebhookKey { webhook: id })
+}
+
+/// The number of a webhook's deliveries that have not been attempted.
+///
+/// # Errors
+/// [`TableError`] when storage fails or the row is corrupt.
+pub fn pending(tables: &impl Tables, id: WebhookId) -> Result<usize, TableError> {
+    Ok(Queue::open(tables, id)?.map_or(0, |queue| queue.row.pending.count as usize))
+}
+
+/// Up to `limit` deliveries that are due. While some are pending, retries fill up to half of the batch, so that neither kind
+/// waits for the other.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn due_parcels(
+    tables: &impl Tables,
+    webhook: &Webhook,
+    limit: usize,
+    now: Millis,
+) -> Result<Vec<Parcel>, TableError> {
+    let Some(queue) = Queue::open(tables, webhook.id)?.filter(|_| webhook.disabled.is_none()) else {
+        return Ok(Vec::new());
+    };
+    let (mut due, limit) = (Vec::new(), limit.min(BATCH_MAX));
+    if queue.row.next_retry.is_some_and(|first| first <= now) {
+        let room = limit - (queue.row.pending.count as usize).min(limit / 2);
+        for key in queue.retries(tables, room)?.into_iter().take_while(|key| key.due <= now) {
+            due.extend(queue.find(tables, key.id, &[DeliveryStatus::Retrying])?);
+        }
+    }
+    // The first delivery is the circuit breaker's trial, which a retry that always fails must not be while another is pending.
+    for (index, pending) in queue.oldest(tables, DeliveryStatus::Pending, limit - due.len())?.into_iter().enumerate() {
+        due.insert((2 * index).min(due.len()), pending);
+    }
+    let (mut batch, mut bytes) = (Vec::new(), 0);
+    for delivery in due {
+        let parcel = parcels::of(tables, webhook, delivery, now)?;
+        bytes += parcel.message.as_ref().map_or(0, of_message) + parcel.thread.as_ref().map_or(0, of_thread);
+        batch.push(parcel);
+        if bytes > BATCH_BYTES {
+            break;
+        }
+    }
+    Ok(batch)
+}
+
+impl Lookup for DueParcelsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<Parcels, Stop> {
+        let Some(webhook) = webhook(tables, self.webhook)? else { return Ok(Parcels { parcels: Vec::new() }) };
+        Ok(Parcels { parcels: due_parcels(tables, &webhook, self.limit as usize, now)? })
+    }
+}
+
+impl Lookup for ParcelQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<Box<Parcel>, Stop> {
+        if let (Some(webhook), Some(queue)) = (webhook(tables, self.webhook)?, Queue::open(tables, self.webhook)?)
+            && let Some(delivery) = queue.find(tables, self.id, DeliveryStatus::ALL)?
+        {
+            let delivery = responses::attach(tables, webhook.id, delivery, now)?;
+            return Ok(Box::new(parcels::of(tables, &webhook, delivery, now)?));
+        }
+        refuse(ErrorCode::NotFound, "there is no such delivery")
+    }
+}
+
+impl Lookup for DeliveriesQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<Deliveries, Stop> {
+        let (mut found, limit) = (Vec::new(), (self.limit as usize).min(BATCH_MAX));
+        if let Some(queue) = Queue::open(tables, self.webhook)?.filter(|queue| !queue.row.removed) {
+            for &status in DeliveryStatus::ALL.iter().filter(|status| self.status.is_none_or(|only| only == **status)) {
+                found.extend(queue.list(tables, (status, self.before), Direction::Backward, limit)?);
+            }
+        }
+        found.sort_by_key(|delivery| Reverse(delivery.id));
+        let page = found.into_iter().take(limit).map(|delivery| responses::attach(tables, self.webhook, delivery, now));
+        Ok(Deliveries { deliveries: page.collect::<Result<_, _>>()? })
+    }
+}
+
+impl Lookup for QueuesQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<Queues, Stop> {
+        let live = queues(tables)?.into_iter().filter(|(_, queue)| !queue.removed);
+        let queues = live.map(|(DeliveryQueueKey { webhook }, queue)| QueueStats {
+            webhook,
+            waiting: queue.waiting(),
+            dead: queue.dead.count,
+            oldest: queue.pending.oldest().into_iter().chain(queue.retrying.oldest()).min(),
+            history: queue.history,
+        });
+        Ok(Queues {
+            version: rows::get(tables, &WebhookFiltersKey)?.unwrap_or_default().version,
+            queues: queues.collect(),
+        })
+    }
+}

@@ -1,0 +1,373 @@
+//! Edits and deletions of messages.
+//!
+//! Owns: what may be done to a message after it was sent, and by whom; the event each change leaves.
+//! Must not know: what a ciphertext says.
+//! Invariants: a change is one event, and the message's row names the latest; what changes nothing is none. The row alone
+//! holds what the message says, so a deleted message says nothing anywhere, and keeps its place and its recipients. Whoever
+//! may not see the message is not told of its changes, nor whoever blocks the one that made them. Under a legal hold,
+//! [`preserved`] first copies the content for server admins.
+
+use super::disappear;
+use super::edit_history;
+use super::pins;
+use super::query::{message, receipts};
+use super::readable::Form;
+use super::resend;
+use super::rows::event::{EventKey, EventRow};
+use super::rows::message::{MessageKey, MessageRow};
+use crate::devices::access;
+use crate::devices::envelopes::{self, Viewer};
+use crate::engine::apply::Outcome;
+use crate::engine::rows;
+use crate::engine::rows::dedupe::{MessageRef, Reference};
+use crate::engine::rule::{Replay, Rule, reused};
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{TableError, Tables};
+use crate::files::named_assets;
+use crate::moderation::preserved;
+use crate::notifications::withdrawal;
+use crate::threads::membership::members;
+use crate::threads::rows::head::{HeadKey, HeadRow};
+use crate::threads::rows::member::MemberKey;
+use crate::threads::view::View;
+use crate::users::blocks;
+use crate::users::blocks::versions;
+use crate::users::blocks::visibility::Visibility;
+use messenger_proto::command::{
+    Command, CommandResult, DeleteMessage, EditMessage, MessageReply, Op, Reply, ReplyBody,
+};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::event::{Deleted, Edited, Event, Reacted, Subject, ThreadEvent, ThreadEventBody};
+use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
+use messenger_proto::limits::{CHANGE_WINDOW, CIPHERTEXT_MAX};
+use messenger_proto::model::{DeletionReason, Role};
+use messenger_proto::version::Version;
+
+impl Rule for EditMessage {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        edit(step, self)
+    }
+
+    fn replay<T: Tables>(&self, step: &Step<'_, T>, _: &Command, done: Reference) -> Result<Replay, Stop> {
+        match done {
+            Reference::Message(message) => {
+                replay(step, &message, Viewer { user: &self.actor, device: self.device.as_ref() })
+            }
+            _ => reused(),
+        }
+    }
+}
+
+/// Replaces what a message says.
+fn edit<T: Tables>(step: &mut Step<'_, T>, op: &EditMessage) -> Result<Outcome, Stop> {
+    let (key, mut row) = message::find(&step.rows, op.id, &op.actor)?;
+    access::check(step, key.thread, &op.actor)?;
+    check_sender(&row, &op.actor)?;
+    crate::threads::thread_policy::permits_edit(step, key.thread, op)?;
+    crate::channels::check_open(&step.rows, key.thread, &step.head(key.thread)?)?;
+    check_present(step, &row)?;
+    let has_attachments = !row.attachments.is_empty();
+    Form { is_text: op.readable, bytes: &op.ciphertext, envelopes: op.envelopes.as_ref(), has_attachments }
+        .check(row.readable)?;
+    let shared = envelopes::shared(&op.ciphertext, op.envelopes.as_ref());
+    let same = row.ciphertext == shared
+        && match &op.envelopes {
+            Some(sent) => row.enveloped && envelopes::same(&step.rows, key, sent)?,
+            None => !row.enveloped,
+        };
+    // A retry may come late, to find that its first try did it.
+    if !(same && row.edited_at.is_some()) {
+        check_window(&row, step.now)?;
+    }
+    if op.ciphertext.len() > CIPHERTEXT_MAX {
+        return refuse(ErrorCode::CiphertextTooLarge, "a ciphertext must be at most 65536 bytes");
+    }
+    let actor = Viewer { user: &op.actor, device: op.device.as_ref() };
+    if !same {
+        let sealed = match &op.envelopes {
+            Some(sent) => Some(envelopes::check(step, key.thread, actor, sent)?),
+            None => None,
+        };
+        preserved::keep(step, key, &row, None)?;
+        if step.hides_changes() {
+            versions::keep(step, key, &mut row)?;
+        }
+        edit_history::keep(step, key, &mut row, op.reason.clone())?;
+        clear(step, key, &mut row)?;
+        row.ciphertext = shared;
+        row.enveloped = sealed.is_some();
+        row.meta.control = envelopes::are_control(step, op.envelopes.as_ref());
+        envelopes::put(step, key, &sealed.unwrap_or_default());
+        row.edited_at = Some(step.now);
+        let body = |of| ThreadEventBody::Edited(Edited { of, ciphertext: None, kind: None, readable: op.readable });
+        change(step, key, &mut row, body)?;
+    }
+    answer(step, key, row, actor)
+}
+
+/// Whether a command may have brought what a message said once and says no more: a device that had no
+/// answer sends again.
+#[must_use]
+pub fn says_again(op: &Op, result: &CommandResult) -> bool {
+    if !matches!(op, Op::SendMessage(_) | Op::SendMessages(_) | Op::EditMessage(_)) {
+        return false;
+    }
+    match result {
+        Ok(Reply { body: ReplyBody::Message(reply), .. }) => reply.message.deleted || reply.message.edited_at.is_some(),
+        Ok(Reply { body: ReplyBody::SentMessages(sent), .. }) => {
+            sent.items.iter().any(|item| item.message.deleted || item.message.edited_at.is_some())
+        }
+        Ok(_) => false,
+        // A rejected batch may repeat messages that were deleted, and its refusal describes only one item.
+        Err(_) if matches!(op, Op::SendMessages(_)) => true,
+        Err(refusal) => matches!(refusal.code, ErrorCode::MessageDeleted | ErrorCode::ChangeWindowClosed),
+    }
+}
+
+impl Rule for DeleteMessage {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        delete(step, self)
+    }
+}
+
+/// Takes away what a message says.
+fn delete<T: Tables>(step: &mut Step<'_, T>, op: &DeleteMessage) -> Result<Outcome, Stop> {
+    let moderates = op.moderates && step.shard.version >= Version::SEVEN;
+    let (key, row) = if moderates {
+        message::at(&step.rows, op.id)?
+    } else {
+        let found = message::find(&step.rows, op.id, &op.actor)?;
+        access::check(step, found.0.thread, &op.actor)?;
+        found
+    };
+    let (reason, in_time) = if moderates {
+        (DeletionReason::Moderator, Ok(()))
+    } else if row.meta.sender == op.actor {
+        (DeletionReason::Sender, check_window(&row, step.now))
+    } else {
+        check_moderator(step, key.thread, &op.actor)?;
+        (DeletionReason::Moderator, Ok(()))
+    };
+    let is_over = row.meta.deleted || disappear::is_over(row.expires_at, step.now);
+    match in_time {
+        // It says nothing any more, and is as good as deleted.
+        Err(_) if is_over => {}
+        Err(late) => return Err(late),
+        Ok(()) if row.meta.deleted => stay_deleted(step, key, &row, reason)?,
+        Ok(()) => take_away(step, key, row, reason)?,
+    }
+    Ok(Outcome::done(None))
+}
+
+/// Refuses whoever may not delete what others wrote. Admins of a group may, however long ago that was. Since version 7.
+fn check_moderator<T: Tables>(step: &Step<'_, T>, thread: ThreadId, actor: &UserId) -> Result<(), Stop> {
+    let member = step.get(&MemberKey { thread, user: actor.clone() })?;
+    // Nobody is an admin of a 1:1.
+    if step.shard.version >= Version::SEVEN && member.is_some_and(|member| member.role == Role::Admin) {
+        return Ok(());
+    }
+    refuse(ErrorCode::Forbidden, "only the sender and group admins may delete a message")
+}
+
+/// A message that disappeared may be sent again; one that somebody deleted as well may not.
+fn stay_deleted<T: Tables>(
+    step: &mut Step<'_, T>,
+    key: MessageKey,
+    row: &MessageRow,
+    reason: DeletionReason,
+) -> Result<(), TableError> {
+    let at = EventKey { thread: key.thread, seq: row.meta.changed };
+    let mut event = rows::expect(&step.rows, &at)?;
+    if let ThreadEventBody::Deleted(deleted) = &mut event.body
+        && deleted.reason == DeletionReason::Expired
+    {
+        deleted.reason = reason;
+        step.put(&at, &event);
+    }
+    Ok(())
+}
+
+/// Takes away what a message says, with the event of it.
+pub(crate) fn take_away<T: Tables>(
+    step: &mut Step<'_, T>,
+    key: MessageKey,
+    mut row: MessageRow,
+    reason: DeletionReason,
+) -> Result<(), Stop> {
+    preserved::keep(step, key, &row, Some(reason))?;
+    clear(step, key, &mut row)?;
+    versions::forget(step, key, &mut row)?;
+    edit_history::forget(step, key, &mut row)?;
+    crate::integrations::webhooks::responses::forget(step, key)?;
+    row.attachments = Vec::new();
+    let assets = std::mem::take(&mut row.assets);
+    named_assets::release(step, key.thread, row.meta.id, &assets)?;
+    row.reactions = Vec::new();
+    row.guarded = Vec::new();
+    if let Some(extras) = &mut row.extras {
+        (extras.forwarded, extras.metadata) = (false, None);
+    }
+    row.meta.deleted = true;
+    if reason == DeletionReason::Expired {
+        resend::expired(step, key)?;
+    }
+    pins::forget(step, key)?;
+    disappear::unschedule(step, key, &row);
+    change(step, key, &mut row, |of| ThreadEventBody::Deleted(Deleted { of, reason }))?;
+    withdrawal::message_deleted(step, key, &row.meta)
+}
+
+/// Takes away what a message says, in whichever form.
+fn clear<T: Tables>(step: &mut Step<'_, T>, key: MessageKey, row: &mut MessageRow) -> Result<(), TableError> {
+    row.ciphertext = None;
+    if std::mem::take(&mut row.enveloped) {
+        envelopes::forget(step, key)?;
+    }
+    Ok(())
+}
+
+fn check_sender(row: &MessageRow, actor: &UserId) -> Result<(), Stop> {
+    if row.meta.sender == *actor {
+        return Ok(());
+    }
+    refuse(ErrorCode::Forbidden, "only the sender may edit a message")
+}
+
+/// Refuses a message that was deleted, or has disappeared.
+pub(crate) fn check_present<T: Tables>(step: &Step<'_, T>, row: &MessageRow) -> Result<(), Stop> {
+    if row.meta.deleted || disappear::is_over(row.expires_at, step.now) {
+        return refuse(ErrorCode::MessageDeleted, "a deleted message cannot be changed");
+    }
+    Ok(())
+}
+
+fn check_window(row: &MessageRow, now: Millis) -> Result<(), Stop> {
+    let age = u128::from(now.0.saturating_sub(row.meta.id.created_at().0));
+    if age <= CHANGE_WINDOW.as_millis() {
+        return Ok(());
+    }
+    refuse(ErrorCode::ChangeWindowClosed, "a message can only be changed within 15 minutes of being sent")
+}
+
+/// Stores a changed message, and the event of it.
+pub(crate) fn change<T: Tables>(
+    step: &mut Step<'_, T>,
+    key: MessageKey,
+    row: &mut MessageRow,
+    body: impl FnOnce(Subject) -> ThreadEventBody,
+) -> Result<(), Stop> {
+    let seq = tell(step, key, row, body)?;
+    row.meta.changed = seq;
+    step.put(&key, row);
+    Ok(())
+}
+
+/// Stores and gives an event about a message.
+pub(crate) fn tell<T: Tables>(
+    step: &mut Step<'_, T>,
+    key: MessageKey,
+    row: &MessageRow,
+    body: impl FnOnce(Subject) -> ThreadEventBody,
+) -> Result<Seq, Stop> {
+    let MessageKey { thread, seq: of } = key;
+    let mut head = step.head(thread)?;
+    let (seq, rev) = head.next_event()?;
+    if step.hides_changes() {
+        head.changes_hidden_from.get_or_insert(seq);
+    }
+    step.put(&HeadKey { thread }, &head);
+    let mut body = body(Subject { id: row.meta.id, seq: of });
+    let at = step.now;
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone() });
+    let mut sealed = Vec::new();
+    if let ThreadEventBody::Edited(edited) = &mut body {
+        edited.ciphertext.clone_from(&row.ciphertext);
+        edited.kind = row.shared_kind();
+        if row.enveloped {
+            sealed = envelopes::all(&step.rows, key)?;
+        }
+    }
+    let mut hidden_from = hidden_from(step, &head, key, &row.meta.sender)?;
+    hidden_from.extend(blockers(step, &head, thread, (&row.meta.sender, &body))?);
+    hidden_from.sort_unstable();
+    hidden_from.dedup();
+    let event = ThreadEvent { hidden_from, envelopes: sealed, ..ThreadEvent::new(thread, rev, Some(seq), at, body) };
+    step.emit_event(Event::Thread(event));
+    Ok(seq)
+}
+
+/// Members from whom a change is hidden though they may see the message, since they block whoever made it.
+fn blockers<T: Tables>(
+    step: &Step<'_, T>,
+    head: &HeadRow,
+    thread: ThreadId,
+    (sender, body): (&UserId, &ThreadEventBody),
+) -> Result<Vec<UserId>, TableError> {
+    match body {
+        _ if !step.hides_changes() => Ok(Vec::new()),
+        ThreadEventBody::Edited(_) => blocks::keeping_away(&step.rows, head, thread, sender),
+        ThreadEventBody::Reacted(Reacted { by, since: Some(since), .. }) => {
+            blocks::blocking_at(&step.rows, head, thread, by, *since)
+        }
+        _ => Ok(Vec::new()),
+    }
+}
+
+/// Members who may not see the message.
+fn hidden_from<T: Tables>(
+    step: &Step<'_, T>,
+    head: &HeadRow,
+    key: MessageKey,
+    sender: &UserId,
+) -> Result<Vec<UserId>, TableError> {
+    let MessageKey { thread, seq } = key;
+    // Beside those that a block says so of, those to whom it was not sent again.
+    let mut failed = blocks::blocking_at(&step.rows, head, thread, sender, seq)?;
+    if head.channel {
+        // Every member sees the whole history, and no message is sent again.
+        return Ok(failed);
+    }
+    if head.is_hidden && head.resent {
+        failed.extend(resend::standings(&step.rows, thread, seq)?.into_keys());
+    }
+    let mut hidden = Vec::new();
+    for (user, member) in members(&step.rows, thread)? {
+        if !member.present() {
+            continue;
+        }
+        let is_hidden = failed.contains(&user)
+            && Visibility::of(&step.rows, thread, head, &user)?.hides(&step.rows, sender, seq)?;
+        if is_hidden || !member.sees(seq) {
+            hidden.push(user);
+        }
+    }
+    Ok(hidden)
+}
+
+/// An answer with a message as `actor` sees it.
+pub(crate) fn answer<T: Tables>(
+    step: &Step<'_, T>,
+    key: MessageKey,
+    row: MessageRow,
+    actor: Viewer<'_>,
+) -> Result<Outcome, Stop> {
+    let visibility = Visibility::of(&step.rows, key.thread, &step.head(key.thread)?, actor.user)?;
+    let mut message = [visibility.message(&step.rows, actor.device, key, row)?];
+    receipts::count_own(&step.rows, actor.user, &mut message)?;
+    let [message] = message;
+    let body = ReplyBody::Message(MessageReply { message, duplicate: false });
+    Ok(Outcome {
+        reply: Reply { replayed: false, body, barrier: None },
+        reference: Some(Reference::Message(MessageRef { thread: key.thread, seq: key.seq })),
+    })
+}
+
+/// The answer to a repeat of a command that changed a message.
+pub(crate) fn replay<T: Tables>(step: &Step<'_, T>, row: &MessageRef, actor: Viewer<'_>) -> Result<Replay, Stop> {
+    let view = View::open(&step.rows, row.thread, actor.user)?;
+    let key = MessageKey { thread: row.thread, seq: row.seq };
+    let mut message = [view.message(actor.device, key, rows::expect(&step.rows, &key)?)?];
+    receipts::count_own(&step.rows, actor.user, &mut message)?;
+    let [message] = message;
+    Ok((ReplyBody::Message(MessageReply { message, duplicate: false }), None))
+}

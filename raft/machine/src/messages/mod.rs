@@ -1,0 +1,289 @@
+//! Sending of messages.
+//!
+//! Owns: storing a message, and telling a new one from one sent before.
+//! Must not know: what the ciphertext says.
+//! Invariants: ids grow along a thread's order; one number of one device is one message for as long as it lives.
+
+pub(crate) mod changes;
+pub(crate) mod disappear;
+pub(crate) mod edit_history;
+pub(crate) mod message_batch;
+pub(crate) mod own_deletions;
+pub(crate) mod pins;
+pub(crate) mod query;
+pub(crate) mod reactions;
+pub(crate) mod readable;
+pub(crate) mod receipts;
+pub(crate) mod replies;
+pub(crate) mod resend;
+pub(crate) mod rows;
+pub(crate) mod senders;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use crate::devices::envelopes::{self, Viewer};
+use crate::engine;
+use crate::engine::apply::Outcome;
+use crate::engine::rows::dedupe::{MessageRef, Reference};
+use crate::engine::rule::{Replay, Rule, reused};
+use crate::engine::step::{Step, Stop, refuse, refuse_field};
+use crate::engine::tables::{TableError, Tables};
+use crate::files::named_assets;
+use crate::messages::readable::Form;
+use crate::messages::rows::client_seq::{ClientSeqKey, ClientSeqRow};
+use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow};
+use crate::messages::rows::message_id::{MessageIdKey, MessageIdRow};
+use crate::notifications::wake;
+use crate::threads::inbox;
+use crate::threads::membership;
+use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
+use crate::threads::rows::member::{MemberKey, MemberRow};
+use crate::users::blocks;
+use crate::users::blocks::visibility::Visibility;
+use messenger_proto::bug_injection::{self, Bug};
+use messenger_proto::command::{Command, MessageReply, Reply, ReplyBody, Retention, SendMessage};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
+use messenger_proto::ids::{ClientSeq, MessageId, Millis, Rev, Seq, ThreadId, UserId};
+use messenger_proto::limits::{CIPHERTEXT_MAX, MINTED_RETENTION, TTL_MAX};
+use messenger_proto::model::{Message, ReceiptCounts};
+use messenger_proto::slot::Slot;
+
+impl Rule for SendMessage {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        send(step, self, command)
+    }
+
+    fn replay<T: Tables>(&self, step: &Step<'_, T>, _: &Command, done: Reference) -> Result<Replay, Stop> {
+        match done {
+            Reference::Message(MessageRef { thread, seq }) => {
+                let message = sent(step, self, MessageKey { thread, seq })?;
+                Ok((ReplyBody::Message(MessageReply { message, duplicate: false }), None))
+            }
+            _ => reused(),
+        }
+    }
+}
+
+fn number_of(op: &SendMessage) -> ClientSeqKey {
+    let (user, device) = (op.sender.clone(), op.device.clone());
+    ClientSeqKey { thread: op.thread, user, device, client_seq: op.client_seq }
+}
+
+/// Stores a message.
+fn send<T: Tables>(step: &mut Step<'_, T>, op: &SendMessage, command: &Command) -> Result<Outcome, Stop> {
+    let head = step.head(op.thread)?;
+    let number = number_of(op);
+    let earlier = step.get(&number)?.filter(|_| !bug_injection::is(Bug::DedupeLost));
+    if let Some(row) = &earlier
+        && is_same_command(step, op, command, row)?
+    {
+        let message = sent(step, op, MessageKey { thread: op.thread, seq: row.seq })?;
+        // A send without a key has a new command id in each request, so the same id means that the router repeated it.
+        // A message id ends with the low 48 bits of the id of the command that created it.
+        let is_own_retry = command.nonce != 0 && message.id.0.to_be_bytes()[10..] == command.id.0[10..];
+        return Ok(Outcome { reply: reply(message, !is_own_retry), reference: None });
+    }
+    let sender = membership::present(step, op.thread, &op.sender)?;
+    if let Some(row) = earlier {
+        if row.body_hash == command.body_hash && resend::attempt(step, op, command, row.seq)? {
+            return again(step, op, row.seq);
+        }
+        return duplicate(step, op, &row, command.body_hash);
+    }
+    if op.lacks_asset {
+        return refuse(ErrorCode::NotFound, "the file does not exist or was deleted");
+    }
+    validate(step, op, &head, &sender)?;
+    let device = Viewer { user: &op.sender, device: Some(&op.device) };
+    let sealed = match &op.envelopes {
+        Some(sent) => Some(envelopes::check(step, op.thread, device, sent)?),
+        None => None,
+    };
+    let mut head = show(step, op, head, &sender)?;
+    let id = step.next_message_id(Slot::of_thread(op.thread), command.id)?;
+    let (seq, rev) = head.next_event()?;
+    let key = MessageKey { thread: op.thread, seq };
+    let extras = replies::sent(step, op, &mut head, &LastMessage { id, seq })?;
+    let row = MessageRow { extras, ..new_row(op, meta(step, op, id, rev), head.readable) };
+    head.last = Some(LastMessage { id, seq });
+    let sealed = sealed.unwrap_or_default();
+    step.put(&key, &row);
+    envelopes::put(step, key, &sealed);
+    disappear::schedule(step, key, &row);
+    named_assets::name(step, key, &op.assets)?;
+    step.put(&MessageIdKey { id }, &MessageIdRow { thread: op.thread, seq });
+    step.put(&number, &ClientSeqRow { seq, body_hash: command.body_hash });
+    wake::sent(step, (op.thread, &mut head), (seq, &row.meta), command.id)?;
+    step.put(&HeadKey { thread: op.thread }, &head);
+    let receipts = ReceiptCounts { of: head.members.saturating_sub(1), delivered: 0, read: 0 };
+    let message = Message { receipts: (!head.channel).then_some(receipts), ..row.into_message(key) };
+    let hidden_from = blocks::keeping_away(&step.rows, &head, op.thread, &op.sender)?;
+    let body = ThreadEventBody::Message(message.clone());
+    let event = ThreadEvent::new(op.thread, rev, Some(seq), id.created_at(), body);
+    step.emit_event(Event::Thread(ThreadEvent { hidden_from, envelopes: sealed, ..event }));
+    if let Some(bot) = &op.invokes {
+        crate::integrations::webhooks::events::invoked(step, bot, command)?;
+    }
+    Ok(Outcome {
+        reply: reply(message, false),
+        reference: Some(Reference::Message(MessageRef { thread: op.thread, seq })),
+    })
+}
+
+/// Who writes in a thread has accepted it, and shows it to those from whom it was hidden.
+fn show<T: Tables>(
+    step: &mut Step<'_, T>,
+    op: &SendMessage,
+    head: HeadRow,
+    sender: &MemberRow,
+) -> Result<HeadRow, Stop> {
+    if head.hidden == 0 && !sender.is_request() {
+        return Ok(head);
+    }
+    if head.hidden > 0 {
+        blocks::hidden::show(step, op.thread, &op.sender, None)?;
+    }
+    if sender.is_request() {
+        inbox::accept(step, op.thread, &op.sender)?;
+    }
+    step.head(op.thread)
+}
+
+fn new_row(op: &SendMessage, meta: MessageMeta, readable: bool) -> MessageRow {
+    MessageRow {
+        extras: None,
+        device: op.device.clone(),
+        client_seq: op.client_seq,
+        content_type: op.content_type,
+        attachments: op.attachments.clone(),
+        reply_to: op.reply_to,
+        edited_at: None,
+        expires_at: op.ttl_s.map(|ttl| Millis(meta.id.created_at().0.saturating_add(u64::from(ttl) * 1_000))),
+        ciphertext: envelopes::shared(&op.ciphertext, op.envelopes.as_ref()),
+        reactions: Vec::new(),
+        enveloped: op.envelopes.is_some(),
+        guarded: Vec::new(),
+        earlier_versions: false,
+        assets: op.assets.clone(),
+        readable,
+        last_edit: None,
+        meta,
+    }
+}
+
+fn meta<T: Tables>(step: &Step<'_, T>, op: &SendMessage, id: MessageId, rev: Rev) -> MessageMeta {
+    let control = envelopes::are_control(step, op.envelopes.as_ref());
+    MessageMeta {
+        id,
+        rev,
+        sender: op.sender.clone(),
+        deleted: false,
+        changed: Seq(0),
+        control,
+        notify: op.notify,
+        audience: replies::audience(op),
+    }
+}
+
+fn reply(message: Message, duplicate: bool) -> Reply {
+    Reply { replayed: false, body: ReplyBody::Message(MessageReply { message, duplicate }), barrier: None }
+}
+
+/// Whether a command that nothing remembers was carried out a while ago, and comes again because its answer was lost:
+/// then it is answered as it was, though its sender may have left since.
+fn is_same_command<T: Tables>(
+    step: &Step<'_, T>,
+    op: &SendMessage,
+    command: &Command,
+    row: &ClientSeqRow,
+) -> Result<bool, TableError> {
+    if command.retention != Retention::None || command.body_hash != row.body_hash {
+        return Ok(false);
+    }
+    let sent = engine::rows::expect(&step.rows, &MessageKey { thread: op.thread, seq: row.seq })?.meta.id.created_at();
+    let retention = u64::try_from(MINTED_RETENTION.as_millis()).unwrap_or(u64::MAX);
+    Ok(step.now.0 < sent.0.saturating_add(retention))
+}
+
+/// It failed for somebody, and was sent again.
+fn again<T: Tables>(step: &Step<'_, T>, op: &SendMessage, seq: Seq) -> Result<Outcome, Stop> {
+    Ok(Outcome {
+        reply: reply(sent(step, op, MessageKey { thread: op.thread, seq })?, false),
+        reference: Some(Reference::Message(MessageRef { thread: op.thread, seq })),
+    })
+}
+
+/// The number was used: with the same body that is the same message, with another one a mistake. Neither is remembered
+/// under the new command's id, since nothing was done.
+fn duplicate<T: Tables>(
+    step: &Step<'_, T>,
+    op: &SendMessage,
+    row: &ClientSeqRow,
+    body_hash: u64,
+) -> Result<Outcome, Stop> {
+    let message = sent(step, op, MessageKey { thread: op.thread, seq: row.seq })?;
+    if row.body_hash == body_hash {
+        return Ok(Outcome { reply: reply(message, true), reference: None });
+    }
+    let detail = "the device already used this client_seq for another message in the thread";
+    let refusal = Refusal::new(ErrorCode::DuplicateClientSeq, detail);
+    Err(Stop::Refused(Refusal { existing: Some(Box::new(message)), ..refusal }))
+}
+
+/// A message that was sent before, as the device that sent it sees it; without what others did to it, once the sender left.
+pub(crate) fn sent<T: Tables>(step: &Step<'_, T>, op: &SendMessage, key: MessageKey) -> Result<Message, Stop> {
+    let row = engine::rows::expect(&step.rows, &key)?;
+    let visibility = Visibility::of(&step.rows, key.thread, &step.head(key.thread)?, &op.sender)?;
+    let mut message = [visibility.message(&step.rows, Some(&op.device), key, row)?];
+    let member = step.get(&MemberKey { thread: key.thread, user: op.sender.clone() })?;
+    if member.is_some_and(|member| member.present()) {
+        query::receipts::count_own(&step.rows, &op.sender, &mut message)?;
+    } else {
+        // What others did since is told to those who are in the thread.
+        message[0].reactions = Vec::new();
+        if let Some(extras) = &mut message[0].extras {
+            extras.replies = None;
+        }
+    }
+    let [message] = message;
+    Ok(message)
+}
+
+fn validate<T: Tables>(step: &Step<'_, T>, op: &SendMessage, head: &HeadRow, sender: &MemberRow) -> Result<(), Stop> {
+    super::channels::check_open(&step.rows, op.thread, head)?;
+    crate::threads::thread_policy::permits_message(step, op.thread, sender, op.envelopes.as_ref())?;
+    if head.deserted {
+        return refuse(ErrorCode::UserDeleted, "the other user's account was deleted");
+    }
+    let has_attachments = !op.attachments.is_empty();
+    Form { is_text: op.readable, bytes: &op.ciphertext, envelopes: op.envelopes.as_ref(), has_attachments }
+        .check(head.readable)?;
+    if op.ciphertext.len() > CIPHERTEXT_MAX {
+        return refuse(ErrorCode::CiphertextTooLarge, "a ciphertext must be at most 65536 bytes");
+    }
+    if op.client_seq.0 > ClientSeq::MAX {
+        return refuse_field("client_seq", "must be at most 2^53 - 1");
+    }
+    if op.ttl_s.is_some_and(|ttl| ttl == 0 || u64::from(ttl) > TTL_MAX.as_secs()) {
+        return refuse_field("ttl_seconds", "must be between 1 and 31536000 (one year)");
+    }
+    replies::validate(step, op, sender)?;
+    match op.reply_to {
+        Some(id) if !visible(step, (op.thread, &op.sender), sender, id)? => {
+            refuse_field("reply_to_msg_id", "must be a message in the thread that is visible to the sender")
+        }
+        _ => Ok(()),
+    }
+}
+
+fn visible<T: Tables>(
+    step: &Step<'_, T>,
+    (thread, viewer): (ThreadId, &UserId),
+    member: &MemberRow,
+    id: MessageId,
+) -> Result<bool, Stop> {
+    let place = step.get(&MessageIdKey { id })?;
+    let Some(place) = place.filter(|place| place.thread == thread && member.sees(place.seq)) else { return Ok(false) };
+    Ok(!Visibility::of(&step.rows, thread, &step.head(thread)?, viewer)?.hides_at(&step.rows, place.seq)?)
+}

@@ -1,0 +1,170 @@
+//! Missed events of a device, as its user may see them.
+//!
+//! Owns: reading a thread's messages and its other events, and putting into them what is to be told now: what a message says,
+//! the thread for whoever joined it.
+//! Must not know: where the device is, receipts, which of the events are in sight.
+//! Invariants: memory is bounded by the budget and one event; a message is told as it is now, but for what others did to it
+//! after the user had left.
+
+use super::super::disappear;
+use super::super::rows::event::{EventKey, EventRow};
+use super::super::rows::message::{self, MessageKey, MessageRow};
+use super::resume::{Budget, Missed};
+use crate::engine::rows;
+use crate::engine::rows::key::{Key, KeyWriter};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::threads::rows::member::SeqRange;
+use crate::threads::view::View;
+use bytes::Bytes;
+use messenger_proto::event::{Created, Edited, ParticipantAdded, ThreadEvent, ThreadEventBody};
+use messenger_proto::ids::Seq;
+use messenger_proto::model::{Message, Thread};
+use messenger_proto::weight;
+use std::ops::ControlFlow;
+
+/// What an event takes beyond its row, about.
+pub(crate) const EVENT_OVERHEAD: usize = 64;
+
+/// An event and about how much it takes.
+pub(crate) type Sized = (ThreadEvent, usize);
+
+/// Messages, then other events, of each until they take more than the budget; and whether that was all.
+pub(crate) fn collect<T: Tables>(
+    missed: &Missed<'_, T>,
+    ranges: &[SeqRange],
+    budget: &Budget,
+) -> Result<(Vec<Sized>, bool), TableError> {
+    let (mut events, all_messages) =
+        scan::<MessageKey, _>(missed, ranges, budget, |key, row| missed.message(key, row))?;
+    let (others, all_others) = scan::<EventKey, _>(missed, ranges, budget, |key, row| missed.other(key, row))?;
+    events.extend(others);
+    Ok((events, all_messages && all_others))
+}
+
+fn scan<K: Key, T: Tables>(
+    missed: &Missed<'_, T>,
+    ranges: &[SeqRange],
+    budget: &Budget,
+    event: impl Fn(K, Bytes) -> Result<Option<Sized>, TableError>,
+) -> Result<(Vec<Sized>, bool), TableError> {
+    let (mut events, mut left, mut all) = (Vec::new(), budget.left, true);
+    for range in ranges {
+        let range = KeyWriter::of::<K>().thread(missed.thread).numbers(range.first, range.last);
+        rows::scan::<K>(missed.tables, &range, Direction::Forward, |key, row| {
+            if left == 0 && !events.is_empty() {
+                all = false;
+                return Ok(ControlFlow::Break(()));
+            }
+            if let Some((event, bytes)) = event(key, Bytes::copy_from_slice(row))? {
+                left = left.saturating_sub(bytes);
+                events.push((event, bytes));
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        if !all {
+            break;
+        }
+    }
+    Ok((events, all))
+}
+
+impl<T: Tables> Missed<'_, T> {
+    /// Whether a message says something since the user left that it did not say before.
+    fn was_edited_later(&self, row: &MessageRow) -> bool {
+        let is_later = |edited_at| self.left_at.is_some_and(|left_at| edited_at >= left_at);
+        row.meta.changed > self.end.seq && row.edited_at.is_some_and(is_later)
+    }
+
+    /// A message as its user's device sees it, without what others did to it after the user had left.
+    fn shown(&self, key: MessageKey, mut row: MessageRow) -> Result<Message, TableError> {
+        if self.left_at.is_some() && row.meta.changed > self.end.seq {
+            row.reactions.clear();
+        }
+        if let Some(extras) = row.extras.as_mut().filter(|_| self.left_at.is_some()) {
+            extras.replies = None;
+        }
+        if self.was_edited_later(&row) {
+            (row.ciphertext, row.enveloped, row.edited_at) = (None, false, None);
+        }
+        self.visibility.message(self.tables, Some(&self.query.device), key, row)
+    }
+
+    fn message(&self, key: MessageKey, row: Bytes) -> Result<Option<Sized>, TableError> {
+        if !self.visibility.is_open() && self.visibility.hides(self.tables, &message::meta_of(&row)?.sender, key.seq)? {
+            return Ok(None);
+        }
+        let bytes = row.len() + EVENT_OVERHEAD;
+        let row = rows::decode::<MessageKey>(row)?;
+        let (rev, at, enveloped) = (row.meta.rev, row.meta.id.created_at(), row.enveloped);
+        let message = self.shown(key, row)?;
+        let sealed = if enveloped { text_bytes(message.ciphertext.as_ref()) } else { 0 };
+        let body = ThreadEventBody::Message(message);
+        Ok(Some((ThreadEvent::new(key.thread, rev, Some(key.seq), at, body), bytes + sealed)))
+    }
+
+    fn other(&self, key: EventKey, row: Bytes) -> Result<Option<Sized>, TableError> {
+        let mut bytes = row.len() + EVENT_OVERHEAD;
+        let EventRow { rev, at, mut body } = rows::decode::<EventKey>(row)?;
+        match &mut body {
+            ThreadEventBody::Edited(edited) if self.member.sees(edited.of.seq) => {
+                self.tell_edited(edited)?;
+                bytes += text_bytes(edited.ciphertext.as_ref());
+            }
+            ThreadEventBody::Created(Created { thread })
+                // The event of an imported channel was stored before the channel had its members and its settings.
+                if (self.head.channel && thread.participants.is_empty())
+                    || self.visibility.hides_change(self.tables, &thread.created_by, key.seq)? =>
+            {
+                if let Some(now) = self.thread_now()? {
+                    *thread = now;
+                }
+            }
+            ThreadEventBody::Created(Created { thread }) if self.member.settings.is_some() => {
+                thread.settings = self.thread_now()?.and_then(|now| now.settings);
+            }
+            ThreadEventBody::ParticipantAdded(ParticipantAdded { participant, thread, .. })
+                if participant.user == self.query.user && self.joined() == Some(key.seq) =>
+            {
+                *thread = self.thread_now()?;
+                bytes += thread.as_ref().map_or(0, weight::of_thread);
+            }
+            ThreadEventBody::Resent(resent)
+                if resent.to.contains(&self.query.user) && !self.visibility.hides_at(self.tables, resent.of.seq)? =>
+            {
+                let key = MessageKey { thread: self.thread, seq: resent.of.seq };
+                let message = self.shown(key, rows::expect(self.tables, &key)?)?;
+                bytes += text_bytes(message.ciphertext.as_ref());
+                body = ThreadEventBody::Message(message);
+            }
+            _ => {}
+        }
+        Ok(Some((ThreadEvent::new(key.thread, rev, Some(key.seq), at, body), bytes)))
+    }
+
+    /// The event that began the user's stay.
+    fn joined(&self) -> Option<Seq> {
+        self.member.current().map(|stay| stay.joined_seq)
+    }
+
+    /// The thread as it is now; `None` when the user has left it.
+    fn thread_now(&self) -> Result<Option<Thread>, TableError> {
+        View::find(self.tables, self.thread, &self.query.user)?.map(|view| view.thread()).transpose()
+    }
+
+    /// Puts into an edit what its message says now.
+    fn tell_edited(&self, edited: &mut Edited) -> Result<(), TableError> {
+        let key = MessageKey { thread: self.thread, seq: edited.of.seq };
+        let row = rows::expect(self.tables, &key)?;
+        if disappear::is_over(row.expires_at, self.now) || self.was_edited_later(&row) {
+            return Ok(());
+        }
+        let message = self.visibility.message(self.tables, Some(&self.query.device), key, row)?;
+        edited.ciphertext = message.ciphertext;
+        edited.kind = message.enveloped.and_then(|enveloped| enveloped.kind);
+        Ok(())
+    }
+}
+
+fn text_bytes(ciphertext: Option<&Bytes>) -> usize {
+    ciphertext.map_or(0, Bytes::len)
+}

@@ -1,0 +1,216 @@
+//! Queries for reply threads and their unread counts.
+//!
+//! Owns: a member's state in a reply thread, the lists of reply threads, and counting unread replies.
+//! Must not know: how a member comes to follow a root, or how the pages of several shards are merged.
+//! Invariants: a reply thread is returned only to members who can see its root. Only replies that the member can see count as
+//! unread. Every query reads a bounded number of rows, and a page is bounded in bytes.
+
+use super::message::look;
+use super::{locate, receipts};
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::Lookup;
+use crate::engine::step::Stop;
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::imports::quiet;
+use crate::messages::rows::followed_root::{FollowedRootKey, FollowedRootRow};
+use crate::messages::rows::message::MessageKey;
+use crate::messages::rows::reply::ReplyKey;
+use crate::messages::rows::reply_thread::{ReplyThreadKey, ReplyThreadRow};
+use crate::messages::{disappear, replies};
+use crate::threads::arrival;
+use crate::threads::membership::is_arriving;
+use crate::threads::rows::member::SeqRange;
+use crate::threads::view::View;
+use messenger_proto::ids::{DeviceId, MessageId, Millis, Seq};
+use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX, UNREAD_MAX};
+use messenger_proto::replies::{
+    Attention, FOLLOWED_ROOTS_MAX, FollowedQuery, ReplyThread, ReplyThreadQuery, ReplyThreadsAnswer, ReplyThreadsQuery,
+};
+use messenger_proto::weight;
+use std::cmp::Reverse;
+use std::ops::ControlFlow;
+
+/// The maximum number of roots that one page examines.
+const ROOTS_SCANNED: usize = 50_000;
+/// The maximum number of replies that are examined for one reply thread's own count.
+const REPLIES_SCANNED: u32 = 100;
+
+/// Counts the unread replies under a root. It examines up to `budget` replies, and subtracts those that it examined.
+fn count_unread<T: Tables>(
+    view: &View<'_, T>,
+    (root, replies): (Seq, &ReplyThreadRow),
+    state: &FollowedRootRow,
+    budget: &mut u32,
+) -> Result<Attention, TableError> {
+    let (viewer, read) = (view.visibility.viewer(), state.read.as_ref().map_or(root, |read| read.seq));
+    // A follow outlasts a membership. In a channel, everything before the latest join counts as read.
+    let joined = view.member.current().filter(|_| view.head.channel).map(|span| span.joined_seq);
+    let (read, mut unread) = (read.max(joined.unwrap_or_default()), Attention::default());
+    if !state.following || replies.last_seq <= read || *budget == 0 {
+        return Ok(unread);
+    }
+    let live = quiet::exclude(&view.head, vec![SeqRange { first: read.next(), last: replies.last_seq }]);
+    for range in live.into_iter().rev() {
+        let range = KeyWriter::of::<ReplyKey>().thread(view.id).seq(root).numbers(range.first, range.last);
+        rows::scan::<ReplyKey>(view.tables, &range, Direction::Backward, |ReplyKey { thread, seq, .. }, _| {
+            let meta = rows::expect(view.tables, &MessageKey { thread, seq })?.meta;
+            let counts = meta.sender != *viewer && !meta.deleted && view.member.sees(seq);
+            if counts && !view.visibility.hides(view.tables, &meta.sender, seq)? {
+                unread.replies += 1;
+                unread.mentions += u32::from(meta.mentions(viewer));
+            }
+            *budget -= 1;
+            Ok(if *budget == 0 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+        })?;
+        if *budget == 0 {
+            break;
+        }
+    }
+    Ok(unread)
+}
+
+/// The roots with replies that the viewer follows, newest first.
+fn followed<T: Tables>(view: &View<'_, T>) -> Result<Vec<(Seq, ReplyThreadRow, FollowedRootRow)>, TableError> {
+    let mut found = Vec::new();
+    if !view.head.has_replies {
+        return Ok(found);
+    }
+    let range = KeyWriter::of::<FollowedRootKey>().thread(view.id).user(view.visibility.viewer()).range();
+    for (key, state) in rows::collect::<FollowedRootKey>(view.tables, &range, Direction::Backward, FOLLOWED_ROOTS_MAX)?
+    {
+        if state.following
+            && let Some(replies) = rows::get(view.tables, &ReplyThreadKey { thread: view.id, root: key.root })?
+            && view.sees(key.root)?
+        {
+            found.push((key.root, replies, state));
+        }
+    }
+    Ok(found)
+}
+
+/// Counts the unread replies in the reply threads that the viewer follows. Also returns the number of rows that it read.
+pub(crate) fn unread<T: Tables>(view: &View<'_, T>) -> Result<(Attention, u32), TableError> {
+    let (mut total, mut budget, mut roots) = (Attention::default(), UNREAD_MAX, 0);
+    for (root, replies, state) in followed(view)? {
+        let unread = count_unread(view, (root, &replies), &state, &mut budget)?;
+        total = Attention { mentions: total.mentions + unread.mentions, replies: total.replies + unread.replies };
+        roots += 1;
+    }
+    Ok((total, roots + UNREAD_MAX - budget))
+}
+
+/// The viewer's state in the reply thread under a visible root, without the root message.
+pub(crate) fn state<T: Tables>(view: &View<'_, T>, root: Seq, id: MessageId) -> Result<ReplyThread, TableError> {
+    let (thread, user) = (view.id, view.visibility.viewer().clone());
+    let replies = rows::get(view.tables, &ReplyThreadKey { thread, root })?;
+    let state = rows::get(view.tables, &FollowedRootKey { thread, user, root })?.unwrap_or_default();
+    let mut budget = REPLIES_SCANNED;
+    let unread =
+        replies.as_ref().map(|replies| count_unread(view, (root, replies), &state, &mut budget)).transpose()?;
+    Ok(ReplyThread {
+        thread,
+        root: id,
+        replies: replies.map(|row| row.replies),
+        following: state.following,
+        last_read: state.read.map(|read| read.id),
+        unread: unread.unwrap_or_default(),
+        message: None,
+    })
+}
+
+fn with_root<T: Tables>(
+    view: &View<'_, T>,
+    device: &DeviceId,
+    root: Seq,
+    now: Millis,
+) -> Result<ReplyThread, TableError> {
+    let key = MessageKey { thread: view.id, seq: root };
+    let mut message = view.message(Some(device), key, rows::expect(view.tables, &key)?)?;
+    receipts::count_own(view.tables, view.visibility.viewer(), std::slice::from_mut(&mut message))?;
+    disappear::conceal(&mut message, now);
+    let state = state(view, root, message.id)?;
+    Ok(ReplyThread { message: Some(Box::new(message)), ..state })
+}
+
+/// Builds a page from visible roots, until it reaches its limit in number or in bytes.
+fn page<'a, T: Tables + 'a>(
+    roots: impl Iterator<Item = (&'a View<'a, T>, Seq)>,
+    (device, limit): (&DeviceId, u32),
+    now: Millis,
+) -> Result<ReplyThreadsAnswer, TableError> {
+    let (mut threads, mut bytes) = (Vec::new(), 0);
+    for (view, root) in roots {
+        if threads.len() >= limit.clamp(1, PAGE_MAX) as usize || bytes > PAGE_BYTES_MAX {
+            return Ok(ReplyThreadsAnswer { threads, has_more: true });
+        }
+        let thread = with_root(view, device, root, now)?;
+        bytes += weight::BASE + thread.message.as_deref().map_or(0, weight::of_message);
+        threads.push(thread);
+    }
+    Ok(ReplyThreadsAnswer { threads, has_more: false })
+}
+
+impl Lookup for ReplyThreadQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<ReplyThread, Stop> {
+        let (view, key, row) = look(tables, self.id, &self.viewer)?;
+        replies::check_root(&row, "message_id")?;
+        Ok(with_root(&view, &self.device, key.seq, now)?)
+    }
+
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        Ok((!arrival::is_arriving_at(tables, self.id, &self.viewer)?).then_some(self))
+    }
+}
+
+impl Lookup for ReplyThreadsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<ReplyThreadsAnswer, Stop> {
+        let view = View::open(tables, self.thread, &self.viewer)?;
+        let up_to = match self.before {
+            Some(before) => locate::last_below(tables, self.thread, &view.head, before)?.seq,
+            None => view.head.seq,
+        };
+        let (mut roots, mut scanned) = (Vec::new(), 0);
+        let wanted = self.limit.clamp(1, PAGE_MAX) as usize + 1;
+        for range in view.member.visible(Seq(0), up_to).into_iter().rev() {
+            let range = KeyWriter::of::<ReplyThreadKey>().thread(self.thread).numbers(range.first, range.last);
+            rows::scan::<ReplyThreadKey>(tables, &range, Direction::Backward, |key, _| {
+                if roots.len() == wanted || scanned == ROOTS_SCANNED {
+                    return Ok(ControlFlow::Break(()));
+                }
+                scanned += 1;
+                roots.extend(view.sees(key.root)?.then_some(key.root));
+                Ok(ControlFlow::Continue(()))
+            })?;
+        }
+        Ok(page(roots.into_iter().map(|root| (&view, root)), (&self.device, self.limit), now)?)
+    }
+
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        Ok((!is_arriving(tables, self.thread, &self.viewer)?).then_some(self))
+    }
+}
+
+impl Lookup for FollowedQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<ReplyThreadsAnswer, Stop> {
+        let mut views = Vec::new();
+        for thread in &self.threads {
+            views.extend(View::find(tables, *thread, &self.viewer)?.filter(|view| view.head.has_replies));
+        }
+        // If the scan is cut short, it leaves out the least recently active threads.
+        views.sort_by_key(|view| Reverse(view.head.last.as_ref().map(|last| last.id)));
+        let mut roots = Vec::new();
+        for view in views.iter().take(ROOTS_SCANNED / FOLLOWED_ROOTS_MAX) {
+            roots.extend(followed(view)?.into_iter().map(|(root, row, _)| (row.replies.last, view, root)));
+        }
+        roots.retain(|(last, ..)| self.before.is_none_or(|before| *last < before));
+        roots.sort_by_key(|(last, ..)| Reverse(*last));
+        Ok(page(roots.into_iter().map(|(_, view, root)| (view, root)), (&self.device, self.limit), now)?)
+    }
+
+    /// Leaves out threads that the user is still joining, as the thread list does.
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        let threads = arrival::shown(tables, self.threads, &self.viewer, |thread| *thread)?;
+        Ok(Some(Self { threads, ..self }))
+    }
+}

@@ -1,0 +1,64 @@
+//! Query for a user's unread counts.
+//!
+//! Owns: counting the unread messages of many threads within a budget of rows.
+//! Must not know: how the answers of several shards are combined.
+//! Invariants: a thread's count equals its count in the thread list. A thread that the budget did not cover is left out, and the
+//! answer is marked as partial.
+
+use crate::engine::rule::Lookup;
+use crate::engine::step::Stop;
+use crate::engine::tables::{TableError, Tables};
+use crate::threads::arrival;
+use crate::threads::list;
+use crate::threads::view::View;
+use messenger_proto::ids::{Millis, Seq};
+use messenger_proto::unread::{UNREAD_ROWS_MAX, UnreadAnswer, UnreadQuery, UnreadThread};
+
+impl Lookup for UnreadQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<UnreadAnswer, Stop> {
+        Ok(count(tables, self, now, UNREAD_ROWS_MAX)?)
+    }
+
+    /// Leaves out threads that the user is still joining, as the thread list does.
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        let threads = arrival::shown(tables, self.threads, &self.viewer, |thread| *thread)?;
+        Ok(Some(Self { threads, ..self }))
+    }
+}
+
+/// Counts until `budget` messages have been read. The thread that exhausts the budget is counted completely.
+pub(crate) fn count(
+    tables: &impl Tables,
+    query: &UnreadQuery,
+    now: Millis,
+    mut budget: u32,
+) -> Result<UnreadAnswer, TableError> {
+    let mut threads = Vec::new();
+    for thread in &query.threads {
+        let Some(view) = View::find(tables, *thread, &query.viewer)? else { continue };
+        let read = list::last_read(&view, &query.viewer)?.map_or(Seq(0), |read| read.seq);
+        let last = view.last_message()?;
+        let settings = view.member.settings.as_ref().map(|row| row.shown(last.as_ref())).unwrap_or_default();
+        if last.as_ref().is_none_or(|last| last.seq <= read) && !view.head.has_replies && !settings.marked_unread {
+            continue;
+        }
+        if budget == 0 {
+            return Ok(UnreadAnswer { threads, partial: true });
+        }
+        let counted = list::unread(&view, &query.viewer, read)?;
+        budget = budget.saturating_sub(counted.rows);
+        if counted.unread > 0 || counted.attention.is_some() || settings.marked_unread {
+            threads.push(UnreadThread {
+                thread: *thread,
+                unread: counted.unread,
+                attention: counted.attention,
+                marked_unread: settings.marked_unread,
+                active_at: last.map_or(Millis(0), |last| last.id.created_at()),
+                muted: settings.muted_until.is_some_and(|until| until > now),
+                archived: settings.archived,
+                state: settings.state,
+            });
+        }
+    }
+    Ok(UnreadAnswer { threads, partial: false })
+}

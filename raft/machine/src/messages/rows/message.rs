@@ -1,0 +1,355 @@
+//! Row of a message, which is also its event.
+//!
+//! Layout: `13 | thread | seq BE64`; the value begins with [`MessageMeta`].
+//! Owns: the message's row, and reading the small part of it without the large one.
+//! Must not know: when the row is written or read.
+//! Invariants: the tag and the layout never change, the value only gains fields; the current ciphertext is here and
+//! nowhere else, unless it was sent in envelopes, which have rows of their own; within a thread ids grow with `seq`.
+
+use crate::engine::rows;
+use crate::engine::rows::key::{Key, KeyRange, KeyReader, KeyWriter};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::threads::rows::member::SeqRange;
+use bytes::Bytes;
+use messenger_proto::asset::AssetId;
+use messenger_proto::emoji::Emoji;
+use messenger_proto::envelope::{EnvelopeKind, Enveloped};
+use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, Millis, Rev, Seq, ThreadId, UserId};
+use messenger_proto::metadata::Metadata;
+use messenger_proto::model::{ContentType, Message, Reaction};
+use messenger_proto::replies::{Audience, MessageExtras, ReplySummary, SendExtras};
+use messenger_proto::wake::Notify;
+use messenger_proto::wire::Wire;
+use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
+use std::ops::ControlFlow;
+
+/// The key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct MessageKey {
+    /// The thread.
+    pub thread: ThreadId,
+    /// The event's number.
+    pub seq: Seq,
+}
+
+impl Key for MessageKey {
+    const TAG: u8 = 0x13;
+    type Row = MessageRow;
+
+    fn write(&self, key: &mut KeyWriter) {
+        key.thread(self.thread).seq(self.seq);
+    }
+
+    fn read(key: &mut KeyReader<'_>) -> Option<Self> {
+        Some(Self { thread: key.thread()?, seq: key.seq()? })
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// A message.
+    pub struct MessageRow {
+        1 => meta: MessageMeta,
+        2 => device: DeviceId,
+        3 => client_seq: ClientSeq,
+        4 => content_type: ContentType,
+        /// Each attachment's JSON object, as the sender wrote it.
+        5 => attachments: Vec<String>,
+        6 => reply_to: Option<MessageId>,
+        7 => edited_at: Option<Millis>,
+        8 => expires_at: Option<Millis>,
+        /// `None` once deleted, and if the message has only envelopes.
+        9 => ciphertext: Option<Bytes>,
+        /// In the order in which their emoji were first used.
+        10 => reactions: Vec<Reaction>,
+        /// What it says is in envelopes.
+        11 => enveloped: bool,
+        /// Reactions that somebody may not see who blocked their user when they were put on; since version 7.
+        12 => guarded: Vec<GuardedReaction>,
+        /// Some members see an earlier version, see [`crate::users::rows::seen_version`]; since version 7.
+        13 => earlier_versions: bool,
+        /// Those of the attachments that the cluster keeps; since version 7.
+        14 => assets: Vec<AssetId>,
+        /// The thread is readable by the server, and `ciphertext` holds UTF-8 text. Since version 8.
+        15 => readable: bool,
+        /// The edit that wrote the current version, unless that was before version 8. Earlier versions are in
+        /// [`super::message_version`].
+        16 => last_edit: Option<EditRecord>,
+        /// Since version 8.
+        40 => extras: Option<Box<RowExtras>>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The parts of [`MessageExtras`] that are not in [`MessageMeta::audience`].
+    #[derive(Default)]
+    pub struct RowExtras {
+        1 => forwarded: bool,
+        2 => metadata: Option<Metadata>,
+        3 => reply_number: u64,
+        4 => replies: Option<ReplySummary>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The edit that wrote a version of a message.
+    pub struct EditRecord {
+        /// The number of that version. The original is 0.
+        1 => number: u32,
+        /// The edit's event.
+        2 => event: Seq,
+        3 => reason: Option<String>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// A reaction, and the event that put it on.
+    pub struct GuardedReaction { 1 => emoji: Emoji, 2 => by: UserId, 3 => at: Seq }
+}
+
+messenger_proto::wire_struct! {
+    /// What counting and searching need of a message.
+    pub struct MessageMeta {
+        1 => id: MessageId,
+        2 => rev: Rev,
+        3 => sender: UserId,
+        4 => deleted: bool,
+        /// The event that changed it last; 0 while it is as it was sent.
+        5 => changed: Seq,
+        /// It is for devices alone, and does not count as unread; since version 7.
+        6 => control: bool,
+        /// As its sender said; since version 7.
+        7 => notify: Option<Notify>,
+        /// It outlives a deletion, so that the message's notifications can be withdrawn. Since version 8.
+        40 => audience: Option<Box<Audience>>,
+    }
+}
+
+impl MessageMeta {
+    /// The root, if the message is a reply.
+    #[must_use]
+    pub fn root(&self) -> Option<MessageId> {
+        self.audience.as_ref()?.root
+    }
+
+    /// Whether the message mentions a user.
+    #[must_use]
+    pub fn mentions(&self, user: &UserId) -> bool {
+        self.audience.as_ref().is_some_and(|audience| audience.includes(user))
+    }
+}
+
+const META_TAG: u32 = 1;
+
+/// The small part of an encoded [`MessageRow`].
+///
+/// # Errors
+/// [`TableError`] when the bytes are none.
+pub fn meta_of(row: &[u8]) -> Result<MessageMeta, TableError> {
+    let corrupt = |error: &dyn std::fmt::Display| TableError(format!("corrupt message row: {error}"));
+    let mut rest = row;
+    while !rest.is_empty() {
+        let (tag, wire_type) = decode_key(&mut rest).map_err(|error| corrupt(&error))?;
+        if tag == META_TAG && wire_type == WireType::LengthDelimited {
+            let length = decode_varint(&mut rest).map_err(|error| corrupt(&error))?;
+            let meta = usize::try_from(length).ok().and_then(|length| rest.get(..length));
+            let meta = meta.ok_or_else(|| corrupt(&"length exceeds the buffer"))?;
+            return MessageMeta::from_wire(meta).map_err(|error| corrupt(&error));
+        }
+        skip_field(wire_type, tag, &mut rest, DecodeContext::default()).map_err(|error| corrupt(&error))?;
+    }
+    Err(corrupt(&"no meta"))
+}
+
+/// Up to so many events are looked up one by one: to begin a scan costs more than that.
+const LOOKED_UP: u64 = 4;
+
+/// Calls `visit` for the messages of a range, from the newest on, until it breaks or fails; the value is yet to be
+/// decoded.
+///
+/// # Errors
+/// [`TableError`] when storage fails, a key is corrupt, or `visit` says so.
+pub fn newest_first(
+    tables: &impl Tables,
+    thread: ThreadId,
+    range: SeqRange,
+    mut visit: impl FnMut(MessageKey, &[u8]) -> Result<ControlFlow<()>, TableError>,
+) -> Result<(), TableError> {
+    if range.last.0.saturating_sub(range.first.0) >= LOOKED_UP {
+        return rows::scan(tables, &messages(thread, range), Direction::Backward, visit);
+    }
+    for seq in (range.first.0..=range.last.0).rev() {
+        let key = MessageKey { thread, seq: Seq(seq) };
+        let Some(row) = tables.get(&key.encode())? else { continue };
+        if visit(key, &row)?.is_break() {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// The messages among a thread's events.
+#[must_use]
+pub fn messages(thread: ThreadId, range: SeqRange) -> KeyRange {
+    let mut prefix = KeyWriter::of::<MessageKey>();
+    prefix.thread(thread);
+    prefix.numbers(range.first, range.last)
+}
+
+impl MessageRow {
+    /// The envelope type that accompanies the shared ciphertext, so that devices also recognize a control message without
+    /// having an envelope.
+    #[must_use]
+    pub fn shared_kind(&self) -> Option<EnvelopeKind> {
+        (self.meta.control && self.enveloped && self.ciphertext.is_some()).then(EnvelopeKind::control)
+    }
+
+    fn take_extras(&mut self) -> Option<Box<MessageExtras>> {
+        if self.extras.is_none() && self.meta.audience.is_none() {
+            return None;
+        }
+        let RowExtras { forwarded, metadata, reply_number, replies } = *self.extras.take().unwrap_or_default();
+        let audience = *self.meta.audience.take().unwrap_or_default();
+        let mut extras = MessageExtras { sent: SendExtras { audience, forwarded, metadata }, reply_number, replies };
+        if self.meta.deleted {
+            extras.erase_content();
+        }
+        Some(Box::new(extras))
+    }
+
+    /// The message, without counts of receipts, and without what is in envelopes.
+    #[must_use]
+    pub fn into_message(mut self, key: MessageKey) -> Message {
+        let (kind, extras) = (self.shared_kind(), self.take_extras());
+        Message {
+            extras,
+            id: self.meta.id,
+            thread: key.thread,
+            seq: key.seq,
+            sender: self.meta.sender,
+            device: self.device,
+            client_seq: self.client_seq,
+            ciphertext: self.ciphertext,
+            content_type: self.content_type,
+            attachments: self.attachments,
+            reply_to: self.reply_to,
+            edited_at: self.edited_at,
+            expires_at: self.expires_at,
+            deleted: self.meta.deleted,
+            receipts: None,
+            reactions: self.reactions,
+            enveloped: self.enveloped.then_some(Enveloped { kind }),
+            readable: self.readable,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::rows::key::tests::{device, seq, thread, user};
+    use crate::engine::rows::testing::{keys_keep_order, row_round_trips};
+    use crate::engine::tables::MemoryTables;
+    use proptest::prelude::*;
+
+    fn key() -> impl Strategy<Value = MessageKey> {
+        (thread(), seq()).prop_map(|(thread, seq)| MessageKey { thread, seq })
+    }
+
+    fn row() -> impl Strategy<Value = MessageRow> {
+        (any::<(u128, u64, bool, u64)>(), user(), device(), any::<(u64, Option<u64>)>(), any::<Option<Vec<u8>>>())
+            .prop_map(|((id, number, deleted, changed), sender, device, (client_seq, time), ciphertext)| MessageRow {
+                meta: MessageMeta {
+                    id: MessageId(id),
+                    rev: Rev(number),
+                    sender,
+                    deleted,
+                    changed: Seq(changed),
+                    control: !deleted,
+                    notify: time.map(|_| Notify::Urgent),
+                    audience: None,
+                },
+                device,
+                client_seq: ClientSeq(client_seq),
+                content_type: ContentType::Text,
+                attachments: vec!["{}".into(), String::new()],
+                reply_to: time.map(|time| MessageId(u128::from(time))),
+                edited_at: time.map(Millis),
+                expires_at: None,
+                ciphertext: ciphertext.map(Bytes::from),
+                reactions: vec![Reaction {
+                    emoji: Emoji::new("+").unwrap(),
+                    by: vec![UserId::new("u").unwrap()],
+                    at: Vec::new(),
+                }],
+                enveloped: deleted,
+                guarded: vec![GuardedReaction {
+                    emoji: Emoji::new("+").unwrap(),
+                    by: UserId::new("u").unwrap(),
+                    at: Seq(changed),
+                }],
+                earlier_versions: deleted,
+                assets: vec![AssetId(id)],
+                readable: false,
+                last_edit: None,
+                extras: None,
+            })
+    }
+
+    proptest! {
+        #[test]
+        fn keys_round_trip_in_order(a in key(), b in key()) {
+            keys_keep_order(&a, &b, |key| messenger_proto::slot::Slot::of_thread(key.thread).get());
+        }
+
+        #[test]
+        fn rows_round_trip(row in row()) {
+            row_round_trips(&row);
+            prop_assert_eq!(meta_of(&row.to_wire()).unwrap(), row.meta);
+        }
+
+        #[test]
+        fn the_small_part_of_arbitrary_bytes_never_panics(bytes in proptest::collection::vec(any::<u8>(), 0..60)) {
+            let _ = meta_of(&bytes);
+        }
+
+        #[test]
+        fn a_range_holds_the_messages_between_two_numbers(key in key(), first in seq(), last in seq()) {
+            let range = messages(ThreadId([1; 16]), SeqRange { first, last });
+            let inside = (range.from..range.to).contains(&key.encode());
+            prop_assert_eq!(inside, key.thread == ThreadId([1; 16]) && (first..=last).contains(&key.seq));
+        }
+    }
+
+    #[test]
+    fn messages_are_found_newest_first_however_many_there_may_be() {
+        let thread = ThreadId([1; 16]);
+        let mut tables = MemoryTables::default();
+        // Some events are no messages.
+        let sent = [1, 2, 4, 5, 7, 8, 9];
+        tables.0.extend(sent.map(|seq| (MessageKey { thread, seq: Seq(seq) }.encode(), Bytes::from(vec![seq as u8]))));
+        let found = |first, last, most| {
+            let mut found = Vec::new();
+            newest_first(&tables, thread, SeqRange { first: Seq(first), last: Seq(last) }, |key, row| {
+                found.push((key.seq.0, row[0]));
+                Ok(if found.len() == most { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+            })
+            .unwrap();
+            found
+        };
+        for first in 0..12 {
+            for last in first..12 {
+                let inside = sent.iter().rev().filter(|seq| (first..=last).contains(*seq));
+                let expected: Vec<_> = inside.map(|seq| (*seq, *seq as u8)).collect();
+                assert_eq!(found(first, last, usize::MAX), expected);
+                assert_eq!(found(first, last, 2), expected[..expected.len().min(2)]);
+            }
+        }
+    }
+
+    #[test]
+    fn the_layout_is_pinned() {
+        let key = MessageKey { thread: ThreadId([7; 16]), seq: Seq(5) };
+        let bytes: [&[u8]; 3] = [&[0x13, 0x0a, 0x73], &[7; 16], &5u64.to_be_bytes()];
+        assert_eq!(key.encode(), bytes.concat());
+    }
+}

@@ -1,0 +1,91 @@
+//! Row of an earlier version of an edited message.
+//!
+//! Layout: `27 | thread | seq BE64 | number BE64`.
+//! Owns: the version without its envelopes, which are in [`crate::devices::rows::version_envelopes`].
+//! Must not know: when the row is written or read.
+//! Invariants: the tag and the layout never change; the value only gains fields.
+
+use super::message::EditRecord;
+use crate::engine::rows::key::{Key, KeyReader, KeyWriter};
+use crate::engine::rows::of_message::OfMessage;
+use bytes::Bytes;
+use messenger_proto::envelope::EnvelopeKind;
+use messenger_proto::ids::{Millis, Seq, ThreadId};
+
+/// The key.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct MessageVersionKey {
+    /// The thread.
+    pub thread: ThreadId,
+    /// The message.
+    pub seq: Seq,
+    /// The number of the version. The original is 0.
+    pub number: u32,
+}
+
+impl Key for MessageVersionKey {
+    const TAG: u8 = 0x27;
+    type Row = MessageVersionRow;
+
+    fn write(&self, key: &mut KeyWriter) {
+        key.thread(self.thread).seq(self.seq).number(self.number.into());
+    }
+
+    fn read(key: &mut KeyReader<'_>) -> Option<Self> {
+        Some(Self { thread: key.thread()?, seq: key.seq()?, number: key.number()?.try_into().ok()? })
+    }
+}
+
+impl OfMessage for MessageVersionKey {}
+
+messenger_proto::wire_struct! {
+    /// A version.
+    pub struct MessageVersionRow {
+        /// `None` for the original.
+        1 => edited_at: Option<Millis>,
+        /// `None` for the original, and for an edit from before version 8.
+        2 => edit: Option<EditRecord>,
+        /// The text, or the ciphertext for devices without an envelope.
+        3 => ciphertext: Option<Bytes>,
+        /// The envelope type of that ciphertext.
+        4 => kind: Option<EnvelopeKind>,
+        5 => enveloped: bool,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::rows::key::tests::{seq, thread};
+    use crate::engine::rows::testing::{keys_keep_order, row_round_trips};
+    use proptest::prelude::*;
+
+    fn key() -> impl Strategy<Value = MessageVersionKey> {
+        (thread(), seq(), any::<u32>()).prop_map(|(thread, seq, number)| MessageVersionKey { thread, seq, number })
+    }
+
+    proptest! {
+        #[test]
+        fn keys_round_trip_in_order(a in key(), b in key()) {
+            keys_keep_order(&a, &b, |key| messenger_proto::slot::Slot::of_thread(key.thread).get());
+        }
+
+        #[test]
+        fn rows_round_trip(at: Option<u64>, number: u32, event in seq(), reason: Option<String>, text: Option<Vec<u8>>) {
+            row_round_trips(&MessageVersionRow {
+                edited_at: at.map(Millis),
+                edit: at.map(|_| EditRecord { number, event, reason }),
+                enveloped: text.is_none(),
+                ciphertext: text.map(Bytes::from),
+                kind: None,
+            });
+        }
+    }
+
+    #[test]
+    fn the_layout_is_pinned() {
+        let key = MessageVersionKey { thread: ThreadId([7; 16]), seq: Seq(5), number: 9 };
+        let bytes: [&[u8]; 4] = [&[0x27, 0x0a, 0x73], &[7; 16], &5u64.to_be_bytes(), &9u64.to_be_bytes()];
+        assert_eq!(key.encode(), bytes.concat());
+    }
+}

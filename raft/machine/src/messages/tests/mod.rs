@@ -1,0 +1,17 @@
+//! Tests of messages: sending, editing, reactions, replies, receipts and history.
+
+pub(crate) mod changes;
+pub(crate) mod disappear;
+pub(crate) mod edit_history;
+pub(crate) mod message_batch;
+pub(crate) mod pages;
+pub(crate) mod pins;
+pub(crate) mod private_reads;
+pub(crate) mod reactions;
+pub(crate) mod readable;
+pub(crate) mod receipts;
+pub(crate) mod replies;
+pub(crate) mod resend;
+pub(crate) mod resume;
+pub(crate) mod sending;
+pub(crate) mod unread;

@@ -1,0 +1,274 @@
+//! Retention: erasing messages at a maximum age, and legal holds.
+//!
+//! Owns: the maximum ages, which messages are due, the size of a batch, and when the jobs run.
+//! Must not know: who runs the jobs, or what erasing a message involves; see [`changes::take_away`].
+//! Invariants: the result depends only on the rows, the command and the log's time. The hold is checked when a batch is applied,
+//! so nothing is erased by age after a hold is acknowledged. A maximum age has exactly one current job, whose due time is in the
+//! row; earlier jobs run once more and add no successor. Without a maximum age, no job runs.
+
+use super::preserved;
+use super::rows::cluster_retention::{ClusterRetentionKey, ClusterRetentionRow};
+use super::rows::legal_hold::LegalHoldKey;
+use super::rows::thread_retention::ThreadRetentionKey;
+use crate::engine::apply::Outcome;
+use crate::engine::jobs;
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::{Lookup, Rule};
+use crate::engine::step::{Step, Stop, refuse_field};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::messages::changes;
+use crate::messages::rows::message::{self, MessageKey, MessageMeta};
+use crate::threads::rows::head::{HeadKey, HeadRow};
+use crate::threads::rows::member::SeqRange;
+use crate::threads::rows::thread::ThreadKey;
+use crate::threads::{group_admin, thread_policy};
+use messenger_proto::command::{Command, Reply, ReplyBody};
+use messenger_proto::ids::{CommandId, Millis, Seq, ThreadId};
+use messenger_proto::job::{JobSubject, NewJob, WebhooksSubject};
+use messenger_proto::limits::PAGE_MAX;
+use messenger_proto::model::DeletionReason;
+use messenger_proto::retention::{
+    CLUSTER_RETENTION, ClusterMaxAgeQuery, ContinueRetention, EraseOldMessages, HOLD_REASON_MAX, HeldThread, LegalHold,
+    LegalHolds, LegalHoldsQuery, MAX_AGE_MAX_S, OverdueThreads, OverdueThreadsQuery, RetentionProgress, RetentionRun,
+    SetClusterMaxAge, SetLegalHold, SetThreadMaxAge, SweepCursor, THREAD_RETENTION,
+};
+use messenger_proto::thread_policy::{MaxAge, PolicyUpdate};
+use messenger_proto::wire::Wire;
+use std::ops::ControlFlow;
+
+/// The maximum number of messages that one command erases.
+pub(crate) const BATCH_MAX: usize = 64;
+/// The maximum number of threads that one query examines.
+const EXAMINED_MAX: usize = 256;
+const HOUR_MS: u64 = 60 * 60 * 1_000;
+/// The longest wait of a thread's job, which bounds how long a superseded job stays in the queue.
+const WAIT_MAX_MS: u64 = 24 * HOUR_MS;
+
+fn after(at: Millis, ms: u64) -> Millis {
+    Millis(at.0.saturating_add(ms))
+}
+
+fn due_at(message: &MessageMeta, max_age_s: u32) -> Millis {
+    after(message.id.created_at(), u64::from(max_age_s) * 1_000)
+}
+
+/// The time between two passes, so that steady traffic is erased in batches: 1/60 of the age, from a second to an hour.
+fn interval_ms(max_age_s: u32) -> u64 {
+    (u64::from(max_age_s) * 1_000 / 60).clamp(1_000, HOUR_MS)
+}
+
+fn check_max_age(max_age: MaxAge) -> Result<(), Stop> {
+    if max_age.seconds.is_some_and(|seconds| !(1..=MAX_AGE_MAX_S).contains(&seconds)) {
+        return refuse_field("max_age_seconds", "must be between one second and 50 years");
+    }
+    Ok(())
+}
+
+/// Whether retention has erased a message, which must then not be sent again.
+pub(crate) fn is_erased(tables: &impl Tables, key: MessageKey) -> Result<bool, TableError> {
+    Ok(rows::get(tables, &ThreadRetentionKey { thread: key.thread })?.is_some_and(|row| key.seq <= row.erased_to))
+}
+
+/// Up to `limit` of the oldest messages that retention has not passed yet.
+fn oldest(
+    tables: &impl Tables,
+    thread: ThreadId,
+    head: &HeadRow,
+    limit: usize,
+) -> Result<Vec<(MessageKey, MessageMeta)>, TableError> {
+    let mut found = Vec::new();
+    let first = rows::get(tables, &ThreadRetentionKey { thread })?.unwrap_or_default().erased_to.next();
+    let last = head.last.as_ref().map_or(Seq(0), |last| last.seq);
+    if first <= last {
+        let range = message::messages(thread, SeqRange { first, last });
+        rows::scan::<MessageKey>(tables, &range, Direction::Forward, |key, row| {
+            found.push((key, message::meta_of(row)?));
+            Ok(if found.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        })?;
+    }
+    Ok(found)
+}
+
+/// The due time for a job that follows the one at `previous`. The times differ, because they identify the jobs.
+fn next_run(previous: Millis, due: Millis) -> Millis {
+    if due == previous { after(due, 1) } else { due }
+}
+
+fn schedule_thread<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    due: Millis,
+    command: CommandId,
+) -> Result<(), Stop> {
+    let key = ThreadRetentionKey { thread };
+    let mut row = step.get(&key)?.unwrap_or_default();
+    row.run = next_run(row.run, due);
+    step.put(&key, &row);
+    let payload = RetentionRun { due: row.run, from: SweepCursor::default() }.to_wire().into();
+    jobs::add(step, NewJob { kind: THREAD_RETENTION, subject: thread.into(), due: row.run, payload }, command)
+}
+
+fn schedule_cluster<T: Tables>(
+    step: &mut Step<'_, T>,
+    row: &ClusterRetentionRow,
+    (due, from): (Millis, SweepCursor),
+    command: CommandId,
+) -> Result<(), Stop> {
+    let due = next_run(row.run, due);
+    step.put(&ClusterRetentionKey, &ClusterRetentionRow { max_age_s: row.max_age_s, run: due });
+    if row.max_age_s.is_none() {
+        return Ok(());
+    }
+    let (subject, payload) = (JobSubject::Webhooks(WebhooksSubject {}), RetentionRun { due, from }.to_wire().into());
+    jobs::add(step, NewJob { kind: CLUSTER_RETENTION, subject, due, payload }, command)
+}
+
+fn own_max_age<T: Tables>(step: &Step<'_, T>, thread: ThreadId) -> Result<Option<u32>, Stop> {
+    Ok(thread_policy::of(&step.rows, thread, &step.head(thread)?)?.and_then(|policy| policy.max_age_s))
+}
+
+impl Rule for SetThreadMaxAge {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        let Self { thread, ref actor, max_age, as_server_admin } = *self;
+        thread_policy::require_version(step)?;
+        check_max_age(max_age)?;
+        if !as_server_admin {
+            group_admin::require_admin(step, thread, actor)?;
+        }
+        if thread_policy::change(step, thread, actor, PolicyUpdate::MaxAge(max_age))? && max_age.seconds.is_some() {
+            schedule_thread(step, thread, step.now, command.id)?;
+        }
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Rule for EraseOldMessages {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        thread_policy::require_version(step)?;
+        let (thread, now) = (self.thread, step.now);
+        let own = own_max_age(step, thread)?;
+        let mut more = false;
+        let max_age_s = own.into_iter().chain(self.cluster_max_age_s).min();
+        if let (Some(max_age_s), false) = (max_age_s, thread_policy::is_held(&step.rows, thread)?) {
+            let mut messages = oldest(&step.rows, thread, &step.head(thread)?, BATCH_MAX + 1)?;
+            let due = messages.iter().take_while(|(_, meta)| due_at(meta, max_age_s) <= now).count();
+            more = due > BATCH_MAX;
+            let kept = messages.split_off(due.min(BATCH_MAX));
+            erase(step, &messages)?;
+            let current = step.get(&ThreadRetentionKey { thread })?.map(|row| row.run);
+            if let Some(own) = own.filter(|_| self.run.is_some() && self.run == current) {
+                let first = kept.first().map_or(after(now, u64::from(own) * 1_000), |(_, meta)| due_at(meta, own));
+                let due = if more { now } else { first.clamp(after(now, interval_ms(own)), after(now, WAIT_MAX_MS)) };
+                schedule_thread(step, thread, due, command.id)?;
+            }
+        }
+        let body = ReplyBody::RetentionProgress(RetentionProgress { more });
+        Ok(Outcome { reply: Reply { replayed: false, body, barrier: None }, reference: None })
+    }
+}
+
+fn erase<T: Tables>(step: &mut Step<'_, T>, messages: &[(MessageKey, MessageMeta)]) -> Result<(), Stop> {
+    for (key, _) in messages.iter().filter(|(_, meta)| !meta.deleted) {
+        let row = rows::expect(&step.rows, key)?;
+        changes::take_away(step, *key, row, DeletionReason::Expired)?;
+    }
+    if let Some((MessageKey { thread, seq }, _)) = messages.last() {
+        let key = ThreadRetentionKey { thread: *thread };
+        let mut progress = step.get(&key)?.unwrap_or_default();
+        progress.erased_to = *seq;
+        step.put(&key, &progress);
+    }
+    Ok(())
+}
+
+impl Rule for SetClusterMaxAge {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        thread_policy::require_version(step)?;
+        check_max_age(self.max_age)?;
+        let mut row = step.get(&ClusterRetentionKey)?.unwrap_or_default();
+        row.max_age_s = self.max_age.seconds;
+        schedule_cluster(step, &row, (step.now, SweepCursor::default()), command.id)?;
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Rule for ContinueRetention {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        let row = step.get(&ClusterRetentionKey)?.unwrap_or_default();
+        if let Some(max_age_s) = row.max_age_s.filter(|_| row.run == self.run) {
+            let wait = if self.from.is_some() { 0 } else { interval_ms(max_age_s) };
+            schedule_cluster(step, &row, (after(step.now, wait), self.from.unwrap_or_default()), command.id)?;
+        }
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Lookup for ClusterMaxAgeQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<MaxAge, Stop> {
+        Ok(MaxAge { seconds: rows::get(tables, &ClusterRetentionKey)?.and_then(|row| row.max_age_s) })
+    }
+}
+
+impl Lookup for OverdueThreadsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<OverdueThreads, Stop> {
+        let mut range = KeyWriter::of::<HeadKey>().range();
+        if let Some(thread) = self.after {
+            range = range.after(&HeadKey { thread });
+        }
+        let heads = rows::collect::<HeadKey>(tables, &range, Direction::Forward, EXAMINED_MAX)?;
+        let mut threads = Vec::new();
+        for (HeadKey { thread }, head) in &heads {
+            let is_due = oldest(tables, *thread, head, 1)?.iter().any(|(_, meta)| due_at(meta, self.max_age_s) <= now);
+            if is_due && !thread_policy::is_held(tables, *thread)? {
+                threads.push(*thread);
+            }
+        }
+        let next = heads.last().filter(|_| heads.len() == EXAMINED_MAX).map(|(key, _)| key.thread);
+        Ok(OverdueThreads { threads, next })
+    }
+}
+
+impl Rule for SetLegalHold {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        thread_policy::require_version(step)?;
+        let thread = self.thread;
+        let own = own_max_age(step, thread)?;
+        if self.reason.as_ref().is_some_and(|reason| reason.len() > HOLD_REASON_MAX) {
+            return refuse_field("reason", "is too long");
+        }
+        let key = LegalHoldKey { thread };
+        match (step.get(&key)?, self.held) {
+            (before, true) => {
+                let (by, at) = before.map_or_else(|| (self.actor.clone(), step.now), |hold| (hold.by, hold.at));
+                step.put(&key, &LegalHold { by, at, reason: self.reason.clone() });
+            }
+            (Some(_), false) => {
+                step.delete(&key);
+                preserved::schedule_erasure(step, thread, command.id)?;
+                // The thread's job added no successor during the hold.
+                if own.is_some() {
+                    schedule_thread(step, thread, step.now, command.id)?;
+                }
+            }
+            (None, false) => {}
+        }
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Lookup for LegalHoldsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<LegalHolds, Stop> {
+        let mut range = KeyWriter::of::<LegalHoldKey>().range();
+        if let Some(thread) = self.after {
+            range = range.after(&LegalHoldKey { thread });
+        }
+        let limit = self.limit.min(PAGE_MAX + 1) as usize;
+        let mut threads = Vec::new();
+        for (LegalHoldKey { thread }, hold) in rows::collect::<LegalHoldKey>(tables, &range, Direction::Forward, limit)?
+        {
+            threads.push(HeldThread { thread, title: rows::expect(tables, &ThreadKey { thread })?.title, hold });
+        }
+        Ok(LegalHolds { threads })
+    }
+}

@@ -1,0 +1,51 @@
+//! Row of the cluster's maximum age of messages.
+//!
+//! Layout: `de | slot BE16`, with the slot of the cluster's registries.
+//! Owns: the maximum age, and which job enforces it.
+//! Must not know: when the row is written or read.
+//! Invariants: the tag and the layout never change; the value only gains fields.
+
+use crate::engine::rows::key::{Key, KeyReader, KeyWriter};
+use messenger_proto::ids::Millis;
+use messenger_proto::webhook::registry_slot;
+
+/// The key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ClusterRetentionKey;
+
+impl Key for ClusterRetentionKey {
+    const TAG: u8 = 0xde;
+    type Row = ClusterRetentionRow;
+
+    fn write(&self, key: &mut KeyWriter) {
+        let [high, low] = registry_slot().get().to_be_bytes();
+        key.byte(high).byte(low);
+    }
+
+    fn read(key: &mut KeyReader<'_>) -> Option<Self> {
+        ([key.byte()?, key.byte()?] == registry_slot().get().to_be_bytes()).then_some(Self)
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The cluster's setting.
+    #[derive(Default)]
+    pub struct ClusterRetentionRow {
+        1 => max_age_s: Option<u32>,
+        /// When the latest job is or was due.
+        2 => run: Millis,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::rows::testing::keys_keep_order;
+
+    #[test]
+    fn the_key_is_the_tag_and_the_slot() {
+        keys_keep_order(&ClusterRetentionKey, &ClusterRetentionKey, |_| registry_slot().get());
+        let [high, low] = registry_slot().get().to_be_bytes();
+        assert_eq!(ClusterRetentionKey.encode(), [0xde, high, low]);
+    }
+}

@@ -1,0 +1,171 @@
+//! Tests of the maximum age of messages, and of legal holds.
+
+use crate::cluster::tests::restore;
+use crate::cluster::tests::split;
+use crate::engine::tests::*;
+use crate::first_jobs;
+use crate::moderation::retention::BATCH_MAX;
+use crate::threads::tests::group_admin::{ask, group};
+use messenger_proto::job::{JobDone, JobKind, JobOutcome, SettleJob};
+use messenger_proto::retention::{
+    CLUSTER_RETENTION, ContinueRetention, EraseOldMessages, LegalHoldsQuery, OverdueThreadsQuery, RetentionRun,
+    SetClusterMaxAge, SetLegalHold, SetThreadMaxAge, SweepCursor, THREAD_RETENTION,
+};
+use messenger_proto::slot::Slot;
+use messenger_proto::thread_policy::MaxAge;
+use messenger_proto::wire::Wire;
+
+fn max_age(actor: &str, seconds: Option<u32>) -> SetThreadMaxAge {
+    SetThreadMaxAge { thread: GROUP, actor: user(actor), max_age: MaxAge { seconds }, as_server_admin: false }
+}
+
+pub(crate) fn hold(held: bool) -> Op {
+    SetLegalHold { thread: GROUP, actor: user("root"), held, reason: Some("case".into()) }.into()
+}
+
+fn by_cluster(seconds: u32) -> Op {
+    EraseOldMessages { thread: GROUP, cluster_max_age_s: Some(seconds), run: None }.into()
+}
+
+/// Runs and settles the jobs of a kind that are due now, each twice, and returns how many there were.
+fn run_due(shard: &mut Shard, kind: &JobKind, op: impl Fn(RetentionRun) -> Op) -> usize {
+    let mut jobs = first_jobs(&shard.tables, kind, 100).unwrap();
+    jobs.retain(|(place, _)| place.due.0 <= shard.now + 1);
+    let count = jobs.len();
+    for (place, job) in jobs {
+        let op = op(RetentionRun::decode_from(job.payload).unwrap());
+        shard.run(op.clone()).unwrap();
+        shard.run(op).unwrap();
+        shard.run(SettleJob { place, outcome: JobOutcome::Done(JobDone {}) }.into()).unwrap();
+    }
+    count
+}
+
+/// Advances the clock, and runs the thread's jobs until none is due.
+fn pass(shard: &mut Shard, ms: u64) {
+    shard.now += ms;
+    let erase = |run: RetentionRun| -> Op {
+        EraseOldMessages { thread: GROUP, cluster_max_age_s: None, run: Some(run.due) }.into()
+    };
+    assert!((0..10).any(|_| run_due(shard, &THREAD_RETENTION, erase) == 0), "the jobs do not end");
+}
+
+fn jobs(shard: &Shard, kind: &JobKind) -> usize {
+    first_jobs(&shard.tables, kind, 100).unwrap().len()
+}
+
+fn kept(shard: &Shard) -> usize {
+    shard.history(GROUP, "bob").unwrap().iter().filter(|message| message.ciphertext.is_some()).count()
+}
+
+#[test]
+fn only_an_admin_sets_a_maximum_age_within_the_limits() {
+    let mut shard = group();
+    assert_eq!(shard.refused(max_age("bob", Some(60)).into()), ErrorCode::Forbidden);
+    assert_eq!(shard.refused(max_age("ann", Some(0)).into()), ErrorCode::InvalidRequest);
+    shard.run(create(PAIR, ThreadKind::OneToOne, "ann", &["bob"])).unwrap();
+    assert_eq!(
+        shard.refused(SetThreadMaxAge { thread: PAIR, ..max_age("ann", Some(60)) }.into()),
+        ErrorCode::NotAGroup
+    );
+    shard.run(SetThreadMaxAge { thread: PAIR, as_server_admin: true, ..max_age("root", Some(60)) }.into()).unwrap();
+    assert_eq!(shard.thread(PAIR, "bob").unwrap().policy.unwrap().max_age_s, Some(60));
+}
+
+#[test]
+fn existing_and_later_messages_are_erased_at_their_age_and_not_earlier() {
+    let mut shard = group();
+    let old: Vec<_> = (0..3 * BATCH_MAX as u64).map(|number| shard.send(GROUP, "ann", number)).collect();
+    shard.run(pin("bob", old[0].id, true)).unwrap();
+    shard.run(delete("ann", old[1].id)).unwrap();
+    shard.now += 100_000;
+    shard.send(GROUP, "bob", 1);
+    shard.run(max_age("ann", Some(60)).into()).unwrap();
+    pass(&mut shard, 0);
+    assert_eq!((kept(&shard), shard.pins(GROUP, "bob").unwrap().len()), (1, 0));
+    pass(&mut shard, 59_999);
+    assert_eq!(kept(&shard), 1);
+    pass(&mut shard, 1_001);
+    assert_eq!((kept(&shard), jobs(&shard, &THREAD_RETENTION)), (0, 1));
+    shard.send(GROUP, "bob", 2);
+    pass(&mut shard, 60_000);
+    assert_eq!(kept(&shard), 0);
+}
+
+#[test]
+fn a_batch_is_bounded_and_the_lower_age_applies() {
+    let mut shard = group();
+    for number in 0..=BATCH_MAX as u64 {
+        shard.send(GROUP, "ann", number);
+    }
+    shard.run(max_age("ann", Some(3_600)).into()).unwrap();
+    shard.now += 60_000;
+    let overdue =
+        |shard: &Shard, max_age_s| ask(shard, OverdueThreadsQuery { max_age_s, after: None }).unwrap().threads;
+    assert_eq!((overdue(&shard, 60), overdue(&shard, 61)), (vec![GROUP], vec![]));
+    for left in [1, 0] {
+        let ReplyBody::RetentionProgress(progress) = shard.run(by_cluster(60)).unwrap().body else { unreachable!() };
+        assert_eq!((kept(&shard), progress.more), (left, left > 0));
+    }
+    assert!(overdue(&shard, 60).is_empty());
+}
+
+#[test]
+fn changing_the_age_leaves_one_job_and_removing_it_leaves_none() {
+    let mut shard = group();
+    shard.send(GROUP, "ann", 1);
+    for seconds in [600, 300, 900] {
+        shard.run(max_age("ann", Some(seconds)).into()).unwrap();
+        pass(&mut shard, 10);
+    }
+    pass(&mut shard, 700_000);
+    assert_eq!((kept(&shard), jobs(&shard, &THREAD_RETENTION)), (1, 1));
+    shard.run(max_age("ann", None).into()).unwrap();
+    pass(&mut shard, 1_000_000);
+    assert_eq!((kept(&shard), jobs(&shard, &THREAD_RETENTION)), (1, 0));
+}
+
+#[test]
+fn a_hold_is_silent_and_survives_a_restore_and_a_split() {
+    let mut shard = group();
+    shard.send(GROUP, "ann", 1);
+    shard.run(max_age("ann", Some(1)).into()).unwrap();
+    let events = shard.events.len();
+    shard.run(hold(true)).unwrap();
+    assert_eq!(shard.events.len(), events);
+    let [_, upper] = split::divide(&shard, Slot::of_thread(GROUP).get().into());
+    for mut shard in [restore::restored(&shard.tables, shard.now), upper, shard] {
+        pass(&mut shard, 5_000);
+        shard.run(by_cluster(1)).unwrap();
+        assert_eq!(kept(&shard), 1);
+        assert!(ask(&shard, OverdueThreadsQuery { max_age_s: 1, after: None }).unwrap().threads.is_empty());
+        assert_eq!(ask(&shard, LegalHoldsQuery { after: None, limit: 9 }).unwrap().threads[0].hold.by, user("root"));
+        shard.run(hold(false)).unwrap();
+        pass(&mut shard, 0);
+        assert_eq!(kept(&shard), 0);
+    }
+}
+
+#[test]
+fn the_clusters_job_has_one_successor_while_there_is_a_maximum_age() {
+    let mut shard = Shard::eighth();
+    let set = |seconds| -> Op { SetClusterMaxAge { max_age: MaxAge { seconds } }.into() };
+    let cursor = SweepCursor { shard: 3, after: Some(GROUP) };
+    shard.run(set(Some(600))).unwrap();
+    shard.run(set(Some(6_000))).unwrap();
+    shard.now += 10;
+    assert_eq!(
+        run_due(&mut shard, &CLUSTER_RETENTION, |run| ContinueRetention { run: run.due, from: Some(cursor) }.into()),
+        2
+    );
+    shard.now += 10;
+    let finish = |run: RetentionRun| -> Op { ContinueRetention { run: run.due, from: None }.into() };
+    let resumed = run_due(&mut shard, &CLUSTER_RETENTION, |run| {
+        assert_eq!(run.from, cursor);
+        finish(run)
+    });
+    assert_eq!((resumed, run_due(&mut shard, &CLUSTER_RETENTION, finish), jobs(&shard, &CLUSTER_RETENTION)), (1, 0, 1));
+    shard.run(set(None)).unwrap();
+    shard.now += 100_000;
+    assert_eq!((run_due(&mut shard, &CLUSTER_RETENTION, finish), jobs(&shard, &CLUSTER_RETENTION)), (1, 0));
+}

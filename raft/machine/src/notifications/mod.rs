@@ -1,0 +1,12 @@
+//! Rules, rows and tests of notifications by push and mail.
+//!
+//! Owns: only the list of these modules.
+//! Must not know: consensus, or how rows are stored.
+
+pub(crate) mod audience;
+pub(crate) mod push;
+pub(crate) mod rows;
+#[cfg(test)]
+pub(crate) mod tests;
+pub(crate) mod wake;
+pub(crate) mod withdrawal;

@@ -1,0 +1,8 @@
+//! Row families of the `notifications` feature.
+//!
+//! Owns: only the list of these modules; [`crate::rows`] documents their tags and keys.
+//! Must not know: when a row is written or read.
+
+pub mod push_preferences;
+pub mod push_target;
+pub mod woken_thread;

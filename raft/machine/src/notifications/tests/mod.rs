@@ -1,0 +1,5 @@
+//! Tests of notifications by push and mail.
+
+pub(crate) mod push;
+pub(crate) mod wake;
+pub(crate) mod withdrawal;

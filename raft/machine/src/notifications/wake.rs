@@ -1,0 +1,355 @@
+//! Waking of devices that lack a message.
+//!
+//! Owns: at a thread's shard, when its members are looked after, and who has not read what; at a user's shard, which threads the
+//! user was woken for, and a push for each device.
+//! Must not know: who sends pushes.
+//! Invariants: each message is of one burst, and a user is woken once for a burst, however often its shard is told. A thread in
+//! which nobody can be woken costs nothing. No message waits for any of this, or is refused because of it.
+
+use super::rows::woken_thread::{WokenThreadKey, WokenThreadRow};
+use super::{audience, push};
+use crate::devices::rows::member_devices::{MemberDevicesKey, MemberDevicesRow};
+use crate::engine::apply::Outcome;
+use crate::engine::jobs;
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::{Lookup, Rule};
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::imports::quiet;
+use crate::messages::rows::message::{self, MessageKey, MessageMeta};
+use crate::messages::rows::position::PositionKey;
+use crate::messages::rows::watermark::WatermarkKey;
+use crate::threads::membership;
+use crate::threads::rows::head::{HeadKey, HeadRow};
+use crate::threads::rows::member::{MemberRow, SeqRange};
+use crate::threads::rows::thread::ThreadKey;
+use crate::threads::rows::user_thread::UserThreadKey;
+use crate::threads::view::View;
+use messenger_proto::channel_wake::{WAKE_CHANNEL, WakePage};
+use messenger_proto::command::{Command, MarkRead};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{CommandId, DeviceId, MessageId, Millis, Seq, ThreadId, UserId};
+use messenger_proto::job::{JobKind, NewJob, SUBJECT_JOBS_MAX};
+use messenger_proto::model::ThreadKind;
+use messenger_proto::push::{DevicePush, WOKEN_COUNTED};
+use messenger_proto::version::Version;
+use messenger_proto::wake::{
+    Burst, EndWake, Notify, Push, READ_ELSEWHERE, ReadElsewhere, ReadUpTo, ToWake, ToWakeAnswer, ToWakeQuery, WAKE,
+    WAKE_AFTER_MS, Wake, push_kind,
+};
+use messenger_proto::wire::Wire;
+use std::ops::ControlFlow;
+
+/// The messages of a burst that are considered. Later ones are covered by the notification of an earlier one, unless they mention a
+/// user.
+const BURST_MAX: usize = 256;
+/// The same limit, including those later mentions.
+const BURST_WITH_MENTIONS_MAX: usize = 4_096;
+/// The maximum number of messages that are read to find those.
+const BURST_SCANNED: usize = 20_000;
+
+/// Leaves a job, unless too many wait: then one of them does what it would.
+pub(crate) fn leave<T: Tables>(step: &mut Step<'_, T>, job: NewJob, command: CommandId) -> Result<bool, Stop> {
+    match jobs::add(step, job, command) {
+        Ok(()) => Ok(true),
+        Err(Stop::Refused(_)) => Ok(false),
+        Err(failed) => Err(failed),
+    }
+}
+
+/// Enqueues the first page of a channel's notifications, and returns whether it did.
+pub(crate) fn begin_pages<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    (page, due): (&WakePage, Millis),
+    command: CommandId,
+) -> Result<bool, Stop> {
+    // A page ends only after it has enqueued the next one, so a full queue of pages would never drain.
+    if jobs::waiting(&step.rows, &thread.into(), &WAKE_CHANNEL)? >= SUBJECT_JOBS_MAX / 2 {
+        return Ok(false);
+    }
+    leave(step, NewJob { kind: WAKE_CHANNEL, subject: thread.into(), due, payload: page.to_wire().into() }, command)
+}
+
+/// Enqueues the job for a burst, and returns whether it did.
+fn schedule<T: Tables>(
+    step: &mut Step<'_, T>,
+    (thread, head): (ThreadId, &HeadRow),
+    (burst, due): (Burst, Millis),
+    command: CommandId,
+) -> Result<bool, Stop> {
+    if head.channel {
+        return begin_pages(step, thread, (&WakePage { burst, withdraws: false, after: None }, due), command);
+    }
+    leave(step, NewJob { kind: WAKE, subject: thread.into(), due, payload: burst.to_wire().into() }, command)
+}
+
+/// A message was stored: has its burst looked into, if it begins one.
+pub(crate) fn sent<T: Tables>(
+    step: &mut Step<'_, T>,
+    (thread, head): (ThreadId, &mut HeadRow),
+    (seq, meta): (Seq, &MessageMeta),
+    command: CommandId,
+) -> Result<(), Stop> {
+    let at = meta.id.created_at();
+    let notifies_nobody = meta.control || (head.channel && meta.audience.is_none());
+    if !head.pushes || notifies_nobody || head.burst_until.is_some_and(|until| at < until) {
+        return Ok(());
+    }
+    let until = Millis(at.0.saturating_add(WAKE_AFTER_MS));
+    let burst = Burst { after: Seq(seq.0.saturating_sub(1)), until };
+    if schedule(step, (thread, head), (burst, until), command)? {
+        head.burst_until = Some(until);
+    }
+    Ok(())
+}
+
+/// The shard of a member that joined has answered: what was said meanwhile is looked into, as nobody knew yet that the member can
+/// be woken.
+pub(crate) fn arrived<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    joined: Seq,
+    command: CommandId,
+) -> Result<(), Stop> {
+    let head = step.head(thread)?;
+    let Some(last) = head.last.as_ref().filter(|last| last.seq > joined && !quiet::contains(&head, last.seq)) else {
+        return Ok(());
+    };
+    // No later than the bursts that have these messages, so that nobody else is woken again.
+    let until = Millis(last.id.created_at().0.saturating_add(1));
+
+    let due = Millis(step.now.0.saturating_add(WAKE_AFTER_MS));
+    schedule(step, (thread, &head), (Burst { after: joined, until }, due), command).map(drop)
+}
+
+/// A member is about to have read on: its other devices are told, if one may have been woken for what it reads.
+pub(crate) fn read<T: Tables>(step: &mut Step<'_, T>, op: &MarkRead, command: CommandId) -> Result<(), Stop> {
+    let MarkRead { thread, user, up_to, device } = op.clone();
+    let head = step.head(thread)?;
+    if !head.pushes || !can_be_woken(&step.rows, thread, &user)? {
+        return Ok(());
+    }
+    let marks = step.get(&WatermarkKey { thread, user: user.clone() })?.unwrap_or_default();
+    let unread = SeqRange { first: Seq(marks.read_seq().0.saturating_add(1)), last: head.seq };
+    let mut oldest = None;
+    rows::scan::<MessageKey>(&step.rows, &message::messages(thread, unread), Direction::Forward, |_, row| {
+        oldest = Some(message::meta_of(row)?.id);
+        Ok(ControlFlow::Break(()))
+    })?;
+    let was_woken = |id: MessageId| step.now.0 >= id.created_at().0.saturating_add(WAKE_AFTER_MS);
+    if !oldest.is_some_and(|id| id <= up_to && was_woken(id)) {
+        return Ok(());
+    }
+    let payload = ReadElsewhere { user, read: ReadUpTo { message: up_to, device } }.to_wire().into();
+    leave(step, NewJob { kind: READ_ELSEWHERE, subject: thread.into(), due: step.now, payload }, command).map(drop)
+}
+
+/// Whether a member has a device with a push target.
+pub(crate) fn can_be_woken(tables: &impl Tables, thread: ThreadId, user: &UserId) -> Result<bool, TableError> {
+    let devices = rows::get(tables, &MemberDevicesKey { thread, user: user.clone() })?;
+    Ok(devices.is_some_and(|devices| !devices.pushes.is_empty()))
+}
+
+impl Lookup for ToWakeQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<ToWakeAnswer, Stop> {
+        let is_channel = rows::get(tables, &HeadKey { thread: self.thread })?.is_some_and(|head| head.channel);
+        let wanted = |meta: &MessageMeta| !meta.deleted && (!is_channel || meta.audience.is_some());
+        let said = messages_of(tables, self.thread, &self.burst, wanted)?;
+        if let Some(user) = &self.user {
+            let found = to_wake(tables, self.thread, user.clone(), &said, now)?;
+            return Ok(ToWakeAnswer { members: found.into_iter().collect() });
+        }
+        let range = KeyWriter::of::<MemberDevicesKey>().thread(self.thread).range();
+        let known = rows::collect::<MemberDevicesKey>(tables, &range, Direction::Forward, usize::MAX)?;
+        let mut members = Vec::new();
+        for (MemberDevicesKey { user, .. }, MemberDevicesRow { pushes, .. }) in known {
+            if pushes.is_empty() {
+                continue;
+            }
+            let found = to_wake(tables, self.thread, user, &said, now)?;
+            // Whoever has it on all devices costs its shard nothing.
+            members.extend(found.filter(|found| pushes.iter().any(|device| !found.reached.contains(device))));
+        }
+        Ok(ToWakeAnswer { members })
+    }
+}
+
+/// The burst's wanted messages, oldest first and without control messages and quiet imported ones.
+pub(crate) fn messages_of(
+    tables: &impl Tables,
+    thread: ThreadId,
+    burst: &Burst,
+    wanted: impl Fn(&MessageMeta) -> bool,
+) -> Result<Vec<(Seq, MessageMeta)>, Stop> {
+    let range = SeqRange { first: Seq(burst.after.0.saturating_add(1)), last: Seq(u64::MAX) };
+    let head = rows::get(tables, &HeadKey { thread })?.unwrap_or_default();
+    let (mut said, mut scanned) = (Vec::new(), 0);
+    for range in quiet::exclude(&head, vec![range]) {
+        rows::scan::<MessageKey>(tables, &message::messages(thread, range), Direction::Forward, |key, row| {
+            let meta = message::meta_of(row)?;
+            scanned += 1;
+            if meta.id.created_at() >= burst.until || said.len() >= BURST_WITH_MENTIONS_MAX || scanned > BURST_SCANNED {
+                return Ok(ControlFlow::Break(()));
+            }
+            let has_mentions = meta.audience.as_ref().is_some_and(|to| to.everyone || !to.mentions.is_empty());
+            if wanted(&meta) && !meta.control && (said.len() < BURST_MAX || has_mentions) {
+                said.push((key.seq, meta));
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+    }
+    Ok(said)
+}
+
+/// What a member is to be woken for, if anything.
+pub(crate) fn to_wake(
+    tables: &impl Tables,
+    thread: ThreadId,
+    user: UserId,
+    said: &[(Seq, MessageMeta)],
+    now: Millis,
+) -> Result<Option<ToWake>, Stop> {
+    // Once its shard has answered that it joined, this is looked into again: see [`arrived`].
+    if membership::is_arriving(tables, thread, &user)? {
+        return Ok(None);
+    }
+    let Some(view) = View::find(tables, thread, &user)? else { return Ok(None) };
+    let settings = view.member.settings.as_ref();
+    let read = read_seq(tables, thread, &user, &view.member)?;
+    let (mut newest, mut notify) = (None, Notify::Silent);
+    for (seq, meta) in said.iter().filter(|(seq, meta)| *seq > read && meta.sender != user) {
+        if view.member.sees(*seq)
+            && !view.visibility.hides(tables, &meta.sender, *seq)?
+            && let Some(level) = audience::notifies(&view, *seq, meta)?
+        {
+            newest = Some((*seq, meta));
+            notify = notify.max(level);
+        }
+    }
+    let Some((seq, meta)) = newest else { return Ok(None) };
+    if notify < Notify::Urgent && settings.is_some_and(|settings| settings.muted_until > Some(now)) {
+        return Ok(None);
+    }
+    // Strangers make no sound.
+    let notify = if view.member.is_request() { Notify::Silent } else { notify };
+    let is_group = rows::expect(tables, &ThreadKey { thread })?.kind != ThreadKind::OneToOne;
+    let reached = reached(tables, thread, &user, seq)?;
+    Ok(Some(ToWake { message: meta.id, sender: meta.sender.clone(), user, notify, is_group, reached }))
+}
+
+/// How far a member has read a thread, including a message request, whose reads move no watermark.
+pub(crate) fn read_seq(
+    tables: &impl Tables,
+    thread: ThreadId,
+    user: &UserId,
+    member: &MemberRow,
+) -> Result<Seq, TableError> {
+    let marks = rows::get(tables, &WatermarkKey { thread, user: user.clone() })?.unwrap_or_default();
+    let held = member.settings.as_ref().and_then(|settings| settings.read.as_ref()).map_or(Seq(0), |read| read.seq);
+    Ok(marks.read_seq().max(held))
+}
+
+/// The member's devices that have acknowledged an event.
+fn reached(tables: &impl Tables, thread: ThreadId, user: &UserId, seq: Seq) -> Result<Vec<DeviceId>, TableError> {
+    let range = KeyWriter::of::<PositionKey>().thread(thread).user(user).range();
+    let positions = rows::collect::<PositionKey>(tables, &range, Direction::Forward, usize::MAX)?;
+    let reached = positions.into_iter().filter(|(_, row)| row.position.seq >= seq);
+    Ok(reached.map(|(key, _)| key.device).collect())
+}
+
+/// How many threads a user was woken for and has not read since, up to [`WOKEN_COUNTED`].
+pub(crate) fn woken(tables: &impl Tables, user: &UserId) -> Result<u32, TableError> {
+    let range = KeyWriter::of::<WokenThreadKey>().slotted_user(user).range();
+    let woken = rows::collect::<WokenThreadKey>(tables, &range, Direction::Forward, WOKEN_COUNTED)?;
+    Ok(u32::try_from(woken.len()).unwrap_or(u32::MAX))
+}
+
+/// How far a user was woken for a thread, if it has not read that since.
+pub(crate) fn latest(tables: &impl Tables, user: &UserId, thread: ThreadId) -> Result<Option<Millis>, TableError> {
+    Ok(rows::get(tables, &WokenThreadKey { user: user.clone(), thread })?.map(|row| row.until))
+}
+
+/// The user was woken for nothing.
+pub(crate) fn forget_all<T: Tables>(step: &mut Step<'_, T>, user: &UserId) -> Result<(), TableError> {
+    let range = KeyWriter::of::<WokenThreadKey>().slotted_user(user).range();
+    // No more than the threads that a user may be in.
+    for (key, _) in rows::collect::<WokenThreadKey>(&step.rows, &range, Direction::Forward, usize::MAX)? {
+        step.delete(&key);
+    }
+    Ok(())
+}
+
+/// Removes a thread from the user's badge count.
+pub(crate) fn forget<T: Tables>(step: &mut Step<'_, T>, user: &UserId, thread: ThreadId) -> Result<(), TableError> {
+    let key = WokenThreadKey { user: user.clone(), thread };
+    if step.get(&key)?.is_some() {
+        step.delete(&key);
+    }
+    Ok(())
+}
+
+/// Leaves a push for each of a user's devices but some; whether it left any.
+pub(crate) fn push_to<T: Tables>(
+    step: &mut Step<'_, T>,
+    user: &UserId,
+    but: &[DeviceId],
+    push: impl Fn(DeviceId) -> Push,
+    command: CommandId,
+) -> Result<bool, Stop> {
+    let mut any = false;
+    for DevicePush { device, target } in push::targets(&step.rows, user)? {
+        if but.contains(&device) {
+            continue;
+        }
+        let kind: JobKind = push_kind(target.platform);
+        let payload = push(device).to_wire().into();
+        any |= leave(step, NewJob { kind, subject: user.clone().into(), due: step.now, payload }, command)?;
+    }
+    Ok(any)
+}
+
+impl Rule for Wake {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        if step.shard.version < Version::SEVEN {
+            return refuse(ErrorCode::Unavailable, "notifications require version 7, which is not active yet");
+        }
+        let Self { user, thread, burst, reached, is_group } = self;
+        let key = WokenThreadKey { user: user.clone(), thread: *thread };
+        let was_woken = step.get(&key)?.is_some_and(|row| row.until >= burst.until);
+        let has_left = step.get(&UserThreadKey { user: user.clone(), thread: *thread })?.is_none();
+        if was_woken || has_left || !push::preferences(&step.rows, user)?.wants(*is_group) {
+            return Ok(Outcome::done(None));
+        }
+        let at = step.now;
+        let push =
+            |device| Push { device, thread: *thread, burst: Some(burst.clone()), read: None, at, withdrawn: None };
+        if push_to(step, user, reached, push, command.id)? {
+            step.put(&key, &WokenThreadRow { until: burst.until });
+        }
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Rule for EndWake {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        let Self { user, thread, read, until } = self;
+        let woken = step.get(&WokenThreadKey { user: user.clone(), thread: *thread })?;
+        let is_over = |woken: WokenThreadRow| {
+            let is_read = |read: &ReadUpTo| read.message.created_at().0.saturating_add(WAKE_AFTER_MS) >= woken.until.0;
+            until.is_none_or(|until| woken.until <= until) && read.as_ref().is_none_or(is_read)
+        };
+        if !woken.is_some_and(is_over) {
+            return Ok(Outcome::done(None));
+        }
+        forget(step, user, *thread)?;
+        if let Some(ReadUpTo { message, device }) = read {
+            let at = step.now;
+            let push =
+                |device| Push { device, thread: *thread, burst: None, read: Some(*message), at, withdrawn: None };
+            push_to(step, user, device.as_slice(), push, command.id)?;
+        }
+        Ok(Outcome::done(None))
+    }
+}

@@ -1,0 +1,218 @@
+//! Withdrawal of outdated notifications.
+//!
+//! A notification is outdated when its message is deleted or expires, or when the user hides, declines, archives, mutes or leaves
+//! the thread. The thread's shard enqueues a job, which queries what is still unread and sends the result to each user's shard.
+//! That shard corrects the badge count and enqueues a push for each device.
+//!
+//! Owns: when that job is enqueued, which unread messages still justify a notification, and the effect on the user's shard.
+//! Must not know: how pushes are sent.
+//! Invariants: all of this requires version 8. The job reads the thread's current state, so one job covers any number of
+//! deletions, and a repeated run sends nothing. No command is rejected because of a withdrawal.
+
+use super::rows::woken_thread::{WokenThreadKey, WokenThreadRow};
+use super::{audience, wake};
+use crate::devices::rows::member_devices::MemberDevicesKey;
+use crate::engine::apply::Outcome;
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::{Lookup, Rule};
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::messages::rows::message::{self, MessageKey, MessageMeta};
+use crate::threads::rows::head::{HeadKey, HeadRow};
+use crate::threads::rows::member::{MemberRow, SeqRange};
+use crate::threads::view::View;
+use messenger_proto::channel_wake::WakePage;
+use messenger_proto::command::Command;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{CommandId, MessageId, Millis, Seq, ThreadId, UserId};
+use messenger_proto::inbox::{SetThreadSettings, ThreadState};
+use messenger_proto::job::NewJob;
+use messenger_proto::version::Version;
+use messenger_proto::wake::{
+    Burst, Notify, Push, ToWithdraw, ToWithdrawAnswer, ToWithdrawQuery, WAKE_AFTER_MS, WAKE_WITHIN_MS, WITHDRAW,
+    WithdrawJob, WithdrawNotification, Withdrawn,
+};
+use messenger_proto::wire::Wire;
+use std::ops::ControlFlow;
+
+/// How many of a thread's newest messages are searched for an unread one. Older messages do not keep a notification.
+const SEARCHED_MAX: usize = 256;
+
+fn job(thread: ThreadId, user: Option<UserId>, due: Millis) -> NewJob {
+    NewJob { kind: WITHDRAW, subject: thread.into(), due, payload: WithdrawJob { user }.to_wire().into() }
+}
+
+/// Schedules the withdrawal of the notifications of a message that was deleted or has expired.
+pub(crate) fn message_deleted<T: Tables>(
+    step: &mut Step<'_, T>,
+    MessageKey { thread, seq }: MessageKey,
+    meta: &MessageMeta,
+) -> Result<(), Stop> {
+    if step.shard.version < Version::EIGHT || meta.control {
+        return Ok(());
+    }
+    let head = step.head(thread)?;
+    if !head.pushes || head.withdrawal_due.is_some_and(|due| step.now < due) {
+        return Ok(());
+    }
+    // The delay lets the message's burst end, and keeps the withdrawal from overtaking a push that is in flight.
+    let due = Millis(step.now.0.saturating_add(WAKE_AFTER_MS));
+    // A job id takes only its random bits from the command id, and the message id has such bits too.
+    let command = CommandId(meta.id.0.to_be_bytes());
+    if head.channel {
+        let until = Millis(meta.id.created_at().0.saturating_add(1));
+        if meta.audience.is_some() && step.now.0 < until.0.saturating_add(WAKE_WITHIN_MS) {
+            let burst = Burst { after: Seq(seq.0.saturating_sub(1)), until };
+            wake::begin_pages(step, thread, (&WakePage { burst, withdraws: true, after: None }, due), command)?;
+        }
+    } else if wake::leave(step, job(thread, None, due), command)? {
+        step.put(&HeadKey { thread }, &HeadRow { withdrawal_due: Some(due), ..head });
+    }
+    Ok(())
+}
+
+/// Schedules the withdrawal of a member's notification if the member hides, declines, archives or mutes an unread thread.
+pub(crate) fn settings_changed<T: Tables>(
+    step: &mut Step<'_, T>,
+    op: &SetThreadSettings,
+    member: &MemberRow,
+    command: CommandId,
+) -> Result<(), Stop> {
+    let dismisses = op.hidden == Some(true)
+        || op.archived == Some(true)
+        || op.state == Some(ThreadState::Declined)
+        || op.muted_until.as_ref().is_some_and(|change| change.to > Some(step.now));
+    if dismisses { member_dismissed(step, (op.thread, &op.user), member, command) } else { Ok(()) }
+}
+
+/// Schedules a check of a member's notification, after the member has done something that may make it outdated.
+pub(crate) fn member_dismissed<T: Tables>(
+    step: &mut Step<'_, T>,
+    (thread, user): (ThreadId, &UserId),
+    member: &MemberRow,
+    command: CommandId,
+) -> Result<(), Stop> {
+    if step.shard.version < Version::EIGHT || !wake::can_be_woken(&step.rows, thread, user)? {
+        return Ok(());
+    }
+    let read = wake::read_seq(&step.rows, thread, user, member)?;
+    if step.head(thread)?.last.is_some_and(|last| last.seq > read) {
+        wake::leave(step, job(thread, Some(user.clone()), step.now), command)?;
+    }
+    Ok(())
+}
+
+/// In the user's shard: removes a thread that the user has left from the badge count, and withdraws its notification.
+pub(crate) fn member_left<T: Tables>(
+    step: &mut Step<'_, T>,
+    user: &UserId,
+    thread: ThreadId,
+    command: CommandId,
+) -> Result<(), Stop> {
+    let woken = step.get(&WokenThreadKey { user: user.clone(), thread })?;
+    wake::forget(step, user, thread)?;
+    match woken.filter(|_| step.shard.version >= Version::EIGHT) {
+        Some(woken) => push(step, (user, thread), &Withdrawn { before: woken.until, deleted: false }, None, command),
+        None => Ok(()),
+    }
+}
+
+/// Enqueues a push that withdraws a notification, or replaces it with one for `unread`, for each of the user's devices.
+fn push<T: Tables>(
+    step: &mut Step<'_, T>,
+    (user, thread): (&UserId, ThreadId),
+    withdrawn: &Withdrawn,
+    unread: Option<&Burst>,
+    command: CommandId,
+) -> Result<(), Stop> {
+    let at = step.now;
+    let push =
+        |device| Push { device, thread, burst: unread.cloned(), read: None, at, withdrawn: Some(withdrawn.clone()) };
+    wake::push_to(step, user, &[], push, command).map(drop)
+}
+
+impl Lookup for ToWithdrawQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<ToWithdrawAnswer, Stop> {
+        let newest = newest_messages(tables, self.thread)?;
+        if let Some(user) = &self.user {
+            return Ok(ToWithdrawAnswer { members: vec![unread_of(tables, self.thread, user.clone(), &newest, now)?] });
+        }
+        let range = KeyWriter::of::<MemberDevicesKey>().thread(self.thread).range();
+        let mut members = Vec::new();
+        for (key, devices) in rows::collect::<MemberDevicesKey>(tables, &range, Direction::Forward, usize::MAX)? {
+            if !devices.pushes.is_empty() {
+                let found = unread_of(tables, self.thread, key.user, &newest, now)?;
+                members.extend(found.deleted.is_some().then_some(found));
+            }
+        }
+        Ok(ToWithdrawAnswer { members })
+    }
+}
+
+/// A thread's newest messages, newest first, without quiet imported ones.
+pub(crate) fn newest_messages(tables: &impl Tables, thread: ThreadId) -> Result<Vec<(Seq, MessageMeta)>, TableError> {
+    let mut newest = Vec::new();
+    message::newest_first(tables, thread, SeqRange { first: Seq(1), last: Seq(u64::MAX) }, |key, row| {
+        newest.push((key.seq, message::meta_of(row)?));
+        Ok(if newest.len() < SEARCHED_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+    })?;
+    let head = rows::get(tables, &HeadKey { thread })?.unwrap_or_default();
+    newest.retain(|(seq, _)| !crate::imports::quiet::contains(&head, *seq));
+    Ok(newest)
+}
+
+/// Finds the newest message that justifies a member's notification, and the deleted messages after it.
+pub(crate) fn unread_of(
+    tables: &impl Tables,
+    thread: ThreadId,
+    user: UserId,
+    newest: &[(Seq, MessageMeta)],
+    now: Millis,
+) -> Result<ToWithdraw, TableError> {
+    let mut found = ToWithdraw { user, unread: None, deleted: None };
+    let Some(view) = View::find(tables, thread, &found.user)? else { return Ok(found) };
+    let settings = view.member.settings.clone().unwrap_or_default();
+    let dismissed =
+        wake::read_seq(tables, thread, &found.user, &view.member)?.max(settings.archived_at.unwrap_or(Seq(0)));
+    let is_muted = settings.muted_until > Some(now);
+    for (seq, meta) in newest.iter().take_while(|(seq, _)| *seq > dismissed) {
+        let is_heard = audience::notifies(&view, *seq, meta)?.is_some_and(|level| !is_muted || level == Notify::Urgent);
+        let notifies = !meta.control && meta.sender != found.user && is_heard;
+        if !notifies || !view.member.sees(*seq) || view.visibility.hides(tables, &meta.sender, *seq)? {
+            continue;
+        }
+        if !meta.deleted {
+            let until = Millis(meta.id.created_at().0.saturating_add(1));
+            found.unread = Some(Burst { after: Seq(seq.0.saturating_sub(1)), until });
+            break;
+        }
+        found.deleted = Some(meta.id);
+    }
+    Ok(found)
+}
+
+impl Rule for WithdrawNotification {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        if step.shard.version < Version::EIGHT {
+            return refuse(
+                ErrorCode::Unavailable,
+                "withdrawing notifications requires version 8, which is not active yet",
+            );
+        }
+        let Self { user, thread, unread, deleted, as_of } = self;
+        let key = WokenThreadKey { user: user.clone(), thread: *thread };
+        let Some(woken) = step.get(&key)?.filter(|woken| woken.until <= *as_of) else { return Ok(Outcome::done(None)) };
+        // The user was not notified of a message that was sent after the latest burst.
+        let deleted_at = deleted.map(MessageId::created_at).filter(|at| *at < woken.until);
+        match (unread, deleted_at) {
+            (None, _) => step.delete(&key),
+            // Moving the row back to the remaining message lets a read of that message end it, and makes a repeat a no-op.
+            (Some(unread), Some(at)) => step.put(&key, &WokenThreadRow { until: unread.until.min(at) }),
+            (Some(_), None) => return Ok(Outcome::done(None)),
+        }
+        let withdrawn = Withdrawn { before: woken.until, deleted: deleted_at.is_some() };
+        push(step, (user, *thread), &withdrawn, unread.as_ref(), command.id)?;
+        Ok(Outcome::done(None))
+    }
+}

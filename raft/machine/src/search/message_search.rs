@@ -1,0 +1,283 @@
+//! Rows that message search reads.
+//!
+//! Owns: which messages of a readable thread changed in a range of events, and which of them a viewer can read.
+//! Must not know: the index, or the query syntax.
+//! Invariants: changes nothing. Every change to the text of a message has an event number in its thread, so an index that is
+//! current up to one event is brought up to date by [`changes`] alone. [`ViewerAccess`] applies the same rules as history.
+
+use crate::engine::rows;
+use crate::engine::rows::key::{Key, KeyWriter};
+use crate::engine::rows::of_message::of_message;
+use crate::engine::rows::shard::ShardKey;
+use crate::engine::rule::Lookup;
+use crate::engine::step::{Stop, refuse};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::messages::disappear;
+use crate::messages::query::receipts;
+use crate::messages::rows::event::EventKey;
+use crate::messages::rows::message::{self, MessageKey, MessageRow};
+use crate::search::rows::readable_thread::ReadableThreadKey;
+use crate::threads::list;
+use crate::threads::membership;
+use crate::threads::rows::head::HeadKey;
+use crate::threads::rows::member::SeqRange;
+use crate::threads::view::View;
+use crate::users::rows::earlier_text::EarlierTextKey;
+use bytes::Bytes;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::event::ThreadEventBody;
+use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId, UserId};
+use messenger_proto::message_search::{ReadableThreads, ReadableThreadsQuery, SearchMessages, SearchMessagesAnswer};
+use messenger_proto::model::Message;
+use messenger_proto::slot::Slot;
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::ops::{ControlFlow, Range};
+
+/// The number of bytes that reading a row counts for, in addition to its text.
+pub const ROW_COST: usize = 400;
+
+impl Lookup for ReadableThreadsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<ReadableThreads, Stop> {
+        let readable = list::index(tables, &self.user)?.into_iter().filter(|(_, row)| row.readable);
+        Ok(ReadableThreads { threads: readable.map(|(key, _)| key.thread).collect() })
+    }
+}
+
+/// The rows alone decide whether the search is allowed. The replica, which has the index, then finds the matches.
+impl Lookup for SearchMessages {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<SearchMessagesAnswer, Stop> {
+        for thread in self.threads.iter().filter(|_| self.is_explicit) {
+            if !View::open(tables, *thread, &self.viewer)?.head.readable {
+                let detail = "the thread is end-to-end encrypted, so only its members' devices can search it";
+                return refuse(ErrorCode::NotSearchable, detail);
+            }
+        }
+        Ok(SearchMessagesAnswer { partial: true, ..SearchMessagesAnswer::default() })
+    }
+
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        for thread in self.threads.iter().filter(|_| self.is_explicit) {
+            if membership::is_arriving(tables, *thread, &self.viewer)? {
+                return Ok(None);
+            }
+        }
+        Ok(Some(self))
+    }
+}
+
+/// Up to `limit` readable threads of the shard that follow `after` in key order. There are none while a backup is being loaded,
+/// because a thread's rows may be incomplete.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn readable_threads(
+    tables: &impl Tables,
+    after: Option<ThreadId>,
+    limit: usize,
+) -> Result<Vec<ThreadId>, TableError> {
+    if rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|load| !load.whole) {
+        return Ok(Vec::new());
+    }
+    let mut range = KeyWriter::of::<ReadableThreadKey>().range();
+    if let Some(thread) = after {
+        range = range.after(&ReadableThreadKey { thread });
+    }
+    let found = rows::collect::<ReadableThreadKey>(tables, &range, Direction::Forward, limit)?;
+    Ok(found.into_iter().map(|(key, _)| key.thread).collect())
+}
+
+/// The smallest range of slots that holds all of the shard's readable threads, if it has any.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn readable_slots(tables: &impl Tables) -> Result<Option<Range<u16>>, TableError> {
+    let all = KeyWriter::of::<ReadableThreadKey>().range();
+    let outermost = |direction| {
+        let found = rows::collect::<ReadableThreadKey>(tables, &all, direction, 1)?;
+        Ok::<_, TableError>(found.first().map(|(key, _)| Slot::of_thread(key.thread).get()))
+    };
+    Ok(outermost(Direction::Forward)?.zip(outermost(Direction::Backward)?).map(|(first, last)| first..last + 1))
+}
+
+/// The number of a thread's last event, or `None` unless the thread is readable.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn last_event(tables: &impl Tables, thread: ThreadId) -> Result<Option<Seq>, TableError> {
+    Ok(rows::get(tables, &HeadKey { thread })?.filter(|head| head.readable).map(|head| head.seq))
+}
+
+/// The current state of a message that was sent or changed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Change {
+    /// The message's id.
+    pub id: MessageId,
+    /// Its sender.
+    pub sender: UserId,
+    /// Whether it has attachments.
+    pub has_attachments: bool,
+    /// Its text, and the earlier texts that members who block the sender still see. Empty if it was deleted.
+    pub texts: Vec<Bytes>,
+    /// Whether it may have had another text before.
+    pub replaces: bool,
+}
+
+/// The messages that some events sent or changed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Changes {
+    /// The messages, by their sequence numbers.
+    pub messages: BTreeMap<Seq, Change>,
+    /// The last event that is covered.
+    pub through: Seq,
+}
+
+/// Reads the messages that the events in `range` sent or changed. Each row is charged to `budget`, and the result covers fewer
+/// events, but at least one, if that runs out. With `only_sends`, the caller knows that the events changed no text.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn changes(
+    tables: &impl Tables,
+    thread: ThreadId,
+    range: SeqRange,
+    only_sends: bool,
+    budget: &mut usize,
+) -> Result<Changes, TableError> {
+    let (mut messages, mut through) = (BTreeMap::new(), range.last);
+    // Each of the two scans can use half of the budget, so that neither keeps the other from advancing.
+    let reserved = if only_sends { 0 } else { *budget / 2 };
+    let mut spend = |seq: Seq, cost: usize, floor: usize, through: &mut Seq| {
+        *budget = budget.saturating_sub(cost);
+        if *budget > floor {
+            return ControlFlow::Continue(());
+        }
+        *through = seq;
+        ControlFlow::Break(())
+    };
+    let mut sent = |key: MessageKey, row: Bytes| {
+        let change = change(tables, key, rows::decode::<MessageKey>(row)?, false)?;
+        let cost = change.cost();
+        messages.insert(key.seq, change);
+        Ok(spend(key.seq, cost, reserved, &mut through))
+    };
+    if range.first == range.last {
+        // A single lookup is much cheaper than a scan.
+        let key = MessageKey { thread, seq: range.first };
+        tables.get(&key.encode())?.map(|row| sent(key, row)).transpose()?;
+    } else {
+        let keys = message::messages(thread, range);
+        rows::scan(tables, &keys, Direction::Forward, |key, row| sent(key, Bytes::copy_from_slice(row)))?;
+    }
+    if !only_sends {
+        let keys = KeyWriter::of::<EventKey>().thread(thread).numbers(range.first, through);
+        rows::scan::<EventKey>(tables, &keys, Direction::Forward, |event, row| {
+            let mut cost = ROW_COST;
+            if let Some(seq) = rewritten(&rows::decode::<EventKey>(Bytes::copy_from_slice(row))?.body) {
+                match messages.entry(seq) {
+                    Entry::Occupied(known) => known.into_mut().replaces = true,
+                    Entry::Vacant(vacant) => {
+                        let key = MessageKey { thread, seq };
+                        cost = vacant.insert(change(tables, key, rows::expect(tables, &key)?, true)?).cost();
+                    }
+                }
+            }
+            Ok(spend(event.seq, cost, 0, &mut through))
+        })?;
+        messages.retain(|seq, _| *seq <= through);
+    }
+    Ok(Changes { messages, through })
+}
+
+/// The message whose text an event replaced, removed or restored.
+#[must_use]
+pub fn rewritten(event: &ThreadEventBody) -> Option<Seq> {
+    match event {
+        ThreadEventBody::Edited(edited) => Some(edited.of.seq),
+        ThreadEventBody::Deleted(deleted) => Some(deleted.of.seq),
+        ThreadEventBody::Resent(resent) => Some(resent.of.seq),
+        _ => None,
+    }
+}
+
+impl Change {
+    fn cost(&self) -> usize {
+        ROW_COST + self.texts.iter().map(Bytes::len).sum::<usize>()
+    }
+}
+
+fn change(tables: &impl Tables, key: MessageKey, row: MessageRow, replaces: bool) -> Result<Change, TableError> {
+    let mut texts = Vec::new();
+    if row.readable && !row.meta.deleted {
+        texts.extend(row.ciphertext);
+        if row.earlier_versions {
+            let keys = of_message::<EarlierTextKey>(key);
+            let earlier = rows::collect::<EarlierTextKey>(tables, &keys, Direction::Forward, usize::MAX)?;
+            texts.extend(earlier.into_iter().map(|(_, text)| text.ciphertext));
+        }
+    }
+    let has_attachments = !row.attachments.is_empty();
+    Ok(Change { id: row.meta.id, sender: row.meta.sender, has_attachments, texts, replaces })
+}
+
+/// What the viewer of a search can read. A thread's rows are read when the thread is first needed.
+pub struct ViewerAccess<'a, T: Tables> {
+    tables: &'a T,
+    query: &'a SearchMessages,
+    now: Millis,
+    views: BTreeMap<ThreadId, Option<View<'a, T>>>,
+}
+
+impl<'a, T: Tables> ViewerAccess<'a, T> {
+    /// What the query's viewer can read at the time `clock`.
+    ///
+    /// # Errors
+    /// [`TableError`] when storage fails or a row is corrupt.
+    pub fn new(tables: &'a T, query: &'a SearchMessages, clock: Millis) -> Result<Self, TableError> {
+        let now = rows::get(tables, &ShardKey)?.map_or(clock, |shard| shard.last.max(clock));
+        Ok(Self { tables, query, now, views: BTreeMap::new() })
+    }
+
+    fn view(&mut self, thread: ThreadId) -> Result<Option<&View<'a, T>>, TableError> {
+        let view = match self.views.entry(thread) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(vacant) => {
+                let is_arriving = membership::is_arriving(self.tables, thread, &self.query.viewer)?;
+                vacant.insert(View::find(self.tables, thread, &self.query.viewer)?.filter(|_| !is_arriving))
+            }
+        };
+        Ok(view.as_ref())
+    }
+
+    /// Whether the viewer is a member and the event lies in the viewer's history. Reads no message.
+    ///
+    /// # Errors
+    /// [`TableError`] when storage fails or a row is corrupt.
+    pub fn covers(&mut self, thread: ThreadId, seq: Seq) -> Result<bool, TableError> {
+        Ok(self.view(thread)?.is_some_and(|view| view.member.sees(seq)))
+    }
+
+    /// The message as the viewer sees it, without receipts, or `None` if it is hidden, deleted or expired.
+    ///
+    /// # Errors
+    /// [`TableError`] when storage fails or a row is corrupt.
+    pub fn message(&mut self, thread: ThreadId, seq: Seq) -> Result<Option<Message>, TableError> {
+        let (tables, query, now) = (self.tables, self.query, self.now);
+        let Some(view) = self.view(thread)?.filter(|view| view.member.sees(seq)) else { return Ok(None) };
+        let key = MessageKey { thread, seq };
+        let Some(row) = rows::get(tables, &key)? else { return Ok(None) };
+        let is_gone = row.meta.deleted || disappear::is_over(row.expires_at, now);
+        if is_gone || !row.readable || view.visibility.hides(tables, &row.meta.sender, seq)? {
+            return Ok(None);
+        }
+        view.message(Some(&query.device), key, row).map(Some)
+    }
+
+    /// Adds the receipt counts to the viewer's own messages.
+    ///
+    /// # Errors
+    /// [`TableError`] when storage fails or a row is corrupt.
+    pub fn count_receipts(&self, messages: &mut [Message]) -> Result<(), TableError> {
+        receipts::count_own(self.tables, &self.query.viewer, messages)
+    }
+}

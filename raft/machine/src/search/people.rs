@@ -1,0 +1,74 @@
+//! Search for users by the words of their names.
+//!
+//! Owns: who of a shard's users is found, in the order of words, and how much is looked at for it.
+//! Must not know: other shards, or how a word matches.
+//! Invariants: a user is found once, by the first of its words that match; nobody finds whoever keeps them away. A question looks
+//! at [`SEARCHED_NAMES_MAX`] names at most and says how far it got, so its cost does not grow with the users there are.
+
+use super::rows::name_word::NameWordKey;
+use crate::engine::rows;
+use crate::engine::rows::key::{KeyRange, KeyWriter};
+use crate::engine::rule::Lookup;
+use crate::engine::step::{Stop, refuse};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::users::blocks;
+use crate::users::profiles;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::Millis;
+use messenger_proto::limits::{PAGE_MAX, SEARCHED_NAMES_MAX};
+use messenger_proto::profile::{NamePlace, NameWord, SearchUsers, SearchUsersAnswer};
+use messenger_text::names;
+use std::ops::ControlFlow;
+
+impl Lookup for SearchUsers {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<SearchUsersAnswer, Stop> {
+        if self.words.is_empty() {
+            return refuse(ErrorCode::InvalidRequest, "the search query is empty");
+        }
+        let limit = self.limit.clamp(1, PAGE_MAX + 1) as usize;
+        let (mut found, mut looked_at, mut searched_to) = (Vec::new(), 0, self.after.clone());
+        for mut range in ranges(self) {
+            // The ranges can overlap, and the cursor can lie before this one.
+            if let Some(NamePlace { word, user }) = searched_to.clone() {
+                range.from = range.clone().after(&NameWordKey { word, user }).from.max(range.from);
+            }
+            if range.from >= range.to {
+                continue;
+            }
+            rows::scan::<NameWordKey>(tables, &range, Direction::Forward, |NameWordKey { word, user }, _| {
+                let place = NamePlace { word, user };
+                if looked_at == SEARCHED_NAMES_MAX || found.len() == limit {
+                    return Ok(ControlFlow::Break(()));
+                }
+                looked_at += 1;
+                if finds(tables, self, &place)? {
+                    found.push(place.clone());
+                }
+                searched_to = Some(place);
+                Ok(ControlFlow::Continue(()))
+            })?;
+        }
+        let is_whole = looked_at < SEARCHED_NAMES_MAX && found.len() < limit;
+        Ok(SearchUsersAnswer { found, searched_to: searched_to.filter(|_| !is_whole) })
+    }
+}
+
+/// The index rows at which a match of the query's first word can begin, sorted by their first keys.
+fn ranges(query: &SearchUsers) -> Vec<KeyRange> {
+    let mut ranges = Vec::new();
+    for first in query.words.first().into_iter().chain(query.terms.first()) {
+        ranges.push(KeyWriter::of::<NameWordKey>().name_prefix(first).range());
+        let parts = names::leading_parts(first.as_str()).filter_map(NameWord::new);
+        ranges.extend(parts.map(|part| KeyWriter::of::<NameWordKey>().name_word(&part).range()));
+    }
+    ranges.sort_unstable_by(|a, b| a.from.cmp(&b.from));
+    ranges
+}
+
+/// Whether the viewer finds a user at this index row, which must be the user's first row that matches.
+fn finds(tables: &impl Tables, query: &SearchUsers, NamePlace { word, user }: &NamePlace) -> Result<bool, TableError> {
+    let profile = profiles::of(tables, user)?.unwrap_or_default();
+    let stored = profile.words();
+    let first = [&query.words, &query.terms].into_iter().filter_map(|words| names::find(words, &stored)).min();
+    Ok(first == Some(word) && blocks::own::of(tables, user)?.binary_search(&query.viewer).is_err())
+}

@@ -1,0 +1,300 @@
+//! Queries for the thread list.
+//!
+//! Owns: the user's index, when threads were last active, and the rows of a page.
+//! Must not know: how the parts from many shards are put together.
+//! Invariants: activity as of an instant is the same however often and whenever it is asked for later.
+
+use super::view::View;
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::Lookup;
+use crate::engine::step::Stop;
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::imports::quiet;
+use crate::messages::disappear;
+use crate::messages::query::{locate, receipts, reply_threads};
+use crate::messages::rows::message::{self, MessageKey, MessageMeta};
+use crate::messages::rows::message_id::MessageIdKey;
+use crate::messages::rows::watermark::WatermarkKey;
+use crate::threads::arrival;
+use crate::threads::rows::departure::DepartureKey;
+use crate::threads::rows::former_thread::FormerThreadKey;
+use crate::threads::rows::head::LastMessage;
+use crate::threads::rows::user_thread::{UserThreadKey, UserThreadRow};
+use crate::users::contacts;
+use crate::users::deletion;
+use crate::users::rows::user::UserKey;
+use messenger_proto::ids::{DeviceId, Millis, Seq, ThreadId, UserId};
+use messenger_proto::inbox::Contacts;
+use messenger_proto::limits::{DEPARTURES_MAX, UNREAD_MAX, USER_THREADS_MAX, USER_THREADS_MAX_FOR_PAIRS};
+use messenger_proto::model::{Message, ThreadSummary};
+use messenger_proto::query::{
+    ActivityAnswer, ActivityQuery, SummariesAnswer, SummariesQuery, ThreadActivity, ThreadCapacityAnswer,
+    ThreadCapacityQuery, UserThread, UserThreadsAnswer, UserThreadsQuery,
+};
+use messenger_proto::replies::Attention;
+use std::ops::ControlFlow;
+
+/// Messages that counting the unread looks at: those of the viewer itself don't count, so this is more than
+/// [`UNREAD_MAX`]; a viewer that wrote thousands without reading gets what was found by then.
+const UNREAD_SCAN: u32 = 10_000;
+/// The newest messages that are searched for mentions once counting has stopped at its limit.
+const MENTION_SCAN: u32 = 1_000;
+
+/// Threads that a user's list shows: more than the bound by as much as invitations at the same time might go over it.
+const LIST_MAX: usize = 2 * USER_THREADS_MAX;
+
+impl Lookup for UserThreadsQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<UserThreadsAnswer, Stop> {
+        user_threads(tables, self)
+    }
+}
+
+/// Every thread the user is in, and those it left of late.
+pub(crate) fn user_threads(tables: &impl Tables, query: &UserThreadsQuery) -> Result<UserThreadsAnswer, Stop> {
+    let mut rows = index(tables, &query.user)?;
+    rows.retain(|(_, row)| !(query.accepted && (row.requested || row.channel)));
+    let threads = rows.into_iter().map(|(key, row)| UserThread { thread: key.thread, source_seq: row.source_seq });
+    let threads = threads.collect();
+    let left = query.left_since.map_or_else(|| Ok(Vec::new()), |since| departures(tables, &query.user, since))?;
+    Ok(UserThreadsAnswer { threads, left })
+}
+
+/// The user's index, in order of thread.
+pub(crate) fn index(tables: &impl Tables, user: &UserId) -> Result<Vec<(UserThreadKey, UserThreadRow)>, TableError> {
+    let range = KeyWriter::of::<UserThreadKey>().slotted_user(user).range();
+    rows::collect::<UserThreadKey>(tables, &range, Direction::Forward, LIST_MAX)
+}
+
+/// The threads that a user's index names.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn threads_of(tables: &impl Tables, user: &UserId) -> Result<Vec<ThreadId>, TableError> {
+    Ok(index(tables, user)?.into_iter().map(|(key, _)| key.thread).collect())
+}
+
+fn departures(tables: &impl Tables, user: &UserId, since: Millis) -> Result<Vec<UserThread>, TableError> {
+    let range = DepartureKey::since(user, since);
+    let rows = rows::collect::<DepartureKey>(tables, &range, Direction::Backward, DEPARTURES_MAX)?;
+    Ok(rows.into_iter().map(|(key, row)| UserThread { thread: key.thread, source_seq: row.source_seq }).collect())
+}
+
+impl Lookup for ThreadCapacityQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<ThreadCapacityAnswer, Stop> {
+        thread_capacity(tables, self)
+    }
+}
+
+/// Which of the users have no room for a thread, or let not everybody bring them into one.
+pub(crate) fn thread_capacity(tables: &impl Tables, query: &ThreadCapacityQuery) -> Result<ThreadCapacityAnswer, Stop> {
+    let mut answer =
+        ThreadCapacityAnswer { full: Vec::new(), closed: Vec::new(), wary: Vec::new(), deleted: Vec::new() };
+    let most = if query.pair { USER_THREADS_MAX_FOR_PAIRS } else { USER_THREADS_MAX };
+    for user in &query.users {
+        if deletion::is_deleted(tables, user)? {
+            answer.deleted.push(user.clone());
+            continue;
+        }
+        let counted = rows::get(tables, &UserKey { user: user.clone() })?.unwrap_or_default();
+        let (is_full, contacts) = ((counted.threads as usize) >= most, contacts::of(tables, user)?);
+        if !is_full && contacts == Contacts::Everyone {
+            continue;
+        }
+        let (there, former) = (
+            UserThreadKey { user: user.clone(), thread: query.thread },
+            FormerThreadKey { user: user.clone(), thread: query.thread },
+        );
+        let is_known = rows::get(tables, &there)?.is_some() || (query.creates && rows::get(tables, &former)?.is_some());
+        if is_known {
+            continue;
+        }
+        if is_full {
+            answer.full.push(user.clone());
+        }
+        match contacts {
+            Contacts::Everyone => {}
+            Contacts::Known => answer.wary.push(user.clone()),
+            Contacts::Nobody => answer.closed.push(user.clone()),
+        }
+    }
+    Ok(answer)
+}
+
+impl Lookup for ActivityQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<ActivityAnswer, Stop> {
+        activity(tables, self)
+    }
+
+    /// The list of a user's threads does without.
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        let threads = arrival::shown(tables, self.threads, &self.viewer, |thread| *thread)?;
+        Ok(Some(Self { threads, ..self }))
+    }
+}
+
+/// When threads were last active: the last message in sight, or else the viewer's joining, which is the creation for
+/// those who were there from the start.
+pub(crate) fn activity(tables: &impl Tables, query: &ActivityQuery) -> Result<ActivityAnswer, Stop> {
+    let mut threads = Vec::new();
+    for thread in &query.threads {
+        let Some(view) = View::find(tables, *thread, &query.viewer)? else { continue };
+        if query.list.is_some() && query.list != view.list()? {
+            continue;
+        }
+        if !crate::threads::thread_policy::matches(&view, query.filter.as_ref())? {
+            continue;
+        }
+        let last = last_as_of(&view, query.as_of)?;
+        let joined = view.member.current().map_or(Millis(0), |span| span.joined_at);
+        let at = last.map_or(joined, |last| last.id.created_at().max(joined));
+        threads.push(ThreadActivity { thread: *thread, at });
+    }
+    Ok(ActivityAnswer { threads })
+}
+
+fn last_as_of<T: Tables>(view: &View<'_, T>, as_of: Millis) -> Result<Option<LastMessage>, TableError> {
+    let last = view.last_message()?;
+    if last.as_ref().is_none_or(|last| last.id.created_at() <= as_of) {
+        return Ok(last);
+    }
+    let later = Millis(as_of.0.saturating_add(1));
+    let place = locate::last_before(view.tables, view.id, &view.head, later)?;
+    view.last_message_up_to(place.seq)
+}
+
+impl Lookup for SummariesQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<SummariesAnswer, Stop> {
+        summaries(tables, self)
+    }
+
+    fn conceal(&self, page: &mut SummariesAnswer, now: Millis) {
+        let last = page.summaries.iter_mut().filter_map(|summary| summary.last_message.as_mut());
+        last.for_each(|message| disappear::conceal(message, now));
+    }
+
+    /// The list of a user's threads does without.
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        let threads = arrival::shown(tables, self.threads, &self.viewer, |thread| *thread)?;
+        Ok(Some(Self { threads, ..self }))
+    }
+}
+
+/// The rows of a page.
+pub(crate) fn summaries(tables: &impl Tables, query: &SummariesQuery) -> Result<SummariesAnswer, Stop> {
+    let mut summaries = Vec::new();
+    for thread in &query.threads {
+        let Some(view) = View::find(tables, *thread, &query.viewer)? else { continue };
+        let read = last_read(&view, &query.viewer)?;
+        let counted = unread(&view, &query.viewer, read.as_ref().map_or(Seq(0), |read| read.seq))?;
+        summaries.push(ThreadSummary {
+            thread: view.thread()?,
+            last_message: last_message(&view, &query.viewer, &query.device)?,
+            unread: counted.unread,
+            attention: counted.attention,
+            last_read: read.map(|read| read.id),
+        });
+    }
+    Ok(SummariesAnswer { summaries })
+}
+
+/// The last message that the viewer has read, whether or not the other members know.
+pub(crate) fn last_read<T: Tables>(view: &View<'_, T>, viewer: &UserId) -> Result<Option<LastMessage>, TableError> {
+    let marks = rows::get(view.tables, &WatermarkKey { thread: view.id, user: viewer.clone() })?.unwrap_or_default();
+    let marked = marks.own_read().map(|mark| LastMessage { id: mark.id, seq: mark.seq });
+    // Reads of a request are kept in the member's row until the request is accepted.
+    let kept = view.member.settings.as_ref().and_then(|settings| settings.read.clone());
+    quiet::extend_read(view, kept.or(marked))
+}
+
+fn last_message<T: Tables>(
+    view: &View<'_, T>,
+    viewer: &UserId,
+    device: &DeviceId,
+) -> Result<Option<Message>, TableError> {
+    let Some(last) = view.last_message()? else { return Ok(None) };
+    let key = MessageKey { thread: view.id, seq: last.seq };
+    let mut message = view.message(Some(device), key, rows::expect(view.tables, &key)?)?;
+    receipts::count_own(view.tables, viewer, std::slice::from_mut(&mut message))?;
+    Ok(Some(message))
+}
+
+/// A count of unread messages, and its cost.
+pub(crate) struct UnreadCount {
+    pub(crate) unread: u32,
+    /// `None` if both of its counts are zero.
+    pub(crate) attention: Option<Attention>,
+    /// The message rows that were read.
+    pub(crate) rows: u32,
+}
+
+/// Whether a message is from another user and has content that the viewer sees.
+fn is_incoming<T: Tables>(
+    view: &View<'_, T>,
+    viewer: &UserId,
+    seq: Seq,
+    meta: &MessageMeta,
+) -> Result<bool, TableError> {
+    let is_news = meta.sender != *viewer && !meta.deleted && !meta.control;
+    Ok(is_news && !view.visibility.hides(view.tables, &meta.sender, seq)?)
+}
+
+/// Whether a message counts as a mention of the viewer until the thread is read. A reply does so only if its root is outside
+/// the viewer's history, as after joining a group, because the viewer then cannot follow the root or mark its replies as read.
+fn is_mention<T: Tables>(
+    view: &View<'_, T>,
+    viewer: &UserId,
+    seq: Seq,
+    meta: &MessageMeta,
+) -> Result<bool, TableError> {
+    if !meta.mentions(viewer) || !is_incoming(view, viewer, seq, meta)? {
+        return Ok(false);
+    }
+    let Some(id) = meta.root() else { return Ok(true) };
+    Ok(!view.member.sees(rows::expect(view.tables, &MessageIdKey { id })?.seq))
+}
+
+/// The viewer's mentions among the newest messages after `after`, and the number of rows that were read.
+fn newest_mentions<T: Tables>(view: &View<'_, T>, viewer: &UserId, after: Seq) -> Result<(u32, u32), TableError> {
+    let (mut mentions, mut rows) = (0, 0);
+    for range in quiet::exclude(&view.head, view.member.visible(after, view.head.seq)).into_iter().rev() {
+        message::newest_first(view.tables, view.id, range, |key, row| {
+            mentions += u32::from(is_mention(view, viewer, key.seq, &message::meta_of(row)?)?);
+            rows += 1;
+            Ok(if rows < MENTION_SCAN { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        })?;
+        if rows >= MENTION_SCAN {
+            break;
+        }
+    }
+    Ok((mentions, rows))
+}
+
+/// Others' visible, undeleted messages after the read mark, but for those that only devices read. Replies are counted
+/// separately, against the read marks of their roots.
+pub(crate) fn unread<T: Tables>(view: &View<'_, T>, viewer: &UserId, read: Seq) -> Result<UnreadCount, TableError> {
+    let (mut unread, mut mentions, mut looked_at, mut counted_to) = (0, 0, 0, read);
+    for range in quiet::exclude(&view.head, view.member.visible(read, view.head.seq)) {
+        let range = message::messages(view.id, range);
+        rows::scan::<MessageKey>(view.tables, &range, Direction::Forward, |key, row| {
+            let meta = message::meta_of(row)?;
+            unread += u32::from(meta.root().is_none() && is_incoming(view, viewer, key.seq, &meta)?);
+            mentions += u32::from(is_mention(view, viewer, key.seq, &meta)?);
+            (looked_at, counted_to) = (looked_at + 1, key.seq);
+            let on = unread < UNREAD_MAX && looked_at < UNREAD_SCAN;
+            Ok(if on { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        })?;
+        if unread >= UNREAD_MAX || looked_at >= UNREAD_SCAN {
+            let (newest, rows) = newest_mentions(view, viewer, counted_to)?;
+            (mentions, looked_at) = (mentions + newest, looked_at + rows);
+            break;
+        }
+    }
+    let (in_replies, rows) = reply_threads::unread(view)?;
+    let attention = Attention { mentions: UNREAD_MAX.min(mentions + in_replies.mentions), ..in_replies };
+    Ok(UnreadCount {
+        unread,
+        attention: (attention != Attention::default()).then_some(attention),
+        rows: looked_at + rows,
+    })
+}

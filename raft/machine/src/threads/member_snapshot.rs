@@ -1,0 +1,284 @@
+//! Member snapshots: what a thread's shard knows of its members' devices, access and blocks.
+//!
+//! Owns: at the user's shard, the version of the member snapshot, the queue of users whose threads are to be told, and who is
+//! told when a thread takes the user in; at a thread's shard, what it was told of its members.
+//! Must not know: who carries a member snapshot, or when; what a thread does with it.
+//! Invariants: the highest version is kept, so repeats and late comers change nothing. A thread that takes a user in is
+//! answered with the member snapshot of that moment, and a change is told to all that the index names at some moment
+//! after it: no order of the two leaves a thread behind. The answer to a change waits until it was told.
+
+use super::begun;
+use super::rows::head::{HeadKey, HeadRow};
+use super::rows::member::{MemberKey, MemberRow};
+use super::rows::member_snapshot_due::{MemberSnapshotDueKey, MemberSnapshotDueRow};
+use crate::devices::access;
+use crate::devices::keys;
+use crate::devices::rows::member_devices::{MemberDevicesKey, MemberDevicesRow};
+use crate::engine::apply::Outcome;
+use crate::engine::outbox;
+use crate::engine::rows;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rows::shard::ShardKey;
+use crate::engine::rule::Rule;
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::notifications::push;
+use crate::notifications::wake;
+use crate::threads::list::threads_of;
+use crate::users::blocks;
+use crate::users::privacy;
+use crate::users::profiles;
+use crate::users::rows::user::UserKey;
+use messenger_proto::command::{Command, MemberSnapshotBarrier, OutboxBarrier};
+use messenger_proto::event::Event;
+use messenger_proto::ids::{CommandId, ThreadId, UserId};
+use messenger_proto::keys::MemberDevices;
+use messenger_proto::member_snapshot::{
+    Access, MemberSnapshot, MemberSnapshotDelivered, NewMember, SnapshotDevice, UpdateMemberSnapshot,
+};
+use messenger_proto::profile::ProfileEvent;
+
+/// What changed of a member snapshot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Change {
+    /// The devices.
+    Devices,
+    /// Whom the user blocks.
+    Blocks,
+    /// Which devices may not write.
+    Access,
+    /// Which devices can be woken.
+    Pushes,
+    /// What it says of itself.
+    Profile,
+    /// Whether the user sends read receipts.
+    ReadReceipts,
+    /// Whether the user has slash commands.
+    Commands,
+}
+
+/// Counts a change, and has the user's threads told; the answer waits for what is returned.
+pub(crate) fn changed<T: Tables>(
+    step: &mut Step<'_, T>,
+    user: &UserId,
+    change: Change,
+) -> Result<Option<OutboxBarrier>, Stop> {
+    let key = UserKey { user: user.clone() };
+    let mut row = step.get(&key)?.unwrap_or_default();
+    row.snapshot_version = row.snapshot_version.max(step.shard.ahead).saturating_add(1);
+    let version = row.snapshot_version;
+    match change {
+        Change::Devices => row.devices_version = version,
+        Change::Profile => row.profile_version = version,
+        Change::Blocks | Change::Access | Change::Pushes | Change::ReadReceipts | Change::Commands => {}
+    }
+    step.put(&key, &row);
+    if row.threads == 0 && !begun::any(&step.rows, user)? {
+        return Ok(None);
+    }
+    let due = MemberSnapshotDueKey { user: user.clone() };
+    let told = step.get(&due)?.map_or(0, |row| row.told);
+    step.put(&due, &MemberSnapshotDueRow { version, told });
+    Ok(Some(OutboxBarrier::MemberSnapshot(MemberSnapshotBarrier { user: user.clone(), version })))
+}
+
+/// What an answer waits for that changes nothing itself: a change before it may not have been told yet.
+pub(crate) fn outstanding<T: Tables>(step: &Step<'_, T>, user: &UserId) -> Result<Option<OutboxBarrier>, Stop> {
+    let row = step.get(&MemberSnapshotDueKey { user: user.clone() })?;
+    let barrier = |row: MemberSnapshotDueRow| MemberSnapshotBarrier { user: user.clone(), version: row.version };
+    Ok(row.map(|row| OutboxBarrier::MemberSnapshot(barrier(row))))
+}
+
+/// A user's member snapshot as it is now.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn member_snapshot_of(tables: &impl Tables, user: &UserId) -> Result<MemberSnapshot, TableError> {
+    let row = rows::get(tables, &UserKey { user: user.clone() })?.unwrap_or_default();
+    if row.snapshot_version == 0 {
+        return Ok(MemberSnapshot::default());
+    }
+    let device = |(key, row): (rows::device::DeviceKey, rows::device::DeviceRow)| SnapshotDevice {
+        device: key.device,
+        registration: row.registration,
+    };
+    let devices = keys::devices(tables, user)?.into_iter().map(device).collect();
+    let (blocks, access) = (blocks::own::of(tables, user)?, access::of(tables, user)?);
+    let access = (access != Access::default()).then_some(access);
+    let in_force = rows::get(tables, &ShardKey)?.map(|shard| shard.version).unwrap_or_default();
+    Ok(MemberSnapshot {
+        version: row.snapshot_version,
+        devices_version: row.devices_version,
+        devices,
+        blocks,
+        access,
+        in_force,
+        profile_version: row.profile_version,
+        profile: profiles::of(tables, user)?.map(Box::new),
+        pushes: push::targets(tables, user)?.into_iter().map(|found| found.device).collect(),
+        hides_reads: privacy::of(tables, user)?.hides_reads,
+        has_commands: rows::get(tables, &rows::bot_commands::BotCommandsKey { user: user.clone() })?.is_some(),
+    })
+}
+
+/// The threads that are to be told of a user: those that its index names, and those it is about to make.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn threads_told(tables: &impl Tables, user: &UserId) -> Result<Vec<ThreadId>, TableError> {
+    let mut threads = threads_of(tables, user)?;
+    threads.extend(begun::of(tables, user)?);
+    Ok(threads)
+}
+
+impl Rule for MemberSnapshotDelivered {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        told(step, self)
+    }
+}
+
+/// Takes word that all threads have a version.
+fn told<T: Tables>(step: &mut Step<'_, T>, op: &MemberSnapshotDelivered) -> Result<Outcome, Stop> {
+    let key = MemberSnapshotDueKey { user: op.user.clone() };
+    if let Some(mut row) = step.get(&key)? {
+        row.told = row.told.max(op.version);
+        if row.told >= row.version {
+            step.delete(&key);
+        } else {
+            step.put(&key, &row);
+        }
+    }
+    Ok(Outcome::done(None))
+}
+
+/// Up to `limit` users after one whose threads are yet to be told something, each with the version of its member snapshot
+/// that is due.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn member_snapshots_due(
+    tables: &impl Tables,
+    after: Option<UserId>,
+    limit: usize,
+) -> Result<Vec<(UserId, u64)>, TableError> {
+    let mut range = KeyWriter::of::<MemberSnapshotDueKey>().range();
+    if let Some(user) = after {
+        range = range.after(&MemberSnapshotDueKey { user });
+    }
+    let rows = rows::collect::<MemberSnapshotDueKey>(tables, &range, Direction::Forward, limit)?;
+    Ok(rows.into_iter().map(|(key, row)| (key.user, row.version)).collect())
+}
+
+/// Whether some thread may not have a version yet.
+///
+/// # Errors
+/// [`TableError`] when storage fails or the row is corrupt.
+pub(crate) fn pending(tables: &impl Tables, barrier: &MemberSnapshotBarrier) -> Result<bool, TableError> {
+    let row = rows::get(tables, &MemberSnapshotDueKey { user: barrier.user.clone() })?;
+    Ok(row.is_some_and(|row| row.told < barrier.version))
+}
+
+impl Rule for UpdateMemberSnapshot {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        update(step, self, command.id)
+    }
+}
+
+/// Takes a member snapshot for threads here.
+fn update<T: Tables>(step: &mut Step<'_, T>, op: &UpdateMemberSnapshot, command: CommandId) -> Result<Outcome, Stop> {
+    access::learn(step, &op.user, &op.snapshot)?;
+    for thread in &op.threads {
+        let Some(former) = take(step, (*thread, &op.user), &op.snapshot, command)? else { continue };
+        if former.devices < op.snapshot.devices_version && !step.head(*thread)?.channel {
+            let (thread, user, version) = (*thread, op.user.clone(), op.snapshot.devices_version);
+            step.emit_event(Event::MemberDevices(MemberDevices { thread, user, version }));
+        }
+        if former.profile < op.snapshot.profile_version {
+            tell_profile(step, *thread, op)?;
+        }
+    }
+    Ok(Outcome::done(None))
+}
+
+/// Tells a thread's members what one of them says of itself now.
+fn tell_profile<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, op: &UpdateMemberSnapshot) -> Result<(), Stop> {
+    let head = step.head(thread)?;
+    let hidden_from = blocks::keeping_away(&step.rows, &head, thread, &op.user)?;
+    let away = blocks::kept_away(&step.rows, thread, &op.user)?;
+    let (user, version) = (op.user.clone(), op.snapshot.profile_version);
+    let profile = op.snapshot.profile.as_deref().cloned().unwrap_or_default();
+    step.emit_event(Event::Profile(ProfileEvent { user, thread: Some(thread), version, profile, away, hidden_from }));
+    Ok(())
+}
+
+/// The versions that a thread knew of a member.
+struct Former {
+    devices: u64,
+    profile: u64,
+}
+
+/// Takes the member snapshot that a new member's shard answered with.
+pub(crate) fn enter<T: Tables>(step: &mut Step<'_, T>, new: &NewMember, command: CommandId) -> Result<(), Stop> {
+    take(step, (new.thread, &new.user), &new.snapshot, command)?;
+    // Stays that were over before anybody answered: what was said in them is hidden like what is said now.
+    let member = step.get(&MemberKey { thread: new.thread, user: new.user.clone() })?;
+    for span in member.iter().flat_map(|member| &member.spans) {
+        let Some(end) = &span.end else { continue };
+        if outbox::is_posted(&step.rows, new.thread, span.joined_seq, &new.user)? {
+            blocks::thread::passed(step, new, (span.joined_seq, end.left_seq))?;
+        }
+    }
+    Ok(())
+}
+
+/// Forgets what is known of someone who is no member any more; a stay that follows is told anew.
+pub(crate) fn leave<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, user: &UserId) -> Result<(), Stop> {
+    let devices = MemberDevicesKey { thread, user: user.clone() };
+    if step.get(&devices)?.is_some() {
+        step.delete(&devices);
+        crate::channels::bots::set(step, thread, user, false)?;
+    }
+    Ok(())
+}
+
+/// Keeps a member snapshot that is newer than what is known; what was known until now, if it was kept.
+fn take<T: Tables>(
+    step: &mut Step<'_, T>,
+    (thread, user): (ThreadId, &UserId),
+    snapshot: &MemberSnapshot,
+    command: CommandId,
+) -> Result<Option<Former>, Stop> {
+    let member = step.get(&MemberKey { thread, user: user.clone() })?;
+    let Some(joined) = member.as_ref().and_then(MemberRow::current).map(|stay| stay.joined_seq) else {
+        return Ok(None);
+    };
+    let key = MemberDevicesKey { thread, user: user.clone() };
+    let known = step.get(&key)?;
+    if snapshot.version <= known.as_ref().map_or(0, |row| row.version) {
+        return Ok(None);
+    }
+    let former = known.as_ref().map_or(Former { devices: 0, profile: 0 }, |row| Former {
+        devices: row.devices_version,
+        profile: row.profile_version,
+    });
+    let MemberSnapshot { version, devices_version, devices, profile_version, pushes, hides_reads, .. } =
+        snapshot.clone();
+    let can_be_woken = !pushes.is_empty();
+    step.put(&key, &MemberDevicesRow { version, devices_version, devices, profile_version, pushes, hides_reads });
+    let head = step.head(thread)?;
+    if head.channel {
+        crate::channels::bots::set(step, thread, user, snapshot.has_commands)?;
+    }
+    if can_be_woken && !head.pushes {
+        step.put(&HeadKey { thread }, &HeadRow { pushes: true, ..head });
+    }
+    access::learn(step, user, snapshot)?;
+    access::told(step, thread, user)?;
+    // Until its user's shard has answered that it joined, what comes first was so when it did.
+    let enters = known.is_none() && outbox::is_posted(&step.rows, thread, joined, user)?;
+    if enters && can_be_woken {
+        wake::arrived(step, thread, joined, command)?;
+    }
+    blocks::thread::told(step, thread, user, snapshot, enters.then_some(joined))?;
+    Ok(Some(former))
+}

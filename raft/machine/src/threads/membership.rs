@@ -1,0 +1,310 @@
+//! Membership of threads: adding, removing, leaving, and the next admin.
+//!
+//! Owns: adding, removing, leaving, and who becomes admin when none is left.
+//! Must not know: the users' indexes, which the outbox tells.
+//! Invariants: every change of one member is one event and one outbox row; a group with members has an admin; a member
+//! row is never deleted, since visibility and recipients of old messages rest on it.
+
+use super::rows::head::{HeadKey, HeadRow};
+use super::rows::member::{MemberKey, MemberRow, Span, SpanEnd};
+use super::rows::thread::ThreadKey;
+use super::{inbox, member_snapshot};
+use crate::channels::{self, roster};
+use crate::devices::access;
+use crate::engine::apply::Outcome;
+use crate::engine::outbox;
+use crate::engine::outbox::Word;
+use crate::engine::rows;
+use crate::engine::rows::dedupe::Reference;
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::rule::{Replay, Rule, reused};
+use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{Direction, TableError, Tables};
+use crate::messages::rows::event::{EventKey, EventRow};
+use crate::threads;
+use crate::threads::view::View;
+use crate::users::blocks;
+use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, LISTED_ADMINS_MAX};
+use messenger_proto::command::{AddParticipants, Command, RemoveParticipant};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::event::{ParticipantAdded, ParticipantRemoved, ThreadEventBody};
+use messenger_proto::ids::{Rev, Seq, ThreadId, UserId};
+use messenger_proto::limits::{THREAD_MEMBERS_MAX, THREAD_NAMES_MAX, THREAD_STAYS_MAX};
+use messenger_proto::model::{Participant, Role, ThreadKind};
+use std::collections::BTreeSet;
+
+/// Up to so many stays are looked up one by one: to scan all that the thread has in its outbox costs more than that.
+const LOOKED_UP: usize = 4;
+
+/// A thread's member rows, past members included, in order of name. Must not be called for a channel; see [`roster`].
+pub(crate) fn members(tables: &impl Tables, thread: ThreadId) -> Result<Vec<(UserId, MemberRow)>, TableError> {
+    let range = KeyWriter::of::<MemberKey>().thread(thread).range();
+    let rows = rows::collect::<MemberKey>(tables, &range, Direction::Forward, usize::MAX)?;
+    Ok(rows.into_iter().map(|(key, row)| (key.user, row)).collect())
+}
+
+/// The member row of someone who is in the thread and writes to it, or a refusal.
+pub(crate) fn present<T: Tables>(step: &Step<'_, T>, thread: ThreadId, user: &UserId) -> Result<MemberRow, Stop> {
+    match step.get(&MemberKey { thread, user: user.clone() })? {
+        Some(row) if row.present() => {
+            access::check_member(step, (thread, user), &row)?;
+            Ok(row)
+        }
+        _ => refuse(ErrorCode::NotAMember, "only participants of the thread may do this"),
+    }
+}
+
+/// Whether the user's shard is yet to answer that the user joined the thread, in whichever of its stays.
+pub(crate) fn is_arriving(tables: &impl Tables, thread: ThreadId, user: &UserId) -> Result<bool, TableError> {
+    let row = rows::get(tables, &MemberKey { thread, user: user.clone() })?;
+    let is_channel = row.as_ref().is_some_and(|row| row.sees_history);
+    let stays = row.map_or_else(Vec::new, |row| row.spans);
+    if stays.len() > LOOKED_UP && !is_channel {
+        return Ok(outbox::arriving(tables, thread)?.contains(user));
+    }
+    for span in stays.iter().rev() {
+        if outbox::is_posted(tables, thread, span.joined_seq, user)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The counters of a group or a channel and its actor's row, or a refusal.
+pub(crate) fn group<T: Tables>(
+    step: &Step<'_, T>,
+    thread: ThreadId,
+    actor: &UserId,
+) -> Result<(HeadRow, MemberRow), Stop> {
+    let head = step.head(thread)?;
+    let actor = present(step, thread, actor)?;
+    if rows::expect(&step.rows, &ThreadKey { thread })?.kind == ThreadKind::OneToOne {
+        return refuse(ErrorCode::NotAGroup, "a 1_TO_1 thread cannot be changed");
+    }
+    Ok((head, actor))
+}
+
+impl Rule for AddParticipants {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        add(step, self)
+    }
+
+    fn replay<T: Tables>(&self, step: &Step<'_, T>, _: &Command, done: Reference) -> Result<Replay, Stop> {
+        match done {
+            Reference::Thread(thread) => threads::replay(step, &thread, &self.actor, &self.users),
+            _ => reused(),
+        }
+    }
+}
+
+/// Adds members.
+fn add<T: Tables>(step: &mut Step<'_, T>, op: &AddParticipants) -> Result<Outcome, Stop> {
+    let (_, actor) = group(step, op.thread, &op.actor)?;
+    super::thread_policy::permits(step, op.thread, &actor, super::thread_policy::Action::AddMembers)?;
+    blocks::hidden::show(step, op.thread, &op.actor, Some(&op.users))?;
+    enroll(step, op, Role::Member)?;
+    let view = View::open(&step.rows, op.thread, &op.actor)?;
+    // Someone else may have added them a moment ago: their rows are waited for all the same.
+    Ok(threads::answer(view.thread()?, false, view.head.seq, &op.users))
+}
+
+/// Adds one member to a group or a channel within all limits, without checking the permissions of `by`.
+pub(crate) fn admit<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    by: &UserId,
+    user: &UserId,
+) -> Result<(), Stop> {
+    let op = AddParticipants { thread, actor: by.clone(), users: vec![user.clone()], requests: Vec::new() };
+    enroll(step, &op, Role::Member)
+}
+
+/// Rejects new members, each with its earlier stays, for whom the thread has no capacity.
+fn check_capacity(
+    tables: &impl Tables,
+    (thread, head): (ThreadId, &HeadRow),
+    new: &[(&UserId, Vec<Span>)],
+) -> Result<(), Stop> {
+    let count = usize::try_from(head.members).unwrap_or(usize::MAX).saturating_add(new.len());
+    if head.channel && count > CHANNEL_MEMBERS_MAX {
+        return refuse(ErrorCode::ThreadFull, "a channel can have at most 10,000 members");
+    }
+    if !head.channel && count > THREAD_MEMBERS_MAX {
+        return refuse(ErrorCode::ThreadFull, "a thread can have at most 250 participants");
+    }
+    let strangers = new.iter().filter(|(_, spans)| spans.is_empty()).count();
+    if !head.channel && strangers > 0 && members(tables, thread)?.len() + strangers > THREAD_NAMES_MAX {
+        let detail = "a thread can have at most 2,500 current and former participants; create a new thread";
+        return refuse(ErrorCode::ThreadFull, detail);
+    }
+    if new.iter().any(|(_, spans)| spans.len() >= THREAD_STAYS_MAX) {
+        return refuse(
+            ErrorCode::ThreadFull,
+            "a user can join the same thread at most 1,000 times; create a new thread",
+        );
+    }
+    Ok(())
+}
+
+/// Adds those of the users who are not members yet, without checking the actor's permissions.
+pub(crate) fn enroll<T: Tables>(step: &mut Step<'_, T>, op: &AddParticipants, role: Role) -> Result<(), Stop> {
+    let mut head = step.head(op.thread)?;
+    channels::check_open(&step.rows, op.thread, &head)?;
+    let mut new = Vec::new();
+    for user in op.users.iter().collect::<BTreeSet<&UserId>>() {
+        let row = step.get(&MemberKey { thread: op.thread, user: user.clone() })?;
+        if !row.as_ref().is_some_and(MemberRow::present) {
+            super::bans::check(step, op.thread, user)?;
+            new.push((user, row.map_or_else(Vec::new, |row| row.spans)));
+        }
+    }
+    check_capacity(&step.rows, (op.thread, &head), &new)?;
+    head.members = head.members.saturating_add(u32::try_from(new.len()).unwrap_or(u32::MAX));
+    let (changed, mut joined) = (!new.is_empty(), Vec::new());
+    for (user, mut spans) in new {
+        let (seq, rev) = head.next_event()?;
+        spans.push(Span { joined_seq: seq, joined_rev: rev, joined_at: step.now, end: None });
+        let settings = inbox::of_newcomer(step, &op.requests, user);
+        let requested = settings.is_some();
+        let row =
+            MemberRow { role, spans, look_up_to: access::of_newcomer(step), settings, sees_history: head.channel };
+        step.put(&MemberKey { thread: op.thread, user: user.clone() }, &row);
+        roster::insert(step, op.thread, user, &row);
+        channels::reads::start(step, op.thread, &head, user);
+        let participant = Participant { user: user.clone(), role, joined_at: step.now, requested };
+        let added = ParticipantAdded { by: op.actor.clone(), participant, thread: None };
+        let body = ThreadEventBody::ParticipantAdded(added);
+        record(step, op.thread, (seq, rev), user, Word::Joined { requested }, body);
+        joined.push((user.clone(), seq));
+    }
+    if changed {
+        blocks::thread::joined(step, op.thread, &mut head, &joined)?;
+        save(step, op.thread, &head)?;
+    }
+    Ok(())
+}
+
+/// Changes the role of a current member, without an event.
+pub(crate) fn set_role<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    user: &UserId,
+    role: Role,
+) -> Result<(), Stop> {
+    let key = MemberKey { thread, user: user.clone() };
+    let Some(mut row) = step.get(&key)?.filter(MemberRow::present) else {
+        return refuse(ErrorCode::NotFound, "the user is not a participant of the thread");
+    };
+    roster::remove(step, thread, user, &row);
+    row.role = role;
+    roster::insert(step, thread, user, &row);
+    step.put(&key, &row);
+    Ok(())
+}
+
+/// The number of admins. In a channel, counting stops after [`LISTED_ADMINS_MAX`] has been exceeded.
+pub(crate) fn admin_count(tables: &impl Tables, thread: ThreadId) -> Result<usize, TableError> {
+    if rows::expect(tables, &HeadKey { thread })?.channel {
+        return Ok(roster::places(tables, thread, Some(Role::Admin), None, LISTED_ADMINS_MAX + 1)?.len());
+    }
+    Ok(members(tables, thread)?.iter().filter(|(_, row)| row.present() && row.role == Role::Admin).count())
+}
+
+impl Rule for RemoveParticipant {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        remove(step, self)
+    }
+}
+
+/// Removes a member, or lets it leave. Whoever had no answer asks again: of one that is gone by then the answer is the same.
+pub(crate) fn remove<T: Tables>(step: &mut Step<'_, T>, op: &RemoveParticipant) -> Result<Outcome, Stop> {
+    let key = MemberKey { thread: op.thread, user: op.user.clone() };
+    let row = step.get(&key)?;
+    let removal = row.as_ref().and_then(MemberRow::removal);
+    let done = |seq| Ok(Outcome::done(Some(outbox::barrier(op.thread, seq, std::slice::from_ref(&op.user)))));
+    if op.actor == op.user
+        && let Some(seq) = removal
+    {
+        return done(seq);
+    }
+    let (mut head, actor) = group(step, op.thread, &op.actor)?;
+    if op.actor != op.user && actor.role != Role::Admin {
+        return refuse(ErrorCode::Forbidden, "only group admins may remove other participants");
+    }
+    if let Some(seq) = removal {
+        return done(seq);
+    }
+    let Some(mut row) = row else {
+        return refuse(ErrorCode::NotFound, "the user is not a participant of the thread");
+    };
+    let (seq, rev) = head.next_event()?;
+    roster::remove(step, op.thread, &op.user, &row);
+    if let Some(span) = row.spans.last_mut() {
+        span.end = Some(SpanEnd { left_seq: seq.next(), rev });
+    }
+    row.role = Role::Member;
+    step.put(&key, &row);
+    member_snapshot::leave(step, op.thread, &op.user)?;
+    crate::integrations::incoming_webhooks::delete_of_sender(step, op.thread, &op.user)?;
+    super::invites::member_left(step, op.thread, &op.user)?;
+    blocks::thread::left(step, op.thread, &mut head, &op.user, seq.next())?;
+    let promoted = if head.channel { promote_in_channel(step, op.thread)? } else { promote(step, op.thread)? };
+    head.members = head.members.saturating_sub(1);
+    let body = ParticipantRemoved { by: op.actor.clone(), user: op.user.clone(), promoted };
+    record(step, op.thread, (seq, rev), &op.user, Word::Left, ThreadEventBody::ParticipantRemoved(body));
+    save(step, op.thread, &head)?;
+    if head.members == 0 && !head.channel {
+        threads::desert(step, op.thread)?;
+    }
+    done(seq)
+}
+
+/// Makes the longest-standing member admin when there is none.
+fn promote<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId) -> Result<Option<UserId>, Stop> {
+    let mut left: Vec<(UserId, MemberRow)> = members(&step.rows, thread)?;
+    left.retain(|(_, row)| row.present());
+    if left.iter().any(|(_, row)| row.role == Role::Admin) {
+        return Ok(None);
+    }
+    // Rows are in order of name, and the first of the earliest is taken.
+    let joined = |row: &MemberRow| row.current().map_or(Seq(u64::MAX), |span| span.joined_seq);
+    let Some((user, mut row)) = left.into_iter().min_by_key(|(_, row)| joined(row)) else {
+        return Ok(None);
+    };
+    row.role = Role::Admin;
+    step.put(&MemberKey { thread, user: user.clone() }, &row);
+    Ok(Some(user))
+}
+
+/// [`promote`] for a channel. A default channel is left to the server admins, because its members did not choose each other.
+fn promote_in_channel<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId) -> Result<Option<UserId>, Stop> {
+    let first = roster::places(&step.rows, thread, None, None, 1)?.pop();
+    let Some(first) = first.filter(|place| place.role != Role::Admin) else { return Ok(None) };
+    if rows::expect(&step.rows, &ThreadKey { thread })?.channel.is_some_and(|channel| channel.is_default) {
+        return Ok(None);
+    }
+    set_role(step, thread, &first.user, Role::Admin)?;
+    Ok(Some(first.user))
+}
+
+fn record<T: Tables>(
+    step: &mut Step<'_, T>,
+    thread: ThreadId,
+    (seq, rev): (Seq, Rev),
+    user: &UserId,
+    word: Word,
+    body: ThreadEventBody,
+) {
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
+    outbox::post(step, thread, seq, user, word);
+    step.emit(thread, rev, Some(seq), step.now, body);
+}
+
+fn save<T: Tables>(step: &mut Step<'_, T>, thread: ThreadId, head: &HeadRow) -> Result<(), Stop> {
+    step.put(&HeadKey { thread }, head);
+    let key = ThreadKey { thread };
+    let mut row = rows::expect(&step.rows, &key)?;
+    row.updated_at = step.now;
+    step.put(&key, &row);
+    Ok(())
+}

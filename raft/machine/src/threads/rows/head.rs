@@ -1,0 +1,196 @@
+//! Row of a thread's counters, which every message rewrites.
+//!
+//! Layout: `11 | thread`.
+//! Owns: the counters of a thread.
+//! Must not know: when the row is written or read.
+//! Invariants: the tag and the layout never change; the value only gains fields.
+
+use super::member::SeqRange;
+use crate::engine::rows::key::{Key, KeyReader, KeyWriter};
+use crate::engine::tables::TableError;
+use messenger_proto::ids::{MessageId, Millis, Position, Rev, Seq, ThreadId};
+use messenger_proto::import::ImportedSpan;
+
+/// The key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct HeadKey {
+    /// The thread.
+    pub thread: ThreadId,
+}
+
+impl Key for HeadKey {
+    const TAG: u8 = 0x11;
+    type Row = HeadRow;
+
+    fn write(&self, key: &mut KeyWriter) {
+        key.thread(self.thread);
+    }
+
+    fn read(key: &mut KeyReader<'_>) -> Option<Self> {
+        Some(Self { thread: key.thread()? })
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// A thread's counters; the thread exists when this row does.
+    #[derive(Default)]
+    pub struct HeadRow {
+        /// The last event's number.
+        1 => seq: Seq,
+        /// The last event's or receipt's revision.
+        2 => rev: Rev,
+        /// Members present.
+        3 => members: u32,
+        4 => last: Option<LastMessage>,
+        /// Pairs of which one keeps the other away now.
+        10 => blocks: u32,
+        /// Some pair once was one.
+        11 => is_hidden: bool,
+        /// Some message was sent again.
+        12 => resent: bool,
+        /// From this event on a block hides edits, reactions and titles as well; the first change since version 7.
+        13 => changes_hidden_from: Option<Seq>,
+        /// Members present from whom the thread is hidden.
+        14 => hidden: u32,
+        /// Some member once could be woken.
+        15 => pushes: bool,
+        /// Messages before then are looked after: see [`messenger_proto::wake::Burst`].
+        16 => burst_until: Option<Millis>,
+        /// When the latest job that withdraws notifications is due. It covers all deletions until then. Since version 8.
+        236 => withdrawal_due: Option<Millis>,
+        /// The server can read the thread's messages. Never changes. Since version 8.
+        17 => readable: bool,
+        /// Some message has replies. Since version 8.
+        40 => has_replies: bool,
+        /// Some member has deleted a message for themselves. Since version 8.
+        41 => has_own_deletions: bool,
+        /// The thread has a row in [`super::thread_policy`]. Since version 8.
+        35 => has_policy: bool,
+        /// The thread is a channel. Never changes. Since version 8.
+        30 => channel: bool,
+        /// Of a 1:1: one of the two was deleted, and nobody writes there any more.
+        140 => deserted: bool,
+        /// Numbers that no event has, in order: one for each time the thread was restored.
+        95 => skipped: Vec<Skipped>,
+        /// The numbers of quiet imported messages, in order; see `imports::quiet`. Since version 9.
+        50 => quiet: Vec<Skipped>,
+        /// The quiet messages that the members have not been notified of. Since version 9.
+        51 => unannounced: Option<ImportedSpan>,
+        /// The thread is an imported channel that has not received its last members. Since version 9.
+        52 => awaits_members: bool,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// Consecutive event numbers that a replay skips.
+    pub struct Skipped { 1 => after: Seq, 2 => numbers: u64 }
+}
+
+impl Skipped {
+    /// The last of the numbers.
+    #[must_use]
+    pub fn last(&self) -> Seq {
+        Seq(self.after.0.saturating_add(self.numbers))
+    }
+
+    /// What is left of a range without them.
+    pub fn cut(&self, range: SeqRange) -> impl Iterator<Item = SeqRange> + use<> {
+        let before = SeqRange { last: range.last.min(self.after), ..range };
+        let next = Seq(self.last().0.saturating_add(1));
+        let behind = SeqRange { first: range.first.max(next), ..range };
+        [before, behind].into_iter().filter(|range| range.first <= range.last)
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The newest message.
+    pub struct LastMessage { 1 => id: MessageId, 2 => seq: Seq }
+}
+
+impl HeadRow {
+    /// Counts a receipt.
+    ///
+    /// # Errors
+    /// [`TableError`] when the counter is corrupt: no thread gets that far.
+    pub fn next_rev(&mut self) -> Result<Rev, TableError> {
+        let rev = self.rev.0.checked_add(1).ok_or_else(|| TableError("corrupt rev".into()))?;
+        self.rev = Rev(rev);
+        Ok(self.rev)
+    }
+
+    /// Counts an event.
+    ///
+    /// # Errors
+    /// As [`HeadRow::next_rev`].
+    pub fn next_event(&mut self) -> Result<(Seq, Rev), TableError> {
+        let seq = self.seq.0.checked_add(1).ok_or_else(|| TableError("corrupt seq".into()))?;
+        self.seq = Seq(seq);
+        Ok((self.seq, self.next_rev()?))
+    }
+
+    /// The device's place once it has everything.
+    #[must_use]
+    pub fn end(&self) -> Position {
+        Position { seq: self.seq, rev: self.rev }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::rows::key::tests::thread;
+    use crate::engine::rows::testing::{keys_keep_order, row_round_trips};
+    use proptest::prelude::*;
+
+    fn key() -> impl Strategy<Value = HeadKey> {
+        thread().prop_map(|thread| HeadKey { thread })
+    }
+
+    proptest! {
+        #[test]
+        fn keys_round_trip_in_order(a in key(), b in key()) {
+            keys_keep_order(&a, &b, |key| messenger_proto::slot::Slot::of_thread(key.thread).get());
+        }
+
+        #[test]
+        fn rows_round_trip(seq: u64, rev: u64, members: u32, last: Option<(u128, u64)>) {
+            let last = last.map(|(id, seq)| LastMessage { id: MessageId(id), seq: Seq(seq) });
+            let (blocks, is_hidden, resent) = (members / 2, members % 2 == 0, seq % 2 == 0);
+            let skipped = vec![Skipped { after: Seq(rev), numbers: seq }; members as usize % 3];
+            let (changes_hidden_from, hidden) = (Some(Seq(rev)).filter(|_| is_hidden), members / 3);
+            row_round_trips(&HeadRow {
+                readable: true,
+                seq: Seq(seq),
+                rev: Rev(rev),
+                members,
+                last,
+                blocks,
+                is_hidden,
+                resent,
+                changes_hidden_from,
+                hidden,
+                pushes: is_hidden,
+                burst_until: Some(Millis(seq)).filter(|_| resent),
+                withdrawal_due: resent.then_some(Millis(seq)),
+                deserted: resent,
+                quiet: skipped.clone(),
+                unannounced: resent.then_some(ImportedSpan { after: None, last: MessageId(seq.into()) }),
+                awaits_members: resent,
+                skipped, channel: false, has_policy: false, has_replies: false, has_own_deletions: false
+            });
+        }
+    }
+
+    #[test]
+    fn counters_at_the_end_of_their_range_are_corrupt() {
+        let mut head = HeadRow { seq: Seq(1), rev: Rev(u64::MAX), ..HeadRow::default() };
+        assert!(head.next_rev().is_err() && head.next_event().is_err());
+    }
+
+    #[test]
+    fn the_layout_is_pinned() {
+        let key = HeadKey { thread: ThreadId([7; 16]) };
+        let bytes: [&[u8]; 3] = [&[0x11], &[0x0a, 0x73], &[7; 16]];
+        assert_eq!(key.encode(), bytes.concat());
+    }
+}

@@ -1,0 +1,17 @@
+//! Row families of the `threads` feature.
+//!
+//! Owns: only the list of these modules; [`crate::rows`] documents their tags and keys.
+//! Must not know: when a row is written or read.
+
+pub mod ban;
+pub mod ban_count;
+pub mod begun_thread;
+pub mod departure;
+pub mod former_thread;
+pub mod head;
+pub mod member;
+pub mod member_snapshot_due;
+pub mod thread;
+pub mod thread_invites;
+pub mod thread_policy;
+pub mod user_thread;

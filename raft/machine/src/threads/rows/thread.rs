@@ -1,0 +1,116 @@
+//! Row of a thread's rarely changing properties.
+//!
+//! Layout: `10 | thread`.
+//! Owns: the row apart from the one that every message rewrites, see [`super::head`].
+//! Must not know: when the row is written or read.
+//! Invariants: the tag and the layout never change; the value only gains fields.
+
+use crate::engine::rows::key::{Key, KeyReader, KeyWriter};
+use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
+use messenger_proto::model::ThreadKind;
+use messenger_proto::pins::Pin;
+
+/// The key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ThreadKey {
+    /// The thread.
+    pub thread: ThreadId,
+}
+
+impl Key for ThreadKey {
+    const TAG: u8 = 0x10;
+    type Row = ThreadRow;
+
+    fn write(&self, key: &mut KeyWriter) {
+        key.thread(self.thread);
+    }
+
+    fn read(key: &mut KeyReader<'_>) -> Option<Self> {
+        Some(Self { thread: key.thread()? })
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// A thread, less its members and its progress.
+    pub struct ThreadRow {
+        1 => kind: ThreadKind,
+        2 => title: Option<String>,
+        3 => description: Option<String>,
+        4 => created_at: Millis,
+        5 => created_by: UserId,
+        /// When the members or anything above last changed.
+        6 => updated_at: Millis,
+        /// In the order in which they were made.
+        7 => pins: Vec<PinnedMessage>,
+        /// Who set the title, and the description; `None` of what was set before version 7.
+        8 => titled: Option<SetBy>,
+        9 => described: Option<SetBy>,
+        /// A URL, perhaps that of an asset.
+        10 => picture: Option<String>,
+        /// Who set that.
+        11 => pictured: Option<SetBy>,
+        /// Set for a channel. Since version 8.
+        30 => channel: Option<messenger_proto::channel::ChannelSettings>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// Who set a text, by which event.
+    pub struct SetBy { 1 => by: UserId, 2 => at: Seq }
+}
+
+messenger_proto::wire_struct! {
+    /// A pin, and its message's number.
+    pub struct PinnedMessage { 1 => seq: Seq, 2 => pin: Pin }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::rows::key::tests::{thread, user};
+    use crate::engine::rows::testing::{keys_keep_order, row_round_trips};
+    use messenger_proto::ids::MessageId;
+    use proptest::prelude::*;
+
+    fn key() -> impl Strategy<Value = ThreadKey> {
+        thread().prop_map(|thread| ThreadKey { thread })
+    }
+
+    proptest! {
+        #[test]
+        fn keys_round_trip_in_order(a in key(), b in key()) {
+            keys_keep_order(&a, &b, |key| messenger_proto::slot::Slot::of_thread(key.thread).get());
+        }
+
+        #[test]
+        fn rows_round_trip(title: Option<String>, at: u64, created_by in user()) {
+            let (created_at, updated_at) = (Millis(at), Millis(at / 2));
+            let kind = ThreadKind::Group;
+            let pin = Pin { message: MessageId(u128::from(at)), by: created_by.clone(), at: created_at };
+            let pins = vec![PinnedMessage { seq: Seq(at), pin }; 2];
+            let (description, picture) = (title.clone(), title.clone());
+            let titled = Some(SetBy { by: created_by.clone(), at: Seq(at) });
+            let (described, pictured) = (titled.clone().filter(|_| at % 2 == 0), titled.clone());
+            row_round_trips(&ThreadRow {
+                kind,
+                title,
+                description,
+                created_at,
+                created_by,
+                updated_at,
+                pins,
+                titled,
+                described,
+                picture,
+                pictured, channel: None
+            });
+        }
+    }
+
+    #[test]
+    fn the_layout_is_pinned() {
+        let key = ThreadKey { thread: ThreadId([7; 16]) };
+        let bytes: [&[u8]; 3] = [&[0x10], &[0x0a, 0x73], &[7; 16]];
+        assert_eq!(key.encode(), bytes.concat());
+    }
+}

@@ -1,0 +1,10 @@
+//! Tests of threads: creation, members, roles, invites and the thread list.
+
+pub(crate) mod backfill;
+pub(crate) mod group_admin;
+pub(crate) mod inbox;
+pub(crate) mod index;
+pub(crate) mod invites;
+pub(crate) mod member_snapshot;
+pub(crate) mod membership;
+pub(crate) mod updating;

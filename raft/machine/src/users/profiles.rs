@@ -1,0 +1,218 @@
+//! Profiles of users, and the index of their names' words.
+//!
+//! Owns: changing and telling what a user says of itself; the words by which search finds it, in the same shard (see
+//! [`crate::search::people`]).
+//! Must not know: how words are folded; who may set a username, which the shard of the name decides.
+//! Invariants: the index has each word of the names of those who may be found once, and no other; a change that changes nothing
+//! writes nothing.
+//! There are no profiles before version 7 is in force.
+
+use super::blocks;
+use super::privacy;
+use super::rows::profile::ProfileKey;
+use super::rows::user::UserKey;
+use crate::engine::apply::Outcome;
+use crate::engine::rows::dedupe::Reference;
+use crate::engine::rows::{self, Nothing};
+use crate::engine::rule::{Lookup, Replay, Rule, reused};
+use crate::engine::step::{Step, Stop, refuse, refuse_field};
+use crate::engine::tables::{TableError, Tables};
+use crate::files::profile_pictures;
+use crate::search::rows::name_word::NameWordKey;
+use crate::threads::list;
+use crate::threads::member_snapshot;
+use crate::threads::rows::user_thread::UserThreadKey;
+use messenger_proto::command::{Command, Reply, ReplyBody};
+use messenger_proto::error::ErrorCode;
+use messenger_proto::event::Event;
+use messenger_proto::ids::{Millis, ThreadId, UserId};
+use messenger_proto::limits::{PICTURE_MAX, PROFILE_NAME_MAX, STATUS_MESSAGE_MAX};
+use messenger_proto::model::{PresenceAudience, SearchAudience, TextChange};
+use messenger_proto::profile::{
+    BeginProfile, Name, NameChange, Profile, ProfileEvent, ProfileReply, ProfilesAnswer, ProfilesQuery, ShownUser,
+    UpdateProfile,
+};
+use messenger_proto::version::Version;
+use std::collections::BTreeSet;
+
+/// Threads that one question looks through at most, to find whom the viewer shares one with; whoever comes after that does not
+/// show when it was active.
+const COMPARED_MAX: usize = 20_000;
+
+/// Replaces a user's profile, and has search find it by its new names. When it changed is set here.
+pub(crate) fn put<T: Tables>(step: &mut Step<'_, T>, user: &UserId, profile: Profile) -> Result<(), Stop> {
+    if step.shard.version < Version::SEVEN {
+        return refuse(ErrorCode::Unavailable, "profiles require version 7, which is not active yet");
+    }
+    check(&profile)?;
+    let key = ProfileKey { user: user.clone() };
+    let former = step.get(&key)?;
+    let updated_at = former.as_ref().map_or(Millis(0), |former| former.updated_at);
+    let mut profile = Profile { updated_at, ..profile };
+    if step.shard.version < Version::EIGHT {
+        // A replica of the previous release would not store them.
+        profile.names_mut().for_each(|name| name.parts.clear());
+    }
+    if former.as_ref() == Some(&profile) {
+        return Ok(());
+    }
+    let former_picture = former.as_ref().and_then(|former| former.picture.as_ref());
+    profile_pictures::change(step, user, former_picture, profile.picture.as_ref())?;
+    // Nobody has to hear that someone has no name yet.
+    let is_news = former.is_some() || profile != Profile::default();
+    let listed = index(&step.rows, user)?;
+    step.put(&key, &Profile { updated_at: step.now, ..profile });
+    relist(step, user, &listed)?;
+    if is_news { tell(step, user) } else { Ok(()) }
+}
+
+/// Has the user's devices and its threads told what it says of itself now.
+fn tell<T: Tables>(step: &mut Step<'_, T>, user: &UserId) -> Result<(), Stop> {
+    // Who asks for a profile is answered by this shard, so no answer waits until others were told.
+    member_snapshot::changed(step, user, member_snapshot::Change::Profile)?;
+    let version = step.get(&UserKey { user: user.clone() })?.unwrap_or_default().profile_version;
+    let profile = of(&step.rows, user)?.unwrap_or_default();
+    let (user, away, hidden_from) = (user.clone(), Vec::new(), Vec::new());
+    step.emit_event(Event::Profile(ProfileEvent { user, thread: None, version, profile, away, hidden_from }));
+    Ok(())
+}
+
+/// Has search find a user by its names as they are now, if it may be found; it was `listed` until now.
+pub(crate) fn relist<T: Tables>(
+    step: &mut Step<'_, T>,
+    user: &UserId,
+    listed: &BTreeSet<NameWordKey>,
+) -> Result<(), Stop> {
+    let now = index(&step.rows, user)?;
+    listed.difference(&now).for_each(|key| step.delete(key));
+    now.difference(listed).for_each(|key| step.put(key, &Nothing {}));
+    Ok(())
+}
+
+/// A user's rows of the index, as its profile and its choice have them.
+pub(crate) fn index(tables: &impl Tables, user: &UserId) -> Result<BTreeSet<NameWordKey>, TableError> {
+    let is_found = privacy::of(tables, user)?.search != Some(SearchAudience::Nobody);
+    let profile = of(tables, user)?.filter(|_| is_found).unwrap_or_default();
+    Ok(profile.words().into_iter().map(|word| NameWordKey { word: word.clone(), user: user.clone() }).collect())
+}
+
+/// A user's profile, if it has one.
+pub(crate) fn of(tables: &impl Tables, user: &UserId) -> Result<Option<Profile>, TableError> {
+    rows::get(tables, &ProfileKey { user: user.clone() })
+}
+
+fn check(profile: &Profile) -> Result<(), Stop> {
+    let name = |name: &Option<Name>| name.as_ref().map_or(0, |name| name.text.len());
+    let text = |text: &Option<String>| text.as_ref().map_or(0, String::len);
+    for (field, length, most) in [
+        ("username", name(&profile.username), PROFILE_NAME_MAX),
+        ("display_name", name(&profile.display_name), PROFILE_NAME_MAX),
+        ("first_name", name(&profile.first_name), PROFILE_NAME_MAX),
+        ("last_name", name(&profile.last_name), PROFILE_NAME_MAX),
+        ("picture", text(&profile.picture), PICTURE_MAX),
+        ("status_message", text(&profile.status_message), STATUS_MESSAGE_MAX),
+    ] {
+        if length > most {
+            return refuse_field(field, &format!("must be at most {most} bytes"));
+        }
+    }
+    Ok(())
+}
+
+impl Rule for UpdateProfile {
+    fn own_user(&self) -> Option<&UserId> {
+        Some(&self.user)
+    }
+
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        let mut profile = of(&step.rows, &self.user)?.unwrap_or_default();
+        rename(&mut profile.display_name, self.display_name.as_ref());
+        rename(&mut profile.first_name, self.first_name.as_ref());
+        rename(&mut profile.last_name, self.last_name.as_ref());
+        rewrite(&mut profile.picture, self.picture.as_ref());
+        rewrite(&mut profile.status_message, self.status_message.as_ref());
+        if let Some(metadata) = &self.metadata {
+            crate::threads::thread_policy::check_metadata(step, metadata)?;
+            profile.metadata = metadata.stored();
+        }
+        put(step, &self.user, profile)?;
+        let reply = Reply { replayed: false, body: own(&step.rows, &self.user)?, barrier: None };
+        Ok(Outcome { reply, reference: Some(Reference::Profile(Nothing {})) })
+    }
+
+    fn replay<T: Tables>(&self, step: &Step<'_, T>, _: &Command, done: Reference) -> Result<Replay, Stop> {
+        match done {
+            Reference::Profile(_) => Ok((own(&step.rows, &self.user)?, None)),
+            _ => reused(),
+        }
+    }
+}
+
+fn rename(name: &mut Option<Name>, change: Option<&NameChange>) {
+    if let Some(NameChange { to }) = change {
+        *name = to.as_deref().cloned();
+    }
+}
+
+fn rewrite(text: &mut Option<String>, change: Option<&TextChange>) {
+    if let Some(TextChange { to }) = change {
+        text.clone_from(to);
+    }
+}
+
+fn own(tables: &impl Tables, user: &UserId) -> Result<ReplyBody, TableError> {
+    Ok(ReplyBody::Profile(ProfileReply { profile: of(tables, user)?.unwrap_or_default() }))
+}
+
+impl Rule for BeginProfile {
+    fn own_user(&self) -> Option<&UserId> {
+        Some(&self.user)
+    }
+
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, _: &Command) -> Result<Outcome, Stop> {
+        if of(&step.rows, &self.user)?.is_none() {
+            put(step, &self.user, (*self.profile).clone())?;
+        }
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Lookup for ProfilesQuery {
+    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<ProfilesAnswer, Stop> {
+        let (mut users, mut left) = (Vec::new(), COMPARED_MAX);
+        for user in &self.users {
+            let Some(mut profile) = of(tables, user)? else { continue };
+            if *user == self.viewer {
+                users.push(ShownUser { user: user.clone(), profile, shows_presence: true, hidden_part: None });
+                continue;
+            }
+            let is_blocked = blocks::own::of(tables, user)?.binary_search(&self.viewer).is_ok();
+            if is_blocked {
+                (profile.status_message, profile.metadata) = (None, None);
+            }
+            let privacy = privacy::of(tables, user)?;
+            let hides = is_blocked || profile.deleted || privacy.presence == PresenceAudience::Nobody;
+            let shows_presence = !hides && meets(tables, user, &self.threads, &mut left)?;
+            users.push(ShownUser { user: user.clone(), profile, shows_presence, hidden_part: privacy.hidden_part });
+        }
+        Ok(ProfilesAnswer { users })
+    }
+}
+
+/// Whether a user has accepted one of `threads`, which are sorted. `left` limits the number of rows that are read.
+fn meets(tables: &impl Tables, user: &UserId, threads: &[ThreadId], left: &mut usize) -> Result<bool, TableError> {
+    let own = rows::get(tables, &UserKey { user: user.clone() })?.map_or(0, |row| row.threads as usize);
+    let Some(rest) = left.checked_sub(own.min(threads.len())) else { return Ok(false) };
+    *left = rest;
+    if own <= threads.len() {
+        let index = list::index(tables, user)?;
+        return Ok(index.iter().any(|(key, row)| !row.requested && threads.binary_search(&key.thread).is_ok()));
+    }
+    for thread in threads {
+        if rows::get(tables, &UserThreadKey { user: user.clone(), thread: *thread })?.is_some_and(|row| !row.requested)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}

@@ -1,0 +1,9 @@
+//! Tests of accounts: registration, sign-in, second factors and credentials.
+
+pub(crate) mod account_names;
+pub(crate) mod account_safety;
+pub(crate) mod credentials;
+pub(crate) mod registration;
+pub(crate) mod sign_in;
+pub(crate) mod sign_in_oauth2;
+pub(crate) mod two_factor;

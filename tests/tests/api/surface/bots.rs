@@ -1,0 +1,109 @@
+//! Incoming webhooks, slash commands and the send hook: their routes and errors.
+
+use crate::api::surface::scene::{Scene, post};
+use crate::integrations::bots::{HOOK, configure_hook};
+use http::Method;
+use messenger_proto::ids::ThreadId;
+use messenger_proto::slot::Slot;
+use messenger_tests::device::{Device, text, unique};
+use messenger_tests::http::Answer;
+use messenger_tests::servers::Receiver;
+use messenger_tests::wait::eventually;
+use serde_json::{Value, json};
+
+pub async fn all(scene: &Scene) {
+    let (hers, his) = (scene.phone(1, "alice"), scene.phone(2, "bob"));
+    let thread = scene.readable_group(&hers, &[&his.user]).await;
+    commands(&hers, &his, &thread).await;
+
+    let path = format!("/v1/threads/{thread}/incoming-webhooks");
+    let webhook = hers.post(&path, &[], &json!({"name": "Alerts"})).await.expect(201);
+    assert_eq!(hers.get(&path).await.expect(200)["incoming_webhooks"][0]["id"], webhook["id"]);
+    let tools = Tool::both(scene, &webhook);
+    for tool in &tools {
+        tool.posts().await;
+    }
+    rejected_by_the_hook(scene, &hers, &thread, &tools).await;
+    let one = format!("{path}/{}", text(&webhook, "id"));
+    his.delete(&one).await.expect_problem(403, "forbidden");
+    let _revoked = hers.delete(&one).await.expect(204);
+    for tool in &tools {
+        tool.post(&[], "late").await.expect_problem(401, "unauthenticated");
+    }
+    after_a_deletion(scene, &hers).await;
+}
+
+/// A tool that posts to an incoming webhook through node 2.
+struct Tool {
+    device: Device,
+    path: String,
+}
+
+impl Tool {
+    /// One that sends the secret in a header, and one that uses the URL.
+    fn both(scene: &Scene, webhook: &Value) -> [Self; 2] {
+        let ways = [("/v1/incoming-webhooks".to_owned(), text(webhook, "secret")), (text(webhook, "url"), "x".into())];
+        ways.map(|(path, token)| Self { device: scene.bearing(2, "tool", token), path })
+    }
+
+    async fn post(&self, headers: &[(&str, &str)], content: &str) -> Answer {
+        let body = json!({"text": content}).to_string();
+        self.device.try_call(Method::POST, &self.path, headers, body).await.expect("a response")
+    }
+
+    async fn posts(&self) {
+        let key = unique("key");
+        let keyed = [("idempotency-key", key.as_str())];
+        assert_eq!(self.post(&keyed, "one").await.body, "ok");
+        assert_eq!(self.post(&keyed, "one").await.header("idempotent-replayed"), Some("true"));
+        self.post(&keyed, "two").await.expect_problem(422, "idempotency_key_reused");
+        self.post(&[], "").await.expect_problem(400, "invalid_request");
+        self.post(&[], &"x".repeat(65_537)).await.expect_problem(413, "ciphertext_too_large");
+        self.post(&[], &"x".repeat(1 << 20)).await.expect_problem(413, "body_too_large");
+        self.post(&[("content-encoding", "gzip")], "x").await.expect_problem(415, "unsupported_media_type");
+    }
+}
+
+async fn commands(person: &Device, bot: &Device, thread: &str) {
+    let commands = json!({"commands": [{"name": "deploy", "description": "Deploy a service", "usage": "<service>"}]});
+    assert_eq!(bot.put("/v1/users/me/commands", &commands).await.expect(200), commands);
+    assert_eq!(bot.get("/v1/users/me/commands").await.expect(200), commands);
+    let offered = person.get(&format!("/v1/threads/{thread}/commands")).await.expect(200);
+    assert_eq!(text(&offered["commands"][0], "bot_id"), bot.user);
+}
+
+async fn rejected_by_the_hook(scene: &Scene, sender: &Device, thread: &str, tools: &[Tool]) {
+    let receiver = Receiver::start();
+    receiver.respond(HOOK, 200, r#"{"action": "reject"}"#);
+    configure_hook(&scene.cluster, 2, &receiver, "timeout_ms = 4000");
+    let (sender, messages) = (sender.at(scene.cluster.client_addr(2)), format!("/v1/threads/{thread}/messages"));
+    post(&sender, &messages, &json!({"client_seq": 1, "content": "x"})).await.expect_problem(403, "forbidden");
+    for tool in tools {
+        tool.post(&[], "x").await.expect_problem(403, "forbidden");
+    }
+    scene.cluster.reload(2, |table| table.retain(|section, _| section != "send_hook" && section != "webhooks"));
+}
+
+/// A 1:1 ends when the other user is deleted.
+async fn after_a_deletion(scene: &Scene, creator: &Device) {
+    let (leaver, pair) = loop {
+        let leaver = scene.phone(2, "eve");
+        let new = json!({"type": "1_TO_1", "encryption": "server", "participants": [leaver.user]});
+        let pair = text(&post(creator, "/v1/threads", &new).await.expect(201), "id");
+        if scene.is_led_there(Slot::of_thread(pair.parse::<ThreadId>().expect("a thread id"))) {
+            break (leaver, pair);
+        }
+    };
+    let path = format!("/v1/threads/{pair}/incoming-webhooks");
+    let webhook = creator.post(&path, &[], &json!({"name": "Alerts"})).await.expect(201);
+    let headers = [("content-type", "application/json")];
+    let _deleted =
+        leaver.try_call(Method::DELETE, "/v1/users/me", &headers, "{}").await.expect("a response").expect(204);
+    for tool in Tool::both(scene, &webhook) {
+        eventually("the 1:1 has ended", async || {
+            let posted = tool.post(&[], "x").await;
+            (posted.status == 409).then(|| posted.expect_problem(409, "user_deleted"))
+        })
+        .await;
+    }
+}

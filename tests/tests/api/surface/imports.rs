@@ -1,0 +1,42 @@
+//! The route that starts an import, and its errors.
+
+use crate::api::surface::scene::{Scene, post};
+use http::Method;
+use messenger_proto::ids::UserId;
+use messenger_proto::slot::Slot;
+use messenger_tests::accounts::{register, username};
+use messenger_tests::device::{text, unique};
+use messenger_tests::wait::eventually;
+use serde_json::json;
+
+const IMPORTS: &str = "/v1/imports";
+
+pub async fn all(scene: &Scene) {
+    let account = loop {
+        let name = username("root");
+        let account = register(&scene.cluster, &name, None).await;
+        if scene.is_led_there(Slot::of_user(&account.user.parse::<UserId>().expect("a user id"))) {
+            let address = format!("http://{}", scene.cluster.admin_addr(1));
+            assert!(scene.cluster.messenger(&["user", "role", &name, "admin", "--admin", &address]).status.success());
+            break account;
+        }
+    };
+    let admin = scene.bearing(1, &account.user, account.token.clone());
+    let uploaded = admin.try_call(Method::POST, "/v1/assets", &[], r#"{"type":"version","version":1}"#).await;
+    let body = json!({"asset_id": text(&uploaded.expect("a response").expect(201), "id")});
+    post(&scene.phone(1, "eve"), IMPORTS, &body).await.expect_problem(403, "forbidden");
+    post(&admin, IMPORTS, &json!({"asset_id": "nothing"})).await.expect_problem(400, "invalid_request");
+
+    let key = unique("key");
+    let keyed = [("idempotency-key", key.as_str())];
+    let task = admin.post(IMPORTS, &keyed, &body).await.expect(202);
+    let path = format!("/v1/tasks/{}", text(&task, "id"));
+    let has_ended = async || Some(admin.get(&path).await.expect(200)).filter(|task| task["state"] != "running");
+    let ended = eventually("the import ends", has_ended).await;
+    assert_eq!((&ended["state"], &ended["result"]["format"]), (&json!("ready"), &json!("mattermost")), "{ended}");
+    // The archive is deleted by now, which only a repeat of the request accepts.
+    assert_eq!(admin.post(IMPORTS, &keyed, &body).await.expect(202)["id"], task["id"]);
+    admin.post(IMPORTS, &[], &body).await.expect_problem(400, "invalid_request");
+    let other = json!({"asset_id": body["asset_id"], "source": "other"});
+    admin.post(IMPORTS, &keyed, &other).await.expect_problem(422, "idempotency_key_reused");
+}

@@ -1,0 +1,260 @@
+//! Tests of the whole contract over real processes: every row, frame, close code and error code, each through a node that does
+//! not lead the shard in question.
+//!
+//! All threads and users are led by one node, and all clients talk to the other two. What the clients see is held against
+//! the documents that the nodes serve, and at the end all that these name has been seen.
+
+mod accounts;
+mod admin;
+mod apps;
+mod assets;
+mod bots;
+mod channels;
+mod ends;
+mod events;
+mod frames;
+mod graphql;
+mod groups;
+mod imports;
+mod notifications;
+mod profiles;
+mod readable;
+mod refusals;
+mod replies;
+mod rows;
+mod scene;
+mod sweep;
+mod tasks;
+mod twice;
+mod two_factor;
+mod webhooks;
+
+use messenger_tests::ledger::{Elsewhere, Item};
+use scene::Scene;
+use std::sync::Arc;
+
+fn code(code: &str) -> Item {
+    Item::Code(code.to_owned())
+}
+
+const fn by_a_provider(item: fn() -> Item, test: &'static str) -> Elsewhere {
+    Elsewhere { item, why: "it takes a provider that people sign in by", file: "tests/tests/accounts/sign_in.rs", test }
+}
+
+/// What takes longer than a test may, or cannot be brought about from outside.
+const ELSEWHERE: [Elsewhere; 33] = [
+    Elsewhere {
+        item: || Item::Problem("POST /v1/channels/{thread_id}/join".to_owned(), "thread_full".to_owned()),
+        why: "it takes ten thousand members",
+        file: "raft/machine/src/channels/tests/channels.rs",
+        test: "a_channel_has_up_to_10000_members_and_lists_only_the_viewer_and_some_admins",
+    },
+    Elsewhere {
+        item: || Item::Problem("POST /v1/admin/channels/{thread_id}/join".to_owned(), "thread_full".to_owned()),
+        why: "it takes ten thousand members",
+        file: "raft/machine/src/channels/tests/channels.rs",
+        test: "a_channel_has_up_to_10000_members_and_lists_only_the_viewer_and_some_admins",
+    },
+    Elsewhere {
+        item: || Item::Problem("POST /v1/auth/register".to_owned(), "two_factor_required".to_owned()),
+        why: "it takes a cluster that requires a second factor",
+        file: "tests/tests/accounts/two_factor.rs",
+        test: "a_required_second_factor_is_set_up_at_sign_in",
+    },
+    Elsewhere {
+        item: || Item::Problem("POST /v1/auth/passkey/start".to_owned(), "not_found".to_owned()),
+        why: "it takes a cluster without passkeys",
+        file: "tests/tests/accounts/two_factor.rs",
+        test: "a_required_second_factor_is_set_up_at_sign_in",
+    },
+    by_a_provider(
+        || Item::Problem("POST /v1/auth/oauth/{provider}".to_owned(), "two_factor_required".to_owned()),
+        "a_provider_does_not_replace_the_second_factor",
+    ),
+    Elsewhere {
+        item: || Item::Problem("POST /v1/threads".to_owned(), "forbidden".to_owned()),
+        why: "it takes a cluster that forbids one kind of thread",
+        file: "tests/tests/threads/readable_threads.rs",
+        test: "an_operator_can_forbid_either_kind_without_closing_existing_threads",
+    },
+    Elsewhere {
+        item: || code("conflict"),
+        why: "a user has to be in ten thousand threads",
+        file: "node/gateway/src/tests/threads/participants.rs",
+        test: "whoever_is_in_as_many_threads_as_there_may_be_is_not_invited",
+    },
+    Elsewhere {
+        item: || code("quota_exceeded"),
+        why: "it takes 256 MiB",
+        file: "raft/machine/src/devices/tests/private_data.rs",
+        test: "a_user_keeps_so_much_and_no_more",
+    },
+    Elsewhere {
+        item: || Item::Problem("POST /v1/assets".to_owned(), "not_found".to_owned()),
+        why: "it takes a cluster without a place for files",
+        file: "node/gateway/src/tests/assets.rs",
+        test: "a_cluster_without_a_place_for_files_says_so",
+    },
+    Elsewhere {
+        item: || Item::Problem("POST /v1/media".to_owned(), "not_found".to_owned()),
+        why: "it takes a cluster without a place for files",
+        file: "node/gateway/src/tests/assets.rs",
+        test: "a_cluster_without_a_place_for_files_says_so",
+    },
+    Elsewhere {
+        item: || code("forbidden_file"),
+        why: "it takes a list of such files",
+        file: "node/gateway/src/tests/assets.rs",
+        test: "a_forbidden_file_neither_comes_nor_goes",
+    },
+    Elsewhere {
+        item: || code("file_missing"),
+        why: "the store has to lose an object",
+        file: "tests/tests/files/stores.rs",
+        test: "a_file_that_the_store_has_lost_is_gone",
+    },
+    Elsewhere {
+        item: || code("metadata_not_removed"),
+        why: "a download gets it only if the file was sent while the node was busy with other pictures",
+        file: "node/gateway/src/tests/pictures.rs",
+        test: "a_photo_that_is_found_to_be_damaged_after_it_was_sent_is_withheld",
+    },
+    Elsewhere {
+        item: || code("storage_full"),
+        why: "it takes a full disk",
+        file: "node/service/src/files/media/tests.rs",
+        test: "a_full_store_is_told_from_one_that_does_not_answer",
+    },
+    Elsewhere {
+        item: || code("storage_unavailable"),
+        why: "it takes a store that fails",
+        file: "node/service/src/files/media/tests.rs",
+        test: "what_was_kept_is_read_and_dropped",
+    },
+    Elsewhere {
+        item: || code("asset_processing"),
+        why: "a node has to be busy with other pictures",
+        file: "node/gateway/src/tests/pictures.rs",
+        test: "nobody_else_has_a_photo_until_it_was_looked_into",
+    },
+    by_a_provider(
+        || Item::Row("GET /oauth/sign-in".to_owned(), 303),
+        "who_has_no_password_lets_an_app_in_by_the_provider",
+    ),
+    by_a_provider(
+        || Item::Row("GET /oauth/signed-in".to_owned(), 200),
+        "who_has_no_password_lets_an_app_in_by_the_provider",
+    ),
+    by_a_provider(
+        || Item::Row("POST /v1/auth/oauth/{provider}/start".to_owned(), 200),
+        "somebody_new_signs_in_by_a_provider_through_any_node_and_comes_back",
+    ),
+    by_a_provider(
+        || Item::Row("POST /v1/auth/oauth/{provider}".to_owned(), 200),
+        "somebody_new_signs_in_by_a_provider_through_any_node_and_comes_back",
+    ),
+    by_a_provider(
+        || Item::Problem("POST /v1/auth/oauth/{provider}".to_owned(), "invalid_invitation".to_owned()),
+        "nobody_new_comes_in_by_a_provider_where_registration_is_closed",
+    ),
+    by_a_provider(
+        || Item::Row("POST /v1/users/me/identities/{provider}".to_owned(), 204),
+        "an_account_is_linked_and_keeps_a_way_in",
+    ),
+    by_a_provider(
+        || Item::Row("DELETE /v1/users/me/identities/{provider}".to_owned(), 204),
+        "an_account_is_linked_and_keeps_a_way_in",
+    ),
+    by_a_provider(|| code("identity_taken"), "an_account_is_linked_and_keeps_a_way_in"),
+    by_a_provider(|| code("last_sign_in"), "an_account_is_linked_and_keeps_a_way_in"),
+    by_a_provider(|| code("invalid_sign_in"), "a_code_is_good_for_who_began_alone"),
+    by_a_provider(|| code("provider_unavailable"), "a_provider_that_fails_is_named_soon"),
+    Elsewhere {
+        item: || code("registration_closed"),
+        why: "it takes a cluster where nobody may register",
+        file: "node/gateway/src/tests/accounts.rs",
+        test: "nobody_registers_where_operators_make_accounts",
+    },
+    Elsewhere {
+        item: || code("internal"),
+        why: "no request is known that brings it about",
+        file: "node/gateway/src/tests/edge.rs",
+        test: "a_handler_that_panics_harms_nobody_else",
+    },
+    Elsewhere {
+        item: || code("change_window_closed"),
+        why: "fifteen minutes have to pass",
+        file: "node/gateway/src/tests/messages/changes.rs",
+        test: "others_and_latecomers_change_nothing",
+    },
+    Elsewhere {
+        item: || Item::Shown("gap".to_owned()),
+        why: "ten thousand events have to be missed; that test sends them, over real processes",
+        file: "tests/tests/messages/resume.rs",
+        test: "too_long_an_absence_is_a_gap_that_history_fills",
+    },
+    Elsewhere {
+        item: || Item::Closed(4408),
+        why: "75 seconds of silence have to pass",
+        file: "node/realtime/src/tests/handshake.rs",
+        test: "silence_ends_a_connection_and_pongs_keep_it",
+    },
+    Elsewhere {
+        item: || Item::Closed(4429),
+        why: "30 seconds of not reading have to pass, and the code reaches only who reads again in the next two",
+        file: "node/realtime/src/tests/faults.rs",
+        test: "a_reader_that_stands_still_is_closed_with_4429",
+    },
+];
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_row_frame_and_code_is_seen_through_a_node_that_leads_nothing_of_it() {
+    let scene = Scene::start().await;
+    // A ping takes half a minute, which passes beside everything else.
+    let pinged = tokio::spawn(frames::pinged(scene.phone(2, "idle"), Arc::clone(&scene.ledger)));
+    rows::threads(&scene).await;
+    rows::settings(&scene).await;
+    rows::messages(&scene).await;
+    assets::assets(&scene).await;
+    rows::devices(&scene).await;
+    rows::people(&scene).await;
+    rows::open(&scene).await;
+    accounts::all(&scene).await;
+    two_factor::all(&scene).await;
+    notifications::all(&scene).await;
+    profiles::all(&scene).await;
+    readable::all(&scene).await;
+    replies::all(&scene).await;
+    bots::all(&scene).await;
+    channels::all(&scene).await;
+    groups::all(&scene).await;
+    graphql::all(&scene).await;
+    events::all(&scene).await;
+    webhooks::all(&scene).await;
+    tasks::all(&scene).await;
+    imports::all(&scene).await;
+    admin::all(&scene).await;
+    twice::sending(&scene).await;
+    twice::every_post(&scene).await;
+    frames::of_sends(&scene).await;
+    frames::of_threads(&scene).await;
+    frames::of_reception(&scene).await;
+    frames::of_people(&scene).await;
+    frames::authenticated_by_a_frame(&scene).await;
+    frames::closed(&scene).await;
+    sweep::every_route(&scene).await;
+    sweep::lists(&scene).await;
+    refusals::of_threads(&scene).await;
+    refusals::of_messages(&scene).await;
+    refusals::of_latecomers(&scene).await;
+    refusals::of_handshakes(&scene).await;
+    refusals::of_keys(&scene).await;
+    refusals::of_tokens(&scene).await;
+    refusals::of_too_much(&scene).await;
+    ends::of_room(&scene).await;
+    pinged.await.expect("a ping came");
+    scene.still_leads();
+    ends::of_a_node(&scene).await;
+    ends::of_the_majority(&scene).await;
+    scene.ledger.close(&ELSEWHERE);
+}

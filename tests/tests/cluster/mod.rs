@@ -1,0 +1,20 @@
+//! Tests of the cluster: its record, splits, backups and restores.
+
+pub(crate) mod backup;
+pub(crate) mod backup_files;
+pub(crate) mod copies;
+pub(crate) mod disk;
+pub(crate) mod drain;
+pub(crate) mod faults;
+pub(crate) mod grow;
+pub(crate) mod jobs;
+pub(crate) mod leader_zones;
+pub(crate) mod life;
+pub(crate) mod matching_settings;
+pub(crate) mod moves;
+pub(crate) mod operate;
+pub(crate) mod operate_splits;
+pub(crate) mod released;
+pub(crate) mod split;
+pub(crate) mod tls;
+pub(crate) mod upgrade;

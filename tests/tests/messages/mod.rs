@@ -1,0 +1,6 @@
+//! Tests of messages: sending, editing, reactions, replies, receipts and history.
+
+pub(crate) mod changes;
+pub(crate) mod chat;
+pub(crate) mod disappear;
+pub(crate) mod resume;

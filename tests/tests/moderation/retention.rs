@@ -1,0 +1,154 @@
+//! Tests of retention on real nodes: the jobs, files, legal holds and the audit log.
+
+use crate::moderation::administration::with_role;
+use crate::threads::group_callers::call;
+use http::Method;
+use messenger_tests::cluster::operators::bearer;
+use messenger_tests::cluster::{Cluster, Size};
+use messenger_tests::device::{Device, text, unique};
+use messenger_tests::http::Http;
+use messenger_tests::wait::eventually;
+use serde_json::{Value, json};
+
+/// The number of messages that still have content, as the first page of the history shows them.
+async fn kept(device: &Device, thread: &str) -> usize {
+    let path = format!("/v1/threads/{thread}/messages?page_size=100");
+    let page = call(device, &Method::GET, &path, &Value::Null).await.expect(200);
+    page["messages"].as_array().expect("a list").iter().filter(|message| message["deleted"] == false).count()
+}
+
+async fn erased(device: &Device, thread: &str) {
+    eventually("the messages are erased", async || (kept(device, thread).await == 0).then_some(())).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_threads_maximum_age_erases_existing_messages_and_their_files() {
+    let cluster = Cluster::shared();
+    let [ann, bob] = ["ann", "bob"].map(|name| cluster.device(2, &unique(name), "phone"));
+    let thread = ann.readable_group("Team", &[&bob.user]).await;
+    let other = ann.readable_group("Other", &[&bob.user]).await;
+    ann.send_text(&other, "stays").await;
+    let file = ann.try_call(Method::POST, "/v1/assets", &[], "some bytes").await.expect("a response").expect(201);
+    let sent = ann.send_body(&thread, json!({"content": "old", "attachments": [{"id": file["id"]}]})).await;
+    assert_eq!(bob.get(&text(&file, "url")).await.status, 200);
+    let mut socket = bob.connect().await;
+    socket.catch_up().await;
+
+    let path = format!("/v1/threads/{thread}/retention");
+    let _ = call(&ann, &Method::PUT, &path, &json!({"max_age_seconds": 1})).await.expect(204);
+    let deleted = socket.next_of("del").await;
+    assert_eq!((&deleted["id"], &deleted["reason"]), (&sent["id"], &json!("expired")));
+    assert_eq!(call(&bob, &Method::GET, &text(&file, "url"), &Value::Null).await.status, 404);
+    ann.send_text(&thread, "new").await;
+    erased(&bob, &thread).await;
+    assert_eq!(kept(&bob, &other).await, 1);
+    let _ = call(&ann, &Method::PUT, &path, &json!({"max_age_seconds": null})).await.expect(204);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_clusters_maximum_age_spares_a_held_thread_and_outlives_a_node() {
+    let cluster = Cluster::start(Size { nodes: 3, shards: 4 });
+    let admin = with_role(&cluster, "admin").await;
+    let (ann, bob) = (cluster.device(1, &unique("ann"), "phone"), unique("bob"));
+    let mut threads = Vec::new();
+    for shard in 0..4 {
+        let thread = ann.readable_group_in(shard, 4, &[&bob]).await;
+        ann.send_text(&thread, "old").await;
+        threads.push(thread);
+    }
+    let held = ann.one_to_one(&bob).await;
+    ann.send(&held, "evidence").await;
+    let hold_path = format!("/v1/admin/legal-holds/{held}");
+    let _ = call(&admin, &Method::PUT, &hold_path, &json!({"reason": "Case 17"})).await.expect(204);
+    let _ = call(&admin, &Method::PUT, "/v1/admin/retention", &json!({"max_age_seconds": 1})).await.expect(204);
+    for thread in &threads {
+        erased(&ann, thread).await;
+    }
+    let (http, operator) = (Http::new(cluster.admin_addr(1)), bearer("dana"));
+    let path = format!("/admin/audit?user={}&page_size=100", admin.user);
+    eventually("the hold and the maximum age are audited", async || {
+        let page = http.request(Method::GET, &path, &[("authorization", operator.as_str())], "").await.ok()?;
+        let records = page.json().to_string();
+        ["legal-holds", held.as_str(), "max_age_seconds=1"].iter().all(|part| records.contains(part)).then_some(())
+    })
+    .await;
+
+    cluster.kill(2);
+    // These messages are newer than the held one, so every shard has been swept since that one was due.
+    for thread in &threads {
+        ann.send_text(thread, "later").await;
+    }
+    for thread in &threads {
+        erased(&ann, thread).await;
+    }
+    assert_eq!(kept(&ann, &held).await, 1);
+    let _ = call(&admin, &Method::DELETE, &hold_path, &Value::Null).await.expect(204);
+    erased(&ann, &held).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_hold_preserves_edited_deleted_and_expired_messages_and_files_for_admins_only() {
+    let cluster = Cluster::start(Size { nodes: 1, shards: 2 });
+    let (admin, moderator) = (with_role(&cluster, "admin").await, with_role(&cluster, "moderator").await);
+    let [ann, bob] = ["ann", "bob"].map(|name| cluster.device(1, &unique(name), "phone"));
+    let thread = ann.readable_group("Team", &[&bob.user]).await;
+    let hold = format!("/v1/admin/legal-holds/{thread}");
+    let _ = call(&admin, &Method::PUT, &hold, &json!({})).await.expect(204);
+    let upload = async |bytes: &'static str| {
+        ann.try_call(Method::POST, "/v1/assets", &[], bytes).await.expect("a response").expect(201)
+    };
+    let (file, live) = (upload("evidence").await, upload("other").await);
+    let sent = ann.send_body(&thread, json!({"content": "secret draft", "attachments": [{"id": file["id"]}]})).await;
+    let message = format!("/v1/messages/{}", text(&sent, "id"));
+    let _ = call(&ann, &Method::PATCH, &message, &json!({"content": "secret final"})).await.expect(200);
+    let _ = call(&ann, &Method::DELETE, &message, &Value::Null).await.expect(204);
+    bob.send_body(&thread, json!({"content": "secret whisper", "ttl_seconds": 1})).await;
+    ann.send_body(&thread, json!({"content": "public", "attachments": [{"id": live["id"]}]})).await;
+
+    let list = format!("{hold}/messages?page_size=2");
+    let (first, second) = eventually("the expired message is preserved", async || {
+        let first = admin.get(&list).await.expect(200);
+        let second = admin.get(&format!("{list}&cursor={}", first["next_cursor"].as_str()?)).await.expect(200);
+        Some((first, second))
+    })
+    .await;
+    let found = [&first["versions"][0], &first["versions"][1], &second["versions"][0]]
+        .map(|it| json!([it["message"]["content"], it["version"], it["removal_reason"]]));
+    let expected =
+        json!([["secret draft", 0, "edit"], ["secret final", 1, "sender"], ["secret whisper", 0, "expired"]]);
+    assert_eq!((json!(found), &second["next_cursor"]), (expected, &Value::Null));
+    let download = format!("{hold}/files/{}", text(&file, "id"));
+    assert_eq!(admin.get(&download).await.body, "evidence");
+    admin.get(&format!("{hold}/files/{}", text(&live, "id"))).await.expect_problem(404, "not_found");
+
+    let url = text(&file, "url");
+    for device in [&ann, &bob, &moderator] {
+        device.get(&list).await.expect_problem(403, "forbidden");
+        device.get(&download).await.expect_problem(403, "forbidden");
+        device.get(&url).await.expect_problem(404, "not_found");
+    }
+    ann.delete(&url).await.expect_problem(404, "not_found");
+    for path in [format!("/v1/threads/{thread}/messages"), format!("{message}/edits")] {
+        assert!(!ann.get(&path).await.expect(200).to_string().contains("secret"), "{path}");
+    }
+    let (http, operator) = (Http::new(cluster.admin_addr(1)), bearer("dana"));
+    let operate = async |path: &str| http.request(Method::GET, path, &[("authorization", operator.as_str())], "").await;
+    eventually("the reads are audited", async || {
+        let page = operate(&format!("/admin/audit?user={}&page_size=100", admin.user)).await.ok()?;
+        assert_eq!(page.header("x-content-type-options"), Some("nosniff"));
+        let records = page.json().to_string();
+        (records.contains("versions=2") && records.contains(&format!("file={}", text(&file, "id")))).then_some(())
+    })
+    .await;
+
+    let _ = call(&admin, &Method::DELETE, &hold, &Value::Null).await.expect(204);
+    admin.get(&list).await.expect_problem(404, "not_found");
+    admin.get(&download).await.expect_problem(404, "not_found");
+    eventually("the versions are erased", async || {
+        let _ = call(&admin, &Method::PUT, &hold, &json!({})).await.expect(204);
+        let left = admin.get(&list).await.expect(200);
+        let _ = call(&admin, &Method::DELETE, &hold, &Value::Null).await.expect(204);
+        (left["versions"] == json!([])).then_some(())
+    })
+    .await;
+}

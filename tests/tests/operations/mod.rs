@@ -1,0 +1,14 @@
+//! Tests of the operator commands, the console and the deployment files.
+
+pub(crate) mod bench;
+pub(crate) mod cli;
+pub(crate) mod commands;
+pub(crate) mod console;
+pub(crate) mod deploy;
+pub(crate) mod deploy_run;
+pub(crate) mod init;
+pub(crate) mod package;
+pub(crate) mod rollout;
+pub(crate) mod settings;
+pub(crate) mod startup;
+pub(crate) mod traces;

@@ -1,0 +1,3 @@
+//! Tests of search for messages and people.
+
+pub(crate) mod message_search;

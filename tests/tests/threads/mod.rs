@@ -1,0 +1,4 @@
+//! Tests of threads: creation, members, roles, invites and the thread list.
+
+pub(crate) mod group_callers;
+pub(crate) mod readable_threads;
