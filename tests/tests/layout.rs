@@ -149,7 +149,7 @@ fn a_clock_chance_or_io_in_pure_code_is_caught() {
         ("node/realtime/src/ack/pending.rs", "let late = due.elapsed();\n", "elapsed"),
         ("node/realtime/src/hub/reads.rs", "async fn f() {}\n", "async"),
         ("node/service/src/moderation/audit/senders.rs", "use std::fs;\n", "std::fs"),
-        ("node/tool/src/chat/view.rs", "let colour: u8 = rand::random();\n", "rand"),
+        ("node/chat/src/view.rs", "let colour: u8 = rand::random();\n", "rand"),
         ("router/src/interest.rs", "let at = std::time::SystemTime::now();\n", "SystemTime"),
         ("node/realtime/src/session/window.rs", "use std::{fmt, fs};\n", "std::fs"),
         ("proto/src/ids.rs", "use std::time::Instant;\n", "Instant"),
@@ -196,8 +196,8 @@ fn a_long_file_is_caught() {
     let tests = format!("fn f() {{}}\n#[cfg(test)]\nmod tests {{\n{}}}\n", "    // a line\n".repeat(layout::LINES_MAX));
     assert!(layout::length(&source("raft/src/lib.rs", &tests)).is_empty());
     let long = "// a line\n".repeat(layout::TEST_LINES_MAX + 1);
-    assert_eq!(layout::length(&source("node/tool/src/chat/tests/mod.rs", &long)).len(), 1);
-    assert_eq!(layout::length(&source("node/tool/src/chat/tests.rs", &long)).len(), 1);
+    assert_eq!(layout::length(&source("node/chat/src/tests/mod.rs", &long)).len(), 1);
+    assert_eq!(layout::length(&source("node/chat/src/tests.rs", &long)).len(), 1);
 }
 
 #[test]

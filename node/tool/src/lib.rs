@@ -1,11 +1,10 @@
-//! The `messenger` command: starting and running nodes, the terminal client and the benchmark.
+//! The `messenger` command: it runs nodes, operator commands, the terminal chat and the benchmarks.
 //!
 //! Owns: the command line, and what asks a cluster as any client would.
 //! Must not know: how a node does what it is asked for.
 
 #![forbid(unsafe_code)]
 
-pub mod bench;
-pub mod chat;
 pub mod cli;
-pub mod dev_key;
+
+pub use {messenger_bench as bench, messenger_chat as chat, messenger_devkey as dev_key};

@@ -93,6 +93,13 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
         ],
     ),
     ("web", "messenger_web", &[]),
+    ("node/devkey", "messenger_devkey", &["messenger_proto", "messenger_client", "messenger_base"]),
+    (
+        "node/bench",
+        "messenger_bench",
+        &["messenger_proto", "messenger_client", "messenger_base", "messenger_service", "messenger_devkey"],
+    ),
+    ("node/chat", "messenger_chat", &["messenger_proto", "messenger_client", "messenger_service"]),
     (
         "node/tool",
         "messenger_tool",
@@ -106,6 +113,9 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
             "messenger_gateway",
             "messenger_node",
             "messenger_web",
+            "messenger_devkey",
+            "messenger_bench",
+            "messenger_chat",
         ],
     ),
     ("tests", "messenger_tests", &["messenger_proto", "messenger_client"]),

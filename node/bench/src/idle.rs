@@ -1,0 +1,206 @@
+//! Benchmark of idle sockets: their memory cost.
+//!
+//! Owns: opening them, answering pings, and reading the memory of the processes they are connected to.
+//! Must not know: which process serves which socket.
+//! Invariants: what the cluster makes for a user that it did not know, and what a node keeps of a token, is there before memory is
+//! read first, unless `new_users` is set.
+
+use super::fleet::{FleetError, device, run_name, user};
+use super::load::{Progress, on_own_thread};
+use super::send_socket::Counted;
+use futures_util::{StreamExt, stream};
+use http::{HeaderValue, Method};
+use messenger_client::{Answer, Call, ClientError, Connection, Servers, Socket, SocketConfig};
+use messenger_devkey::{DevKey, Grant};
+use serde::Serialize;
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, timeout};
+
+/// Of a handshake.
+const LIMIT: Duration = Duration::from_secs(30);
+/// Handshakes at once.
+const WIDTH: usize = 32;
+/// The servers' allocators come to rest.
+const SETTLE: Duration = Duration::from_secs(3);
+
+/// What to hold.
+#[derive(Debug, Clone)]
+pub struct IdleSockets {
+    /// Spread over these.
+    pub servers: Servers,
+    /// Signs the tokens.
+    pub key: DevKey,
+    /// How many.
+    pub count: usize,
+    /// How long, once all are open.
+    pub hold: Duration,
+    /// Processes whose memory is read before and after.
+    pub pids: Vec<u32>,
+    /// Whether each user's first request is its socket, so that the memory includes what a node keeps for a new user.
+    pub new_users: bool,
+}
+
+/// What they cost.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct IdleReport {
+    /// Open at the end.
+    pub open: usize,
+    /// That could not be opened, or closed meanwhile.
+    pub lost: usize,
+    /// The time to open them all.
+    pub opened_in_s: f64,
+    /// Resident memory of the processes named, before; all together.
+    pub resident_before_kib: Option<u64>,
+    /// The same with all sockets open.
+    pub resident_after_kib: Option<u64>,
+    /// The difference by the socket, in bytes.
+    pub bytes_per_socket: Option<f64>,
+    /// The same for those of the second half alone: the first ones also make the servers use memory that they had reserved.
+    pub bytes_per_further_socket: Option<f64>,
+}
+
+/// Resident memory of some processes; `None` if there are none or one cannot be read.
+pub(super) fn resident_kib(pids: &[u32]) -> Option<u64> {
+    let one = |pid: &u32| {
+        let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+        resident_of(&status)
+    };
+    if pids.is_empty() { None } else { pids.iter().map(one).sum() }
+}
+
+fn resident_of(status: &str) -> Option<u64> {
+    let line = status.lines().find(|line| line.starts_with("VmRSS:"))?;
+    line.split_whitespace().nth(1)?.parse().ok()
+}
+
+/// Opens and holds sockets; `progress` is told how many are open.
+///
+/// # Errors
+/// [`FleetError`] when no token can be minted.
+pub async fn idle_sockets(config: IdleSockets, progress: Progress) -> Result<IdleReport, FleetError> {
+    on_own_thread(move || run(config, progress)).await?
+}
+
+async fn run(config: IdleSockets, progress: Progress) -> Result<IdleReport, FleetError> {
+    let name = run_name();
+    let devices = (0..config.count).map(|number| settings(&config, &name, number)).collect::<Result<Vec<_>, _>>()?;
+    if !config.new_users {
+        // Whose request fails is counted with the sockets that can't be opened.
+        stream::iter(&devices).map(introduce).buffer_unordered(WIDTH).for_each(|_| async {}).await;
+    }
+    let settle = SETTLE.min(config.hold);
+    sleep(settle).await;
+    let mut sockets = Sockets { open: Rc::default(), holding: JoinSet::new(), lost: 0, opening_took: Duration::ZERO };
+    let (first, further) = devices.split_at(config.count / 2);
+    let before = resident_kib(&config.pids);
+    sockets.open_all(first, &progress).await;
+    sleep(settle).await;
+    let (at_half, half) = (resident_kib(&config.pids), sockets.open.get());
+    sockets.open_all(further, &progress).await;
+    sleep(settle).await;
+    let after = resident_kib(&config.pids);
+    sleep(config.hold.saturating_sub(settle)).await;
+    let Sockets { open, mut holding, lost, opening_took } = sockets;
+    let held = open.get();
+    holding.shutdown().await;
+    Ok(IdleReport {
+        open: held,
+        lost: lost + (config.count - lost).saturating_sub(held),
+        opened_in_s: opening_took.as_secs_f64(),
+        resident_before_kib: before,
+        resident_after_kib: after,
+        bytes_per_socket: each(before, after, held),
+        bytes_per_further_socket: each(at_half, after, held.saturating_sub(half)),
+    })
+}
+
+/// By how many bytes memory grew for each of so many sockets.
+fn each(before_kib: Option<u64>, after_kib: Option<u64>, sockets: usize) -> Option<f64> {
+    let grown = after_kib?.saturating_sub(before_kib?) as f64 * 1024.0;
+    (sockets > 0).then(|| (grown / sockets as f64).round())
+}
+
+/// Sockets that are held open.
+struct Sockets {
+    open: Rc<Cell<usize>>,
+    holding: JoinSet<()>,
+    /// That could not be opened.
+    lost: usize,
+    opening_took: Duration,
+}
+
+impl Sockets {
+    async fn open_all(&mut self, devices: &[SocketConfig], progress: &Progress) {
+        let (began, before) = (Instant::now(), self.opening_took);
+        let connect = |device: &SocketConfig| {
+            let device = device.clone();
+            async move { Socket::connect(&device).await }
+        };
+        let mut opening = stream::iter(devices).map(connect).buffer_unordered(WIDTH);
+        while let Some(opened) = opening.next().await {
+            match opened {
+                Ok(socket) => {
+                    self.open.set(self.open.get() + 1);
+                    self.holding.spawn_local(hold(Counted::new(socket), Rc::clone(&self.open)));
+                }
+                Err(_) => self.lost += 1,
+            }
+            self.opening_took = before + began.elapsed();
+            progress(self.opening_took, self.open.get() as u64);
+        }
+    }
+}
+
+fn settings(config: &IdleSockets, name: &str, number: usize) -> Result<SocketConfig, FleetError> {
+    let grant = Grant::full(user(name, "i", number), device(0));
+    let token = config.key.mint(&grant)?.into();
+    Ok(SocketConfig {
+        server: config.servers.at(number).clone(),
+        token,
+        device: grant.device,
+        last_seen: None,
+        limit: LIMIT,
+    })
+}
+
+/// Has a device ask its node for something, so that its user and its token are known.
+async fn introduce(device: &SocketConfig) -> Option<Answer> {
+    let token = HeaderValue::from_str(&format!("Bearer {}", device.token)).ok();
+    let call = Call::new(Method::GET, "/v1/threads").authorized(token);
+    let asking = async { Connection::open(&device.server, LIMIT).await?.exchange(&call).await };
+    timeout(LIMIT, asking).await.ok()?.ok()
+}
+
+async fn hold(mut socket: Counted, open: Rc<Cell<usize>>) {
+    let silent = Duration::from_mins(5);
+    while let Ok(Ok(_)) = timeout(silent, socket.next()).await {}
+    open.set(open.get().saturating_sub(1));
+}
+
+/// How many files this process may open is raised as far as it goes.
+///
+/// # Errors
+/// [`ClientError::Full`] when `count` sockets do not fit.
+pub fn raise_file_limit(count: usize) -> Result<(), ClientError> {
+    let wanted = count as u64 + 256;
+    match rlimit::increase_nofile_limit(wanted) {
+        Ok(limit) if limit >= wanted => Ok(()),
+        _ => Err(ClientError::Full),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn resident_memory_is_read() {
+        assert_eq!(resident_of("Name:\tx\nVmRSS:\t  1234 kB\n"), Some(1234));
+        assert_eq!(resident_of("Name:\tx\n"), None);
+        assert!(resident_kib(&[std::process::id()]).unwrap() > 0);
+        assert_eq!(resident_kib(&[]), None);
+    }
+}
