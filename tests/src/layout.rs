@@ -6,11 +6,12 @@
 //! never count as code.
 
 mod crates;
+pub mod folders;
 pub mod modules;
 
 use crates::{CRATES, KEPT_IN};
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Lines a source file may have at most, its test modules not counted.
 pub const LINES_MAX: usize = 450;
@@ -124,31 +125,38 @@ const ASKING: [&str; 3] = ["Instant::now", "elapsed", "sleep"];
 const IMPURE_FOR_PROTO: [&str; 8] =
     ["tokio", "rand", "Instant", "SystemTime", "std::fs", "std::net", "std::thread", "std::env"];
 
-/// Every source and manifest of the tree, in order of path.
+/// The path of every file in the tree, relative to it and sorted. Build output, installed packages and hidden folders are omitted.
+///
+/// # Errors
+/// When a folder cannot be read.
+pub fn paths(root: &Path) -> std::io::Result<Vec<String>> {
+    let mut found = Vec::new();
+    let mut folders = vec![root.to_owned()];
+    while let Some(folder) = folders.pop() {
+        for entry in std::fs::read_dir(&folder)? {
+            let entry = entry?;
+            let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+            if !entry.file_type()?.is_dir() {
+                found.push(path.strip_prefix(root).unwrap_or(&path).to_string_lossy().replace('\\', "/"));
+            } else if !matches!(&*name, "target" | "dist" | "node_modules") && !name.starts_with('.') {
+                folders.push(path);
+            }
+        }
+    }
+    found.sort();
+    Ok(found)
+}
+
+/// Every Rust source and manifest of the workspace's crates, in order of path.
 ///
 /// # Errors
 /// When a folder or file cannot be read.
 pub fn sources(root: &Path) -> std::io::Result<Vec<Source>> {
-    let mut found = Vec::new();
-    let outermost = CRATES.iter().filter(|(folder, ..)| !folder.contains('/'));
-    let mut folders: Vec<PathBuf> = outermost.map(|(folder, ..)| root.join(folder)).collect();
-    while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(&folder)? {
-            let path = entry?.path();
-            let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-            if path.is_dir() {
-                // What was built, and what others wrote.
-                if !matches!(&*name, "target" | "dist" | "node_modules") && !name.starts_with('.') {
-                    folders.push(path);
-                }
-            } else if path.extension().is_some_and(|ext| ext == "rs") || name == "Cargo.toml" {
-                let relative = path.strip_prefix(root).unwrap_or(&path).to_string_lossy().replace('\\', "/");
-                found.push(Source { path: relative, text: std::fs::read_to_string(&path)? });
-            }
-        }
-    }
-    found.sort_by(|a, b| a.path.cmp(&b.path));
-    Ok(found)
+    let empty = paths(root)?.into_iter().map(|path| Source { path, text: String::new() });
+    empty
+        .filter(|source| crate_of(source).is_some() && (source.is_rust() || source.path.ends_with("/Cargo.toml")))
+        .map(|Source { path, .. }| Ok(Source { text: std::fs::read_to_string(root.join(&path))?, path }))
+        .collect()
 }
 
 /// Every breach of every rule.
@@ -317,23 +325,29 @@ pub fn shard_calls(source: &Source) -> Vec<Breach> {
         .collect()
 }
 
-/// A file in a `tests` directory beside `src` is compiled only if that directory's `main.rs` declares it.
+/// A test file is compiled only if the module above it declares it, which for a `tests` directory beside `src` is `main.rs`.
 #[must_use]
 pub fn undeclared_tests(sources: &[Source]) -> Vec<Breach> {
     let is_undeclared = |source: &&Source| {
-        let inner = crate_of(source).and_then(|(folder, ..)| Some((folder, source.path.strip_prefix(folder)?)));
-        let Some((folder, name)) = inner.and_then(|(folder, inner)| Some((folder, inner.strip_prefix("/tests/")?)))
+        let module = source.path.trim_end_matches(".rs").trim_end_matches("/mod");
+        let Some((parent, name)) = module.rsplit_once('/').filter(|_| source.is_rust() && is_test_file(&source.path))
         else {
             return false;
         };
-        let declaration = format!("mod {};", name.split(['/', '.']).next().unwrap_or_default());
-        let main = sources.iter().find(|main| main.path == format!("{folder}/tests/main.rs"));
-        name != "main.rs" && !main.is_some_and(|main| main.text.lines().any(|line| line == declaration))
+        let declaration = format!("mod {name};");
+        let declares = |above: &Source| {
+            above
+                .path
+                .strip_prefix(parent)
+                .is_some_and(|rest| matches!(rest, ".rs" | "/mod.rs" | "/main.rs" | "/lib.rs"))
+                && above.text.lines().any(|line| line.ends_with(&declaration) && !line.starts_with("//"))
+        };
+        name != "main" && !sources.iter().any(declares)
     };
     sources
         .iter()
         .filter(is_undeclared)
-        .map(|source| breach(source, "is not declared in tests/main.rs".to_owned()))
+        .map(|source| breach(source, "is not declared by its parent module".to_owned()))
         .collect()
 }
 

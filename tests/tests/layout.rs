@@ -1,6 +1,6 @@
 //! Tests of the layout rules: the tree keeps them, and each rule catches its breach.
 
-use messenger_tests::layout::{self, Breach, Source};
+use messenger_tests::layout::{self, Breach, Source, folders};
 use messenger_tests::workspace;
 
 fn source(path: &str, text: &str) -> Source {
@@ -15,7 +15,8 @@ fn found(breaches: &[Breach]) -> Vec<&str> {
 fn the_tree_keeps_every_rule() {
     let sources = layout::sources(&workspace::root()).unwrap();
     assert!(sources.len() > 20, "the tree was not found: {} files", sources.len());
-    let breaches = layout::check(&sources);
+    let paths = layout::paths(&workspace::root()).unwrap();
+    let breaches = [layout::check(&sources), folders::crowded(&paths), folders::missing_features(&paths)].concat();
     let lines: Vec<String> = breaches.iter().map(ToString::to_string).collect();
     assert!(breaches.is_empty(), "\n{}\n", lines.join("\n"));
 }
@@ -49,6 +50,16 @@ fn a_module_that_names_one_above_it_is_caught() {
             "use crate::{readiness::Phase, tls::{Error, load}};\n",
             "rpc names tls, and may not",
         ),
+        (
+            "node/service/src/files/media/mod.rs",
+            "use crate::files::assets;\n",
+            "files::media names use cases, and may not",
+        ),
+        (
+            "node/service/src/messages/pins.rs",
+            "use crate::cluster::backup;\n",
+            "use cases names cluster::backup, and may not",
+        ),
         ("node/src/control/moves.rs", "use crate::boot;\n", "control names boot, and may not"),
         ("node/src/fresh.rs", "fn f() {}\n", "fresh has no place among the crate's modules"),
         (
@@ -68,8 +79,8 @@ fn a_module_that_names_one_above_it_is_caught() {
     for (path, text) in [
         ("node/src/boot/mod.rs", "use crate::{control::{moves, cli}, jobs};\n"),
         ("node/src/jobs/assets.rs", "use super::X; // crate::boot\n"),
-        ("node/service/src/moderation/audit/tests/mod.rs", "use crate::use_cases::X;\n"),
-        ("node/service/src/moderation/audit/mod.rs", "#[cfg(test)]\nmod tests {\n    use crate::use_cases::X;\n}\n"),
+        ("node/service/src/moderation/audit/tests/mod.rs", "use crate::messages::X;\n"),
+        ("node/service/src/moderation/audit/mod.rs", "#[cfg(test)]\nmod tests {\n    use crate::messages::X;\n}\n"),
         ("node/src/lib.rs", "pub mod cli;\n"),
     ] {
         assert!(layout::imports(&source(path, text)).is_empty(), "{path}");
@@ -100,15 +111,20 @@ fn a_call_to_a_shard_that_bypasses_the_service_layer_is_caught() {
 #[test]
 fn a_test_file_that_would_not_be_compiled_is_caught() {
     let sources = [
-        source("tests/tests/main.rs", "mod chat;\nmod surface;\n// mod pins;\n"),
+        source("tests/tests/main.rs", "mod messages;\n// mod pins;\n"),
+        source("tests/tests/messages/mod.rs", "pub(crate) mod chat;\n"),
         source("tests/tests/messages/chat.rs", ""),
-        source("tests/tests/api/surface/rows.rs", ""),
+        source("tests/tests/messages/edits.rs", ""),
         source("tests/tests/pins.rs", ""),
         source("raft/tests/store.rs", ""),
         source("raft/src/tests/store.rs", ""),
+        source("raft/src/store.rs", ""),
     ];
     let files: Vec<String> = layout::undeclared_tests(&sources).into_iter().map(|breach| breach.file).collect();
-    assert_eq!(files, ["tests/tests/pins.rs", "raft/tests/store.rs"]);
+    assert_eq!(
+        files,
+        ["tests/tests/messages/edits.rs", "tests/tests/pins.rs", "raft/tests/store.rs", "raft/src/tests/store.rs"]
+    );
 }
 
 #[test]
@@ -198,6 +214,23 @@ fn a_long_file_is_caught() {
     let long = "// a line\n".repeat(layout::TEST_LINES_MAX + 1);
     assert_eq!(layout::length(&source("node/chat/src/tests/mod.rs", &long)).len(), 1);
     assert_eq!(layout::length(&source("node/chat/src/tests.rs", &long)).len(), 1);
+}
+
+#[test]
+fn a_crowded_folder_is_caught() {
+    let mut paths: Vec<String> = (0..folders::FILES_MAX).map(|number| format!("web/src/{number}.ts")).collect();
+    paths.extend(["web/src/logo.png", "web/src/inner/one.ts"].map(str::to_owned));
+    assert!(folders::crowded(&paths).is_empty());
+    paths.push("web/src/last.tsx".to_owned());
+    assert_eq!(folders::crowded(&paths)[0].to_string(), "web/src: has 31 source files, over 30");
+}
+
+#[test]
+fn a_layer_without_a_feature_folder_is_caught() {
+    let mut paths = layout::paths(&workspace::root()).unwrap();
+    paths.retain(|path| !path.starts_with("proto/src/channels/"));
+    let missing: Vec<String> = folders::missing_features(&paths).into_iter().map(|breach| breach.file).collect();
+    assert_eq!(missing, ["proto/src/channels/"]);
 }
 
 #[test]

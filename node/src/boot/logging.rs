@@ -130,7 +130,7 @@ mod tests {
             tracing::subscriber::with_default(tracing_subscriber::registry().with(filter(wanted)), || {
                 [
                     tracing::enabled!(target: "messenger_base::rpc::handler", tracing::Level::DEBUG),
-                    tracing::enabled!(target: "messenger_service::notify::wake", tracing::Level::DEBUG),
+                    tracing::enabled!(target: "messenger_service::notifications::wake", tracing::Level::DEBUG),
                     tracing::enabled!(target: "messenger_gateway::middleware::edge", tracing::Level::DEBUG),
                     tracing::enabled!(target: "messenger_raft::group", tracing::Level::DEBUG),
                 ]
@@ -143,6 +143,25 @@ mod tests {
         assert_eq!(selected("info,messenger_node::gateway::edge=debug"), [false, false, true, false]);
         assert_eq!(selected("messenger_node::boot::pushes=warn,messenger_node=debug"), [true, false, true, false]);
         assert_eq!(selected("messenger_base::rpc=warn,messenger_node=debug"), [false, true, true, false]);
+    }
+
+    #[test]
+    fn a_filter_for_the_paths_before_feature_folders_selects_the_moved_modules() {
+        let selected = |wanted| {
+            tracing::subscriber::with_default(tracing_subscriber::registry().with(filter(wanted)), || {
+                [
+                    tracing::enabled!(target: "messenger_service::notifications::wake", tracing::Level::DEBUG),
+                    tracing::enabled!(target: "messenger_service::integrations::webhooks::courier", tracing::Level::DEBUG),
+                    tracing::enabled!(target: "messenger_service::files::assets::processing", tracing::Level::DEBUG),
+                    tracing::enabled!(target: "messenger_service::files::media", tracing::Level::DEBUG),
+                ]
+            })
+        };
+        assert_eq!(selected("info,messenger_service::notify=debug"), [true, true, false, false]);
+        assert_eq!(selected("info,messenger_service::notify::webhooks::courier=debug"), [false, true, false, false]);
+        assert_eq!(selected("info,messenger_service::use_cases=debug"), [false, false, true, false]);
+        assert_eq!(selected("info,messenger_node::service::assets=debug"), [false, false, true, false]);
+        assert_eq!(selected("messenger_service=debug,messenger_service::media=warn"), [true, true, true, false]);
     }
 
     #[test]

@@ -29,39 +29,81 @@ const BASE: Layers = &[
 ];
 
 const SERVICE: Layers = &[
-    ("objects", &[]),
-    ("store_check", &["objects"]),
-    ("media::pictures", &[]),
-    ("media", &["objects", "media::pictures"]),
-    ("backup", &["objects", "media"]),
-    ("notify::outbound", &[]),
-    ("notify::jwt", &[]),
-    ("notify::mail", &["notify::outbound", "notify::jwt"]),
-    ("notify::push", &["notify::outbound", "notify::jwt"]),
-    ("audit", &[]),
+    ("files::objects", &[]),
+    ("files::store_check", &["files::objects"]),
+    ("files::media::pictures", &[]),
+    ("files::media", &["files::objects", "files::media::pictures"]),
+    ("cluster::backup", &["files::objects", "files::media"]),
+    ("notifications::outbound", &[]),
+    ("notifications::jwt", &[]),
+    ("notifications::mail", &["notifications::outbound", "notifications::jwt"]),
+    ("notifications::push", &["notifications::outbound", "notifications::jwt"]),
+    ("moderation::audit", &[]),
     ("access::revocations", &[]),
     ("access::rates", &[]),
     ("access::bearers", &["access::revocations", "access::rates"]),
     ("access", &[]),
-    ("accounts", &["notify::mail"]),
-    ("notify::account_mail", &["notify::mail", "accounts"]),
-    ("notify::factor_mail", &["notify::mail", "notify::account_mail"]),
-    ("notify::invite_mail", &["notify::mail", "notify::account_mail", "accounts"]),
-    ("notify::wake", &["notify::push", "notify::account_mail"]),
-    ("notify::webhooks", &["notify::outbound", "notify::mail", "notify::account_mail"]),
-    ("notify", &[]),
+    ("accounts", &["notifications::mail"]),
+    ("notifications::account_mail", &["notifications::mail", "accounts"]),
+    ("notifications::factor_mail", &["notifications::mail", "notifications::account_mail"]),
+    ("notifications::invite_mail", &["notifications::mail", "notifications::account_mail", "accounts"]),
+    ("notifications::wake", &["notifications::push", "notifications::account_mail"]),
+    ("integrations::webhooks", &["notifications::outbound", "notifications::mail", "notifications::account_mail"]),
+    ("notifications", &[]),
     (
-        "use_cases",
+        USE_CASES,
         &[
-            "media::pictures",
-            "media",
+            "files::media::pictures",
+            "files::media",
             "access::revocations",
             "access::rates",
             "accounts",
-            "notify::outbound",
-            "notify::webhooks",
+            "notifications::outbound",
+            "integrations::webhooks",
         ],
     ),
+    (
+        "former_paths",
+        &[
+            USE_CASES,
+            "files::objects",
+            "files::store_check",
+            "files::media",
+            "cluster::backup",
+            "moderation::audit",
+            "notifications::outbound",
+            "notifications::mail",
+            "notifications::push",
+            "notifications::account_mail",
+            "notifications::factor_mail",
+            "notifications::invite_mail",
+            "notifications::wake",
+            "integrations::webhooks",
+        ],
+    ),
+];
+
+/// The one layer that consists of several modules.
+const USE_CASES: &str = "use cases";
+
+/// The modules of [`USE_CASES`], which may import each other. They exclude the lower layers inside them, such as `files::media`.
+const USE_CASE_MODULES: &[&str] = &[
+    "accounts::credentials",
+    "accounts::flows",
+    "actor",
+    "channels",
+    "cluster",
+    "devices",
+    "files",
+    "imports",
+    "integrations",
+    "integrations::webhooks::management",
+    "messages",
+    "moderation",
+    "notifications::targets",
+    "search",
+    "threads",
+    "users",
 ];
 
 const NODE: Layers = &[("control", &[]), ("jobs", &[]), ("boot", &["control", "jobs"])];
@@ -77,12 +119,12 @@ pub fn edges(source: &Source) -> Vec<Breach> {
         return Vec::new();
     }
     let path = inner.trim_end_matches(".rs").trim_end_matches("/mod").replace('/', "::");
-    let Some((own, allowed)) = layer_of(layers, &path) else {
+    let Some((module, own, allowed)) = layer_of(layers, &path) else {
         return vec![breach(source, format!("{path} has no place among the crate's modules"))];
     };
     let code = code_of(&source.text);
     let mut imported: Vec<&str> =
-        crate_paths(&code).iter().filter_map(|path| layer_of(layers, path)).map(|(name, _)| name).collect();
+        crate_paths(&code).iter().filter_map(|path| layer_of(layers, path)).map(|(_, name, _)| name).collect();
     imported.sort_unstable();
     imported.dedup();
     let mut breaches: Vec<Breach> = imported
@@ -91,17 +133,21 @@ pub fn edges(source: &Source) -> Vec<Breach> {
         .map(|name| breach(source, format!("{own} names {name}, and may not")))
         .collect();
     // A path that leaves the layer through `super` would escape the check above.
-    let depth = path.split("::").count() - own.split("::").count() + 1;
+    let depth = path.split("::").count() - module.split("::").count() + 1;
     if code.contains(&"super::".repeat(depth)) {
         breaches.push(breach(source, "leaves its layer through `super`; use `crate`".to_owned()));
     }
     breaches
 }
 
-/// The innermost layer that contains a module path.
-fn layer_of(layers: Layers, path: &str) -> Option<(&'static str, &'static [&'static str])> {
+/// The innermost listed module that contains a module path, the name of its layer, and what that layer may import.
+fn layer_of(layers: Layers, path: &str) -> Option<(&'static str, &'static str, &'static [&'static str])> {
     let contains = |name: &str| path.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"));
-    layers.iter().copied().filter(|(name, _)| contains(name)).max_by_key(|(name, _)| name.len())
+    let modules = layers.iter().flat_map(|(name, allowed)| {
+        let modules = if *name == USE_CASES { USE_CASE_MODULES } else { std::slice::from_ref(name) };
+        modules.iter().map(move |module| (*module, *name, *allowed))
+    });
+    modules.filter(|(module, ..)| contains(module)).max_by_key(|(module, ..)| module.len())
 }
 
 /// Every path after `crate::`, with groups such as `crate::{auth, config::Config}` expanded.

@@ -1,7 +1,7 @@
 //! Notifications for users who are not connected, and for external systems.
 //!
 //! Owns: the clients of mail servers ([`mail`]) and push services ([`push`]), and the jobs that decide what to send through them
-//! ([`account_mail`], [`wake`]); the sending side of [`webhooks`]; the guarded HTTP client ([`outbound`]).
+//! ([`account_mail`], [`wake`]); the use cases of push [`targets`]; the guarded HTTP client ([`outbound`]).
 //! Must not know: when a job runs or is retried.
 
 pub mod account_mail;

@@ -1,4 +1,4 @@
-//! The sending side of webhooks.
+//! Outgoing webhooks: their delivery, and the use cases of their [`management`].
 //!
 //! When Ann sends a message, her thread's shard queues a delivery for each subscribed webhook. The shard's leader passes a batch
 //! to the `courier`, which waits for the endpoint's concurrency limit and `breaker`, renders the `payload`, adds the headers from

@@ -167,8 +167,14 @@ mod tests {
 
     #[test]
     fn the_list_has_every_module() {
-        let modules = DOCUMENTED.lines().filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';'));
-        let mut modules: Vec<&str> = modules.filter(|module| *module != "key").collect();
+        let helpers = ["division", "families", "key", "mod", "of_message", "of_user"];
+        // Cargo runs tests in the crate's directory.
+        let folders = std::fs::read_dir("src")
+            .unwrap()
+            .filter_map(|feature| std::fs::read_dir(feature.unwrap().path().join("rows")).ok());
+        let files = folders.flatten().map(|file| file.unwrap().file_name().into_string().unwrap());
+        let files = files.filter_map(|file| file.strip_suffix(".rs").map(str::to_owned));
+        let mut modules: Vec<String> = files.filter(|module| !helpers.contains(&module.as_str())).collect();
         let mut listed: Vec<&str> = FAMILIES.iter().map(|(_, module)| *module).collect();
         modules.sort_unstable();
         listed.sort_unstable();
