@@ -74,6 +74,7 @@ pub type UserIndex = u32;
 
 /// A person or a bot.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "exports record these flags separately")]
 pub struct User {
     /// The Slack id or the Mattermost username. Additional names of an integration have their [`User::named_key`].
     pub key: String,
@@ -89,6 +90,10 @@ pub struct User {
     pub last_name: Option<String>,
     /// False for bots, deactivated users, users of other workspaces, and users whom the export does not list.
     pub is_active: bool,
+    /// The export lists this user as deactivated.
+    pub is_deactivated: bool,
+    /// An owner or an admin of the whole workspace or server.
+    pub is_admin: bool,
     /// Had access only to the channels that they were invited to.
     pub is_guest: bool,
     /// The profile picture, unless it is a generated one.

@@ -9,12 +9,18 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 const EXAMPLES_MAX: usize = 3;
+/// A reason that requires action has further examples until they take this many bytes.
+const ACTION_EXAMPLES_BYTES: usize = 2 << 10;
 
 /// Why something was not imported, or was imported with a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[expect(missing_docs, reason = "`description` documents each reason")]
 pub enum Reason {
+    MemberNotInExport,
+    MembersUnchecked,
+    AccountStillActive,
+    AdminNotPromoted,
     SystemMessage,
     DeletedMessage,
     EmptyMessage,
@@ -60,14 +66,41 @@ pub enum Reason {
     UsernameChanged,
     ProfilePictureSkipped,
     EmojiRejected,
+    AlreadyImported,
+    TimeInSeconds,
+    ProfileFieldsDropped,
+    UnderlineDropped,
+    ReplyBroadcastDropped,
+    BookmarkDropped,
+    HeaderDropped,
 }
 
 impl Reason {
+    /// Whether the admin must act on each occurrence.
+    fn requires_action(self) -> bool {
+        matches!(self, Self::MemberNotInExport | Self::MembersUnchecked | Self::AccountStillActive | Self::AdminNotPromoted)
+    }
+
     /// One sentence for the admin.
     #[must_use]
     #[allow(clippy::too_many_lines, reason = "one sentence per reason")]
     pub fn description(self) -> &'static str {
         match self {
+            Self::MemberNotInExport => {
+                "These users are not in the export's channel, but are still members here and can read its new messages. \
+                 Remove those who have left."
+            }
+            Self::MembersUnchecked => {
+                "The members of these channels could not be compared with the export. Remove those who have left."
+            }
+            Self::AccountStillActive => {
+                "These users are deactivated in the export, but can still sign in here. Suspend each with \
+                 `messenger user suspend USER_ID`."
+            }
+            Self::AdminNotPromoted => {
+                "These users are owners or admins in the export, but not here. Promote those who need the role with \
+                 `messenger user role USER_ID admin`."
+            }
             Self::SystemMessage => "System messages, such as joins and topic changes, are not imported.",
             Self::DeletedMessage => "These messages were deleted before the export.",
             Self::EmptyMessage => "These messages have neither text nor files.",
@@ -126,7 +159,7 @@ impl Reason {
             }
             Self::NameTruncated => "The names or descriptions of these users and channels were truncated.",
             Self::InactiveMember => {
-                "These members are bots, or are deactivated, external or deleted, and were not added."
+                "These members are bots, or are deactivated, external or deleted, so this import did not add them."
             }
             Self::MemberNotAdded => "These users were not added, because an earlier import set the thread's members.",
             Self::SettingsKept => {
@@ -147,6 +180,20 @@ impl Reason {
             Self::UsernameChanged => "These usernames are taken or invalid, so the accounts have other usernames.",
             Self::ProfilePictureSkipped => "The profile pictures of these users were not imported.",
             Self::EmojiRejected => "These custom emoji were not imported.",
+            Self::AlreadyImported => {
+                "These messages were imported earlier and are unchanged. Later edits, reactions and deletions are not \
+                 imported."
+            }
+            Self::TimeInSeconds => {
+                "These messages are dated 1970, because their `create_at` seems to be in seconds instead of milliseconds."
+            }
+            Self::ProfileFieldsDropped => "The job titles, phone numbers and statuses of these users are not imported.",
+            Self::UnderlineDropped => "These messages were imported without their underlining.",
+            Self::ReplyBroadcastDropped => {
+                "These replies were also sent to their channel, and were imported as ordinary replies."
+            }
+            Self::BookmarkDropped => "These marks of saved posts and favorite conversations are not imported.",
+            Self::HeaderDropped => "The headers of these direct conversations are not imported.",
         }
     }
 }
@@ -177,7 +224,8 @@ impl Skipped {
         }
         let tally = self.0.entry(reason).or_default();
         tally.count += count;
-        if tally.examples.len() < EXAMPLES_MAX {
+        let bytes = tally.examples.iter().map(String::len);
+        if tally.examples.len() < EXAMPLES_MAX || (reason.requires_action() && bytes.sum::<usize>() < ACTION_EXAMPLES_BYTES) {
             let place = shorten(place);
             if !tally.examples.contains(&place) {
                 tally.examples.push(place);

@@ -1,6 +1,6 @@
 //! Tests of imported channels and guests, and of imports while clients are connected.
 
-use super::support::{call, cluster, contents, file, get, ids_of, import, jsonl, picture, skipped, zip};
+use super::support::{call, cluster, contents, examples, file, get, ids_of, import, jsonl, picture, skipped, zip};
 use http::Method;
 use messenger_tests::accounts::register;
 use messenger_tests::device::{Device, ids, text};
@@ -66,6 +66,7 @@ async fn channels_arrive_whole_and_open_clients_receive_no_imported_message() {
     let map = json!({"users": [{"name": "ann", "user_id": "ann"}, {"name": "bob", "user_id": "bob"}]});
     let (result, output) = import(&admin, &export("channels.json", &json!(day)), map).await;
     assert_eq!(skipped(&result), json!({"pin_limit": 1}));
+    assert_eq!(examples(&result, "pin_limit"), json!(["general, 2020-09-13T12:26:41Z"]));
     let [general, old, pair] = ["C1", "C2", "D1"].map(|id| ids_of(&output, "thread", id).remove(0));
     // Each thread's frames are in order, so these messages follow everything that the import sent.
     let direct = bob.send_text(&pair, "hello").await;
@@ -98,7 +99,9 @@ async fn channels_arrive_whole_and_open_clients_receive_no_imported_message() {
     eventually("a second has passed", async || (now() > sent).then_some(())).await;
     let reply = json!({"user": "U2", "ts": format!("{}.000000", sent + 1), "thread_ts": ROOT, "text": "later <@U1>"});
     let (result, _) = import(&admin, &export("groups.json", &json!([reply])), json!({})).await;
-    assert_eq!((&result["messages"], skipped(&result)), (&json!(1), json!({"visibility_changed": 1})));
+    let expected = json!({"visibility_changed": 1, "member_not_in_export": 1, "already_imported": 1});
+    assert_eq!((&result["messages"], skipped(&result)), (&json!(1), expected));
+    assert_eq!(examples(&result, "member_not_in_export"), json!(["general: eve"]));
     assert_eq!(counts(&ann, &general).await, [1, 0, 0]);
     let frames = frames_until(&mut socket, &bob.send_text(&general, "still here").await).await;
     let replies = get(&ann, &format!("/v1/threads/{general}/messages?root_id={}", text(&history[0], "id"))).await;

@@ -6,10 +6,11 @@ pub mod support;
 
 use http::Method;
 use messenger_tests::accounts::{register, signs_in_as, verify};
-use messenger_tests::device::{ids, text};
+use messenger_tests::device::{Device, ids, text};
 use messenger_tests::servers::{Behavior, Receiver};
+use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
-use support::{call, cluster, contents, file, finish, get, ids_of, import, jsonl, picture, skipped, start, zip};
+use support::{call, cluster, contents, examples, file, finish, get, ids_of, import, jsonl, picture, skipped, start, zip};
 
 /// A small workspace, zipped on Windows.
 fn workspace() -> Vec<u8> {
@@ -62,6 +63,7 @@ async fn a_slack_export_is_imported_once_silently_and_for_the_right_users() {
     let expected = json!({"system_message": 1, "future_message": 1, "file_linked": 1, "empty_conversation": 1,
         "email_taken_over": 1, "username_changed": 1, "inactive_user": 1, "inactive_member": 1});
     assert_eq!(skipped(&result), expected);
+    assert_eq!(examples(&result, "inactive_member"), json!(["café: gone"]));
     assert!(!json!([result, output]).to_string().contains("secret"), "a link may contain a token");
     let [first, bob, cy, gone] = ["U1", "U2", "U3", "U4"].map(|id| ids_of(&output, "user", id).remove(0));
     assert!(first == ann.user && bob != impostor.user);
@@ -114,6 +116,28 @@ async fn a_slack_export_is_imported_once_silently_and_for_the_right_users() {
     receiver.wait_for("/all", |request| request.json()["data"]["message_id"] == live["id"]);
     assert!(receiver.received("/all").iter().all(|request| request.json()["data"]["message_id"] == live["id"]));
     assert!(cluster.mails_to("cy@example.org").is_empty());
+    a_newer_export_names_the_users_to_review(&admin, [&ann.user, &bob, &cy]).await;
+}
+
+/// Continues the import of [`workspace`]. Ann is now an admin and has replaced Bob in `board`, and Cy is deactivated.
+async fn a_newer_export_names_the_users_to_review(admin: &Device, [ann, bob, cy]: [&str; 3]) {
+    let users = json!([
+        {"id": "U1", "name": "ann", "is_admin": true},
+        {"id": "U2", "name": "bob"},
+        {"id": "U3", "name": "cy", "deleted": true},
+        {"id": "U4", "name": "gone", "deleted": true},
+    ]);
+    let groups = json!([{"id": "G1", "name": "board", "members": ["U1"]}]);
+    let archive = zip(&[(b"users.json", file(&users)), (b"groups.json", file(&groups))]);
+    let (result, _) = import(admin, &archive, json!({})).await;
+    for (reason, example) in [
+        ("member_not_in_export", format!("board: bob ({bob})")),
+        ("member_not_added", format!("board: ann ({ann})")),
+        ("account_still_active", format!("cy ({cy})")),
+        ("admin_not_promoted", format!("ann ({ann})")),
+    ] {
+        assert_eq!(examples(&result, reason), json!([example]), "{result}");
+    }
 }
 
 #[tokio::test]
@@ -210,6 +234,12 @@ async fn users_are_matched_by_the_first_rule_that_applies() {
         let (result, output) = import(&admin, &archive, options).await;
         (["U1", "U2", "U3", "U4", "U5", "U6"].map(|id| ids_of(&output, "user", id).remove(0)), skipped(&result))
     };
+    // A username in place of a user id fails the import before it assigns any user.
+    let task = start(&admin, &archive, json!({"users": [{"name": "U1", "user_id": "bob"}]})).await;
+    eventually("the import ends", async || (get(&admin, &task).await["state"] != "running").then_some(())).await;
+    let failed = get(&admin, &task).await;
+    assert!(text(&failed["error"], "detail").contains(&format!("Write {} for", accounts[1])), "{failed}");
+
     let (users, _) = assigned(json!({"match_usernames": true, "users": [{"name": "u1", "user_id": "mapped"}]})).await;
     // The map precedes the address, and the address precedes the username.
     assert_eq!(users[..4], ["mapped", &accounts[1], &accounts[2], &accounts[0]]);
@@ -247,7 +277,10 @@ async fn a_large_channel_keeps_all_members_and_late_history_gets_a_separate_thre
     let later = jsonl(&[people[251].clone(), post("p251", 1_000), post("p251", 5_000), post("p251", 6_000)]);
     for imported in [2, 0] {
         let (result, output) = import(&admin, &later, json!({})).await;
-        assert_eq!((&result["messages"], skipped(&result)), (&json!(imported), json!({"separate_thread": 1})));
+        let expected = json!({"separate_thread": 1, "member_not_in_export": 251, "already_imported": 3 - imported});
+        assert_eq!((&result["messages"], skipped(&result)), (&json!(imported), expected));
+        assert_eq!(output.iter().filter(|line| line["reason"] == "member_not_in_export").count(), 251);
+        assert!(examples(&result, "member_not_in_export").as_array().is_some_and(|named| named.len() > 50), "{result}");
         assert_eq!(contents(&writer.history(&thread).await), ["at 4000", "at 5000", "at 6000"]);
         assert_eq!(contents(&writer.history(&ids_of(&output, "thread", "t/all")[1]).await), ["at 1000"]);
     }
@@ -260,6 +293,7 @@ async fn the_command_reports_what_it_skipped_and_names_the_line_of_a_damaged_fil
     let files = json!([{"path": "a/résumé.txt"}, {"path": "a/lost.txt"}]);
     let lines = jsonl(&[
         ("user", json!({"username": "ann"})),
+        ("direct_channel", json!({"members": ["ann", "bo"], "header": "Hiring"})),
         ("direct_post", json!({"channel_members": ["ann", "bo"], "user": "bo", "create_at": 9, "attachments": files})),
     ]);
     let run = |lines: Vec<u8>| {
@@ -283,12 +317,12 @@ async fn the_command_reports_what_it_skipped_and_names_the_line_of_a_damaged_fil
     };
 
     let (status, printed) = run(lines[..lines.len() - 3].to_vec());
-    assert!(status == Some(1) && printed.contains("export/import.jsonl, line 3: EOF"), "{printed}");
+    assert!(status == Some(1) && printed.contains("export/import.jsonl, line 4: EOF"), "{printed}");
     assert_eq!(get(&ann, "/v1/threads").await["threads"], json!([]));
 
     let (status, printed) = run(lines);
     assert_eq!(status, Some(0), "{printed}");
-    for expected in ["1 created, 1 matched", "1 imported", "Files:     1", "are not in the archive", "lost.txt"] {
+    for expected in ["1 created, 1 matched", "1 imported", "Files:     1", "are not in the archive", "lost.txt", "The headers"] {
         assert!(printed.contains(expected), "{printed}");
     }
     assert_eq!(get(&ann, "/v1/threads").await["threads"][0]["type"], "1_TO_1");

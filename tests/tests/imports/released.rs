@@ -41,7 +41,7 @@ async fn a_later_import_continues_the_groups_of_version_8_without_duplicates() {
         let (result, output) = import(&admin, &archive(from), json!({})).await;
         let counts = ["users_created", "messages", "messages_already_imported"].map(|name| result[name].clone());
         assert_eq!(counts, expected, "{result}");
-        assert_eq!(skipped(&result), json!({"kept_as_group": 1, "guest": 1}));
+        assert_eq!(skipped(&result), json!({"kept_as_group": 1, "guest": 1, "already_imported": expected[2]}));
         let (ann, group) =
             (cluster.device(2, &ids_of(&output, "user", "U1")[0], "phone"), ids_of(&output, "thread", "C1"));
         let history = ann.history(&group[0]).await;

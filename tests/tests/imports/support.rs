@@ -117,3 +117,9 @@ pub fn skipped(result: &Value) -> Value {
 pub fn contents(messages: &[Value]) -> Vec<String> {
     messages.iter().map(|message| text(message, "content")).collect()
 }
+
+/// The examples that a result lists for a reason.
+pub fn examples(result: &Value, reason: &str) -> Value {
+    let mut entries = result["skipped"].as_array().expect("a list").iter();
+    entries.find(|entry| entry["reason"] == reason).map_or(Value::Null, |entry| entry["examples"].clone())
+}

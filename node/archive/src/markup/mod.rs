@@ -110,6 +110,12 @@ impl<'a> Converter<'a> {
         self.runs(clipped(mrkdwn), mrkdwn::Syntax::Links).into_iter().map(|run| run.text).collect()
     }
 
+    /// Converts the emoji names in the header of a Mattermost conversation, which is Markdown.
+    pub(crate) fn header(mut self, markdown: &str) -> String {
+        self.markdown(markdown);
+        self.finish().text
+    }
+
     /// The emoji of a reaction, or `:name:` for a custom one.
     pub(crate) fn emoji(&mut self, name: &str) -> String {
         if let Some(emoji) = emoji::find(name, self.format) {

@@ -16,6 +16,10 @@ use records::{Channel, Direct, Line, Message, Person, Post, Reacted, Team};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
+use std::ops::Range;
+
+/// The years 2001 to 2286 in seconds. As milliseconds, these times are in early 1970.
+const LIKELY_SECONDS: Range<u64> = 1_000_000_000..10_000_000_000;
 
 struct Reader<'a, 'b> {
     file: &'a str,
@@ -57,6 +61,11 @@ fn has_role(roles: &Text, role: &str) -> bool {
     roles.0.split_whitespace().any(|held| held == role)
 }
 
+/// A conversation's header, with its emoji names converted.
+fn header_text(header: &Text) -> Option<String> {
+    Some(Converter::new(Format::Mattermost, &()).header(&header.filled()?))
+}
+
 fn channel_key(team: &Text, name: &Text) -> String {
     format!("{}/{}", team.0, name.0)
 }
@@ -82,11 +91,12 @@ impl Reader<'_, '_> {
             "user" => self.person(&self.required(line.user, "user")?, false),
             "bot" => self.person(&self.required(line.bot, "bot")?, true),
             "direct_channel" => {
-                let Direct { members, participants, header } = self.required(line.direct_channel, "direct_channel")?;
+                let Direct { members, participants, favorited_by, header } = self.required(line.direct_channel, "direct_channel")?;
                 let names = members.0.into_iter().chain(participants.0.into_iter().map(|member| member.username));
                 // Its posts are reported, if it has any.
                 let Some(index) = self.direct(&names.collect::<Vec<_>>())? else { return Ok(()) };
-                self.builder.conversations[index].description = header.filled();
+                self.builder.conversations[index].description = header_text(&header);
+                self.builder.skipped.add_many(Reason::BookmarkDropped, favorited_by.0.len() as u64, &self.place());
                 self.builder.charge(header.0.len())
             }
             "post" => {
@@ -129,7 +139,7 @@ impl Reader<'_, '_> {
         let name = self.required(channel.name.filled(), "name")?;
         let new = Conversation {
             title: channel.display_name.filled().or(Some(name)),
-            description: crate::slack::description(channel.purpose.filled(), channel.header.filled()),
+            description: crate::slack::description(channel.purpose.filled(), header_text(&channel.header)),
             is_public: channel.kind.0 == "O",
             is_archived: channel.deleted_at.unwrap_or(0) > 0,
             ..Conversation::new(channel_key(&channel.team, &channel.name), ConversationKind::Channel)
@@ -204,6 +214,11 @@ impl Reader<'_, '_> {
     fn person(&mut self, person: &Person, is_bot: bool) -> Result<(), Error> {
         let username = self.required(person.username.filled(), "username")?;
         let full_name = Text(format!("{} {}", person.first_name.0.trim(), person.last_name.0.trim()));
+        let status = person.custom_status.iter().flat_map(|status| [&status.text, &status.emoji]);
+        if status.chain([&person.position]).any(|field| field.filled().is_some()) {
+            self.builder.skipped.add(Reason::ProfileFieldsDropped, &username);
+        }
+        let is_deactivated = person.delete_at.unwrap_or(0) != 0;
         let index = self.builder.define_user(User {
             key: username.to_lowercase(),
             username,
@@ -211,7 +226,9 @@ impl Reader<'_, '_> {
             display_name: [&person.display_name, &full_name, &person.nickname].into_iter().find_map(Text::filled),
             first_name: person.first_name.filled(),
             last_name: person.last_name.filled(),
-            is_active: !is_bot && person.delete_at.unwrap_or(0) == 0,
+            is_active: !is_bot && !is_deactivated,
+            is_deactivated,
+            is_admin: has_role(&person.roles, "system_admin"),
             is_guest: has_role(&person.roles, "system_guest")
                 || person.teams.0.iter().any(|team| has_role(&team.roles, "team_guest")),
             picture: person.profile_image.filled().map(|path| self.attachment(&path)),
@@ -220,6 +237,10 @@ impl Reader<'_, '_> {
         for team in &person.teams.0 {
             for membership in &team.channels.0 {
                 self.builder.charge(2 * size_of_val(&index))?;
+                if membership.favorite == Some(true) {
+                    let place = format!("{}: {}", person.username.0, membership.name.0);
+                    self.builder.skipped.add(Reason::BookmarkDropped, &place);
+                }
                 let channel = self.channel_named(&team.name, &membership.name)?;
                 let channel = &mut self.builder.conversations[channel];
                 channel.members.push(index);
@@ -261,6 +282,10 @@ impl Reader<'_, '_> {
             self.builder.skipped.add(Reason::SystemMessage, &place);
             return Ok(skipped);
         }
+        if LIKELY_SECONDS.contains(&(micros / 1_000)) {
+            self.builder.skipped.add(Reason::TimeInSeconds, &place);
+        }
+        self.builder.skipped.add_many(Reason::BookmarkDropped, post.flagged_by.0.len() as u64, &place);
         let author = self.author(post)?;
         let cards = post.props.as_ref().and_then(|props| props.attachments.as_deref());
         let is_late = post.text.0.trim().is_empty() && post.attachments.0.is_empty() && !markup::had_text(None, cards);

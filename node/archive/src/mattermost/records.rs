@@ -66,8 +66,17 @@ pub(super) struct Person {
     pub(super) last_name: Text,
     pub(super) delete_at: Option<i64>,
     pub(super) roles: Text,
+    pub(super) position: Text,
+    pub(super) custom_status: Option<Status>,
     pub(super) profile_image: Text,
     pub(super) teams: List<TeamMembership>,
+}
+
+#[derive(Deserialize, Default)]
+#[serde(default)]
+pub(super) struct Status {
+    pub(super) text: Text,
+    pub(super) emoji: Text,
 }
 
 #[derive(Deserialize, Default)]
@@ -81,6 +90,7 @@ pub(super) struct TeamMembership {
 #[derive(Deserialize, Default)]
 #[serde(default)]
 pub(super) struct Membership {
+    pub(super) favorite: Option<bool>,
     pub(super) name: Text,
     pub(super) roles: Text,
 }
@@ -91,6 +101,7 @@ pub(super) struct Direct {
     pub(super) members: List<Text>,
     /// Newer releases write this instead of `members`.
     pub(super) participants: List<Participant>,
+    pub(super) favorited_by: List<Text>,
     pub(super) header: Text,
 }
 
@@ -117,6 +128,8 @@ pub(super) struct Message<Replies> {
     pub(super) create_at: Option<u64>,
     pub(super) edit_at: Option<u64>,
     pub(super) is_pinned: Option<bool>,
+    /// The users who saved the post.
+    pub(super) flagged_by: List<Text>,
     pub(super) reactions: List<Reacted>,
     pub(super) replies: Replies,
     pub(super) attachments: List<File>,

@@ -18,6 +18,7 @@ use folders::Folders;
 use records::{Channel, File, Message, Person, Pinned, Profile, Timestamp, Topic};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The size of an empty JSON array with a byte order mark and white space.
@@ -76,6 +77,15 @@ fn reason_to_skip(subtype: &str) -> Option<Reason> {
     }
     let is_notice = subtype.starts_with("channel_") || subtype.starts_with("group_") || NOTICES.contains(&subtype);
     is_notice.then_some(Reason::SystemMessage)
+}
+
+/// Whether blocks have underlined text, which Markdown cannot express. The JSON parser limits the depth.
+fn has_underline(blocks: &Value) -> bool {
+    match blocks {
+        Value::Array(items) => items.iter().any(has_underline),
+        Value::Object(members) => blocks["style"]["underline"] == true || members.values().any(has_underline),
+        _ => false,
+    }
 }
 
 struct Reader<'a, 'b> {
@@ -171,7 +181,13 @@ impl Reader<'_, '_> {
         let picture = images::picture(self.zip, self.root, &key, &profile);
         let user = described(key, person.name.filled(), &profile);
         let display_name = user.display_name.clone().or_else(|| person.real_name.filled());
-        self.builder.define_user(User { display_name, is_active, is_guest, picture, ..user }).map(drop)
+        let dropped = [&profile.title, &profile.phone, &profile.status_text, &profile.status_emoji];
+        if dropped.into_iter().any(|field| field.filled().is_some()) {
+            self.builder.skipped.add(Reason::ProfileFieldsDropped, &user.username);
+        }
+        let is_deactivated = person.deleted == Some(true);
+        let is_admin = [person.is_admin, person.is_owner].contains(&Some(true));
+        self.builder.define_user(User { display_name, is_active, is_deactivated, is_admin, is_guest, picture, ..user }).map(drop)
     }
 
     fn channel(
@@ -260,6 +276,9 @@ impl Reader<'_, '_> {
         }
         let micros = required(message.ts.filter(|ts| ts.0 > 0), "ts", at)?.0;
         let author = self.author(message)?;
+        if matches!(message.subtype.0.as_str(), "thread_broadcast" | "reply_broadcast") {
+            self.builder.skipped.add(Reason::ReplyBroadcastDropped, &place);
+        }
         let text = &message.comment.as_ref().map_or(&message.text, |comment| &comment.comment).0;
         let content = self.content(message, text, (at, &place))?;
         let (blocks, cards) = (message.blocks.as_deref(), message.attachments.as_deref());
@@ -279,6 +298,7 @@ impl Reader<'_, '_> {
     fn content(&mut self, message: &Message, text: &str, (at, place): (Place<'_>, &str)) -> Result<Content, Error> {
         let [blocks, cards] =
             [&message.blocks, &message.attachments].map(|raw| self.builder.tree(raw.as_deref(), place));
+        self.builder.skipped.add_many(Reason::UnderlineDropped, has_underline(&blocks).into(), place);
         let mut converter = Converter::new(Format::Slack, self.builder);
         let (is_app, is_formatted) = (message.bot_id.filled().is_some(), message.mrkdwn != Some(false));
         converter.message(&Parts { text, blocks: &blocks, cards: &cards, is_app, is_formatted });

@@ -69,6 +69,39 @@ fn canvases_and_reactions_without_users_are_reported() {
 }
 
 #[test]
+fn slack_lists_admins_and_deactivated_users_and_reports_what_has_no_equivalent() {
+    let users = r#"[{"id": "U1", "name": "ann", "is_owner": true, "profile": {"title": "CEO", "phone": "1"}},
+      {"id": "U2", "is_admin": true, "profile": {"title": "", "status_text": null}},
+      {"id": "U3", "deleted": true}, {"id": "U4", "is_bot": true}]"#;
+    let day = r#"[{"user": "U1", "ts": "2.0", "thread_ts": "1.0", "subtype": "thread_broadcast", "text": "a"},
+      {"user": "U1", "ts": "3.0", "text": "b", "blocks": [{"type": "rich_text", "elements": [
+        {"type": "rich_text_section", "elements": [{"type": "text", "text": "b", "style": {"underline": true}}]}]}]}]"#;
+    let export =
+        read(&zip(&[("users.json", users), ("channels.json", r#"[{"id": "C1"}]"#), ("C1/2021-01-01.json", day)]));
+    let flags: Vec<_> = export.users.iter().map(|user| (user.is_admin, user.is_deactivated)).collect();
+    assert_eq!(flags, [(true, false), (true, false), (false, true), (false, false)]);
+    let reasons = [Reason::ProfileFieldsDropped, Reason::ReplyBroadcastDropped, Reason::UnderlineDropped];
+    assert_eq!(reasons.map(|reason| export.skipped.count(reason)), [1; 3]);
+}
+
+#[test]
+fn mattermost_lists_admins_and_deactivated_users_and_reports_what_has_no_equivalent() {
+    let lines = r#"{"type":"version","version":1}
+{"type":"channel","channel":{"team":"a","name":"ops","header":"Ship it :tada: `:tada:`"}}
+{"type":"user","user":{"username":"ann","roles":"system_admin system_user","position":"CEO","teams":[{"name":"a","channels":[{"name":"ops","favorite":true}]}]}}
+{"type":"user","user":{"username":"bob","delete_at":5,"custom_status":{"text":"away"}}}
+{"type":"direct_channel","direct_channel":{"members":["ann","bob"],"favorited_by":["ann"]}}
+{"type":"post","post":{"team":"a","channel":"ops","user":"ann","message":"a","create_at":1600000000,"flagged_by":["ann","bob"]}}
+{"type":"post","post":{"team":"a","channel":"ops","user":"ann","message":"b","create_at":1600000000000,"flagged_by":null}}"#;
+    let export = read(lines.as_bytes());
+    assert_eq!(export.conversations[0].description.as_deref(), Some("Ship it 🎉 `:tada:`"));
+    let flags: Vec<_> = export.users.iter().map(|user| (user.is_admin, user.is_deactivated)).collect();
+    assert_eq!(flags, [(true, false), (false, true)]);
+    let reasons = [Reason::ProfileFieldsDropped, Reason::BookmarkDropped, Reason::TimeInSeconds];
+    assert_eq!(reasons.map(|reason| export.skipped.count(reason)), [2, 4, 1]);
+}
+
+#[test]
 fn each_name_of_a_bot_is_a_user_with_the_bots_message_key() {
     let day = r#"[{"bot_id": "B1", "username": "ci", "ts": "1.0", "text": "a"},
       {"bot_id": "B1", "username": "Deploy", "ts": "2.0", "text": "b"}, {"bot_id": "B1", "username": "ci", "ts": "3.0", "text": "c"}]"#;

@@ -9,15 +9,15 @@
 use super::members::Cast;
 use super::messages::Placed;
 use super::report::{Journal, NAME_MAX, Notes};
-use super::users::Users;
+use super::users::{Usernames, Users};
 use super::{Import, clipped, deadline, digest, messages, retried};
 use crate::integrations::tasks::Halt;
 use messenger_archive::{Conversation, ConversationKind, Post, Reason, Stamp};
 use messenger_proto::channel::{ChannelSettings, ChannelVisibility};
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{MessageId, Millis, ThreadId};
+use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
 use messenger_proto::import::{
-    CreateImportedThread, IMPORT_BATCH_MAX, ImportMessages, ImportStatusQuery, RecordImportedAuthors,
+    CreateImportedThread, IMPORT_BATCH_MAX, ImportMessages, ImportStatus, ImportStatusQuery, RecordImportedAuthors,
 };
 use messenger_proto::limits::{DESCRIPTION_MAX, TITLE_MAX};
 use messenger_proto::model::{Encryption, ThreadKind};
@@ -45,6 +45,7 @@ type Loaded = (Post, bool);
 pub(super) struct Target<'a> {
     pub(super) import: &'a Import,
     pub(super) users: &'a Users,
+    pub(super) usernames: &'a Usernames,
     index: usize,
     pub(super) source: &'a Conversation,
     pub(super) cast: Cast,
@@ -57,13 +58,18 @@ pub(super) struct Target<'a> {
 }
 
 /// Imports the rest of the conversation at the journal's position, and advances to the next.
-pub(super) async fn store(import: &Import, users: &Users, journal: &mut Journal) -> Result<(), Halt> {
+pub(super) async fn store(import: &Import, users: &Users, usernames: &Usernames, journal: &mut Journal) -> Result<(), Halt> {
     let index = journal.state.conversations;
     let (source, count) = (&import.export.conversations[index], import.export.stamps(index).len());
     let name = clipped(source.title.as_ref().unwrap_or(&source.key), NAME_MAX).to_owned();
     let cast = Cast::of(import, users, index);
-    let channel = retried(|| settings(import, source)).await?;
-    let target = Target { import, users, index, source, cast, name, channel, prepared: AtomicUsize::new(0) };
+    let first = match source.kind {
+        ConversationKind::Channel => Some(retried(|| import.status(ImportStatusQuery::of(group_id(import, source, 0)))).await?),
+        ConversationKind::Direct => None,
+    };
+    let channel = first.as_ref().and_then(|first| settings(source, first));
+    let had_members = first.is_some_and(|first| first.exists && !first.awaits_members);
+    let target = Target { import, users, usernames, index, source, cast, name, channel, prepared: AtomicUsize::new(0) };
     if target.cast.is_deserted || (source.kind == ConversationKind::Direct && count == 0) {
         let (mut notes, left) = (Notes::default(), count - journal.state.posts);
         notes.skip(Reason::DeletedUser, left, &target.name);
@@ -85,6 +91,9 @@ pub(super) async fn store(import: &Import, users: &Users, journal: &mut Journal)
             journal.add(retried(|| target.publish(generation)).await?);
             let (id, thread) = (clipped(&source.key, NAME_MAX), target.thread(generation).to_string());
             journal.write(&json!({"type": "thread", "source_id": id, "name": target.name, "thread_id": thread}));
+            if had_members {
+                journal.add(retried(|| target.leavers(generation)).await?);
+            }
         }
         let last = journal.state.generation;
         journal.add(retried(|| target.differences(last)).await?);
@@ -97,21 +106,17 @@ fn group_id(import: &Import, source: &Conversation, generation: usize) -> Thread
     import.derive(&format!("thread {generation}"), &source.key)
 }
 
-/// The settings of a conversation's new threads, if they are channels. A channel that version 8 imported remains a group, and a
-/// later generation is never more open than the first.
-async fn settings(import: &Import, source: &Conversation) -> Result<Option<ChannelSettings>, Refusal> {
-    if source.kind != ConversationKind::Channel {
-        return Ok(None);
-    }
-    let first = import.status(ImportStatusQuery::of(group_id(import, source, 0))).await?;
+/// The settings of a channel's new threads, given the status of its first generation. A channel that version 8 imported remains a
+/// group, and a later generation is never more open than the first.
+fn settings(source: &Conversation, first: &ImportStatus) -> Option<ChannelSettings> {
     if first.exists && first.channel.is_none() {
-        return Ok(None);
+        return None;
     }
     let is_closed =
         !first.awaits_members && first.channel.is_some_and(|now| now.visibility == ChannelVisibility::Private);
     let visibility =
         if source.is_public && !is_closed { ChannelVisibility::Public } else { ChannelVisibility::Private };
-    Ok(Some(ChannelSettings { visibility, is_default: false, archived: source.is_archived }))
+    Some(ChannelSettings { visibility, is_default: false, archived: source.is_archived })
 }
 
 impl Target<'_> {
@@ -150,6 +155,11 @@ impl Target<'_> {
     pub(super) fn place(&self, stamp: Stamp) -> String {
         let time = i64::try_from(stamp.ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
         format!("{}, {:.0}", self.name, time.unwrap_or_default())
+    }
+
+    /// What the report calls a user: the username in the export, if there is one, and the id in the cluster.
+    pub(super) fn label(&self, user: &UserId) -> String {
+        self.usernames.get(user).map_or_else(|| user.to_string(), |name| format!("{name} ({user})"))
     }
 
     /// Reads the next batch of posts.

@@ -22,8 +22,8 @@ pub(super) struct Cast {
     pub(super) admins: Vec<UserId>,
     /// Those who wrote messages.
     pub(super) authors: Vec<UserId>,
-    /// The number of members who are left out because they are inactive or deleted.
-    pub(super) inactive: usize,
+    /// The members who are left out because they are inactive or deleted.
+    pub(super) inactive: Vec<UserIndex>,
     /// It is a direct conversation of two users, one of whom was deleted.
     pub(super) is_deserted: bool,
 }
@@ -37,10 +37,9 @@ impl Cast {
         }
         let authors: Vec<UserIndex> = written.keys().copied().collect();
         let is_direct = conversation.kind == ConversationKind::Direct;
-        let mut members = conversation.members.clone();
-        if !is_direct {
-            members.retain(|member| import.export.users[*member as usize].is_active);
-        } else if members.is_empty() {
+        let (mut members, mut inactive): (Vec<UserIndex>, Vec<UserIndex>) = conversation.members.iter().copied()
+            .partition(|member| is_direct || import.export.users[*member as usize].is_active);
+        if is_direct && members.is_empty() {
             members.clone_from(&authors);
         }
         let admins: BTreeSet<&UserIndex> = conversation.admins.iter().collect();
@@ -52,10 +51,12 @@ impl Cast {
             let present = people.iter().filter_map(|person| users[*person as usize].as_ref());
             present.filter(|user| seen.insert(*user)).cloned().collect::<Vec<_>>()
         };
-        let deleted = members.iter().filter(|member| users[**member as usize].is_none()).count();
+        let before = inactive.len();
+        inactive.extend(members.iter().filter(|member| users[**member as usize].is_none()));
+        let deleted = inactive.len() - before;
         Self {
             is_deserted: is_direct && (deleted == members.len() || (deleted > 0 && members.len() == 2)),
-            inactive: conversation.members.len().saturating_sub(members.len()) + deleted,
+            inactive,
             members: assigned(&members),
             admins: assigned(&conversation.admins),
             authors: assigned(&authors),

@@ -9,6 +9,7 @@
 mod conversation;
 mod emoji;
 mod files;
+mod leavers;
 mod members;
 mod messages;
 mod profile;
@@ -151,11 +152,15 @@ impl Importer {
             let run = u64::from_be_bytes(digest(&[task.to_string().as_bytes()])) | 1;
             let (router, started_at) = (router.clone(), task.begun_at());
             let import = Import { node: self, router, admin, options, export: Arc::new(export), started_at, run };
+            if journal.state.users == 0 {
+                users::check_map(&import).await?;
+            }
             journal.begin(&import.export);
             let users = users::assign(&import, &mut journal).await?;
+            let usernames = users::usernames(&import, &users);
             emoji::store(&import, &mut journal).await?;
             while journal.state.conversations < import.export.conversations.len() {
-                conversation::store(&import, &users, &mut journal).await?;
+                conversation::store(&import, &users, &usernames, &mut journal).await?;
             }
             journal.complete().await?;
         }

@@ -11,7 +11,7 @@ use crate::channels;
 use messenger_archive::{ConversationKind, Reason};
 use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, ChannelChange, ChannelSettings, ChannelVisibility};
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{MessageId, ThreadId, UserId};
+use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::import::{AnnounceImport, ImportStatus, ImportStatusQuery, PublishImportedThread};
 use messenger_proto::limits::THREAD_MEMBERS_MAX;
 use std::collections::BTreeSet;
@@ -46,7 +46,7 @@ impl Target<'_> {
             self.import.run(PublishImportedThread { thread, members, admins, channel, has_more }).await?;
             let query = ImportStatusQuery { users: users.to_vec(), ..ImportStatusQuery::of(thread) };
             for user in self.import.status(query).await?.strangers.iter().filter(|_| !is_abandoned) {
-                notes.skip(Reason::MemberNotAdded, 1, &format!("{}: {user}", self.name));
+                notes.skip(Reason::MemberNotAdded, 1, &format!("{}: {}", self.name, self.label(user)));
             }
         }
         // If every member is at a limit, the admin must not receive their conversation instead.
@@ -72,12 +72,11 @@ impl Target<'_> {
 
     /// Reports how the conversation's threads, up to the generation `last`, differ from the export.
     pub(super) async fn differences(&self, last: usize) -> Result<Notes, Refusal> {
-        let (source, mut notes, mut pinned) = (self.source, Notes::default(), 0);
+        let (source, mut notes, mut unpinned) = (self.source, Notes::default(), self.source.pins.clone());
         for generation in 0..=last {
             let thread = self.thread(generation);
             let now = self.import.status(ImportStatusQuery::of(thread)).await?;
-            let ids: Vec<MessageId> = source.pins.iter().map(|pin| self.message_id(thread, pin.post)).collect();
-            pinned += now.pins.iter().filter(|id| ids.contains(id)).count();
+            unpinned.retain(|pin| !now.pins.contains(&self.message_id(thread, pin.post)));
             let differs = |now: ChannelSettings| {
                 (now.visibility == ChannelVisibility::Public, now.archived) != (source.is_public, source.is_archived)
             };
@@ -85,8 +84,13 @@ impl Target<'_> {
         }
         let is_group = source.kind == ConversationKind::Channel && self.channel.is_none();
         notes.skip(Reason::KeptAsGroup, is_group.into(), &self.name);
-        notes.skip(Reason::PinLimit, source.pins.len().saturating_sub(pinned), &self.name);
-        notes.skip(Reason::InactiveMember, self.cast.inactive, &self.name);
+        for pin in unpinned {
+            notes.skip(Reason::PinLimit, 1, &self.place(pin.post));
+        }
+        let people = &self.import.export.users;
+        let inactive: Vec<&str> = self.cast.inactive.iter().map(|member| people[*member as usize].username.as_str()).collect();
+        notes.skip(Reason::InactiveMember, inactive.len(), &format!("{}: {}", self.name, inactive.join(", ")));
+        notes.skip(Reason::HeaderDropped, (self.is_pair(0) && source.description.is_some()).into(), &self.name);
         notes.skip(Reason::NameTruncated, self.has_long_texts().into(), &self.name);
         Ok(notes)
     }

@@ -5,7 +5,7 @@
 //! Invariants: a checkpoint holds the counts together with the position that they cover. No message text is in any of them.
 
 use crate::integrations::tasks::{Checkpoint, Halt, Run};
-use messenger_archive::{Export, Reason, Skipped};
+use messenger_archive::{Export, Reason, Skipped, Tally};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::task::{OUTPUT_PART_MAX, Progress};
 use serde::{Deserialize, Serialize};
@@ -165,7 +165,9 @@ impl Journal {
 
     /// The report as a JSON object.
     pub(super) fn result(&self) -> String {
-        let skipped = self.state.skipped.0.iter().map(|(reason, tally)| {
+        let repeated = Tally { count: self.state.counts.messages_already_imported, examples: Vec::new() };
+        let repeated = (repeated.count > 0).then_some((&Reason::AlreadyImported, &repeated));
+        let skipped = self.state.skipped.0.iter().chain(repeated).map(|(reason, tally)| {
             json!({"reason": reason, "detail": reason.description(), "count": tally.count, "examples": tally.examples})
         });
         let mut result = json!(self.state.counts);

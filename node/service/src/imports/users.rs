@@ -14,7 +14,7 @@ use crate::accounts::{Email, Username};
 use crate::integrations::tasks::Halt;
 use futures_util::future::try_join_all;
 use messenger_archive::{Reason, User};
-use messenger_proto::accounts::{AccountQuery, ClaimName, NameId, NameQuery};
+use messenger_proto::accounts::{AccountAnswer, AccountQuery, ClaimName, NameId, NameQuery, ServerRole};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::UserId;
 use messenger_proto::import::MarkImportedGuest;
@@ -26,6 +26,9 @@ const AT_ONCE: usize = 16;
 
 /// The cluster's user for each user of the export, or `None` if that user was deleted.
 pub(super) type Users = Vec<Option<UserId>>;
+
+/// The username in the export of each assigned user.
+pub(super) type Usernames = BTreeMap<UserId, String>;
 
 struct Assigned {
     user: UserId,
@@ -41,6 +44,49 @@ fn names(person: &User) -> impl Iterator<Item = String> {
         .into_iter()
         .flatten()
         .map(|name| name.to_lowercase())
+}
+
+/// Finds the username in the export of each assigned user.
+pub(super) fn usernames(import: &Import, users: &Users) -> Usernames {
+    let assigned = users.iter().zip(&import.export.users);
+    assigned.filter_map(|(user, person)| Some((user.clone()?, person.username.clone()))).collect()
+}
+
+/// Rejects a user map that has an account's username in place of a user id. The username is not resolved, because the value may
+/// be the id of a token user who has not connected yet, and anyone can register that name.
+pub(super) async fn check_map(import: &Import) -> Result<(), Halt> {
+    let revocations = Revocations::new(import.router.clone());
+    for entries in import.options.users.chunks(AT_ONCE) {
+        let mut steps = Vec::new();
+        for entry in entries {
+            let (user, revocations) = (&entry.user, &revocations);
+            steps.push(retried(move || mistaken_account(import, revocations, user)));
+        }
+        for (entry, account) in entries.iter().zip(try_join_all(steps).await?) {
+            if let Some(account) = account {
+                let (name, user) = (&entry.name, &entry.user);
+                let detail = format!(
+                    "The user map assigns {name} to {user}, which is a username and not a known user id. Write {account} \
+                     for that account. If {user} is the id of a user who signs in with a token, have that user connect \
+                     once. Nothing was imported."
+                );
+                return Err(Halt::failed(ErrorCode::InvalidRequest, detail));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The account that has this id as its username, unless the id itself belongs to a known user.
+async fn mistaken_account(import: &Import, revocations: &Revocations, user: &UserId) -> Result<Option<UserId>, Refusal> {
+    let Ok(username) = Username::new(user.as_str()) else { return Ok(None) };
+    let router = &import.router;
+    let known = router.ask(AccountQuery { user: user.clone() }, deadline()).await?;
+    if known.account.is_some() || known.profile.is_some() {
+        return Ok(None);
+    }
+    let context = AccountContext { accounts: &import.node.accounts, router, revocations, deadline: deadline() };
+    context.user_of(&Login::Username(username)).await
 }
 
 /// Assigns every user of the export. A resumed run finds the earlier assignments, and does not report them again.
@@ -120,6 +166,19 @@ async fn key_of(import: &Import, person: &User) -> Result<String, Refusal> {
     Ok(if theirs == ours || (existing.deleted && person.key == *base) { base.clone() } else { named })
 }
 
+/// Reports a user who has more or less access here than in the export. `is_own` means that an import created the account.
+fn compare_access(person: &User, (user, is_own): (&UserId, bool), known: &AccountAnswer, notes: &mut Notes) {
+    if known.suspended || known.profile.as_ref().is_some_and(|profile| profile.deleted) {
+        return;
+    }
+    let (account, label) = (known.account.as_deref(), format!("{} ({user})", person.username));
+    let has_login = account
+        .is_some_and(|account| account.email.is_some() || account.password.is_some() || !account.identities.is_empty());
+    notes.skip(Reason::AccountStillActive, (person.is_deactivated && (has_login || !is_own)).into(), &label);
+    let lacks_role = account.is_none_or(|account| account.role() != ServerRole::Admin);
+    notes.skip(Reason::AdminNotPromoted, (person.is_admin && person.is_active && lacks_role).into(), &label);
+}
+
 async fn assign_one(
     import: &Import,
     revocations: &Revocations,
@@ -168,6 +227,7 @@ async fn assign_one(
         let place = format!("{} (the account already exists)", person.username);
         notes.skip(Reason::ProfilePictureSkipped, lacks_picture.into(), &place);
     }
+    compare_access(person, (&user, user == own), &known, &mut notes);
     let account = known.account.filter(|_| user == own);
     if person.is_guest && account.as_ref().is_some_and(|account| !account.is_guest) {
         import.run(MarkImportedGuest { user: user.clone() }).await?;

@@ -43,13 +43,13 @@ pub struct ImportArgs {
     /// The export: a zip archive, or Mattermost's JSONL file
     #[arg(value_name = "FILE", required_unless_present_any = ["follow", "cancel"])]
     archive: Option<PathBuf>,
-    /// Admin to import as: an account signed in with `messenger login`; with --token, the token's user
+    /// Admin to import as: an account signed in with `messenger login`; with --token, the token's user id, not a username
     #[arg(long = "as", value_name = "USER", required_unless_present = "token")]
     user: Option<String>,
     /// Name of the installation that wrote the export; required to keep several Mattermost servers apart
     #[arg(long, value_name = "NAME")]
     source: Option<String>,
-    /// File that assigns users, one per line: a Slack id, username or email address, then a user id of the cluster
+    /// File that assigns users, one per line: a Slack id, username or email address, then a user id of the cluster (not a username)
     #[arg(long, value_name = "FILE")]
     user_map: Option<PathBuf>,
     /// Also match users by username; use this only if the same people hold the names in both systems

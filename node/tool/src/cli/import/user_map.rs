@@ -13,12 +13,19 @@ const BYTES_MAX: u64 = 1 << 20;
 /// Reads the assignments of a file.
 pub(super) fn read(path: &Path) -> Result<Vec<(String, UserId)>, CliError> {
     let invalid = |detail: String| CliError::Usage(format!("{}: {detail}", path.display()));
-    let mut text = String::new();
-    let read = std::fs::File::open(path).and_then(|file| file.take(BYTES_MAX + 1).read_to_string(&mut text));
+    let mut bytes = Vec::new();
+    let read = std::fs::File::open(path).and_then(|file| file.take(BYTES_MAX + 1).read_to_end(&mut bytes));
     if read.map_err(|error| invalid(error.to_string()))? as u64 > BYTES_MAX {
         return Err(invalid("is larger than 1 MiB".to_owned()));
     }
-    parse(&text).map_err(invalid)
+    decode(&bytes).and_then(parse).map_err(invalid)
+}
+
+fn decode(bytes: &[u8]) -> Result<&str, String> {
+    if matches!(bytes, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
+        return Err("the file is UTF-16; save it as UTF-8".to_owned());
+    }
+    str::from_utf8(bytes).map_err(|_| "the text is not UTF-8; save the file as UTF-8".to_owned())
 }
 
 fn parse(text: &str) -> Result<Vec<(String, UserId)>, String> {
@@ -50,5 +57,12 @@ mod tests {
         }
         assert!(parse("U1 ann\nU2").unwrap_err().starts_with("line 2: expected"));
         assert!(parse("U1 a@b").unwrap_err().contains("not a user id"));
+    }
+
+    #[test]
+    fn another_encoding_is_named() {
+        assert_eq!(decode(b"U1 ann"), Ok("U1 ann"));
+        assert_eq!(decode(b"\xff\xfeU\x001\x00").unwrap_err(), "the file is UTF-16; save it as UTF-8");
+        assert!(decode(b"j\xf6rg ann").unwrap_err().contains("save the file as UTF-8"));
     }
 }
