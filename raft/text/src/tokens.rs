@@ -21,6 +21,8 @@ const STEP: u32 = 2;
 const SEPARATED_STEP: u32 = 3;
 /// The mark that turns a digit into an emoji.
 const KEYCAP: char = '\u{20e3}';
+/// The markers of Markdown's styles and inline code.
+const MARKERS: [char; 4] = ['*', '~', '`', '_'];
 
 /// A folded part of a text.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,7 +36,8 @@ pub struct Token {
     /// What the token is.
     pub kind: Kind,
     /// The token shares the position of a main token, so it can be found but does not interrupt a phrase. These are the parts
-    /// of a word such as `note¹` or `H₂O`, a trademark sign after a word, and the user id of a mention. A query ignores them.
+    /// of a word such as `note¹` or `H₂O`, a trademark sign after a word, the user id of a mention, and the whole of a word
+    /// such as `un**believ**able`. A query ignores them.
     pub is_extra: bool,
     /// What separates the token from the previous one.
     pub(crate) gap: Gap,
@@ -81,6 +84,7 @@ impl Analysis {
             from = mention.whole.end;
         }
         self.read_range(text, from..text.len());
+        self.join_marked_words(text);
         if !self.extras.is_empty() {
             self.tokens.append(&mut self.extras);
             self.tokens.sort_by_key(|token| token.position);
@@ -120,6 +124,8 @@ impl Analysis {
                 Class::Starts(kind) => self.push(folded, kind, &source),
                 Class::Continues => self.extend(Some(folded), source.end),
                 Class::Ignored => self.extend(None, source.end),
+                // A marker does not interrupt text in an unspaced script.
+                Class::Separates(gap) if MARKERS.contains(&char) => self.separate(gap.min(Gap::Space)),
                 Class::Separates(gap) => self.separate(gap),
             });
             if is_fraction || char == KEYCAP {
@@ -127,6 +133,24 @@ impl Analysis {
             }
         }
         self.separate(Gap::Space);
+    }
+
+    /// Adds each word that markers divide as an extra token. It is at the positions of its first and its last part, so that it can
+    /// end or start a phrase.
+    fn join_marked_words(&mut self, text: &str) {
+        for parts in self.tokens.chunk_by(|before, after| is_divided_by_markers(text, before, after)) {
+            let [first, .., last] = parts else { continue };
+            let start = self.folded.len();
+            for part in parts {
+                self.folded.extend_from_within(part.folded.clone());
+            }
+            let end = (start + WORD_BYTES_MAX..self.folded.len()).find(|at| self.folded.is_char_boundary(*at));
+            self.folded.truncate(end.unwrap_or(self.folded.len()));
+            for part in [first, last] {
+                let (folded, source) = (start..self.folded.len(), first.source.start..last.source.end);
+                self.extras.push(Token { folded, source, is_extra: true, ..part.clone() });
+            }
+        }
     }
 
     fn separate(&mut self, gap: Gap) {
@@ -187,4 +211,19 @@ impl Analysis {
             last.folded.end = self.folded.len();
         }
     }
+}
+
+/// Whether two adjacent tokens are displayed as one word. Underscores alone are not markers inside a word, and neither is the
+/// operator in `2*3`. Converted Slack messages have zero-width spaces beside some markers.
+fn is_divided_by_markers(text: &str, before: &Token, after: &Token) -> bool {
+    let Some(between) = text.get(before.source.end..after.source.start) else { return false };
+    let is_operator = || {
+        between.len() == 1
+            && text[..before.source.end].ends_with(char::is_numeric)
+            && text[after.source.start..].starts_with(char::is_numeric)
+    };
+    (before.kind, after.kind) == (Kind::Word, Kind::Word)
+        && between.chars().all(|char| MARKERS.contains(&char) || char == '\u{200b}')
+        && between.contains(['*', '~', '`'])
+        && !is_operator()
 }

@@ -47,7 +47,7 @@ fn spellings_that_differ_in_case_accents_or_width_match() {
 }
 
 #[test]
-fn symbols_and_mentions_do_not_hide_the_words_beside_them() {
+fn symbols_mentions_and_markers_do_not_hide_the_words_beside_them() {
     let cases = [
         ("glowbox", "Glowbox™", "Glowbox"),
         ("Glowbox℠", "Glowbox", "Glowbox"),
@@ -70,6 +70,16 @@ fn symbols_and_mentions_do_not_hide_the_words_beside_them() {
         ("\"ann ben\"", "@[Ann](u1) @[Ben](u2)", "Ann](u1) @[Ben"),
         ("山田さん", "@[山田](u1)さん", "山田](u1)さん"),
         ("u1", "@[Ann](u1)", "u1"),
+        ("重要です", "これは**重要**です", "重要**です"),
+        ("は中止", "会議は~~中止~~", "は~~中止"),
+        ("unbelievable", "un**believ**able", "un**believ**able"),
+        ("unbel*", "un**believ**able", "un**believ**able"),
+        ("believ", "un**believ**able", "believ"),
+        ("\"is undone\"", "it is un*\u{200b}do\u{200b}*ne", "is un*\u{200b}do\u{200b}*ne"),
+        ("\"structs are\"", "`struct`s are", "struct`s are"),
+        ("\"note this\"", "**note**this", "note**this"),
+        ("case", "snake_case", "case"),
+        ("snake_case", "snake_case", "snake_case"),
     ];
     let directory = tempfile::tempdir().unwrap();
     let mut index = open(&directory.path().join("search"));
@@ -109,6 +119,10 @@ fn different_words_do_not_match() {
         ("\"東 京\"", "東x京"),
         ("cat", "category"),
         ("11", "1½"),
+        ("23", "2*3"),
+        ("snakecase", "snake_case"),
+        ("redfox", "**red** fox"),
+        ("京都", "**東京**。都内"),
         ("tego*", "category"),
         ("red fox", "red dog"),
         ("\"red fox\"", "fox red"),
