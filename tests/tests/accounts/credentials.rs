@@ -251,11 +251,16 @@ async fn a_first_password_ends_the_keys_that_an_admin_created_for_the_account() 
     let (name, user) = bot(&admin).await;
     let of_admin = key(&admin, &user, None).await.at(cluster.client_addr(2));
     let of_operator = operate(&cluster, &["key", "create", "--user", &name, "--scopes", "chat.read"]);
+    let invites = format!("/v1/threads/{}/invites", of_admin.readable_group("Plans", &[&unique("ben")]).await);
+    create(&of_admin, &invites, json!({})).await;
+    assert_eq!(of_admin.get(&invites).await.expect(200)["invites"][0]["active"], true);
     let mut socket = of_admin.connect().await;
     let _ = reset(&cluster, &name, &reset_code(&admin, &user).await).await.expect(204);
     of_admin.get("/v1/threads").await.expect_problem(401, "device_revoked");
     assert_eq!(socket.closed_within(PATIENCE).await, Some(4401));
-    let _ = Device::new(cluster.client_addr(2), &user, "key", of_operator).get("/v1/threads").await.expect(200);
+    let of_operator = Device::new(cluster.client_addr(2), &user, "key", of_operator);
+    let _ = of_operator.get("/v1/threads").await.expect(200);
+    assert_eq!(of_operator.get(&invites).await.expect(200)["invites"][0]["active"], false);
 }
 
 #[tokio::test]

@@ -154,13 +154,20 @@ async fn a_webhook_does_not_outlive_the_api_key_that_created_it() {
     let for_ann = revoked.post_text(&webhooks_of(&thread), &[("Messenger-User", "ann")], r#"{"name":"x"}"#).await;
     for_ann.problem(403, "missing_scope");
     let (expiring, revoked) = (create(&expiring, &thread).await, create(&revoked, &thread).await);
+    let active = async || {
+        let listed = world.client("bot").get(&webhooks_of(&thread)).await.expect(200);
+        [0, 1].map(|at| listed["incoming_webhooks"][at]["active"].clone())
+    };
+    assert_eq!(active().await, [true, true]);
     assert_ok(&post(&world, &expiring, &[], "x").await);
     world.advance(60_000);
     post(&world, &expiring, &[], "x").await.problem(401, "unauthenticated");
     assert_ok(&post(&world, &revoked, &[], "x").await);
+    assert_eq!(active().await, [false, true]);
     let path = format!("/v1/users/me/keys/{}", revoked["api_key_id"].as_str().unwrap());
     world.client("bot").delete(&path).await.expect_empty(204);
     post(&world, &revoked, &[], "x").await.problem(401, "device_revoked");
+    assert_eq!(active().await, [false, false]);
 }
 
 #[tokio::test]
@@ -182,6 +189,7 @@ async fn a_new_password_ends_the_webhooks_that_a_person_created_but_not_those_of
     }
     let listed = ann.get(&webhooks_of(&thread)).await.expect(200);
     assert_eq!([0, 1, 2].map(|at| &listed["incoming_webhooks"][at]["ended_by_password_change"]), [true, false, false]);
+    assert_eq!([0, 1, 2].map(|at| &listed["incoming_webhooks"][at]["active"]), [false, true, true]);
 }
 
 #[tokio::test]

@@ -10,7 +10,7 @@ use super::bot_commands::require_version;
 use super::screening::Source;
 use super::send_hook::SendHook;
 use crate::access::rates::Rates;
-use crate::access::revocations::{Decides, Revocations};
+use crate::access::revocations::{self, Decides, Revocations};
 use crate::accounts::credentials::CreatingSession;
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey};
@@ -22,7 +22,7 @@ use futures_util::future::try_join_all;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::{Holder, Identity, KeyMark, Scopes};
 use messenger_proto::accounts::{AccountQuery, ServerRole};
-use messenger_proto::command::MessageReply;
+use messenger_proto::command::{Bearer, MessageReply};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, Millis, ThreadId};
 use messenger_proto::incoming_webhook::{
@@ -109,17 +109,25 @@ pub struct Listed {
     pub webhook: IncomingWebhook,
     /// Whether a new password of its creator has ended it.
     pub is_outdated: bool,
+    /// Whether it can post.
+    pub is_active: bool,
 }
 
 /// Returns the incoming webhooks of a thread that the actor may revoke.
 ///
 /// # Errors
 /// [`ErrorCode::Unavailable`] before version 8; the shard's refusal.
-pub async fn list(actor: Actor<'_>, thread: ThreadId) -> Result<Vec<Listed>, Refusal> {
+pub async fn list(actor: Actor<'_>, thread: ThreadId, now: Millis) -> Result<Vec<Listed>, Refusal> {
     require_version(actor)?;
     let webhooks = actor.ask(IncomingWebhooksQuery { thread, viewer: actor.identity.user.clone() }).await?.webhooks;
     let listed = webhooks.into_iter().map(|webhook| async move {
-        Ok(Listed { is_outdated: is_outdated(actor.router, &webhook, actor.deadline).await?, webhook })
+        let is_outdated = is_outdated(actor.router, &webhook, actor.deadline).await?;
+        let (bearer, is_expired) = match &webhook.api_key {
+            Some(key) => (Bearer { device: key.device.clone(), issued_at: key.issued_at }, key.expires_at <= now),
+            None => (Bearer { device: webhook.id.clone(), issued_at: webhook.created_at }, false),
+        };
+        let is_active = !is_outdated && !is_expired && revocations::is_accepted(actor.router, &webhook.sender, bearer, actor.deadline).await?;
+        Ok(Listed { webhook, is_outdated, is_active })
     });
     try_join_all(listed).await
 }

@@ -4,6 +4,7 @@
 //! Must not know: when an invite is valid, which the thread's shard decides on every use.
 //! Invariants: a code is returned once, and only its hash is sent to a shard.
 
+use crate::access::revocations;
 use crate::accounts::credentials::CreatingSession;
 use crate::actor::Actor;
 use crate::integrations::bot_commands::require_version;
@@ -11,7 +12,9 @@ use crate::threads;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
+use futures_util::future::try_join_all;
 use messenger_base::auth::Holder;
+use messenger_proto::accounts::AccountQuery;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
 use messenger_proto::model::Thread;
@@ -96,13 +99,29 @@ pub async fn create(
     Ok((invite, code))
 }
 
-/// Returns the invites of a thread that the actor may revoke.
+/// Returns the invites of a thread that the actor may revoke, and whether each can admit a user.
 ///
 /// # Errors
 /// `unavailable` before version 8; the shard's refusal.
-pub async fn list(actor: Actor<'_>, thread: ThreadId) -> Result<Vec<ThreadInvite>, Refusal> {
+pub async fn list(actor: Actor<'_>, thread: ThreadId, now: Millis) -> Result<Vec<(ThreadInvite, bool)>, Refusal> {
     require_version(actor)?;
-    Ok(actor.ask(ThreadInvitesQuery { thread, viewer: actor.identity.user.clone() }).await?.invites)
+    let invites = actor.ask(ThreadInvitesQuery { thread, viewer: actor.identity.user.clone() }).await?.invites;
+    let listed = invites.into_iter().map(|invite| async move {
+        let is_active = is_active(actor, &invite, now).await?;
+        Ok((invite, is_active))
+    });
+    try_join_all(listed).await
+}
+
+/// Whether a listed invite can admit a user. The shard does not list those that ended with a session.
+async fn is_active(actor: Actor<'_>, invite: &ThreadInvite, now: Millis) -> Result<bool, Refusal> {
+    if invite.expires_at.is_some_and(|at| at <= now) || invite.max_uses.is_some_and(|max| invite.uses >= max) {
+        return Ok(false);
+    }
+    match &invite.api_key {
+        Some(key) => revocations::is_accepted(actor.router, &invite.creator, key.clone(), actor.deadline).await,
+        None => Ok(!actor.router.ask(AccountQuery { user: invite.creator.clone() }, actor.deadline).await?.suspended),
+    }
 }
 
 /// Revokes an invite. Succeeds if it does not exist.

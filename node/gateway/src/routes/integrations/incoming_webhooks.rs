@@ -30,7 +30,7 @@ use messenger_base::api::time::Rfc3339;
 use messenger_base::auth::{Holder, Identity};
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{DeviceId, ThreadId, UserId};
-use messenger_proto::incoming_webhook::{INCOMING_NAME_MAX, INCOMING_PER_THREAD_MAX, IncomingWebhook};
+use messenger_proto::incoming_webhook::{INCOMING_NAME_MAX, INCOMING_PER_THREAD_MAX};
 use messenger_service::access::rates::{Charged, Class};
 use messenger_service::integrations::incoming_webhooks::{self, Listed, SECRET_LENGTH, SECRET_PREFIX, invalid_secret};
 use schemars::{JsonSchema, json_schema};
@@ -192,10 +192,12 @@ struct WebhookView<'a> {
     /// Whether the webhook has stopped working because its creator's password was changed or reset, or because the session
     /// that created it was revoked.
     ended_by_password_change: bool,
+    /// False if the webhook has ended with its creator's password, session or API key, and while its creator is suspended.
+    active: bool,
 }
 
 impl<'a> WebhookView<'a> {
-    fn of(thread: ThreadId, webhook: &'a IncomingWebhook, is_outdated: bool) -> Self {
+    fn of(thread: ThreadId, Listed { webhook, is_outdated, is_active }: &'a Listed) -> Self {
         Self {
             id: &webhook.id,
             thread_id: thread,
@@ -203,7 +205,8 @@ impl<'a> WebhookView<'a> {
             name: &webhook.name,
             api_key_id: webhook.api_key.as_ref().map(|key| &key.device),
             created_at: Rfc3339(webhook.created_at),
-            ended_by_password_change: is_outdated,
+            ended_by_password_change: *is_outdated,
+            active: *is_active,
         }
     }
 }
@@ -244,8 +247,8 @@ pub(crate) fn without_secret(path: &str) -> Cow<'_, str> {
 /// `GET /v1/threads/{id}/incoming-webhooks`
 async fn list(State(state): State<GatewayState>, Caller(who): Caller, path: ThreadPath) -> Result<Response, ApiError> {
     let thread = path.id()?;
-    let webhooks = incoming_webhooks::list(state.actor(&who), thread).await?;
-    let views = webhooks.iter().map(|Listed { webhook, is_outdated }| WebhookView::of(thread, webhook, *is_outdated));
+    let webhooks = incoming_webhooks::list(state.actor(&who), thread, state.now()).await?;
+    let views = webhooks.iter().map(|listed| WebhookView::of(thread, listed));
     let view = WebhookList { incoming_webhooks: views.collect() };
     json(&state, StatusCode::OK, &view, 32 + 320 * webhooks.len())
 }
@@ -269,7 +272,8 @@ async fn create(
     let (thread, NewIncomingWebhook { name: Name(name) }) =
         thread.zip(new).ok_or_else(|| ApiError::internal("request body passed validation but was not parsed"))?;
     let (webhook, secret) = incoming_webhooks::create(state.actor(&who), thread, name, state.now()).await?;
-    let (webhook, secret) = (WebhookView::of(thread, &webhook, false), secret.text());
+    let listed = Listed { webhook, is_outdated: false, is_active: true };
+    let (webhook, secret) = (WebhookView::of(thread, &listed), secret.text());
     let view = CreatedWebhook { webhook, secret: &secret, url: format!("{URL_PREFIX}{secret}") };
     let response = json_done(&state, StatusCode::CREATED, &view, 512)?;
     Ok(([("cache-control", "no-store")], response).into_response())

@@ -177,10 +177,12 @@ struct InviteView {
     /// How many users have joined with it. Pending requests also count toward `max_uses`.
     uses: u32,
     requires_approval: bool,
+    /// False if the link has expired, is used up or has ended with its API key, and while its creator is suspended.
+    active: bool,
 }
 
 impl InviteView {
-    fn of(thread_id: ThreadId, invite: ThreadInvite) -> Self {
+    fn of(thread_id: ThreadId, invite: ThreadInvite, active: bool) -> Self {
         Self {
             id: invite.id,
             thread_id,
@@ -190,6 +192,7 @@ impl InviteView {
             max_uses: invite.max_uses,
             uses: invite.uses,
             requires_approval: invite.requires_approval,
+            active,
         }
     }
 }
@@ -270,16 +273,16 @@ async fn create(
         requires_approval: new.requires_approval.unwrap_or(false),
     };
     let (invite, code) = thread_invites::create(state.actor(&who), thread, limits, state.now()).await?;
-    let view = CreatedThreadInvite { invite: InviteView::of(thread, invite), code: code.text() };
+    let view = CreatedThreadInvite { invite: InviteView::of(thread, invite, true), code: code.text() };
     Ok(([("cache-control", "no-store")], json_done(&state, StatusCode::CREATED, &view, 448)?).into_response())
 }
 
 /// `GET /v1/threads/{id}/invites`
 async fn list(State(state): State<GatewayState>, Caller(who): Caller, path: ThreadPath) -> Result<Response, ApiError> {
     let thread = path.id()?;
-    let invites = thread_invites::list(state.actor(&who), thread).await?;
+    let invites = thread_invites::list(state.actor(&who), thread, state.now()).await?;
     let size = 16 + 352 * invites.len();
-    let invites = invites.into_iter().map(|invite| InviteView::of(thread, invite)).collect();
+    let invites = invites.into_iter().map(|(invite, active)| InviteView::of(thread, invite, active)).collect();
     json(&state, StatusCode::OK, &ThreadInviteList { invites }, size)
 }
 

@@ -18,6 +18,8 @@ pub use uptime::{Lapses, uptime};
 use lru::LruCache;
 use messenger_base::auth::{AuthError, Identity};
 use messenger_proto::bug_injection::{self, Bug};
+use messenger_proto::command::Bearer;
+use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::keys::{DeviceStatus, DeviceStatusQuery};
 use messenger_proto::rpc::{ForgetDevice, ForgetUser};
@@ -303,6 +305,12 @@ impl Revocations {
             tokio::time::sleep_until(run_out).await;
         }
     }
+}
+
+/// Whether a user's credential is neither revoked nor suspended. It reads the user's shard, not the cache.
+pub(crate) async fn is_accepted(router: &Router, user: &UserId, bearer: Bearer, deadline: Instant) -> Result<bool, Refusal> {
+    let status = router.ask(DeviceStatusQuery { user: user.clone(), device: bearer.device }, deadline).await?;
+    Ok(!status.suspended && status.revoked_at.is_none_or(|at| bearer.issued_at > at))
 }
 
 fn refuse_if(revoked_at: Option<Millis>, identity: &Identity) -> Result<(), AuthError> {
