@@ -342,7 +342,7 @@ impl ErrorCode {
             Self::TooManyDevices => "The user has too many devices",
             Self::StaleRegistration => "The registration is no longer valid",
             Self::TooManyPrekeys => "The device has too many stored one-time keys",
-            Self::DeviceRevoked => "The device was deleted",
+            Self::DeviceRevoked => "The credential was revoked",
             Self::DeviceMismatch => "The envelopes do not match the current devices",
             Self::Suspended => "The user or device is suspended",
             Self::TooManyBlocks => "The user has blocked too many users",

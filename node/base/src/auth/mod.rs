@@ -239,8 +239,11 @@ pub enum AuthError {
     /// Its time is over.
     #[error("the token has expired")]
     Expired,
-    /// Its device was deleted.
-    #[error("the device was deleted after the token was issued")]
+    /// It was revoked together with its device, its session or its issuer.
+    #[error(
+        "the token or API key was revoked, for example by a sign-out, a new password, a change of second factors, or the \
+         demotion of the admin who created the key; sign in again or create a new key"
+    )]
     Revoked,
     /// There is no such API key.
     #[error("the API key is unknown or was revoked")]

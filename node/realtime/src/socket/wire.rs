@@ -93,7 +93,7 @@ impl Close {
     pub(super) const TOO_BIG: Self = Self { code: 1009, reason: "a frame must be at most 1 MiB" };
     pub(super) const UNAUTHENTICATED: Self = Self { code: 4401, reason: "a valid token is required" };
     pub(super) const EXPIRED: Self = Self { code: 4401, reason: "the token has expired" };
-    pub(super) const REVOKED: Self = Self { code: 4401, reason: "the device was deleted" };
+    pub(super) const REVOKED: Self = Self { code: 4401, reason: "the token or API key was revoked" };
     pub(super) const SUSPENDED: Self = Self { code: 4401, reason: "the user or the device is suspended" };
     pub(super) const DELETED: Self = Self { code: 4401, reason: "the account was deleted" };
     pub(super) const NO_PONG: Self = Self { code: 4408, reason: "no pong" };
