@@ -105,8 +105,24 @@ pub(super) fn link(mut label: Vec<Run>, url: &str) -> Vec<Run> {
     if is_blank(&label) || is_bare(&url.text, &text) {
         return vec![url];
     }
+    for run in label.iter_mut().filter(|run| run.kind == Kind::Text) {
+        run.text = without_broadcasts(&run.text);
+    }
     label.extend([Run::text(" ("), url, Run::text(")")]);
     label
+}
+
+/// A label becomes ordinary text, so a separator keeps `@all` and its aliases in it from being mentions.
+fn without_broadcasts(label: &str) -> String {
+    let mut text = String::with_capacity(label.len());
+    for (at, c) in label.char_indices() {
+        text.push(c);
+        if c == '@' && !label[..at].ends_with(char::is_alphanumeric) {
+            let rest = ["all", "here", "channel"].iter().find_map(|word| label[at + 1..].strip_prefix(*word));
+            text.extend(rest.is_some_and(|rest| !rest.starts_with(char::is_alphanumeric)).then_some(SEPARATOR));
+        }
+    }
+    text
 }
 
 /// Percent-encodes the characters that would end a link.

@@ -177,6 +177,16 @@ mod tests {
     }
 
     #[test]
+    fn the_label_of_a_link_mentions_no_one() {
+        let mentions = |text: &str| {
+            let post = message(json!({ "text": text, "link_names": true }).to_string().as_bytes()).unwrap();
+            post.may_broadcast && messenger_proto::mention_text::audience_of(&post.text).everyone
+        };
+        assert!(mentions("@all <https://a.example|docs>"));
+        assert!(!mentions("<https://a.example|@all>") && !mentions("<https://a.example|ask *@here* now>"));
+    }
+
+    #[test]
     fn a_body_without_usable_text_is_rejected() {
         let deep = format!("{{\"blocks\":{}", "[".repeat(100_000));
         for body in
