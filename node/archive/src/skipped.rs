@@ -78,7 +78,10 @@ pub enum Reason {
 impl Reason {
     /// Whether the admin must act on each occurrence.
     fn requires_action(self) -> bool {
-        matches!(self, Self::MemberNotInExport | Self::MembersUnchecked | Self::AccountStillActive | Self::AdminNotPromoted)
+        matches!(
+            self,
+            Self::MemberNotInExport | Self::MembersUnchecked | Self::AccountStillActive | Self::AdminNotPromoted
+        )
     }
 
     /// One sentence for the admin.
@@ -225,7 +228,9 @@ impl Skipped {
         let tally = self.0.entry(reason).or_default();
         tally.count += count;
         let bytes = tally.examples.iter().map(String::len);
-        if tally.examples.len() < EXAMPLES_MAX || (reason.requires_action() && bytes.sum::<usize>() < ACTION_EXAMPLES_BYTES) {
+        if tally.examples.len() < EXAMPLES_MAX
+            || (reason.requires_action() && bytes.sum::<usize>() < ACTION_EXAMPLES_BYTES)
+        {
             let place = shorten(place);
             if !tally.examples.contains(&place) {
                 tally.examples.push(place);

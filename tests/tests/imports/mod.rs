@@ -10,7 +10,9 @@ use messenger_tests::device::{Device, ids, text};
 use messenger_tests::servers::{Behavior, Receiver};
 use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
-use support::{call, cluster, contents, examples, file, finish, get, ids_of, import, jsonl, picture, skipped, start, zip};
+use support::{
+    call, cluster, contents, examples, file, finish, get, ids_of, import, jsonl, picture, skipped, start, zip,
+};
 
 /// A small workspace, zipped on Windows.
 fn workspace() -> Vec<u8> {
@@ -322,7 +324,9 @@ async fn the_command_reports_what_it_skipped_and_names_the_line_of_a_damaged_fil
 
     let (status, printed) = run(lines);
     assert_eq!(status, Some(0), "{printed}");
-    for expected in ["1 created, 1 matched", "1 imported", "Files:     1", "are not in the archive", "lost.txt", "The headers"] {
+    for expected in
+        ["1 created, 1 matched", "1 imported", "Files:     1", "are not in the archive", "lost.txt", "The headers"]
+    {
         assert!(printed.contains(expected), "{printed}");
     }
     assert_eq!(get(&ann, "/v1/threads").await["threads"][0]["type"], "1_TO_1");

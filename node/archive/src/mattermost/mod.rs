@@ -91,7 +91,8 @@ impl Reader<'_, '_> {
             "user" => self.person(&self.required(line.user, "user")?, false),
             "bot" => self.person(&self.required(line.bot, "bot")?, true),
             "direct_channel" => {
-                let Direct { members, participants, favorited_by, header } = self.required(line.direct_channel, "direct_channel")?;
+                let Direct { members, participants, favorited_by, header } =
+                    self.required(line.direct_channel, "direct_channel")?;
                 let names = members.0.into_iter().chain(participants.0.into_iter().map(|member| member.username));
                 // Its posts are reported, if it has any.
                 let Some(index) = self.direct(&names.collect::<Vec<_>>())? else { return Ok(()) };

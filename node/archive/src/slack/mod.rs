@@ -187,7 +187,9 @@ impl Reader<'_, '_> {
         }
         let is_deactivated = person.deleted == Some(true);
         let is_admin = [person.is_admin, person.is_owner].contains(&Some(true));
-        self.builder.define_user(User { display_name, is_active, is_deactivated, is_admin, is_guest, picture, ..user }).map(drop)
+        self.builder
+            .define_user(User { display_name, is_active, is_deactivated, is_admin, is_guest, picture, ..user })
+            .map(drop)
     }
 
     fn channel(

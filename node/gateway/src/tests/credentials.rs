@@ -22,7 +22,10 @@ async fn a_key_is_rejected_before_its_job_deletes_it() {
     // Only the write to the admin's shard happens.
     set_role(&world, "ann", ServerRole::User).await;
     let problem = keys[0].get("/v1/threads").await.problem(401, "device_revoked");
-    assert!(text(&problem, "detail").contains("create a new key") && !problem.to_string().contains("deleted"), "{problem}");
+    assert!(
+        text(&problem, "detail").contains("create a new key") && !problem.to_string().contains("deleted"),
+        "{problem}"
+    );
     keys[1].get("/v1/threads").await.expect(200);
 
     let (bot, revocations) = (UserId::new(&bot).unwrap(), Revocations::new(world.router.clone()));

@@ -58,13 +58,20 @@ pub(super) struct Target<'a> {
 }
 
 /// Imports the rest of the conversation at the journal's position, and advances to the next.
-pub(super) async fn store(import: &Import, users: &Users, usernames: &Usernames, journal: &mut Journal) -> Result<(), Halt> {
+pub(super) async fn store(
+    import: &Import,
+    users: &Users,
+    usernames: &Usernames,
+    journal: &mut Journal,
+) -> Result<(), Halt> {
     let index = journal.state.conversations;
     let (source, count) = (&import.export.conversations[index], import.export.stamps(index).len());
     let name = clipped(source.title.as_ref().unwrap_or(&source.key), NAME_MAX).to_owned();
     let cast = Cast::of(import, users, index);
     let first = match source.kind {
-        ConversationKind::Channel => Some(retried(|| import.status(ImportStatusQuery::of(group_id(import, source, 0)))).await?),
+        ConversationKind::Channel => {
+            Some(retried(|| import.status(ImportStatusQuery::of(group_id(import, source, 0)))).await?)
+        }
         ConversationKind::Direct => None,
     };
     let channel = first.as_ref().and_then(|first| settings(source, first));

@@ -24,7 +24,8 @@ impl Target<'_> {
     /// the export's users are reported for it.
     pub(super) async fn leavers(&self, generation: usize) -> Result<Notes, Refusal> {
         let mut notes = Notes::default();
-        let name = if generation == 0 { self.name.clone() } else { format!("{} (import {})", self.name, generation + 1) };
+        let name =
+            if generation == 0 { self.name.clone() } else { format!("{} (import {})", self.name, generation + 1) };
         let Some(members) = self.current_members(self.thread(generation)).await? else {
             notes.skip(Reason::MembersUnchecked, 1, &name);
             return Ok(notes);
@@ -44,7 +45,10 @@ impl Target<'_> {
 
     /// A thread's members. Only a member can list them, so the result is `None` if no member is found among the import's users.
     async fn current_members(&self, thread: ThreadId) -> Result<Option<Vec<UserId>>, Refusal> {
-        let candidates: Vec<&UserId> = self.cast.members.iter()
+        let candidates: Vec<&UserId> = self
+            .cast
+            .members
+            .iter()
             .chain([&self.import.admin])
             .chain(self.usernames.keys())
             .take(CHANNEL_MEMBERS_MAX)
@@ -70,7 +74,8 @@ impl Target<'_> {
     async fn members_seen_by(&self, thread: ThreadId, viewer: &UserId) -> Result<Vec<UserId>, Refusal> {
         let (mut members, mut after) = (Vec::new(), None);
         loop {
-            let query = MembersQuery { thread, viewer: viewer.clone(), role: None, users: Vec::new(), after, limit: PAGE_MAX };
+            let query =
+                MembersQuery { thread, viewer: viewer.clone(), role: None, users: Vec::new(), after, limit: PAGE_MAX };
             let page = self.import.router.ask(query, deadline()).await?;
             members.extend(page.participants.into_iter().map(|member| member.user));
             after = page.next;

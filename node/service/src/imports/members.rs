@@ -37,7 +37,10 @@ impl Cast {
         }
         let authors: Vec<UserIndex> = written.keys().copied().collect();
         let is_direct = conversation.kind == ConversationKind::Direct;
-        let (mut members, mut inactive): (Vec<UserIndex>, Vec<UserIndex>) = conversation.members.iter().copied()
+        let (mut members, mut inactive): (Vec<UserIndex>, Vec<UserIndex>) = conversation
+            .members
+            .iter()
+            .copied()
             .partition(|member| is_direct || import.export.users[*member as usize].is_active);
         if is_direct && members.is_empty() {
             members.clone_from(&authors);

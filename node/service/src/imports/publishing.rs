@@ -88,7 +88,8 @@ impl Target<'_> {
             notes.skip(Reason::PinLimit, 1, &self.place(pin.post));
         }
         let people = &self.import.export.users;
-        let inactive: Vec<&str> = self.cast.inactive.iter().map(|member| people[*member as usize].username.as_str()).collect();
+        let inactive: Vec<&str> =
+            self.cast.inactive.iter().map(|member| people[*member as usize].username.as_str()).collect();
         notes.skip(Reason::InactiveMember, inactive.len(), &format!("{}: {}", self.name, inactive.join(", ")));
         notes.skip(Reason::HeaderDropped, (self.is_pair(0) && source.description.is_some()).into(), &self.name);
         notes.skip(Reason::NameTruncated, self.has_long_texts().into(), &self.name);

@@ -78,7 +78,11 @@ pub(super) async fn check_map(import: &Import) -> Result<(), Halt> {
 }
 
 /// The account that has this id as its username, unless the id itself belongs to a known user.
-async fn mistaken_account(import: &Import, revocations: &Revocations, user: &UserId) -> Result<Option<UserId>, Refusal> {
+async fn mistaken_account(
+    import: &Import,
+    revocations: &Revocations,
+    user: &UserId,
+) -> Result<Option<UserId>, Refusal> {
     let Ok(username) = Username::new(user.as_str()) else { return Ok(None) };
     let router = &import.router;
     let known = router.ask(AccountQuery { user: user.clone() }, deadline()).await?;

@@ -126,7 +126,9 @@ pub async fn list(actor: Actor<'_>, thread: ThreadId, now: Millis) -> Result<Vec
             Some(key) => (Bearer { device: key.device.clone(), issued_at: key.issued_at }, key.expires_at <= now),
             None => (Bearer { device: webhook.id.clone(), issued_at: webhook.created_at }, false),
         };
-        let is_active = !is_outdated && !is_expired && revocations::is_accepted(actor.router, &webhook.sender, bearer, actor.deadline).await?;
+        let is_active = !is_outdated
+            && !is_expired
+            && revocations::is_accepted(actor.router, &webhook.sender, bearer, actor.deadline).await?;
         Ok(Listed { webhook, is_outdated, is_active })
     });
     try_join_all(listed).await

@@ -36,7 +36,10 @@ pub(super) fn text(result: &Value, task: &Task) -> String {
         lines.extend(examples.map(|example| format!("            {}", printable(example))));
     }
     if let Some(url) = &task.url {
-        lines.push(format!("\nThe ids of all users and threads, and the full lists of users to review, are at {}.", printable(url)));
+        lines.push(format!(
+            "\nThe ids of all users and threads, and the full lists of users to review, are at {}.",
+            printable(url)
+        ));
     }
     lines.join("\n") + "\n"
 }
