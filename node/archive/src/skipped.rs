@@ -72,7 +72,6 @@ pub enum Reason {
     UnderlineDropped,
     ReplyBroadcastDropped,
     BookmarkDropped,
-    HeaderDropped,
 }
 
 impl Reason {
@@ -196,7 +195,6 @@ impl Reason {
                 "These replies were also sent to their channel, and were imported as ordinary replies."
             }
             Self::BookmarkDropped => "These marks of saved posts and favorite conversations are not imported.",
-            Self::HeaderDropped => "The headers of these direct conversations are not imported.",
         }
     }
 }

@@ -324,10 +324,10 @@ async fn the_command_reports_what_it_skipped_and_names_the_line_of_a_damaged_fil
 
     let (status, printed) = run(lines);
     assert_eq!(status, Some(0), "{printed}");
-    for expected in
-        ["1 created, 1 matched", "1 imported", "Files:     1", "are not in the archive", "lost.txt", "The headers"]
-    {
+    for expected in ["1 created, 1 matched", "1 imported", "Files:     1", "are not in the archive", "lost.txt"] {
         assert!(printed.contains(expected), "{printed}");
     }
-    assert_eq!(get(&ann, "/v1/threads").await["threads"][0]["type"], "1_TO_1");
+    let listed = get(&ann, "/v1/threads").await;
+    assert_eq!(listed["threads"][0]["type"], "1_TO_1");
+    assert_eq!(ann.thread(&text(&listed["threads"][0], "id")).await["description"], "Hiring");
 }

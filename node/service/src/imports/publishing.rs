@@ -91,7 +91,6 @@ impl Target<'_> {
         let inactive: Vec<&str> =
             self.cast.inactive.iter().map(|member| people[*member as usize].username.as_str()).collect();
         notes.skip(Reason::InactiveMember, inactive.len(), &format!("{}: {}", self.name, inactive.join(", ")));
-        notes.skip(Reason::HeaderDropped, (self.is_pair(0) && source.description.is_some()).into(), &self.name);
         notes.skip(Reason::NameTruncated, self.has_long_texts().into(), &self.name);
         Ok(notes)
     }
