@@ -114,7 +114,8 @@ crate::wire_struct! {
         /// Under whose token it was asked for; `None` for what the cluster does by itself, and from nodes of before version 7.
         5 => bearer: Option<Bearer>,
         /// A random number that is the same in all attempts of one router call, so that the shard can distinguish the router's own
-        /// retry from a client's repeated request. It is zero before version 9, and for commands that bypass the router.
+        /// retry from a client's repeated request. It is zero before version 9, and for commands that bypass the router, so
+        /// any other value also proves that version 9 is active.
         6 => nonce: u32,
         4 => op: Op,
     }
@@ -165,8 +166,19 @@ macro_rules! define_commands {
 }
 crate::command_table!(define_commands);
 
+impl Command {
+    /// A version that is certainly active, because the command's sender relies on it.
+    #[must_use]
+    pub fn in_force(&self) -> Version {
+        // Version 9 changes the rules of operations that look the same as before, such as a new password. Only the nonce shows
+        // that their sender has seen that version.
+        let of_router = if self.nonce == 0 { Version::FIRST } else { Version::NINE };
+        self.op.in_force().max(of_router)
+    }
+}
+
 impl Op {
-    /// A version that is in force for certain, since whoever asks goes by it.
+    /// A version that is certainly active, judging by the operation alone. See [`Command::in_force`].
     #[must_use]
     pub fn in_force(&self) -> Version {
         match self {

@@ -158,8 +158,8 @@ impl Proposer {
         caller: Caller,
         answered: oneshot::Receiver<Answer<T>>,
     ) -> Result<Proposed<T>, Lost> {
-        // Another shard may hear sooner of a version than this node, and what it says is to be taken by the rules of that one.
-        if let Err(error) = commands.iter().try_for_each(|command| self.format.admit(command.op.in_force())) {
+        // The sender may have seen a new version before this node, and its commands must follow that version's rules.
+        if let Err(error) = commands.iter().try_for_each(|command| self.format.admit(command.in_force())) {
             tracing::error!(%error, "cannot record the cluster version");
             return Ok(Proposed::NotLeader(None));
         }

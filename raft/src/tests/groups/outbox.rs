@@ -9,6 +9,9 @@ use crate::group::timing::Timing;
 use crate::types::GroupId;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, join_all};
+use messenger_proto::accounts::{
+    Account, AccountChange, AccountQuery, ChangeAccount, CreateAccount, NewRole, ServerRole,
+};
 use messenger_proto::command::{Command, CreateThread, IndexMembership, Op, Retention, SendMessage};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::event::ThreadEventBody;
@@ -17,6 +20,7 @@ use messenger_proto::keys::{DeleteDevice, Prekey, PublishKeys, PublishedKeys};
 use messenger_proto::member_snapshot::{MemberSnapshot, UpdateMemberSnapshot};
 use messenger_proto::model::ThreadKind;
 use messenger_proto::query::{Answer, HistoryQuery, HistoryRange, Query, ResumeFrom, ResumeQuery, SeqBound};
+use messenger_proto::request::CommandHeader;
 use messenger_proto::rpc::{ShardCall, ShardOutcome, ShardRequest};
 use messenger_proto::version::Version;
 use std::collections::BTreeSet;
@@ -334,6 +338,32 @@ async fn a_snapshot_is_taken_by_the_version_of_the_shard_it_comes_from() {
         let answered = run(node, id, Op::UpdateMemberSnapshot(update)).await;
         assert!(matches!(answered, ShardOutcome::Reply(_)), "{answered:?}");
         assert_eq!(node.store.format().in_force(), in_force, "its node had heard of none");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_with_stale_metadata_applies_a_demotion_by_the_version_of_its_sender() {
+    let (directory, cross) = (tempfile::tempdir().unwrap(), Arc::new(TwoShards::default()));
+    let nodes = [alone(directory.path(), &cross).await];
+    let node = leader(&nodes).await;
+    node.store.format().admit(Version::EIGHT).unwrap();
+    let call = async |call| {
+        let request = ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 60_000, call };
+        node.host.call(GroupId::of_shard(SHARD), &request).await.expect("the leader stays")
+    };
+    for (id, name, nonce, version) in [(1, "ann", 0, Version::EIGHT), (2, "bob", 7, Version::NINE)] {
+        let account = Account { role: Some(ServerRole::Admin), ..Account::default() }.into();
+        run(node, id, CreateAccount { user: user(name), account, profile: Box::default() }.into()).await;
+        let stored = async || match call(ShardCall::Query(AccountQuery { user: user(name) }.into())).await {
+            ShardOutcome::Answer(Answer::Account(answer)) => answer.account.unwrap(),
+            other => panic!("{other:?}"),
+        };
+        let change = AccountChange::Role(NewRole { role: ServerRole::User });
+        let demotion = ChangeAccount { user: user(name), based_on: stored().await.version, change, names: None };
+        let outcome = call(ShardCall::Command(Command { nonce, ..CommandHeader::INTERNAL.with(demotion) })).await;
+        assert!(matches!(outcome, ShardOutcome::Reply(_)), "{outcome:?}");
+        let has_ended_credentials = stored().await.standing.is_some_and(|standing| standing.admin_from > 0);
+        assert_eq!((node.store.format().in_force(), has_ended_credentials), (version, version == Version::NINE));
     }
 }
 
