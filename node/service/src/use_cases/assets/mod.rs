@@ -135,8 +135,12 @@ pub async fn attach(
 pub async fn check_picture(actor: Actor<'_>, picture: AssetId) -> Result<(), Refusal> {
     let invalid =
         |detail: &str| Refusal { field: Some("picture".into()), ..Refusal::new(ErrorCode::InvalidRequest, detail) };
-    let found = actor.ask(AssetQuery { asset: picture }).await?.asset;
-    let asset = found.filter(|asset| asset.is_picture_of(&actor.identity.user)).ok_or_else(|| invalid(NO_PICTURE))?;
+    let AssetAnswer { asset, threads } = actor.ask(AssetQuery { asset: picture }).await?;
+    let asset = asset.filter(|asset| asset.is_picture_of(&actor.identity.user)).ok_or_else(|| invalid(NO_PICTURE))?;
+    let kept = KeptAsset { id: picture, asset };
+    // The response must be the same as for a deleted file, or it would reveal the legal hold.
+    check_not_hidden(actor, &kept, &threads).await.map_err(|_| invalid(NO_PICTURE))?;
+    let asset = kept.asset;
     let pixels = asset.about.width.zip(asset.about.height).map(|(width, height)| u64::from(width) * u64::from(height));
     match asset.processing {
         Some(Processing::Due) => Err(still_processing()),
