@@ -7,7 +7,7 @@
 
 use crate::emoji::Emoji;
 use crate::event::Subject;
-use crate::ids::{InvalidId, MessageId, Millis, ReportId, ThreadId, UserId, ulid_id};
+use crate::ids::{InvalidId, MessageId, Millis, ReportId, Seq, ThreadId, UserId, ulid_id};
 use crate::model::{DeletionReason, Message, Thread};
 use crate::moderation::KeptReport;
 use crate::profile::Profile;
@@ -84,9 +84,12 @@ crate::wire_struct! {
         7 => user: Option<UserId>,
         /// The user who caused a thread's event, if it is known.
         8 => actor: Option<UserId>,
+        /// Set in a [`Parcel`] while the reaction's message exists. Only deliveries from before version 9 store it.
         9 => emoji: Option<Emoji>,
         10 => report: Option<ReportId>,
         11 => reason: Option<DeletionReason>,
+        /// The thread's event from which a reaction's emoji is read. Since version 9.
+        40 => reaction: Option<Seq>,
     }
 }
 

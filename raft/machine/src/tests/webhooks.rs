@@ -138,8 +138,10 @@ fn every_change_of_a_thread_is_one_event_with_an_increasing_sequence() {
 
 #[test]
 fn the_reactions_of_a_deleted_expired_or_erased_message_leave_the_log() {
-    for way in ["deleted", "expired", "erased"] {
-        let mut shard = watched();
+    let ways = ["deleted", "expired", "erased"];
+    for (version, way) in [Version::EIGHT, Version::NINE].into_iter().flat_map(|version| ways.map(|way| (version, way)))
+    {
+        let mut shard = Shard { version, ..watched() };
         let id = message(shard.run(send_for("bob", 1, 60))).id;
         shard.run(react("ann", id, "👍", true)).unwrap();
         shard.run(react("ann", id, "👍", false)).unwrap();
@@ -154,8 +156,26 @@ fn the_reactions_of_a_deleted_expired_or_erased_message_leave_the_log() {
             "erased" => drop(shard.run(erase.into()).unwrap()),
             _ => shard.now += 60_000,
         }
-        assert_eq!(shown(&shard), [false; 2], "{way}");
+        assert_eq!(shown(&shard), [false; 2], "{way} in version {version}");
     }
+}
+
+#[test]
+fn a_delivery_stores_no_emoji_from_version_9_but_is_sent_with_it() {
+    let mut shard = watched();
+    let id = shard.send(GROUP, "ann", 1).id;
+    shard.run(react("bob", id, "👍", true)).unwrap();
+    shard.version = Version::NINE;
+    for (emoji, present) in [("🎉", true), ("🦀", true), ("🎉", false)] {
+        shard.run(react("bob", id, emoji, present)).unwrap();
+    }
+    shard.run(edit("ann", id, "edited")).unwrap();
+    let emoji = |names: &[&str]| names.iter().map(|name| Emoji::new(name).unwrap()).collect::<Vec<_>>();
+    let stored: Vec<_> = deliveries(&shard, ALL, None).into_iter().filter_map(|it| it.event.emoji).collect();
+    assert_eq!(stored, emoji(&["👍"]));
+    let due = crate::webhooks::due_parcels(&shard.tables, &webhook(ALL, None), BATCH_MAX, Millis(shard.now)).unwrap();
+    let sent: Vec<_> = due.into_iter().filter_map(|parcel| parcel.delivery.event.emoji).collect();
+    assert_eq!(sent, emoji(&["👍", "🎉", "🦀", "🎉"]));
 }
 
 #[test]

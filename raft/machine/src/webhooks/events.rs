@@ -20,6 +20,7 @@ use messenger_proto::ids::{CommandId, Millis, ReportId, ThreadId, UserId};
 use messenger_proto::model::ReceiptKind;
 use messenger_proto::slot::Slot;
 use messenger_proto::thread_policy::{JoinRequestState, PolicyUpdate};
+use messenger_proto::version::Version;
 use messenger_proto::webhook::EventType;
 
 /// An event without its id and subject.
@@ -36,6 +37,7 @@ pub(super) fn blank(kind: EventType, at: Millis, sequence: u64) -> WebhookEvent 
         emoji: None,
         report: None,
         reason: None,
+        reaction: None,
     }
 }
 
@@ -57,7 +59,10 @@ pub(crate) fn of_command<T: Tables>(step: &mut Step<'_, T>, command: &Command) -
     for index in 0..step.events().len() {
         match &step.events()[index] {
             Event::Thread(source) => {
-                let Some(event) = translate(source, &command.op) else { continue };
+                let Some(mut event) = translate(source, &command.op) else { continue };
+                if step.shard.version >= Version::NINE && event.emoji.take().is_some() {
+                    event.reaction = source.seq;
+                }
                 let (thread, hidden_from) = (source.thread, source.hidden_from.clone());
                 let filters = subscribers(step, event.kind)?;
                 of_thread(step, filters, (thread, event), &hidden_from, command.id)?;

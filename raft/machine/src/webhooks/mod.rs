@@ -6,7 +6,7 @@
 //!
 //! Owns: the rules and queries of [`messenger_proto::webhook`] and [`messenger_proto::delivery`].
 //! Must not know: HTTP, signatures, the retry schedule.
-//! Invariants: a webhook never causes another command to be rejected. A delivery holds no message text.
+//! Invariants: a webhook never causes another command to be rejected. A delivery holds no message text and, since version 9, no emoji.
 
 pub(crate) mod events;
 mod outcomes;

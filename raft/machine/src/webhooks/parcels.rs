@@ -8,6 +8,7 @@
 use crate::disappear;
 use crate::profiles;
 use crate::query::view::{self, View};
+use crate::rows::event::EventKey;
 use crate::rows::head::HeadKey;
 use crate::rows::message::MessageKey;
 use crate::rows::report::ReportKey;
@@ -15,6 +16,8 @@ use crate::rows::thread::ThreadKey;
 use crate::rows::{self};
 use crate::tables::{TableError, Tables};
 use messenger_proto::delivery::{Delivery, Parcel, WebhookEvent};
+use messenger_proto::emoji::Emoji;
+use messenger_proto::event::ThreadEventBody;
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::model::{Message, Thread};
 use messenger_proto::moderation::KeptReport;
@@ -33,11 +36,7 @@ pub(super) fn of(
     mut delivery: Delivery,
     now: Millis,
 ) -> Result<Parcel, TableError> {
-    if let WebhookEvent { emoji: Some(_), thread: Some(thread), message: Some(subject), .. } = &delivery.event
-        && !is_present(tables, MessageKey { thread: *thread, seq: subject.seq }, now)?
-    {
-        delivery.event.emoji = None;
-    }
+    delivery.event.emoji = emoji(tables, &delivery.event, now)?;
     let mut parcel = Parcel { delivery, message: None, thread: None, profile: None, report: None };
     let event = &parcel.delivery.event;
     let is_receipt = matches!(event.kind, EventType::ReceiptDelivered | EventType::ReceiptRead);
@@ -58,6 +57,20 @@ pub(super) fn of(
         (None, _, None, None) => {}
     }
     Ok(parcel)
+}
+
+/// The emoji of a reaction event, unless its message is deleted or has expired.
+fn emoji(tables: &impl Tables, event: &WebhookEvent, now: Millis) -> Result<Option<Emoji>, TableError> {
+    let is_reaction = matches!(event.kind, EventType::ReactionAdded | EventType::ReactionRemoved);
+    let (true, Some(thread), Some(subject)) = (is_reaction, event.thread, &event.message) else { return Ok(None) };
+    if !is_present(tables, MessageKey { thread, seq: subject.seq }, now)? {
+        return Ok(None);
+    }
+    let Some(seq) = event.reaction else { return Ok(event.emoji.clone()) };
+    Ok(match rows::get(tables, &EventKey { thread, seq })?.map(|row| row.body) {
+        Some(ThreadEventBody::Reacted(reacted)) => Some(reacted.emoji),
+        _ => None,
+    })
 }
 
 fn message(tables: &impl Tables, key: MessageKey, viewer: Option<&UserId>) -> Result<Option<Message>, TableError> {

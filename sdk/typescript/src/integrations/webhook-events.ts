@@ -61,8 +61,9 @@ export interface WebhookEventData {
   "message.deleted": MessageEventData & { readonly reason: "sender" | "moderator" | "expired" };
   "message.pinned": MessageEventData;
   "message.unpinned": MessageEventData;
-  "reaction.added": MessageEventData & { readonly emoji: string };
-  "reaction.removed": MessageEventData & { readonly emoji: string };
+  /** `emoji` is null if the message has since been deleted or has expired. */
+  "reaction.added": MessageEventData & { readonly emoji: string | null };
+  "reaction.removed": MessageEventData & { readonly emoji: string | null };
   "thread.created": ThreadEventData;
   "thread.updated": ThreadEventData;
   "member.added": ThreadEventData & { readonly user_id: string };

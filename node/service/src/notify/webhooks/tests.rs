@@ -71,6 +71,7 @@ pub(super) fn parcel(number: u64, text: &str) -> Parcel {
         emoji: None,
         report: None,
         reason: None,
+        reaction: None,
     };
     let message = Message {
         id,
