@@ -4,7 +4,7 @@
 //! Must not know: where a credential is stored, or which events end it.
 //! Invariants: a device that an event has signed out never obtains the standing or the password mark from after that event.
 
-use super::{Actor, api_keys};
+use super::{Actor, api_keys, sessions};
 use crate::access::revocations::Revocations;
 use messenger_base::auth::Holder;
 use messenger_proto::accounts::{Account, AccountQuery, ServerRole};
@@ -41,6 +41,10 @@ impl CreatingSession {
         }
         let issuer =
             (actor.router.version() >= Version::NINE).then(|| account.issuer(&identity.user, &identity.device));
+        if issuer.is_some() && status.unlisted {
+            // Only the revocation of a known device ends credentials, and one with an external token may never have connected.
+            sessions::list_device(actor.router, identity.user.clone(), identity.bearer(), actor.deadline).await?;
+        }
         Ok(Self { password_mark: Some(account.password_mark()), issuer })
     }
 
@@ -64,7 +68,7 @@ async fn account(router: &Router, user: &UserId, deadline: Instant) -> Result<Op
 }
 
 /// Whether a credential that an admin created is still valid.
-pub(super) async fn is_honored(router: &Router, issuer: &Issuer, deadline: Instant) -> Result<bool, Refusal> {
+pub(crate) async fn is_honored(router: &Router, issuer: &Issuer, deadline: Instant) -> Result<bool, Refusal> {
     Ok(account(router, &issuer.user, deadline).await?.is_some_and(|account| account.honors_as_admin(Some(issuer))))
 }
 

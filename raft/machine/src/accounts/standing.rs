@@ -12,7 +12,7 @@ use crate::rows::api_key::ApiKeyKey;
 use crate::rows::sign_in::SignInKey;
 use crate::step::{Step, Stop};
 use crate::tables::Tables;
-use crate::{api_keys, jobs, member_snapshot};
+use crate::{api_keys, jobs, keys, member_snapshot};
 use bytes::Bytes;
 use messenger_proto::accounts::{Account, NameId, ServerRole};
 use messenger_proto::command::OutboxBarrier;
@@ -174,6 +174,11 @@ pub(crate) fn session_revoked<T: Tables>(
     let key = step.get(&ApiKeyKey { user: user.clone(), device: device.clone() })?;
     // An app cannot create credentials, and those of a key name the key itself.
     if key.is_some() || sign_in.is_some_and(|row| row.app.is_some()) {
+        return Ok(());
+    }
+    // A device is listed when it creates a credential, so an unknown id has none and must not fill the list of revoked sessions.
+    let has_link = account.session_links.iter().any(|link| link.device == *device);
+    if !has_link && !keys::is_known(&step.rows, user, device)? {
         return Ok(());
     }
     unlink(&mut account, |linked_on| linked_on == device);

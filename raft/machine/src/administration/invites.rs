@@ -24,6 +24,7 @@ use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::job::NewJob;
+use messenger_proto::keys::ListDevice;
 use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::version::Version;
 
@@ -80,6 +81,10 @@ impl Rule for CreateAccountInvite {
         free_capacity(step, &self.user, &account)?;
         let bearer = command.bearer.as_ref().filter(|_| step.shard.version >= Version::NINE);
         let issuer = bearer.map(|bearer| account.issuer(&self.user, &bearer.device));
+        if let Some(bearer) = bearer {
+            // Only the revocation of a known device ends credentials.
+            crate::keys::list(step, &ListDevice { user: self.user.clone(), device: bearer.device.clone() })?;
+        }
         let invite = AccountInvite { issuer, ..(*self.invite).clone() };
         step.put(&AccountInviteKey { user: self.user.clone(), id: self.id }, &invite);
         if self.invite.mail.is_some() {

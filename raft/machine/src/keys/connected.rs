@@ -29,7 +29,7 @@ impl Rule for ListDevice {
 }
 
 /// Lists a device.
-fn list<T: Tables>(step: &mut Step<'_, T>, op: &ListDevice) -> Result<Outcome, Stop> {
+pub(crate) fn list<T: Tables>(step: &mut Step<'_, T>, op: &ListDevice) -> Result<Outcome, Stop> {
     let ListDevice { user, device } = op;
     let has_keys = step.get(&DeviceKey { user: user.clone(), device: device.clone() })?.is_some();
     if !has_keys && !is_listed(&step.rows, user, device)? {

@@ -20,7 +20,7 @@ use crate::rows::key::KeyWriter;
 use crate::rows::sign_in::SignInKey;
 use crate::rule::Rule;
 use crate::step::{Step, Stop};
-use crate::tables::{Direction, Tables};
+use crate::tables::{Direction, TableError, Tables};
 use messenger_proto::command::{Command, OutboxBarrier};
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::keys::DeleteDevice;
@@ -39,6 +39,15 @@ impl Rule for DeleteDevice {
     }
 }
 
+/// Whether a device has signed in, published keys or been listed, even if it has been deleted since.
+pub(crate) fn is_known(tables: &impl Tables, user: &UserId, device: &DeviceId) -> Result<bool, TableError> {
+    let past = rows::get(tables, &DevicePastKey { user: user.clone(), device: device.clone() })?;
+    Ok(past.is_some_and(|past| !past.is_unused)
+        || rows::get(tables, &SignInKey { user: user.clone(), device: device.clone() })?.is_some()
+        || rows::get(tables, &DeviceKey { user: user.clone(), device: device.clone() })?.is_some()
+        || connected::is_listed(tables, user, device)?)
+}
+
 /// Deletes a device.
 pub(crate) fn delete<T: Tables>(step: &mut Step<'_, T>, op: &DeleteDevice) -> Result<Outcome, Stop> {
     let key = DeviceKey { user: op.user.clone(), device: op.device.clone() };
@@ -48,6 +57,7 @@ pub(crate) fn delete<T: Tables>(step: &mut Step<'_, T>, op: &DeleteDevice) -> Re
     let is_new = past.is_none();
     let mut past = past.unwrap_or_default();
     past.revoked_at = Some(revocation_time(step, &past_key, &past)?);
+    past.is_unused = step.shard.version >= Version::NINE && !is_known(&step.rows, &op.user, &op.device)?;
     let counts_key = DevicesKey { user: op.user.clone() };
     let mut counts = step.get(&counts_key)?.unwrap_or_default();
     if let Some(row) = &known {

@@ -17,7 +17,8 @@ pub(super) mod query;
 pub(crate) mod spent;
 mod take;
 
-pub(super) use delete::{delete, revoke_tokens};
+pub(super) use connected::list;
+pub(super) use delete::{delete, is_known, revoke_tokens};
 
 use super::rows::device::{DeviceKey, DeviceRow};
 use super::rows::key::KeyWriter;

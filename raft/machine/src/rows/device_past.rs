@@ -38,6 +38,8 @@ messenger_proto::wire_struct! {
         1 => revoked_at: Option<Millis>,
         /// Registrations that it gave up, in that order.
         2 => registrations: Vec<RegistrationId>,
+        /// The id was deleted although no device was known to have used it. Since version 9.
+        40 => is_unused: bool,
     }
 }
 
@@ -59,9 +61,9 @@ mod tests {
         }
 
         #[test]
-        fn rows_round_trip(at: Option<u64>, registrations: Vec<u64>) {
+        fn rows_round_trip(at: Option<u64>, registrations: Vec<u64>, is_unused: bool) {
             let registrations = registrations.into_iter().map(RegistrationId).collect();
-            row_round_trips(&DevicePastRow { revoked_at: at.map(Millis), registrations });
+            row_round_trips(&DevicePastRow { revoked_at: at.map(Millis), registrations, is_unused });
         }
     }
 

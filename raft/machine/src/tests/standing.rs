@@ -11,8 +11,8 @@ use messenger_proto::administration::{AccountInvite, AccountInviteQuery, CreateA
 use messenger_proto::api_key::{ApiKey, ApiKeyQuery, CreateApiKey};
 use messenger_proto::app::{AppGrant, AppId};
 use messenger_proto::command::Bearer;
-use messenger_proto::credentials::END_ISSUED_KEYS;
-use messenger_proto::keys::{DeleteDevice, DeviceStatusQuery};
+use messenger_proto::credentials::{END_ISSUED_KEYS, REVOKED_SESSIONS_MAX};
+use messenger_proto::keys::{DeleteDevice, DeviceStatusQuery, ListDevice};
 use messenger_proto::leaving::{DeleteUser, LeftMessages};
 use messenger_proto::two_factor::{
     AddFactor, ChangeFactors, Credential, Factor, FactorChange, FactorId, PasskeyKey, ResetFactors,
@@ -122,9 +122,40 @@ fn only_admins_have_key_jobs_and_their_number_is_bounded() {
     assert_eq!(key_jobs(&shard), 0);
     let mut shard = shard_with(Version::NINE, admin());
     let mut deleted = shard.clone();
+    shard.run(ListDevice { user: user("ann"), device: device("phone") }.into()).unwrap();
     deleted.run(DeleteUser { user: user("ann"), messages: LeftMessages::Keep }.into()).unwrap();
     (0..20).for_each(|_| revoke_phone(&mut shard));
     assert_eq!((key_jobs(&deleted), key_jobs(&shard)), (1, 8));
+}
+
+#[test]
+fn deleting_unknown_devices_ends_no_credential() {
+    let mut shard = shard_with(Version::NINE, admin());
+    let issuer = account(&shard).issuer(&user("ann"), &device("laptop"));
+    // The second round finds the records of the first.
+    for number in (0..=REVOKED_SESSIONS_MAX).chain(0..=REVOKED_SESSIONS_MAX) {
+        run_on(&mut shard, "laptop", DeleteDevice { user: user("ann"), device: device(&format!("d{number}")) }.into());
+    }
+    assert!(account(&shard).honors(Some(&issuer)));
+    assert_eq!(account(&shard).standing, None);
+}
+
+#[test]
+fn a_known_device_can_be_revoked_after_it_signed_out() {
+    let (user, device, id) = (user("ann"), device("phone"), SignInId([1; 16]));
+    let list = ListDevice { user: user.clone(), device: device.clone() };
+    let sign_out = DeleteDevice { user: user.clone(), device: device.clone() };
+    let issuer = admin().issuer(&user, &device);
+    let sign_in = SignIn { user, device, id, device_type: None, platform: None, app: None, password_mark: None };
+    for arrival in [Op::from(list), sign_in.into()] {
+        let mut shard = shard_with(Version::NINE, admin());
+        revoke_phone(&mut shard);
+        shard.run(arrival).unwrap();
+        run_on(&mut shard, "phone", sign_out.clone().into());
+        assert!(account(&shard).honors(Some(&issuer)));
+        revoke_phone(&mut shard);
+        assert!(!account(&shard).honors(Some(&issuer)));
+    }
 }
 
 #[test]
