@@ -9,6 +9,7 @@ use super::alerts::{self, AlertKind};
 use super::health::assess;
 use super::registry::{Statistics, copy, statistics};
 use super::{Webhooks, deadline};
+use crate::use_cases::credentials;
 use futures_util::{StreamExt, stream};
 use messenger_base::metric_names::{WEBHOOK_BACKLOG, WEBHOOK_DEAD_LETTERS, WEBHOOKS_FAILING, WEBHOOKS_OVERFLOWING};
 use messenger_proto::accounts::{AccountQuery, ServerRole};
@@ -81,8 +82,14 @@ async fn is_authorized(router: &Router, webhook: &Webhook, now: Millis) -> Resul
     }
     let Some(device) = &webhook.key else { return Ok(true) };
     let key = router.ask(ApiKeyQuery { user: user.clone(), device: device.clone() }, deadline()).await?.key;
-    let suspensions = router.ask(SuspensionQuery { user: user.clone() }, deadline()).await?;
-    Ok(key.is_some_and(|key| key.expires_at.is_none_or(|end| now < end)) && !suspensions.covers(device))
+    let Some(key) = key.filter(|key| key.expires_at.is_none_or(|end| now < end)) else { return Ok(false) };
+    // A key that has ended with the admin who created it may not have been deleted yet.
+    if let Some(issuer) = &key.issuer
+        && !credentials::is_honored(router, issuer, deadline()).await?
+    {
+        return Ok(false);
+    }
+    Ok(!router.ask(SuspensionQuery { user: user.clone() }, deadline()).await?.covers(device))
 }
 
 impl Webhooks {
@@ -172,5 +179,84 @@ impl Webhooks {
         }));
         *self.gauge_reset.lock().unwrap_or_else(PoisonError::into_inner) = Some(reset);
         gauges.publish();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::{NOW, webhook};
+    use super::*;
+    use messenger_fixtures::{MemoryShard, cluster_state, plain};
+    use messenger_proto::accounts::{Account, AccountChange, ChangeAccount, CreateAccount, NewRole};
+    use messenger_proto::api_key::{ApiKey, CreateApiKey, KeyScope};
+    use messenger_proto::command::Op;
+    use messenger_proto::ids::{DeviceId, NodeId, ShardId, UserId};
+    use messenger_proto::rpc::{ShardCall, ShardOutcome, ShardRequest};
+    use messenger_router::{CallError, ShardStream, ShardTransport};
+    use std::sync::{Arc, Mutex};
+    use tokio::time::Instant;
+
+    /// Answers the queries of every shard from the same rows, and runs no jobs.
+    #[derive(Clone, Default)]
+    struct Rows(Arc<Mutex<MemoryShard>>);
+
+    impl Rows {
+        fn run(&self, op: impl Into<Op>) {
+            self.0.lock().unwrap().apply(NOW, plain(op.into())).0.unwrap();
+        }
+    }
+
+    #[async_trait::async_trait]
+    impl ShardTransport for Rows {
+        fn local(&self) -> NodeId {
+            NodeId(1)
+        }
+
+        async fn call(
+            &self,
+            _: NodeId,
+            requests: Vec<ShardRequest>,
+            _: Instant,
+        ) -> Vec<Result<ShardOutcome, CallError>> {
+            let answer = |request: ShardRequest| match request.call {
+                ShardCall::Query(query) => Ok(ShardOutcome::Answer(self.0.lock().unwrap().query(&query).unwrap())),
+                other => panic!("{other:?}"),
+            };
+            requests.into_iter().map(answer).collect()
+        }
+
+        async fn open(&self, _: NodeId, _: ShardId) -> Result<ShardStream, CallError> {
+            Err(CallError::NotSent("there are no streams".into()))
+        }
+    }
+
+    #[tokio::test]
+    async fn a_webhook_ends_with_the_issuer_of_its_key_before_the_key_is_deleted() {
+        let rows = Rows::default();
+        let router = Router::new(rows.clone(), tokio::sync::watch::channel(Arc::new(cluster_state())).1);
+        let [ann, bot] = ["ann", "bot"].map(|name| UserId::new(name).unwrap());
+        let [laptop, device] = ["laptop", "key-1"].map(|name| DeviceId::new(name).unwrap());
+        let admin = Account { role: Some(ServerRole::Admin), ..Account::default() };
+        let key = ApiKey {
+            hash: "h".into(),
+            name: None,
+            scopes: vec![KeyScope::Webhooks],
+            networks: Vec::new(),
+            created_at: NOW,
+            expires_at: None,
+            used_at: None,
+            issuer: Some(admin.issuer(&ann, &laptop)),
+            by_operator: false,
+        };
+        rows.run(CreateAccount { user: ann.clone(), account: admin.into(), profile: Box::default() });
+        rows.run(CreateApiKey { user: bot, device: device.clone(), key: key.into() });
+        let webhook = Webhook { key: Some(device), ..webhook("https://example.com/hook") };
+        assert_eq!(is_authorized(&router, &webhook, NOW).await, Ok(true));
+
+        let based_on =
+            router.ask(AccountQuery { user: ann.clone() }, deadline()).await.unwrap().account.unwrap().version;
+        let change = AccountChange::Role(NewRole { role: ServerRole::User });
+        rows.run(ChangeAccount { user: ann, based_on, change, names: None });
+        assert_eq!(is_authorized(&router, &webhook, NOW).await, Ok(false));
     }
 }
