@@ -10,6 +10,7 @@
 //! deletions, and a repeated run sends nothing. No command is rejected because of a withdrawal.
 
 use super::apply::Outcome;
+use super::imports::quiet;
 use super::query::view::View;
 use super::rows::head::{HeadKey, HeadRow};
 use super::rows::key::KeyWriter;
@@ -152,13 +153,17 @@ impl Lookup for ToWithdrawQuery {
 
 /// A thread's newest messages, newest first, without quiet imported ones.
 pub(crate) fn newest_messages(tables: &impl Tables, thread: ThreadId) -> Result<Vec<(Seq, MessageMeta)>, TableError> {
-    let mut newest = Vec::new();
-    message::newest_first(tables, thread, SeqRange { first: Seq(1), last: Seq(u64::MAX) }, |key, row| {
-        newest.push((key.seq, message::meta_of(row)?));
-        Ok(if newest.len() < SEARCHED_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
-    })?;
     let head = rows::get(tables, &HeadKey { thread })?.unwrap_or_default();
-    newest.retain(|(seq, _)| !crate::imports::quiet::contains(&head, *seq));
+    let mut newest = Vec::new();
+    for range in quiet::exclude(&head, vec![SeqRange { first: Seq(1), last: Seq(u64::MAX) }]).into_iter().rev() {
+        message::newest_first(tables, thread, range, |key, row| {
+            newest.push((key.seq, message::meta_of(row)?));
+            Ok(if newest.len() < SEARCHED_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        })?;
+        if newest.len() >= SEARCHED_MAX {
+            break;
+        }
+    }
     Ok(newest)
 }
 

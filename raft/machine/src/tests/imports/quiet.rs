@@ -166,6 +166,22 @@ fn a_second_import_changes_no_count_and_notifies_nobody() {
 }
 
 #[test]
+fn a_large_import_does_not_hide_earlier_messages_from_a_withdrawal() {
+    let mut shard = channel();
+    let [kept, deleted] = [1, 2].map(|number| message(shard.run(live(GROUP, "ann", number))));
+    let start = shard.now;
+    shard.now += 1_000;
+    for batch in 0..3 {
+        append(&mut shard, (1..=100).map(|at| imported(GROUP, "ann", start + 100 * batch + at)).collect());
+    }
+    let last = message(shard.run(live(GROUP, "ann", 3)));
+    shard.run(delete("ann", deleted.id)).unwrap();
+    let newest = crate::withdrawal::newest_messages(&shard.tables, GROUP).unwrap();
+    let found: Vec<_> = newest.iter().map(|(_, meta)| (meta.id, meta.deleted)).collect();
+    assert_eq!(found, [(last.id, false), (deleted.id, true), (kept.id, false)]);
+}
+
+#[test]
 fn a_group_of_version_8_is_continued_with_replies_under_its_messages() {
     let (mut shard, root) = (group(), id_at(GROUP, 100));
     shard.version = Version::NINE;
