@@ -95,17 +95,23 @@ impl Claims {
     }
 }
 
-/// What a token says of the person; claims that are no texts are passed over, as they were never asked for.
+impl PersonClaims {
+    /// Reads each claim with `text`, which returns `None` for a claim that is to be ignored.
+    pub fn read(text: impl Fn(&str) -> Option<String>) -> Self {
+        Self {
+            name: text("name"),
+            given_name: text("given_name"),
+            family_name: text("family_name"),
+            nickname: text("nickname"),
+            preferred_username: text("preferred_username"),
+            picture: text("picture"),
+        }
+    }
+}
+
+/// A token's claims about the person, if it has any. Claims that are not strings are ignored.
 pub(super) fn person(claims: &Map<String, Value>) -> Option<PersonClaims> {
-    let text = |name: &str| claims.get(name).and_then(Value::as_str).map(str::to_owned);
-    let person = PersonClaims {
-        name: text("name"),
-        given_name: text("given_name"),
-        family_name: text("family_name"),
-        nickname: text("nickname"),
-        preferred_username: text("preferred_username"),
-        picture: text("picture"),
-    };
+    let person = PersonClaims::read(|name| claims.get(name).and_then(Value::as_str).map(str::to_owned));
     (person != PersonClaims::default()).then_some(person)
 }
 

@@ -57,21 +57,13 @@ impl Claims {
     /// `None` without a subject, which is a string or an integer.
     pub(super) fn of(claims: &Value) -> Option<Self> {
         let text = |name: &str| claims[name].as_str().filter(|text| !text.is_empty()).map(str::to_owned);
-        let person = PersonClaims {
-            name: text("name"),
-            given_name: text("given_name"),
-            family_name: text("family_name"),
-            nickname: text("nickname"),
-            preferred_username: text("preferred_username"),
-            picture: text("picture"),
-        };
         Some(Self {
             subject: text("sub").or_else(|| claims["sub"].as_u64().map(|id| id.to_string()))?,
             email: text("email"),
             // Microsoft Entra ID has no `email_verified`. Its `xms_edov` states that the owner of the domain is verified.
             is_verified: flag(&claims["email_verified"]).or_else(|| flag(&claims["xms_edov"])),
             has_hosted_domain: text("hd").is_some(),
-            person,
+            person: PersonClaims::read(text),
         })
     }
 
