@@ -1,7 +1,7 @@
 //! Rows that message search reads.
 //!
 //! Owns: which messages of a readable thread changed in a range of events, and which of them a viewer can read.
-//! Must not know: the index, or the query syntax.
+//! Must not know: how the index works, or the query syntax.
 //! Invariants: changes nothing. Every change to the text of a message has an event number in its thread, so an index that is
 //! current up to one event is brought up to date by [`changes`] alone. [`ViewerAccess`] applies the same rules as history.
 
@@ -16,12 +16,12 @@ use crate::rows::message::{self, MessageKey, MessageRow};
 use crate::rows::of_message::of_message;
 use crate::rows::readable_thread::ReadableThreadKey;
 use crate::rows::shard::ShardKey;
-use crate::rule::Lookup;
+use crate::rule::{Lookup, Read};
 use crate::step::{Stop, refuse};
 use crate::tables::{Direction, TableError, Tables};
 use crate::{disappear, membership, rows};
 use bytes::Bytes;
-use messenger_proto::error::ErrorCode;
+use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::event::ThreadEventBody;
 use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::message_search::{ReadableThreads, ReadableThreadsQuery, SearchMessages, SearchMessagesAnswer};
@@ -41,16 +41,33 @@ impl Lookup for ReadableThreadsQuery {
     }
 }
 
-/// The rows alone decide whether the search is allowed. The replica, which has the index, then finds the matches.
-impl Lookup for SearchMessages {
-    fn look_up<T: Tables>(&self, tables: &T, _: Millis) -> Result<SearchMessagesAnswer, Stop> {
+/// Finds messages by their text. The index is local to a replica, and only queries use it.
+pub trait MessageIndex {
+    /// The best matches of a search that its viewer may run, or `None` if the caller must wait for the index and repeat the query.
+    ///
+    /// # Errors
+    /// [`TableError`] when storage fails or a row is corrupt.
+    fn search(&mut self, query: &SearchMessages, now: Millis) -> Result<Option<SearchResult>, TableError>;
+}
+
+/// The matches of a search, or the reason why the index rejected it.
+pub type SearchResult = Result<SearchMessagesAnswer, Refusal>;
+
+/// The rows decide whether the search is allowed, and the index finds the matches.
+impl Read for SearchMessages {
+    fn read<T: Tables>(
+        &self,
+        tables: &T,
+        index: &mut dyn MessageIndex,
+        now: Millis,
+    ) -> Result<Option<SearchMessagesAnswer>, Stop> {
         for thread in self.threads.iter().filter(|_| self.is_explicit) {
             if !View::open(tables, *thread, &self.viewer)?.head.readable {
                 let detail = "the thread is end-to-end encrypted, so only its members' devices can search it";
                 return refuse(ErrorCode::NotSearchable, detail);
             }
         }
-        Ok(SearchMessagesAnswer { partial: true, ..SearchMessagesAnswer::default() })
+        index.search(self, now)?.transpose().map_err(Stop::Refused)
     }
 
     fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {

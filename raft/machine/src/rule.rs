@@ -5,6 +5,7 @@
 //! Must not know: any rule.
 
 use super::apply::Outcome;
+use super::message_search::MessageIndex;
 use super::rows::dedupe::Reference;
 use super::step::{Step, Stop, refuse};
 use super::tables::{TableError, Tables};
@@ -38,7 +39,7 @@ pub(crate) fn reused<R>() -> Result<R, Stop> {
     refuse(ErrorCode::IdempotencyKeyReused, "the idempotency key was used with a different request")
 }
 
-/// How a shard answers a question.
+/// How a shard answers a query from its rows alone.
 pub(crate) trait Lookup: ShardQuery {
     /// Reads rows, or refuses.
     fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<Self::Answer, Stop>;
@@ -50,5 +51,31 @@ pub(crate) trait Lookup: ShardQuery {
     /// [`super::arrival`].
     fn answerable<T: Tables>(self, _: &T) -> Result<Option<Self>, TableError> {
         Ok(Some(self))
+    }
+}
+
+/// How a shard answers any query: from its rows and, if the query needs it, from the replica's index.
+pub(crate) trait Read: ShardQuery {
+    /// The answer, or `None` if the index is not ready.
+    fn read<T: Tables>(
+        &self,
+        tables: &T,
+        index: &mut dyn MessageIndex,
+        now: Millis,
+    ) -> Result<Option<Self::Answer>, Stop>;
+
+    /// See [`Lookup::answerable`].
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError>;
+}
+
+impl<Q: Lookup> Read for Q {
+    fn read<T: Tables>(&self, tables: &T, _: &mut dyn MessageIndex, now: Millis) -> Result<Option<Self::Answer>, Stop> {
+        let mut answer = self.look_up(tables, now)?;
+        self.conceal(&mut answer, now);
+        Ok(Some(answer))
+    }
+
+    fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
+        Lookup::answerable(self, tables)
     }
 }

@@ -8,7 +8,6 @@
 mod candidate;
 mod commands;
 mod level;
-mod search;
 mod whole;
 
 use super::backfill;
@@ -27,7 +26,7 @@ use super::stall::Stall;
 use super::tail::Tail;
 use crate::clock::HybridClock;
 
-use crate::search::Search;
+use crate::search::{IndexReader, Search, Waiting};
 use crate::store::{GroupReader, StateMachine, Store};
 use crate::transport::Links;
 use crate::types::{GroupId, META_GROUP, TypeConfig};
@@ -74,6 +73,19 @@ struct Inner {
     has_stopped: AtomicBool,
     /// Dropped to stop the tasks.
     stop: watch::Sender<()>,
+}
+
+/// The result of one attempt at a query.
+#[allow(
+    clippy::large_enum_variant,
+    reason = "nearly every attempt is done, and boxing would cost each read an allocation"
+)]
+enum Attempt {
+    Done(QueryResult),
+    /// A thread of the query has not finished adding the viewer.
+    AwaitsOutbox,
+    /// The index is behind or busy.
+    AwaitsIndex(Box<Waiting>),
 }
 
 /// What a replica is made of.
@@ -376,38 +388,45 @@ impl Replica {
         }
         let mut progress = self.0.outbox.progress();
         let limit = deadline.checked_sub(ANSWER_TAKES + self.0.quiescence.round_trip()).unwrap_or(deadline);
+        let mut waiting = None;
         loop {
             progress.mark_unchanged();
-            let (replica, copy) = (self.clone(), query.clone());
+            let (replica, copy, earlier) = (self.clone(), query.clone(), waiting.take());
             // Rows that are not in memory take the disk's time, and a page of them many times that.
-            match self.0.readers.run(move || replica.answer(copy)).await {
-                // What was read while it was being destroyed may be nothing.
+            let attempt = match self.0.readers.run(move || replica.attempt(copy, earlier, limit)).await {
+                // The rows may have been destroyed during the read.
                 Ok(Ok(_)) if self.0.has_stopped.load(Ordering::Acquire) => {
                     return ShardOutcome::Redirect(Redirect { leader: None });
                 }
-                Ok(Ok(Some(Ok(answer)))) => {
-                    let Query::SearchMessages(search) = query else { return ShardOutcome::Answer(answer) };
-                    return Box::pin(self.search(search.clone(), limit)).await;
-                }
-                Ok(Ok(Some(Err(refusal)))) => return ShardOutcome::Refused(refusal),
-                Ok(Ok(None)) => self.0.outbox.wake(),
+                Ok(Ok(attempt)) => attempt,
                 Ok(Err(error)) => return self.unreadable(&error.to_string()),
                 Err(_) => return self.unreadable("the query panicked or was cancelled"),
-            }
-            if !matches!(timeout_at(limit, progress.changed()).await, Ok(Ok(()))) {
-                return ShardOutcome::Refused(arriving());
+            };
+            let ready = match attempt {
+                Attempt::Done(result) => return result.map_or_else(ShardOutcome::Refused, ShardOutcome::Answer),
+                Attempt::AwaitsOutbox => {
+                    self.0.outbox.wake();
+                    timeout_at(limit, progress.changed()).await.ok().and_then(Result::ok).ok_or_else(arriving)
+                }
+                Attempt::AwaitsIndex(state) => Box::pin(self.0.search.ready(waiting.insert(state), limit)).await,
+            };
+            if let Err(refusal) = ready {
+                return ShardOutcome::Refused(refusal);
             }
         }
     }
 
-    /// `None` until what the query names may be shown to its user.
-    fn answer(&self, query: Query) -> Result<Option<QueryResult>, TableError> {
+    /// Executes a query once, on a reader thread.
+    fn attempt(&self, query: Query, waiting: Option<Box<Waiting>>, deadline: Instant) -> Result<Attempt, TableError> {
         let view = self.0.reader.view();
-        if self.0.group == META_GROUP {
-            return messenger_machine::meta::answer(&view, &query).map(Some);
-        }
-        let query = messenger_machine::answerable(&view, query)?;
-        query.map(|query| messenger_machine::answer(&view, &query, self.0.clock.agreed())).transpose()
+        let Some(shard) = self.0.group.shard() else {
+            return messenger_machine::meta::answer(&view, &query).map(Attempt::Done);
+        };
+        let Some(query) = messenger_machine::answerable(&view, query)? else { return Ok(Attempt::AwaitsOutbox) };
+        let mut index = IndexReader { search: &self.0.search, shard, rows: &self.0.reader, deadline, waiting };
+        let result = messenger_machine::answer(&view, &mut index, &query, self.0.clock.agreed())?;
+        let attempt = result.map(Attempt::Done).or(index.waiting.map(Attempt::AwaitsIndex));
+        attempt.ok_or_else(|| TableError("the index neither answered nor waits".into()))
     }
 
     fn unreadable(&self, why: &str) -> ShardOutcome {

@@ -6,14 +6,11 @@
 //! answer includes every change that was applied before the search began, or it is marked partial.
 
 use super::Search;
-use crate::blocking;
-use crate::metric_names::{SEARCH_PARTIAL, SEARCH_QUERY_SECONDS};
 use crate::store::{GroupReader, GroupTables};
 use messenger_machine::message_search::{self as rows, ViewerAccess};
 use messenger_machine::rows::member::SeqRange;
 use messenger_machine::split;
 use messenger_machine::tables::TableError;
-use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Millis, Seq, ShardId, ThreadId};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
 use messenger_proto::message_search::{Hit, Rank, SearchMessages, SearchMessagesAnswer};
@@ -21,32 +18,19 @@ use messenger_proto::reach::Reach;
 use messenger_proto::weight;
 use messenger_search::{Candidate, Document, IndexError, Query, Request, Snapshot};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-use std::time::Duration;
-use tokio::time::{Instant, timeout_at};
 
 /// The bytes of unindexed rows that a search reads itself, which is about 100 short messages. With more, it waits for the index.
 const UNINDEXED_BYTES_MAX: usize = 96 * 1024;
-/// The longest wait for the index.
-const CATCH_UP_MAX: Duration = Duration::from_secs(1);
 /// The number of candidates that the rows may reject, as when they are from a blocked user, before the search stops.
 const REJECTED_MAX: usize = 2_000;
 /// The maximum number of candidates that are taken from the index at a time.
 const CANDIDATES_MAX: usize = 1_024;
 
-/// The replica that a search reads.
-pub(crate) struct Source {
-    pub(crate) shard: ShardId,
-    pub(crate) reader: GroupReader,
-    /// The time that decides which messages have expired.
-    pub(crate) now: Millis,
-}
-
 /// A search, and the state that it keeps between attempts.
-struct Job {
+pub(super) struct Job {
     search: Search,
-    source: Source,
-    message: SearchMessages,
+    shard: ShardId,
+    reader: GroupReader,
     query: Query,
     /// The threads that the index may lag behind, each with its last event at the first attempt.
     targets: Option<Vec<(ThreadId, Seq)>>,
@@ -55,7 +39,7 @@ struct Job {
 }
 
 /// The result of one attempt at a search.
-enum Attempt {
+pub(super) enum Attempt {
     Found(SearchMessagesAnswer),
     /// The index is damaged or too far behind, and the search can still wait for it.
     Behind,
@@ -63,74 +47,29 @@ enum Attempt {
     WrongShard,
 }
 
-impl Search {
-    /// Finds the best matches. The caller has confirmed that the replica is current and that the search is allowed.
-    pub(crate) async fn answer(
-        &self,
-        source: Source,
-        message: SearchMessages,
-        deadline: Instant,
-    ) -> Result<SearchMessagesAnswer, Refusal> {
-        let invalid = |error| Refusal::new(ErrorCode::InvalidRequest, format!("the search query {error}"));
-        let query = Query::parse(&message.criteria.text).map_err(invalid)?;
-        let begun = Instant::now();
-        let patience = begun + CATCH_UP_MAX.min(deadline.saturating_duration_since(begun) / 2);
-        let mut job = Job { search: self.clone(), source, message, query, targets: None, withdrawals: 0 };
-        let mut rounds = self.0.rounds.subscribe();
-        loop {
-            let Ok(Ok(permit)) = timeout_at(deadline, Arc::clone(&self.0.searches).acquire_owned()).await else {
-                return Err(Refusal::new(ErrorCode::Overloaded, "too many searches are running; try again shortly"));
-            };
-            rounds.mark_unchanged();
-            let can_wait = Instant::now() < patience;
-            let attempt = blocking::run(move || {
-                let _permit = permit;
-                (job.attempt(can_wait), job)
-            });
-            let failed = || Refusal::new(ErrorCode::Internal, "the search failed");
-            let (outcome, returned) = attempt.await.map_err(|panic| {
-                self.suspect(&panic);
-                failed()
-            })?;
-            job = returned;
-            match outcome {
-                Ok(Attempt::Found(answer)) => {
-                    metrics::histogram!(SEARCH_QUERY_SECONDS).record(begun.elapsed());
-                    metrics::counter!(SEARCH_PARTIAL).increment(answer.partial.into());
-                    return Ok(answer);
-                }
-                Ok(Attempt::WrongShard) => return Err(Refusal::wrong_shard()),
-                Ok(Attempt::Behind) => {
-                    self.0.wake.notify_one();
-                    let _ = timeout_at(patience, rounds.changed()).await;
-                }
-                Err(error) => {
-                    job.source.reader.fail("executing a search", &error.to_string());
-                    return Err(failed());
-                }
-            }
-        }
-    }
-
-    fn suspect(&self, error: &dyn std::fmt::Display) {
-        tracing::warn!(%error, "a search failed; validating the search index");
-        self.state().is_suspect = true;
-        self.0.wake.notify_one();
-    }
-}
-
 impl Job {
-    fn attempt(&mut self, can_wait: bool) -> Result<Attempt, TableError> {
+    pub(super) fn new(search: Search, shard: ShardId, reader: GroupReader, query: Query) -> Self {
+        Self { search, shard, reader, query, targets: None, withdrawals: 0 }
+    }
+
+    /// Finds the best matches. `now` decides which messages have expired.
+    pub(super) fn attempt(
+        &mut self,
+        message: &SearchMessages,
+        now: Millis,
+        can_wait: bool,
+    ) -> Result<Attempt, TableError> {
         let (snapshot, behind) = {
             let state = self.search.state();
             // A rebuild also loses the threads that were fully indexed at the first attempt.
             if std::mem::replace(&mut self.withdrawals, state.withdrawals) != state.withdrawals {
                 self.targets = None;
             }
-            (state.snapshot.clone(), state.backlog.behind(self.source.shard, &self.message.threads))
+            (state.snapshot.clone(), state.backlog.behind(self.shard, &message.threads))
         };
-        let view = self.source.reader.view();
-        if split::extent(&view)?.is_some_and(|extent| !self.message.slots().all(|slot| extent.contains(slot))) {
+        // The rows must not be older than the snapshot, which lacks the threads that a split has removed.
+        let view = self.reader.view();
+        if split::extent(&view)?.is_some_and(|extent| !message.slots().all(|slot| extent.contains(slot))) {
             return Ok(Attempt::WrongShard);
         }
         let mut targets = if let Some(targets) = self.targets.take() {
@@ -142,10 +81,10 @@ impl Job {
         let behind: BTreeSet<ThreadId> = behind.into_iter().collect();
         targets.retain(|(thread, _)| behind.contains(thread));
 
-        let limit = self.message.limit.clamp(1, PAGE_MAX) as usize;
-        let SearchMessages { criteria, threads, after, .. } = &self.message;
+        let limit = message.limit.clamp(1, PAGE_MAX) as usize;
+        let SearchMessages { criteria, threads, after, .. } = message;
         let request = Request { query: &self.query, criteria, threads, after: *after, limit: limit + 1 };
-        let access = ViewerAccess::new(&view, &self.message, self.source.now)?;
+        let access = ViewerAccess::new(&view, message, now)?;
         let mut page = Page { request, access, checked: BTreeSet::new(), hits: BTreeMap::new(), partial: false };
         let mut outcome = page.add_unindexed(&view, snapshot.as_ref(), &targets);
         if outcome.is_ok() && page.partial && can_wait {

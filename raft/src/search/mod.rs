@@ -12,9 +12,10 @@
 mod answer;
 mod backlog;
 mod indexer;
+mod reader;
 
-pub(crate) use answer::Source;
 pub use messenger_search::{Query, QueryError};
+pub(crate) use reader::{IndexReader, Waiting};
 
 use backlog::Backlog;
 use messenger_proto::event::Event;
@@ -89,6 +90,12 @@ impl Search {
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn suspect(&self, error: &dyn std::fmt::Display) {
+        tracing::warn!(%error, "a search failed; validating the search index");
+        self.state().is_suspect = true;
+        self.0.wake.notify_one();
     }
 
     /// Records the events that a replica has applied.

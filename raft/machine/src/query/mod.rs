@@ -20,9 +20,10 @@ pub(super) mod resume;
 pub(super) mod unread;
 pub(super) mod view;
 
+use super::message_search::MessageIndex;
 use super::rows::shard::ShardKey;
 use super::rows::{self};
-use super::rule::Lookup;
+use super::rule::{Lookup, Read};
 use super::step::{Stop, refuse};
 use super::tables::{TableError, Tables};
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -30,34 +31,41 @@ use messenger_proto::ids::Millis;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::query::{Answer, ClusterStateQuery, Query, QueryResult};
 
-/// Answers a query to a shard, at a time: what has disappeared by then is not shown.
+/// Answers a query to a shard, without the messages that have expired at `clock`. Returns `None` if the query needs `index`, and
+/// that is not ready.
 ///
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
-pub fn answer(tables: &impl Tables, query: &Query, clock: Millis) -> Result<QueryResult, TableError> {
+pub fn answer(
+    tables: &impl Tables,
+    index: &mut dyn MessageIndex,
+    query: &Query,
+    clock: Millis,
+) -> Result<Option<QueryResult>, TableError> {
     let shard = rows::get(tables, &ShardKey)?;
     if shard.as_ref().and_then(|shard| shard.extent.as_ref()).is_some_and(|extent| !query.is_within(extent)) {
-        return Ok(Err(Refusal::wrong_shard()));
+        return Ok(Some(Err(Refusal::wrong_shard())));
     }
     // What happened at the shard's time has happened, whatever the clock says.
     let now = shard.map_or(clock, |shard| shard.last.max(clock));
-    match look_up(tables, query, now) {
-        Ok(answer) => Ok(Ok(answer)),
-        Err(Stop::Refused(refusal)) => Ok(Err(refusal)),
+    match read(tables, index, query, now) {
+        Ok(answer) => Ok(answer.map(Ok)),
+        Err(Stop::Refused(refusal)) => Ok(Some(Err(refusal))),
         Err(Stop::Failed(error)) => Err(error),
     }
 }
 
-macro_rules! define_look_up {
+macro_rules! define_read {
     ($($tag:literal => $variant:ident($query:ty) -> $answer:ident($content:ty), $key:ident $(, $weight:expr)?;)*) => {
-        fn look_up<T: Tables>(tables: &T, query: &Query, now: Millis) -> Result<Answer, Stop> {
-            match query {
-                $(Query::$variant(query) => {
-                    let mut answer = query.look_up(tables, now)?;
-                    query.conceal(&mut answer, now);
-                    Ok(Answer::$answer(answer))
-                })*
-            }
+        fn read<T: Tables>(
+            tables: &T,
+            index: &mut dyn MessageIndex,
+            query: &Query,
+            now: Millis,
+        ) -> Result<Option<Answer>, Stop> {
+            Ok(match query {
+                $(Query::$variant(query) => query.read(tables, index, now)?.map(Answer::$answer),)*
+            })
         }
 
         /// The query without threads that are not to be shown to its user yet; `None` when it has to wait for them.
@@ -66,12 +74,12 @@ macro_rules! define_look_up {
         /// [`TableError`] when storage fails or a row is corrupt.
         pub fn answerable<T: Tables>(tables: &T, query: Query) -> Result<Option<Query>, TableError> {
             Ok(match query {
-                $(Query::$variant(query) => query.answerable(tables)?.map(Query::$variant),)*
+                $(Query::$variant(query) => Read::answerable(query, tables)?.map(Query::$variant),)*
             })
         }
     };
 }
-messenger_proto::query_table!(define_look_up);
+messenger_proto::query_table!(define_read);
 
 /// The meta group has its own entry point.
 impl Lookup for ClusterStateQuery {

@@ -72,8 +72,9 @@ mod wake;
 mod webhooks;
 mod withdrawal;
 
-use super::tables::{MemoryTables, Overlay};
-use super::{Applied, answer, apply};
+use super::message_search::{MessageIndex, SearchResult};
+use super::tables::{MemoryTables, Overlay, TableError, Tables};
+use super::{Applied, apply};
 use bytes::Bytes;
 use messenger_proto::command::{
     Acknowledge, Acknowledgement, AddParticipants, Command, CommandBatch, CommandResult, CreateThread, DeleteMessage,
@@ -86,6 +87,7 @@ use messenger_proto::expiry::{DueMessage, ExpireMessages};
 use messenger_proto::ids::{
     ClientSeq, CommandId, DeviceId, LogIndex, MessageId, Millis, Position, Seq, ThreadId, UserId,
 };
+use messenger_proto::message_search::SearchMessages;
 use messenger_proto::model::{ContentType, Message, Recipient, TextChange, Thread, ThreadKind};
 use messenger_proto::pins::{Pin, PinMessage, PinsQuery};
 use messenger_proto::query::{
@@ -108,6 +110,20 @@ pub(super) fn device(name: &str) -> DeviceId {
 
 pub(super) fn users(names: &[&str]) -> Vec<UserId> {
     names.iter().map(|name| user(name)).collect()
+}
+
+/// An index that returns a prepared result once, and is otherwise not ready.
+pub(super) struct PreparedIndex(pub(super) Option<SearchResult>);
+
+impl MessageIndex for PreparedIndex {
+    fn search(&mut self, _: &SearchMessages, _: Millis) -> Result<Option<SearchResult>, TableError> {
+        Ok(self.0.take())
+    }
+}
+
+/// Answers a query that needs no index.
+pub(super) fn answer(tables: &impl Tables, query: &Query, clock: Millis) -> Result<QueryResult, TableError> {
+    Ok(super::answer(tables, &mut PreparedIndex(None), query, clock)?.expect("the query needs no index"))
 }
 
 /// A shard in memory, with a clock that the test moves.
