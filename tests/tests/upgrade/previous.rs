@@ -30,8 +30,8 @@ struct Team {
     totp_secret: String,
 }
 
-/// Uses the features whose rules differ between the two versions, through one node.
-async fn work(cluster: &Cluster, node: u16) -> Team {
+/// Uses the features whose rules differ between the two versions, through one node, and checks which rules apply.
+async fn work(cluster: &Cluster, node: u16, is_finalized: bool) -> Team {
     let through = |device: Device| device.at(cluster.client_addr(node));
     let admin = through(with_role(cluster, "admin").await);
     let login = username("ben");
@@ -53,15 +53,22 @@ async fn work(cluster: &Cluster, node: u16) -> Team {
         ok(&ben, Method::POST, &format!("{message}/reactions"), json!({"emoji": "👍"})).await;
         ok(&ann, Method::PATCH, &message, json!({"content": "final"})).await;
         ok(&ann, Method::DELETE, &message, Value::Null).await;
+        let preserved = admin.get(&format!("{hold}/messages")).await;
+        let versions = preserved.status.is_success().then(|| preserved.json()["versions"].as_array().map(Vec::len));
+        assert_eq!(versions.flatten(), is_finalized.then_some(2), "{preserved:?}");
         ok(&admin, Method::DELETE, &hold, Value::Null).await;
     }
     let kept = ann.send_text(&channel, "Glowbox™ launch").await;
 
-    ok(&admin, Method::POST, "/v1/admin/invites", json!({"role": "admin"})).await;
+    ok(&ann, Method::DELETE, "/v1/users/me/devices/unused", Value::Null).await;
+    let invite = ok(&admin, Method::POST, "/v1/admin/invites", json!({"role": "admin"})).await;
     ok(&admin, Method::POST, &format!("/v1/admin/users/{}/password-reset", ann.user), Value::Null).await;
     let (totp_secret, _) = add_totp(&ben, &confirm(&ben).await).await;
     let change = json!({"current_password": PASSWORD, "new_password": "another horse battery"});
     ok(&admin, Method::POST, "/v1/auth/password", change).await;
+    let newcomer = json!({"username": username("new"), "password": PASSWORD, "invitation": invite["code"]});
+    let invited = auth(cluster, node, "register", &newcomer).await;
+    assert_eq!(invited.status, if is_finalized { 403 } else { 201 }, "the password ends the invite: {invited:?}");
     Team { ann, channel, kept, login, totp_secret }
 }
 
@@ -88,7 +95,7 @@ async fn the_previous_release_runs_beside_this_one_until_the_upgrade_is_finalize
     let steady = Dialogue::start(&cluster, &[1, 2, 3]).await;
     let importer = with_role(&cluster, "admin").await;
     let threads = import_posts(&cluster, &importer, 1, 1).await;
-    let mut teams = vec![work(&cluster, 1).await];
+    let mut teams = vec![work(&cluster, 1, false).await];
 
     for upgraded in cluster.nodes() {
         cluster.terminate(upgraded);
@@ -98,7 +105,7 @@ async fn the_previous_release_runs_beside_this_one_until_the_upgrade_is_finalize
         // Both releases lead shards, and both accept requests.
         cluster.wait_for_each_preferred_leader();
         for node in [1, 3] {
-            teams.push(work(&cluster, node).await);
+            teams.push(work(&cluster, node, false).await);
         }
         replicas_agree(&cluster);
     }
@@ -108,7 +115,7 @@ async fn the_previous_release_runs_beside_this_one_until_the_upgrade_is_finalize
     let is_active = |node| cluster.status(node)["version"] == Versions::SPOKEN.newest.0;
     eventually("every node uses the new version", async || cluster.nodes().all(is_active).then_some(())).await;
     assert_eq!(import_posts(&cluster, &importer, 2, 2).await, threads);
-    teams.push(work(&cluster, 2).await);
+    teams.push(work(&cluster, 2, true).await);
     for Team { ann, channel, kept, login, totp_secret } in &teams {
         let ann = ann.at(cluster.client_addr(3));
         ann.finds(&[("q", "glowbox"), ("thread_id", channel)], &[kept]).await;
