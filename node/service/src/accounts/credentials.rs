@@ -6,6 +6,7 @@
 
 use crate::access::revocations::Revocations;
 use crate::actor::Actor;
+use crate::devices::sessions;
 use crate::integrations::api_keys;
 use messenger_base::auth::Holder;
 use messenger_proto::accounts::{Account, AccountQuery, ServerRole};
@@ -42,6 +43,10 @@ impl CreatingSession {
         }
         let issuer =
             (actor.router.version() >= Version::NINE).then(|| account.issuer(&identity.user, &identity.device));
+        if issuer.is_some() && status.unlisted {
+            // Only the revocation of a known device ends credentials, and one with an external token may never have connected.
+            sessions::list_device(actor.router, identity.user.clone(), identity.bearer(), actor.deadline).await?;
+        }
         Ok(Self { password_mark: Some(account.password_mark()), issuer })
     }
 

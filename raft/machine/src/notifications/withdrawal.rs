@@ -18,6 +18,7 @@ use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, TableError, Tables};
+use crate::imports::quiet;
 use crate::messages::rows::message::{self, MessageKey, MessageMeta};
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::threads::rows::member::{MemberRow, SeqRange};
@@ -152,13 +153,17 @@ impl Lookup for ToWithdrawQuery {
 
 /// A thread's newest messages, newest first, without quiet imported ones.
 pub(crate) fn newest_messages(tables: &impl Tables, thread: ThreadId) -> Result<Vec<(Seq, MessageMeta)>, TableError> {
-    let mut newest = Vec::new();
-    message::newest_first(tables, thread, SeqRange { first: Seq(1), last: Seq(u64::MAX) }, |key, row| {
-        newest.push((key.seq, message::meta_of(row)?));
-        Ok(if newest.len() < SEARCHED_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
-    })?;
     let head = rows::get(tables, &HeadKey { thread })?.unwrap_or_default();
-    newest.retain(|(seq, _)| !crate::imports::quiet::contains(&head, *seq));
+    let mut newest = Vec::new();
+    for range in quiet::exclude(&head, vec![SeqRange { first: Seq(1), last: Seq(u64::MAX) }]).into_iter().rev() {
+        message::newest_first(tables, thread, range, |key, row| {
+            newest.push((key.seq, message::meta_of(row)?));
+            Ok(if newest.len() < SEARCHED_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        })?;
+        if newest.len() >= SEARCHED_MAX {
+            break;
+        }
+    }
     Ok(newest)
 }
 

@@ -17,7 +17,8 @@ pub(crate) mod query;
 pub(crate) mod spent;
 mod take;
 
-pub(crate) use delete::{delete, revoke_tokens};
+pub(crate) use connected::list;
+pub(crate) use delete::{delete, is_known, revoke_tokens};
 
 use super::rows::device::{DeviceKey, DeviceRow};
 use crate::engine::rows;

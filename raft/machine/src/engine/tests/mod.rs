@@ -7,7 +7,9 @@ pub(crate) mod reach;
 mod toy;
 
 pub(crate) use super::tables::{MemoryTables, Overlay};
-pub(crate) use crate::{Applied, answer, apply};
+use super::tables::{TableError, Tables};
+use crate::search::message_search::{MessageIndex, SearchResult};
+pub(crate) use crate::{Applied, apply};
 pub(crate) use bytes::Bytes;
 pub(crate) use messenger_proto::command::{
     Acknowledge, Acknowledgement, AddParticipants, Command, CommandBatch, CommandResult, CreateThread, DeleteMessage,
@@ -20,6 +22,7 @@ pub(crate) use messenger_proto::expiry::{DueMessage, ExpireMessages};
 pub(crate) use messenger_proto::ids::{
     ClientSeq, CommandId, DeviceId, LogIndex, MessageId, Millis, Position, Seq, ThreadId, UserId,
 };
+pub(crate) use messenger_proto::message_search::SearchMessages;
 pub(crate) use messenger_proto::model::{ContentType, Message, Recipient, TextChange, Thread, ThreadKind};
 pub(crate) use messenger_proto::pins::{Pin, PinMessage, PinsQuery};
 pub(crate) use messenger_proto::query::{
@@ -42,6 +45,20 @@ pub(crate) fn device(name: &str) -> DeviceId {
 
 pub(crate) fn users(names: &[&str]) -> Vec<UserId> {
     names.iter().map(|name| user(name)).collect()
+}
+
+/// An index that returns a prepared result once, and is otherwise not ready.
+pub(crate) struct PreparedIndex(pub(crate) Option<SearchResult>);
+
+impl MessageIndex for PreparedIndex {
+    fn search(&mut self, _: &SearchMessages, _: Millis) -> Result<Option<SearchResult>, TableError> {
+        Ok(self.0.take())
+    }
+}
+
+/// Answers a query that needs no index.
+pub(crate) fn answer(tables: &impl Tables, query: &Query, clock: Millis) -> Result<QueryResult, TableError> {
+    Ok(crate::answer(tables, &mut PreparedIndex(None), query, clock)?.expect("the query needs no index"))
 }
 
 /// A shard in memory, with a clock that the test moves.
