@@ -1,4 +1,4 @@
-# `make run` and `make test` install what they need. `make help` lists the other targets; docs/development.md explains them.
+# `make run` and `make test` install what they need. `make help` lists the other targets; docs/internals/development.md explains them.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -79,7 +79,7 @@ format: ## format the Rust sources
 wasm: ## rebuild the committed WebAssembly module after a change to client/ or proto/
 	@client/wasm/build
 
-generate: build ## regenerate the route table in docs/api.md and the SDK's API types
+generate: build ## regenerate the route table in docs/apps/api.md and the SDK's API types
 	@UPDATE_DOCS=1 .ci/rust-tests gateway -- route_table
 	@.ci/npm sdk/typescript
 	@npm --silent --prefix sdk/typescript run build
@@ -119,12 +119,12 @@ bench: $(if $(BINARY),,release) ## measure chat traffic beside ejabberd, and all
 bench-grow: release ## measure a cluster with a million messages while it grows and shrinks under load
 	@exec node/scripts/grow.py "$(OPTIMISED)"
 
-screenshots: release ## capture the console under load, including docs/console.png (needs Chromium)
+screenshots: release ## capture the console under load, including docs/operating/console.png (needs Chromium)
 	@.ci/setup
 	@mkdir -p "$(CARGO_TARGET_DIR)/screenshots"
 	@MESSENGER_BIN="$(OPTIMISED)" MESSENGER_SCREENSHOTS="$(CARGO_TARGET_DIR)/screenshots" \
 	  .ci/rust-tests tests -- console::an_operator_signs_in --nocapture
-	@cp "$(CARGO_TARGET_DIR)/screenshots/console.png" docs/console.png
+	@cp "$(CARGO_TARGET_DIR)/screenshots/console.png" docs/operating/console.png
 
 conformance: build ## test generated clients, and every route against its description (needs Go; installs its other tools)
 	@exec node/scripts/conformance.sh "$(MESSENGER)"

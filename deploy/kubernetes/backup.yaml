@@ -1,5 +1,5 @@
 # A CronJob that backs up the cluster in messenger.yaml to an S3-compatible store every night. Use it if the nodes must not have the
-# backup store's credentials; otherwise configure [backup] on the nodes. See docs/kubernetes.md.
+# backup store's credentials; otherwise configure [backup] on the nodes. See docs/operating/kubernetes.md.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,4 +1,4 @@
-# A three-node Messenger cluster, created in the namespace that you apply it to. See docs/kubernetes.md.
+# A three-node Messenger cluster, created in the namespace that you apply it to. See docs/operating/kubernetes.md.
 #
 # Each pod's name identifies its node: messenger-0.messenger and so on. The pods listed in cluster.nodes create the cluster, and
 # additional pods join it.
@@ -23,7 +23,7 @@ data:
     id = "c3a1f04e5b7d4926a8e0d1b2c3f4a5e6"   # generate your own: openssl rand -hex 16
     bootstrap = true
     replication = 3
-    # For nodes in several regions (see docs/regions.md): the longest round trip between two nodes, and the zones for leaders.
+    # For nodes in several regions (see docs/operating/regions.md): the longest round trip between two nodes, and the zones for leaders.
     #round_trip_ms = 150
     #leader_zones = ["0"]
     nodes = [
@@ -70,7 +70,7 @@ data:
     cert = "/etc/messenger-tls/node.pem"
     key = "/etc/messenger-tls/node.key"
 
-    # Daily backups. See docs/kubernetes.md.
+    # Daily backups. See docs/operating/kubernetes.md.
     # [backup]
     # place = "s3://BUCKET/messenger"
     # operator = "/etc/messenger-keys/backups"

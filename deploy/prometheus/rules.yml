@@ -9,8 +9,8 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} is down"
-          description: "Shards stay available while a majority of their replicas is up. Another node failure may make shards unavailable. If the process keeps exiting, check for disk write errors: docs/disk-errors.md. If it is running, its certificate may have expired: docs/certificates.md."
-          runbook: docs/dead-node.md
+          description: "Shards stay available while a majority of their replicas is up. Another node failure may make shards unavailable. If the process keeps exiting, check for disk write errors: docs/troubleshooting/disk-errors.md. If it is running, its certificate may have expired: docs/operating/certificates.md."
+          runbook: docs/troubleshooting/dead-node.md
       - alert: MessengerMajorityLost
         expr: sum(messenger_ready{job="messenger"}) * 2 <= max(messenger_cluster_nodes{job="messenger"})
         for: 1m
@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: "At least half of the cluster's nodes are not ready"
           description: "Some or all shards are unavailable for reads and writes."
-          runbook: docs/lost-quorum.md
+          runbook: docs/troubleshooting/lost-quorum.md
       - alert: MessengerNodeNotReady
         expr: messenger_ready{job="messenger"} == 0
         for: 5m
@@ -28,7 +28,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is running but not ready"
           description: "GET /readyz on its admin_addr reports what the node is waiting for."
-          runbook: docs/lost-quorum.md
+          runbook: docs/troubleshooting/lost-quorum.md
       - alert: MessengerFeatureMissing
         expr: messenger_features_missing{job="messenger"} > 0
         for: 5m
@@ -37,7 +37,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lacks a feature that the cluster uses"
           description: "The node is not ready. `messenger cluster status` names the sections that its configuration lacks."
-          runbook: docs/configuration.md
+          runbook: docs/operating/configuration.md
       - alert: MessengerSettingsDiffer
         expr: max(messenger_settings_differing{job="messenger"}) > 0
         for: 30m
@@ -46,7 +46,7 @@ groups:
         annotations:
           summary: "{{ $value }} settings differ between nodes"
           description: "Users get different results from different nodes. `messenger cluster status` lists the settings and their values."
-          runbook: docs/configuration.md
+          runbook: docs/operating/configuration.md
       - alert: MessengerRoundTripExceeded
         expr: messenger_peer_round_trip_exceeded{job="messenger"} == 1
         for: 15m
@@ -55,7 +55,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is farther from another node than the configuration allows for"
           description: "Heartbeats can time out and cause elections. Set cluster.round_trip_ms to the measured messenger_peer_round_trip_seconds."
-          runbook: docs/regions.md
+          runbook: docs/operating/regions.md
       - alert: MessengerShardsWithoutLeader
         expr: messenger_replicas_without_leader{job="messenger"} > 0
         for: 1m
@@ -64,7 +64,7 @@ groups:
         annotations:
           summary: "{{ $value }} replicas on {{ $labels.instance }} have no leader"
           description: "Their shards are unavailable for reads and writes through this node. `messenger cluster status` lists them."
-          runbook: docs/lost-quorum.md
+          runbook: docs/troubleshooting/lost-quorum.md
       - alert: MessengerNodesMissing
         expr: max(messenger_cluster_nodes{job="messenger"}) > count(up{job="messenger"} == 1)
         for: 10m
@@ -73,7 +73,7 @@ groups:
         annotations:
           summary: "Some cluster members are down or are not scraped by Prometheus"
           description: "Restart the nodes or add them to Prometheus. Drain and remove any that have failed permanently."
-          runbook: docs/dead-node.md
+          runbook: docs/troubleshooting/dead-node.md
       - alert: MessengerShortOfDisk
         expr: messenger_short_of_disk{job="messenger"} == 1
         for: 1m
@@ -82,7 +82,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is rejecting writes because its disk is almost full"
           description: "Other nodes lead its shards as long as they have free space. messenger_disk_free_bytes shows the remaining space."
-          runbook: docs/disk-full.md
+          runbook: docs/troubleshooting/disk-full.md
       - alert: MessengerDiskFillsUp
         expr: >-
           predict_linear(messenger_disk_free_bytes{job="messenger"}[6h], 24 * 3600) < 1073741824
@@ -93,7 +93,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is predicted to fill up within a day"
           description: "Predicted free space in 24 hours: {{ $value | humanize1024 }}B."
-          runbook: docs/disk-full.md
+          runbook: docs/troubleshooting/disk-full.md
       - alert: MessengerSlowDisk
         expr: messenger_store_sync_seconds{job="messenger", quantile="0.99"} > 0.25
         for: 10m
@@ -102,7 +102,7 @@ groups:
         annotations:
           summary: "Log sync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }} (p99)"
           description: "Every message waits for a log sync on a majority of its shard's replicas."
-          runbook: docs/disk-stalled.md
+          runbook: docs/troubleshooting/disk-stalled.md
       - alert: MessengerDiskStalled
         expr: messenger_disk_stalled{job="messenger"} == 1
         for: 1m
@@ -111,7 +111,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is stalled"
           description: "Other nodes have taken over leadership. The shards on this node have one replica fewer."
-          runbook: docs/disk-stalled.md
+          runbook: docs/troubleshooting/disk-stalled.md
       - alert: MessengerClockOff
         expr: messenger_clock_off{job="messenger"} == 1
         for: 1m
@@ -120,7 +120,7 @@ groups:
         annotations:
           summary: "Clock skew detected on {{ $labels.instance }}"
           description: "The node's clock differs from the majority's by more than half a second, so it leads no shards."
-          runbook: docs/wrong-clock.md
+          runbook: docs/troubleshooting/wrong-clock.md
       - alert: MessengerCertificateExpires
         expr: messenger_tls_certificate_expires_timestamp_seconds{job="messenger"} - time() < 7 * 86400
         labels:
@@ -128,7 +128,7 @@ groups:
         annotations:
           summary: "The {{ $labels.listener }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "New connections will fail after it expires. Installing a new certificate requires no restart."
-          runbook: docs/certificates.md
+          runbook: docs/operating/certificates.md
       - alert: MessengerPeersRefused
         expr: increase(messenger_connections_refused_total{job="messenger", listener="peer"}[15m]) > 5
         for: 15m
@@ -137,7 +137,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is rejecting connections on its peer port"
           description: "The source is an unknown client, or a node with an invalid certificate or an incompatible version. The log gives the reason."
-          runbook: docs/strangers.md
+          runbook: docs/troubleshooting/strangers.md
       - alert: MessengerSlowMessages
         expr: messenger_send_seconds{job="messenger", quantile="0.99"} > 1
         for: 10m
@@ -146,7 +146,7 @@ groups:
         annotations:
           summary: "Message commit latency on {{ $labels.instance }} is {{ $value | humanizeDuration }} (p99)"
           description: "Check disk latency (messenger_store_sync_seconds), CPU usage, and whether any shards have no leader."
-          runbook: docs/disk-stalled.md
+          runbook: docs/troubleshooting/disk-stalled.md
       - alert: MessengerSlowRequests
         expr: messenger_http_request_seconds{job="messenger", quantile="0.99"} > 1
         for: 10m
@@ -165,7 +165,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of responses from {{ $labels.instance }} are server errors"
           description: "The `code` field of the responses and the node's log identify the errors. If MessengerOverloaded is also firing, the cause is overload."
-          runbook: docs/lost-quorum.md
+          runbook: docs/troubleshooting/lost-quorum.md
       - alert: MessengerOverloaded
         expr: sum by (instance) (rate(messenger_rate_limited_total{job="messenger", scope="node"}[5m])) > 0
         for: 5m
@@ -174,7 +174,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded and is rejecting messages"
           description: "Clients retry rejected messages later. If the overload persists, add a node."
-          runbook: docs/grow.md
+          runbook: docs/operating/grow.md
       - alert: MessengerReplicaBehind
         expr: messenger_replica_entries_behind_max{job="messenger"} > 10000
         for: 10m
@@ -190,7 +190,7 @@ groups:
         annotations:
           summary: "Replicas of {{ $value }} shards have diverged"
           description: "Clients can get different results from different nodes. `messenger cluster status` lists the shards."
-          runbook: docs/replicas-differ.md
+          runbook: docs/troubleshooting/replicas-differ.md
       - alert: MessengerJobsDead
         expr: sum by (kind) (messenger_jobs_dead{job="messenger"}) > 0
         labels:
@@ -198,7 +198,7 @@ groups:
         annotations:
           summary: "{{ $value }} {{ $labels.kind }} jobs have failed permanently"
           description: "`messenger jobs dead` shows the errors. Run the jobs again with `messenger jobs retry`, or delete them with `messenger jobs drop`."
-          runbook: docs/jobs.md
+          runbook: docs/operating/jobs.md
       - alert: MessengerJobsLate
         expr: max by (kind) (messenger_jobs_oldest_due_seconds{job="messenger"}) > 600
         for: 5m
@@ -207,7 +207,7 @@ groups:
         annotations:
           summary: "{{ $labels.kind }} jobs are overdue by {{ $value | humanizeDuration }}"
           description: "There are more jobs than the nodes can process, a service that they call is not responding, or no leader supports this job kind."
-          runbook: docs/jobs.md
+          runbook: docs/operating/jobs.md
       - alert: MessengerAuditLost
         expr: increase(messenger_audit_lost_total{job="messenger"}[15m]) > 0
         labels:
@@ -215,7 +215,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} dropped {{ $value }} audit records"
           description: "The node's disk is too slow or is low on space."
-          runbook: docs/disk-full.md
+          runbook: docs/troubleshooting/disk-full.md
       - alert: MessengerShardsNotSpread
         expr: max(messenger_shards_not_spread{job="messenger"}) > 0
         for: 1h
@@ -224,7 +224,7 @@ groups:
         annotations:
           summary: "The replicas of {{ $value }} shards span fewer zones than they could"
           description: "A zone failure could make these shards unavailable. `messenger cluster status` lists them and shows what their moves are waiting for."
-          runbook: docs/grow.md
+          runbook: docs/operating/grow.md
       - alert: MessengerBackupOld
         expr: >-
           time() - max(messenger_backup_last_timestamp_seconds{job="messenger"})
@@ -235,7 +235,7 @@ groups:
         annotations:
           summary: "The latest backup started {{ $value | humanizeDuration }} ago"
           description: "The node that runs backups logs the cause: `scheduled backup failed`. If no backup exists, the age is measured from 1970."
-          runbook: docs/restore.md
+          runbook: docs/operating/restore.md
       - alert: MessengerFilesFail
         expr: sum(rate(messenger_media_errors_total{job="messenger"}[5m])) > 0
         for: 5m
@@ -244,7 +244,7 @@ groups:
         annotations:
           summary: "File storage requests are failing"
           description: "Users cannot upload or download photos and files. The nodes log the cause: `file storage request failed`."
-          runbook: docs/files.md
+          runbook: docs/operating/files.md
       - alert: MessengerPushFails
         expr: >-
           sum by (platform) (rate(messenger_push_total{job="messenger",result=~"failed|refused|not_configured"}[15m]))
@@ -255,7 +255,7 @@ groups:
         annotations:
           summary: "Most {{ $labels.platform }} push notifications are failing"
           description: "Users see new messages only when they open the app. The nodes log the cause."
-          runbook: docs/push.md
+          runbook: docs/operating/push.md
       - alert: MessengerMovesPaused
         expr: max(messenger_moves_paused{job="messenger"}) == 1
         for: 1d
@@ -264,7 +264,7 @@ groups:
         annotations:
           summary: "Shard moves have been paused for a day"
           description: "Run `messenger cluster resume` to resume them."
-          runbook: docs/grow.md
+          runbook: docs/operating/grow.md
       - alert: MessengerSplitStuck
         expr: max(messenger_split_age_seconds{job="messenger"}) > 3600
         for: 5m
@@ -273,7 +273,7 @@ groups:
         annotations:
           summary: "A shard split has been in progress for more than an hour"
           description: "No other shard can split meanwhile. `messenger cluster status` shows the nodes that it is waiting for."
-          runbook: docs/split.md
+          runbook: docs/operating/split.md
       - alert: MessengerRateLimitsNotShared
         expr: >-
           sum by (instance) (rate(messenger_rate_limit_reports_total{job="messenger", result!="sent"}[5m]))
@@ -284,7 +284,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot report rate limit usage to some nodes"
           description: "A client that uses those nodes too can exceed its limits. Check that all nodes are up and can reach each other."
-          runbook: docs/rate-limits.md
+          runbook: docs/operating/rate-limits.md
       - alert: MessengerDeprecatedOperationUsed
         expr: sum by (operation) (increase(messenger_deprecated_requests_total{job="messenger"}[1d])) > 0
         labels:
@@ -292,7 +292,7 @@ groups:
         annotations:
           summary: "Clients called the deprecated operation {{ $labels.operation }} in the last day"
           description: "Update those clients before the date in the operation's Sunset header."
-          runbook: docs/api-lifecycle.md
+          runbook: docs/apps/api-lifecycle.md
 
   # Only the node that checks the webhooks reports their gauges, and that node can change, so these rules take the maximum.
   - name: messenger-webhooks
@@ -304,7 +304,7 @@ groups:
         annotations:
           summary: "{{ $value }} webhooks failed at least 90% of their attempts in the last hour"
           description: "A webhook that keeps failing for a day is disabled. The console shows each endpoint's responses."
-          runbook: docs/webhooks.md
+          runbook: docs/apps/webhooks.md
       - alert: MessengerWebhookBacklog
         expr: max(messenger_webhook_backlog{job="messenger"}) > 5000
         for: 30m
@@ -313,7 +313,7 @@ groups:
         annotations:
           summary: "{{ $value }} webhook deliveries are waiting"
           description: "An endpoint is down or too slow. Its events are dropped when its backlog is full."
-          runbook: docs/webhooks.md
+          runbook: docs/apps/webhooks.md
       - alert: MessengerWebhookOverflow
         expr: max(messenger_webhooks_overflowing{job="messenger"}) > 0
         labels:
@@ -321,7 +321,7 @@ groups:
         annotations:
           summary: "{{ $value }} webhooks dropped events in the last hour"
           description: "Their backlogs are full. Dropped events are not delivered later, so the receivers must catch up through the API."
-          runbook: docs/webhooks.md
+          runbook: docs/apps/webhooks.md
       - alert: MessengerWebhookDeadLetters
         # The maximum over time covers a gap in the gauge while the check moves to another node.
         expr: >-
@@ -332,7 +332,7 @@ groups:
         annotations:
           summary: "Webhook dead letters increased to {{ $value }} in the last hour"
           description: "Fix the endpoint, then replay the dead letters in the console. They are kept for 30 days."
-          runbook: docs/webhooks.md
+          runbook: docs/apps/webhooks.md
       - alert: MessengerWebhookBreakerOpen
         expr: sum(increase(messenger_webhook_breaker_trips_total{job="messenger"}[10m])) > 0
         for: 30m
@@ -341,7 +341,7 @@ groups:
         annotations:
           summary: "The circuit breaker of a webhook keeps opening"
           description: "At least half of the requests to an endpoint fail, so its deliveries are paused repeatedly."
-          runbook: docs/webhooks.md
+          runbook: docs/apps/webhooks.md
 
   # A burn rate of 1 uses exactly the error budget in 30 days. Each alert needs a long and a short window to exceed the same rate:
   # the long one shows that the loss is significant, and the short one that it continues.
@@ -405,7 +405,7 @@ groups:
         annotations:
           summary: '{{ $labels.operation }} requests are failing at {{ $value | printf "%.0f" }} times the rate that the objective allows'
           description: "At this rate, 30 days of error budget last less than five days."
-          runbook: docs/service-levels.md
+          runbook: docs/operating/service-levels.md
       - alert: MessengerErrorBudgetSlowBurn
         expr: >-
           (
@@ -419,4 +419,4 @@ groups:
         annotations:
           summary: '{{ $labels.operation }} requests are failing at {{ $value | printf "%.1f" }} times the rate that the objective allows'
           description: "If this continues, the cluster will miss its 30-day objective."
-          runbook: docs/service-levels.md
+          runbook: docs/operating/service-levels.md

@@ -72,7 +72,7 @@ tests:
             exp_annotations:
               summary: send requests are failing at 20 times the rate that the objective allows
               description: At this rate, 30 days of error budget last less than five days.
-              runbook: docs/service-levels.md
+              runbook: docs/operating/service-levels.md
 
   - name: 2% of requests fail for 30 minutes after six healthy hours, and the alert ends with the outage
     interval: 1m

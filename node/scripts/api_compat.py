@@ -4,7 +4,7 @@
 api_compat.py check URL    prints each breaking change, and exits with 1 if there is one
 api_compat.py record URL   after a successful check, stores the node's documents as those of the last release
 
-The baseline is in tests/released/api. docs/api-lifecycle.md defines what is breaking.
+The baseline is in tests/released/api. docs/apps/api-lifecycle.md defines what is breaking.
 """
 
 import argparse
@@ -179,7 +179,7 @@ def main() -> int:
     today = datetime.now(UTC).date().isoformat()
     found = problems(baseline(), served, json.loads(ACCEPTED.read_text()), today)
     if found:
-        print("Breaking changes since the last release (see docs/api-lifecycle.md):", *found, sep="\n  ")
+        print("Breaking changes since the last release (see docs/apps/api-lifecycle.md):", *found, sep="\n  ")
         return 1
     if arguments.command == "record":
         for name, document in served.items():

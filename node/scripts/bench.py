@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Takes the measurements of BENCHMARKS.md and docs/capacity.md on this machine, and prints them as Markdown tables.
+"""Takes the measurements of BENCHMARKS.md and docs/operating/capacity.md on this machine, and prints them as Markdown tables.
 
 The parts run one after another. If one fails or exceeds its time, the others still run, and the exit status is 1.
 """

@@ -11,10 +11,10 @@ import sys
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
-DOCUMENTS = ["BENCHMARKS.md", "docs/capacity.md"]
+DOCUMENTS = ["BENCHMARKS.md", "docs/operating/capacity.md"]
 GIB = 1 << 30
 
-# The assumptions of docs/capacity.md: name, sockets, peak messages per second, cores per node, sockets per node.
+# The assumptions of docs/operating/capacity.md: name, sockets, peak messages per second, cores per node, sockets per node.
 CLUSTERS = [
     ("10,000 users", 2_000, 25, 2, 100_000),
     ("1 million users", 200_000, 2_500, 8, 100_000),
@@ -219,7 +219,7 @@ def search(results: Any) -> str:
 
 
 def sizing(results: Any) -> str:
-    """The calculation that docs/capacity.md describes."""
+    """The calculation that docs/operating/capacity.md describes."""
     socket_bytes, socket_cores = per_socket(results)
     lightly_loaded = results["scale"][0]["server_cpu_us"]
     busy = results["mixed"]["closed"]["server_cpu_us"]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that docs/clients/errors.md lists exactly the error codes of the server and the SDKs.
+"""Checks that docs/apps/clients/errors.md lists exactly the error codes of the server and the SDKs.
 
 For the server's codes, it also compares the status and whether a retry may help. Prints each difference, and exits with 1 if there
 is one. The codes are read from the sources with patterns, and a pattern that no longer matches is an error.
@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = "docs/clients/errors.md"
+PAGE = "docs/apps/clients/errors.md"
 CODE = r'"([a-z_]+)"'
 
 # For each section of the page, the files that define its codes and a pattern that captures them.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the Go examples of the documentation: the token endpoint in docs/tokens.md, and the quick start in docs/clients/go.md.
+# Checks the Go examples of the documentation: the token endpoint in docs/apps/tokens.md, and the quick start in docs/apps/clients/go.md.
 #
 #   node/scripts/go.sh lint                          gofmt on both, and go vet on the token endpoint; needs no cluster or network
 #   node/scripts/go.sh SERVER MESSENGER DATA WORK    also generates the client, vets and builds everything, and runs both examples
@@ -29,12 +29,12 @@ extract() {
 
 lint() {
   cp "$root"/node/scripts/clients/go/go.{mod,sum} .
-  extract docs/tokens.md endpoint
-  extract docs/clients/go.md quickstart
-  go vet ./endpoint || fail "go vet on the Go block in docs/tokens.md"
+  extract docs/apps/tokens.md endpoint
+  extract docs/apps/clients/go.md quickstart
+  go vet ./endpoint || fail "go vet on the Go block in docs/apps/tokens.md"
   local pinned
   pinned=$(awk '$1 == "github.com/oapi-codegen/oapi-codegen/v2" { print $2 }' go.mod)
-  grep -q "oapi-codegen@$pinned\$" "$root/docs/clients/go.md" || fail "docs/clients/go.md does not install oapi-codegen $pinned"
+  grep -q "oapi-codegen@$pinned\$" "$root/docs/apps/clients/go.md" || fail "docs/apps/clients/go.md does not install oapi-codegen $pinned"
   say "gofmt and go vet: ok"
 }
 
@@ -54,7 +54,7 @@ cd "$work"
 lint
 
 curl -sSf --max-time 60 "$server/v1/openapi.json" -o openapi.json || fail "cannot download the OpenAPI document"
-block docs/clients/go.md yaml >oapi-codegen.yaml
+block docs/apps/clients/go.md yaml >oapi-codegen.yaml
 go tool oapi-codegen -config oapi-codegen.yaml openapi.json || fail "cannot generate the client"
 go build -o bin/ ./... || fail "cannot build the client and the examples"
 go vet ./... || fail "go vet on the client and the examples"

@@ -1,4 +1,4 @@
-//! Every credential that a session creates, against every event that can end it. `docs/credentials.md` has the same table.
+//! Every credential that a session creates, against every event that can end it. `docs/apps/credentials.md` has the same table.
 
 use crate::administration::{operate, with_role};
 use crate::webhook_delivery::cluster_with;

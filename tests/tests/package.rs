@@ -58,7 +58,7 @@ fn the_debian_package_has_all_that_a_node_needs_and_keeps_its_data() {
         "usr/share/zsh/vendor-completions/_messenger",
         "usr/share/fish/vendor_completions.d/messenger.fish",
         "usr/share/doc/messenger/copyright",
-        "usr/share/doc/messenger/docs/install.md",
+        "usr/share/doc/messenger/docs/operating/install.md",
         "usr/share/doc/messenger/examples/rules.yml",
     ] {
         assert!(Path::new(&root).join(file).is_file(), "{file}");

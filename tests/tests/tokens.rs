@@ -44,7 +44,7 @@ fn is_here(program: &str) -> bool {
 #[tokio::test]
 async fn the_page_s_endpoints_give_tokens_that_a_node_takes() {
     let cluster = Cluster::shared();
-    let page = fs::read_to_string(workspace::root().join("docs/tokens.md")).expect("the page is there");
+    let page = fs::read_to_string(workspace::root().join("docs/apps/tokens.md")).expect("the page is there");
     let keys = fs::read_to_string(cluster.data().join("keys/dev.json")).expect("a local cluster keeps its key there");
     let keys: Value = serde_json::from_str(&keys).expect("it is JSON");
     let secret = keys["keys"][0]["secret"].as_str().expect("it has a secret").to_owned();

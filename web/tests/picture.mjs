@@ -1,4 +1,4 @@
-// Takes the picture in the main README, `docs/web.png`, of a team that it sets up on a new cluster.
+// Takes the picture in the main README, `docs/web-client/web.png`, of a team that it sets up on a new cluster.
 
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -61,5 +61,5 @@ test("the picture", async () => {
   await button(page, "All").hover();
   // The buttons of the message that the pointer touched last stay visible.
   await page.locator(".message .tools").evaluateAll((all) => all.forEach((tools) => (tools.hidden = true)));
-  await page.screenshot({ path: fileURLToPath(new URL("../../docs/web.png", import.meta.url)) });
+  await page.screenshot({ path: fileURLToPath(new URL("../../docs/web-client/web.png", import.meta.url)) });
 });

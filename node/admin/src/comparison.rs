@@ -162,7 +162,10 @@ impl Comparison {
             // Replicas that have moved on are looked at again.
             let Some(differ) = self.differ(RowsQuery { shard, at }, &nodes).await else { continue };
             if differ {
-                tracing::error!(%shard, %at, ?nodes, "replicas hold different rows: see docs/replicas-differ.md");
+                tracing::error!(
+                    %shard, %at, ?nodes,
+                    "replicas hold different rows: see docs/troubleshooting/replicas-differ.md"
+                );
             }
             lock(&self.verdicts).insert(shard, Verdict { nodes, differ, at: Instant::now() });
         }

@@ -60,7 +60,7 @@ fn missed(record: &ClusterState, node: NodeId, silent: &[NodeId]) -> Option<Stri
         let nodes = a_few(gone.into_iter());
         format!(
             "node {node} is needed while other nodes are unreachable: {nodes}; restart or replace them \
-             (docs/dead-node.md)"
+             (docs/troubleshooting/dead-node.md)"
         )
     })
 }

@@ -30,7 +30,7 @@ const LEADERLESS: &str = "no shard has a known leader";
 fn misconfigured(missing: Features) -> String {
     format!(
         "the configuration lacks {missing}, which the cluster uses: copy the settings from another node, or list what \
-         you removed on purpose in features.disabled (docs/configuration.md)"
+         you removed on purpose in features.disabled (docs/operating/configuration.md)"
     )
 }
 

@@ -132,7 +132,7 @@ pub fn compared_settings(config: &Config) -> Result<Settings, BootError> {
 pub fn use_encryption_keys(accounts: &Accounts, keys: Vec<EncryptionKey>) {
     if keys.is_empty() {
         tracing::warn!(
-            "auth.keys has no encryption_keys, so TOTP secrets are stored unencrypted; see docs/two-factor.md"
+            "auth.keys has no encryption_keys, so TOTP secrets are stored unencrypted; see docs/apps/two-factor.md"
         );
     }
     accounts.totp_keys().replace(keys);

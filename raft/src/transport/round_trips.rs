@@ -75,7 +75,8 @@ pub async fn measure_round_trips(links: Links, clock: HybridClock) {
         gauge!(ROUND_TRIP_EXCEEDED).set(u8::from(exceeding.is_some()));
         if let Some((measured, node)) = exceeding.filter(|_| !was_exceeded) {
             tracing::warn!(
-                "the round trip to node {node} is {} ms, but cluster.round_trip_ms is {}; see docs/regions.md",
+                "the round trip to node {node} is {} ms, but cluster.round_trip_ms is {}; \
+                 see docs/operating/regions.md",
                 measured.as_millis(),
                 configured.as_millis()
             );

@@ -1,6 +1,6 @@
 // Parses a message's Markdown into blocks: paragraphs, headings, quotes, lists, code and tables.
 //
-// Owns: the block syntax, and a message as plain text. docs/web-client.md lists the differences from CommonMark.
+// Owns: the block syntax, and a message as plain text. docs/web-client/web-client.md lists the differences from CommonMark.
 // Must not know: users, which emoji exist, or the DOM.
 // Invariants: only delimiters that had an effect are removed; the length and the nesting of what is parsed are bounded.
 

@@ -58,12 +58,12 @@ fn leaders(cluster: &ClusterStatus) -> Vec<Trouble> {
     let lost = ids(cluster.shards.iter().filter(|shard| shard.leader.is_none()));
     if !lost.is_empty() {
         let advice = "Data on these shards cannot be read or written. If this persists, a majority of the replicas is \
-                      down: start the nodes that hold them (docs/lost-quorum.md).";
+                      down: start the nodes that hold them (docs/troubleshooting/lost-quorum.md).";
         found.push(trouble(Level::Bad, named("No leader for shard", &lost), advice));
     }
     if cluster.meta.leader.is_none() {
-        let advice =
-            "Messaging continues, but nodes cannot join or leave and shards cannot move (docs/lost-quorum.md).";
+        let advice = "Messaging continues, but nodes cannot join or leave and shards cannot move \
+                      (docs/troubleshooting/lost-quorum.md).";
         found.push(trouble(Level::Bad, "The meta group has no leader", advice));
     }
     found
@@ -76,8 +76,9 @@ fn of_node(cluster: &ClusterStatus, node: &NodeRow) -> Option<Trouble> {
     match node.state {
         NodeStanding::Unreachable => {
             let next = ids(cluster.shards.iter().filter(holds).filter(|shard| is_last_but_one(shard)));
-            let mut advice =
-                format!("{held} shards are missing a replica. Restart or replace the node (docs/dead-node.md).");
+            let mut advice = format!(
+                "{held} shards are missing a replica. Restart or replace the node (docs/troubleshooting/dead-node.md)."
+            );
             if !next.is_empty() {
                 advice = format!("{} would lose quorum if one more replica failed. {advice}", named("Shard", &next));
             }
@@ -102,13 +103,14 @@ fn of_node(cluster: &ClusterStatus, node: &NodeRow) -> Option<Trouble> {
 
 fn settings(cluster: &ClusterStatus) -> Vec<Trouble> {
     let missing = cluster.settings.missing.iter().map(|missing| {
-        let advice = "Copy the settings from another node, and restart this one (docs/configuration.md).";
+        let advice = "Copy the settings from another node, and restart this one (docs/operating/configuration.md).";
         trouble(Level::Bad, format!("Node {} is not ready: {missing}", missing.node), advice)
     });
     let differences = &cluster.settings.differences;
     let differing = (!differences.is_empty()).then(|| {
         let list: Vec<String> = differences.iter().map(ToString::to_string).collect();
-        let advice = format!("{}. Use the same settings on every node (docs/configuration.md).", list.join(". "));
+        let advice =
+            format!("{}. Use the same settings on every node (docs/operating/configuration.md).", list.join(". "));
         trouble(Level::Warn, "Settings differ between nodes", advice)
     });
     missing.chain(differing).collect()
@@ -124,7 +126,8 @@ fn disks(cluster: &ClusterStatus, now: &Sample) -> Vec<Trouble> {
     let of = |node: &NodeRow| {
         let free = now.get(&NodeId(node.id)).and_then(|stats| stats.disk_free_bytes);
         if node.disk_stalled {
-            let advice = "Other nodes take over leadership. Find out what is blocking the disk (docs/disk-stalled.md).";
+            let advice = "Other nodes take over leadership. Find out what is blocking the disk \
+                          (docs/troubleshooting/disk-stalled.md).";
             return Some(trouble(Level::Bad, format!("The disk of node {} is stalled", node.id), advice));
         }
         let left = free.map_or_else(String::new, |free| format!(", {} left", megabytes(free)));
@@ -132,16 +135,18 @@ fn disks(cluster: &ClusterStatus, now: &Sample) -> Vec<Trouble> {
             let led = cluster.shards.iter().filter(|shard| shard.leader == Some(node.id)).count();
             let advice = match led {
                 0 => "The node rejects writes, and other nodes take over leadership. Free disk space \
-                      (docs/disk-full.md)."
+                      (docs/troubleshooting/disk-full.md)."
                     .to_owned(),
                 _ => format!(
-                    "No other node can lead {led} shards, so sends to them fail. Free disk space (docs/disk-full.md)."
+                    "No other node can lead {led} shards, so sends to them fail. Free disk space \
+                     (docs/troubleshooting/disk-full.md)."
                 ),
             };
             return Some(trouble(Level::Bad, format!("The disk of node {} is full{left}", node.id), advice));
         }
         free.filter(|free| *free < DISK_LOW).map(|_| {
-            let advice = "The node rejects writes once free space falls below its reserve (docs/disk-full.md).";
+            let advice =
+                "The node rejects writes once free space falls below its reserve (docs/troubleshooting/disk-full.md).";
             trouble(Level::Warn, format!("The disk of node {} is filling up{left}", node.id), advice)
         })
     };
@@ -151,8 +156,8 @@ fn disks(cluster: &ClusterStatus, now: &Sample) -> Vec<Trouble> {
 fn clocks(cluster: &ClusterStatus) -> impl Iterator<Item = Trouble> {
     let off = cluster.nodes.iter().filter(|node| node.clock_off);
     off.map(|node| {
-        let advice =
-            "Other nodes take over leadership. Correct the clock and keep it synchronized (docs/wrong-clock.md).";
+        let advice = "Other nodes take over leadership. Correct the clock and keep it synchronized \
+                      (docs/troubleshooting/wrong-clock.md).";
         trouble(Level::Bad, format!("The clock of node {} is out of sync with the majority", node.id), advice)
     })
 }
@@ -178,7 +183,7 @@ fn replicas(cluster: &ClusterStatus) -> Vec<Trouble> {
     let apart: Vec<u64> = cluster.differing.iter().copied().map(u64::from).collect();
     if !apart.is_empty() {
         let advice = "The replicas applied the same log entries, but clients get inconsistent results \
-                      (docs/replicas-differ.md).";
+                      (docs/troubleshooting/replicas-differ.md).";
         found.push(trouble(Level::Bad, format!("{} hold different rows", named("Replicas of shard", &apart)), advice));
     }
     let lag = |shard: &&ShardRow| {
@@ -195,7 +200,7 @@ fn replicas(cluster: &ClusterStatus) -> Vec<Trouble> {
 
 fn files(live: &Live) -> Option<Trouble> {
     let advice = "Photos and files cannot be uploaded or downloaded. For the cause, search the node logs for \"file \
-                  storage request failed\" (docs/files.md).";
+                  storage request failed\" (docs/operating/files.md).";
     (live.file_errors_per_s > 0.0).then(|| trouble(Level::Bad, "File storage is failing", advice))
 }
 
@@ -214,7 +219,11 @@ fn moves(cluster: &ClusterStatus) -> Vec<Trouble> {
     }
     if !cluster.moves.waits_for.is_empty() {
         let what = format!("Moves are waiting for {}", named("node", &cluster.moves.waits_for));
-        found.push(trouble(Level::Warn, what, "Restart or replace each unreachable node (docs/dead-node.md)."));
+        found.push(trouble(
+            Level::Warn,
+            what,
+            "Restart or replace each unreachable node (docs/troubleshooting/dead-node.md).",
+        ));
     }
     let close: Vec<u64> = cluster.moves.not_spread.iter().copied().map(u64::from).collect();
     if !close.is_empty() {
@@ -234,7 +243,7 @@ fn version(cluster: &ClusterStatus) -> Option<Trouble> {
     let present = cluster.nodes.iter().filter(|node| node.state != NodeStanding::Removed);
     let newest = present.map(|node| node.versions[1]).min().filter(|newest| *newest > cluster.version)?;
     let advice = "Run messenger cluster finalize to activate it. After that, nodes running an older release cannot \
-                  rejoin (docs/upgrade.md).";
+                  rejoin (docs/operating/upgrade.md).";
     Some(trouble(Level::Note, format!("Version {newest} can be activated"), advice))
 }
 

@@ -15,7 +15,7 @@ use messenger_proto::ids::Millis;
 use metrics::{Counter, counter};
 use std::sync::Arc;
 
-/// The deprecated operations. `docs/api-lifecycle.md` explains how to add one.
+/// The deprecated operations. `docs/apps/api-lifecycle.md` explains how to add one.
 pub(crate) const DEPRECATIONS: &[Deprecation] = &[];
 
 /// The plan to remove an operation. Dates are `YYYY-MM-DD`, and mean midnight UTC.

@@ -1,4 +1,4 @@
-//! Test that the route table in `docs/api.md` matches the OpenAPI document. `make generate` rewrites the table.
+//! Test that the route table in `docs/apps/api.md` matches the OpenAPI document. `make generate` rewrites the table.
 
 use crate::{openapi, routes};
 use std::fmt::Write;
@@ -31,13 +31,13 @@ fn tables() -> String {
 
 #[test]
 fn the_api_page_lists_every_route() {
-    let path = Path::new(&env::var_os("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/api.md");
+    let path = Path::new(&env::var_os("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/apps/api.md");
     let page = fs::read_to_string(&path).unwrap();
     let (before, rest) = page.split_once(BEGIN).unwrap();
     let (listed, after) = rest.split_once(END).unwrap();
     if env::var_os("UPDATE_DOCS").is_some() {
         fs::write(path, [before, BEGIN, &tables(), END, after].concat()).unwrap();
     } else {
-        assert_eq!(listed, tables(), "docs/api.md is out of date: run `make generate`");
+        assert_eq!(listed, tables(), "docs/apps/api.md is out of date: run `make generate`");
     }
 }

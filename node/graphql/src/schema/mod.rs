@@ -2,7 +2,7 @@
 //!
 //! Owns: the names and descriptions that clients see. Doc comments on types and fields are published in the schema.
 //! Must not know: transports.
-//! Invariants: `docs/schema.graphql` is generated from it; the schema has no interfaces or unions, which `plan` relies on.
+//! Invariants: `docs/apps/schema.graphql` is generated from it; the schema has no interfaces or unions, which `plan` relies on.
 
 #![allow(clippy::unused_async, reason = "the executor requires every resolver to be async")]
 #![allow(clippy::too_many_arguments, reason = "a resolver takes one parameter for each argument of its field")]

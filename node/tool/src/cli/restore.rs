@@ -34,7 +34,7 @@ The target must be a new cluster, of any size, whose first node has `restore = t
 serve clients until the restore is complete. If the command is interrupted, run it again to resume.
 
 A restore undoes everything that happened after the backup: revoked API keys and old passwords are valid again, and
-deleted users exist again. See docs/restore.md.";
+deleted users exist again. See docs/operating/restore.md.";
 
 /// Shards that take rows at once.
 const SHARDS: usize = 4;

@@ -30,7 +30,7 @@ pub(super) fn text(status: &ClusterStatus) -> String {
     let _ = writeln!(text, "leader zones: {zones}; {inside} of {shards} shards {meta}");
     for zone in leader_zones {
         if !status.nodes.iter().any(|node| node.zone == *zone && node.state == NodeStanding::Active) {
-            let _ = writeln!(text, "leader zone {zone} has no active node; see docs/regions.md");
+            let _ = writeln!(text, "leader zone {zone} has no active node; see docs/operating/regions.md");
         }
     }
     text

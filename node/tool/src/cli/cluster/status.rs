@@ -133,7 +133,7 @@ pub fn render(status: &ClusterStatus) -> String {
     let _ = writeln!(text, "{}", super::split::status_text(&status.splits));
     if !status.differing.is_empty() {
         let shards = moves::listed(&status.differing);
-        let _ = writeln!(text, "replicas have diverged: shards {shards}; see docs/replicas-differ.md");
+        let _ = writeln!(text, "replicas have diverged: shards {shards}; see docs/troubleshooting/replicas-differ.md");
     }
     text.push_str(&settings_text(&status.settings));
     let _ = writeln!(
@@ -150,7 +150,9 @@ pub fn render(status: &ClusterStatus) -> String {
     }
     let _ = writeln!(text, "\n{}", summary(status));
     if status.shards.iter().any(|shard| shard.leader.is_none()) {
-        text.push_str("threads in shards without a leader cannot accept messages; see docs/lost-quorum.md\n");
+        text.push_str(
+            "threads in shards without a leader cannot accept messages; see docs/troubleshooting/lost-quorum.md\n",
+        );
     }
     text
 }
@@ -169,7 +171,7 @@ fn settings_text(settings: &SettingsRow) -> String {
         let _ = writeln!(text, "node {} is not ready: {missing}", missing.node);
     }
     if !settings.differences.is_empty() {
-        text.push_str("settings differ between nodes; see docs/configuration.md\n");
+        text.push_str("settings differ between nodes; see docs/operating/configuration.md\n");
     }
     for difference in &settings.differences {
         let _ = writeln!(text, "  {difference}");
@@ -304,11 +306,11 @@ mod tests {
         assert_eq!(lines[6], "cluster metadata: leader 1, voters 1");
         assert_eq!(lines[7], "moves: 0 shards in progress, 1 replicas still to move");
         assert_eq!(lines[8], "automatic splitting is off");
-        assert_eq!(lines[9], "replicas have diverged: shards 1; see docs/replicas-differ.md");
+        assert_eq!(lines[9], "replicas have diverged: shards 1; see docs/troubleshooting/replicas-differ.md");
         assert!(lines[12].contains("0-8191         3.00 MiB") && lines[12].ends_with("1*: 12  2: 9 (-3)"), "{text}");
         assert!(lines[13].contains("8192-16383") && lines[13].ends_with("none  1: 4  2: unreachable"), "{text}");
         assert!(text.contains("2 shards, 1 without a leader, 1 of 4 replicas unreachable, largest lag 3"), "{text}");
-        assert!(text.ends_with("see docs/lost-quorum.md\n"), "{text}");
+        assert!(text.ends_with("see docs/troubleshooting/lost-quorum.md\n"), "{text}");
         status.nodes[0].short_of_disk = true;
         assert!(render(&status).contains("low on disk space: the shards it leads reject writes"));
     }

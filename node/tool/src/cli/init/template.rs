@@ -78,7 +78,8 @@ pub(super) fn identity(this: &Node<'_>, nodes: &[Node<'_>], cluster: ClusterId, 
         let _ = writeln!(list, "    {},", Value::Table(entry));
     }
     format!(
-        "# Node {id} of a Messenger cluster. Relative paths start at this file's directory. See docs/configuration.md.\n\n\
+        "# Node {id} of a Messenger cluster. Relative paths start at this file's directory. \
+         See docs/operating/configuration.md.\n\n\
          [node]\nid = {id}\n{section}\n\
          [cluster]\nid = \"{cluster}\"\nbootstrap = {bootstrap}\nnodes = [\n{list}]\n",
         id = this.id,
@@ -119,7 +120,7 @@ pub(super) fn shared(options: &ClusterOptions, media: &str) -> String {
 pub(super) fn passkeys(hosts: &[Host], options: &NodeOptions) -> String {
     let only_host = hosts.first().map(Host::name).filter(|name| hosts.iter().all(|host| host.name() == *name));
     let name = options.names.first().cloned().or(only_host).filter(|name| messenger_base::config::is_rp_id(name));
-    let about = "# Passkeys work only on this domain, and stop working if it changes. See docs/two-factor.md.";
+    let about = "# Passkeys work only on this domain, and stop working if it changes. See docs/apps/two-factor.md.";
     name.map(|name| format!("\n[accounts.two_factor]\n{about}\n{}", line("rp_id", Some(name)))).unwrap_or_default()
 }
 
