@@ -36,8 +36,8 @@ find "$root/usr/share/man" -type f -exec gzip -9n {} +
 "$binary" completions fish > "$root/usr/share/fish/vendor_completions.d/messenger.fish"
 
 install -D -m 0644 -t "$docs/examples" "$tree"/deploy/prometheus/rules.yml "$tree"/deploy/grafana/dashboards/messenger.json
-install -D -m 0644 -t "$docs/docs" "$tree"/docs/*.md
-install -m 0644 -t "$docs" "$here/copyright" "$tree/README.md"
+(cd "$tree" && find docs -path docs/site -prune -o -type f -exec install -D -m 0644 {} "$docs/{}" \;)
+install -m 0644 -t "$docs" "$here/copyright" "$tree"/{README,ARCHITECTURE,BENCHMARKS,CHAOS}.md
 gzip -9n < "$tree/CHANGELOG.md" > "$docs/changelog.gz"
 printf 'messenger (%s) stable; urgency=medium\n\n  * See changelog.gz for the list of changes.\n\n -- %s  %s\n' \
   "$version" "$maintainer" "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n > "$docs/changelog.Debian.gz"

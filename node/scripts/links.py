@@ -3,6 +3,9 @@
 
 links.py: prints each relative link of a Markdown file that leads nowhere, heading included, each path of the repository that one
 names in backticks and is not there, and each page of docs/ that any other file names and is not there. Ends with 1 if there is one.
+
+tests/released/pages.txt lists the pages that released programs and deployment files name. When one of them moves, a forwarding page
+stays at its old path. Only that list may refer to a forwarding page.
 """
 
 import re
@@ -17,6 +20,20 @@ LINK = re.compile(r"\]\(([^)\s]+)\)")
 FENCE = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 PAGE = re.compile(r"\bdocs/[\w/-]+\.md\b")
 QUOTED = re.compile(r"`([\w.-]+(?:/[\w.-]+)+)/?`")
+RELEASED = "tests/released/pages.txt"
+FORWARD = re.compile(r"This page has moved to \[[^\]]+\]\(([^)\s]+)\)\.\n")
+
+
+@cache
+def moved_to(page: Path) -> Path | None:
+    """The target of a forwarding page, or None for any other file."""
+    forward = FORWARD.fullmatch(page.read_text()) if page.suffix == ".md" and page.is_file() else None
+    return (page.parent / forward[1]).resolve() if forward else None
+
+
+def is_current(file: Path) -> bool:
+    """Whether a file exists and is not a forwarding page."""
+    return file.exists() and not moved_to(file)
 
 
 @cache
@@ -42,7 +59,7 @@ def broken_links(page: Path, text: str) -> Iterator[str]:
             continue
         name, _, anchor = target.partition("#")
         file = page.parent / name if name else page
-        if not file.exists() or (anchor and file.suffix == ".md" and anchor not in anchors(file)):
+        if not is_current(file) or (anchor and file.suffix == ".md" and anchor not in anchors(file)):
             yield target
 
 
@@ -57,10 +74,12 @@ def broken(path: str, folders: frozenset[str]) -> Iterator[str]:
         text = FENCE.sub("", text)
         yield from broken_links(file, text)
         for name in QUOTED.findall(text):
-            if name.split("/")[0] in folders and not (ROOT / name).exists():
+            if name.split("/")[0] in folders and not is_current(ROOT / name):
                 yield name
+    elif path == RELEASED:
+        yield from (name for name in text.split() if not (ROOT / name).is_file())
     else:
-        yield from (name for name in PAGE.findall(text) if not (ROOT / name).exists())
+        yield from (name for name in PAGE.findall(text) if not is_current(ROOT / name))
 
 
 def main() -> int:
@@ -68,7 +87,7 @@ def main() -> int:
     listed = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, check=True, capture_output=True, text=True)
     paths = [path for path in listed.stdout.split("\0") if path and (ROOT / path).is_file()]
     folders = frozenset(path.split("/")[0] for path in paths if "/" in path)
-    found = [f"{path}: {name} not found" for path in paths for name in sorted(set(broken(path, folders)))]
+    found = [f"{path}: {name} is missing or has moved" for path in paths for name in sorted(set(broken(path, folders)))]
     print("\n".join(found), file=sys.stderr, end="\n" if found else "")
     return 1 if found else 0
 

@@ -418,12 +418,18 @@ fn commands(page: &str) -> Vec<Vec<String>> {
     said.map(|line| line.split_whitespace().take_while(|word| *word != ">").map(str::to_owned).collect()).collect()
 }
 
+/// The Markdown files in a folder and its subfolders.
+fn pages_in(folder: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(folder).expect("the folder exists").flatten().map(|entry| entry.path());
+    let files = paths.flat_map(|path| if path.is_dir() { pages_in(&path) } else { vec![path] });
+    files.filter(|path| path.extension().is_some_and(|end| end == "md")).collect()
+}
+
 #[test]
 fn every_command_of_the_runbooks_is_one_of_the_binary() {
     let mut seen = 0;
-    let docs = fs::read_dir(workspace::root().join("docs")).expect("it is there").flatten();
-    for entry in docs.filter(|entry| entry.path().extension().is_some_and(|end| end == "md")) {
-        let page = fs::read_to_string(entry.path()).expect("it is readable");
+    for path in pages_in(&workspace::root().join("docs")) {
+        let page = fs::read_to_string(&path).expect("it is readable");
         for command in commands(&page) {
             takes(&command.iter().map(String::as_str).collect::<Vec<_>>());
             seen += 1;
@@ -432,9 +438,8 @@ fn every_command_of_the_runbooks_is_one_of_the_binary() {
         let prose: String = page.split("```").step_by(2).collect();
         for target in prose.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
             let file = target.split('#').next().unwrap_or(target);
-            let there =
-                file.is_empty() || file.starts_with("https://") || workspace::root().join("docs").join(file).exists();
-            assert!(there, "{target} in {}", entry.path().display());
+            let there = file.is_empty() || file.starts_with("https://") || path.with_file_name(file).exists();
+            assert!(there, "{target} in {}", path.display());
         }
     }
     assert!(seen > 15, "{seen} commands were found");
@@ -453,13 +458,13 @@ fn crate_named(name: &str) -> Option<toml::Table> {
 fn the_alerts_and_the_package_that_pages_name_are_there() {
     let rules = shipped("deploy/prometheus/rules.yml");
     let alerts: BTreeSet<&str> = rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
-    let docs = fs::read_dir(workspace::root().join("docs")).expect("it is there").flatten().map(|entry| entry.path());
-    let pages = docs.filter(|path| path.extension().is_some_and(|end| end == "md"));
+    let pages = pages_in(&workspace::root().join("docs")).into_iter();
     let pages: String = pages.map(|path| fs::read_to_string(path).expect("it is readable")).collect();
     let words = pages.split(|c: char| !c.is_ascii_alphanumeric());
     let is_alert =
         |word: &&str| word.strip_prefix("Messenger").is_some_and(|rest| rest.starts_with(char::is_uppercase));
-    let named: BTreeSet<&str> = words.filter(is_alert).collect();
+    let sdk_types = ["MessengerError", "MessengerException"];
+    let named: BTreeSet<&str> = words.filter(is_alert).filter(|word| !sdk_types.contains(word)).collect();
     assert!(named.contains("MessengerBackupOld") && named.is_subset(&alerts), "{named:?} in {alerts:?}");
 
     let install = pages.lines().find_map(|line| line.trim().strip_prefix("cargo install ")).expect("a page has it");

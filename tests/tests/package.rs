@@ -63,6 +63,10 @@ fn the_debian_package_has_all_that_a_node_needs_and_keeps_its_data() {
     ] {
         assert!(Path::new(&root).join(file).is_file(), "{file}");
     }
+    let released = fs::read_to_string(workspace::root().join("tests/released/pages.txt")).expect("the list exists");
+    for page in released.lines() {
+        assert!(Path::new(&root).join("usr/share/doc/messenger").join(page).is_file(), "{page}");
+    }
     for script in ["postinst", "prerm", "postrm"] {
         installed("sh", &["-n", &format!("{root}/DEBIAN/{script}")]);
     }
