@@ -24,7 +24,7 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
 .PHONY: help setup web build run check test test-clients test-sdks test-upgrade lint format wasm generate chaos chaos-long prove release release-pgo deb \
-  bench bench-grow screenshots conformance fuzz
+  bench bench-grow screenshots conformance fuzz docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -112,7 +112,7 @@ release-pgo: web ## the same with profile-guided optimization: about 10 % faster
 deb: $(if $(BINARY),,release) ## build a Debian package (BINARY=path: from an existing binary)
 	@deploy/debian/build.sh "$(or $(BINARY),$(OPTIMISED))" "$(CARGO_TARGET_DIR)/debian"
 
-bench: $(if $(BINARY),,release) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md (14 minutes)
+bench: $(if $(BINARY),,release) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md
 	@exec node/scripts/bench.py "$(or $(BINARY),$(OPTIMISED))" $(if $(BASELINE),--baseline "$(BASELINE)") \
 	  $(if $(PARTS),--parts $(PARTS)) $(if $(UPDATE),--update)
 
@@ -125,6 +125,9 @@ screenshots: release ## capture the console under load, including docs/operating
 	@MESSENGER_BIN="$(OPTIMISED)" MESSENGER_SCREENSHOTS="$(CARGO_TARGET_DIR)/screenshots" \
 	  .ci/rust-tests tests -- console::an_operator_signs_in --nocapture
 	@cp "$(CARGO_TARGET_DIR)/screenshots/console.png" docs/operating/console.png
+
+docs: $(if $(MESSENGER_BIN),,build) ## build the documentation site, with search and the API reference (MESSENGER_BIN=path: use that binary)
+	@.ci/docs
 
 conformance: build ## test generated clients, and every route against its description (needs Go; installs its other tools)
 	@exec node/scripts/conformance.sh "$(MESSENGER)"
