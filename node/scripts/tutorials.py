@@ -36,6 +36,14 @@ KIND = re.compile(r"sh( terminal=\w+)?|text( terminal=\w+)?|text input terminal=
 # Bash reports a killed background job at an unpredictable time.
 JOB_NOTICE = re.compile(r"^bash: line \d+: +\d+ Killed .*\n", re.MULTILINE)
 REPOSITORY_URL = "git+https://YOUR-GIT-HOST/messenger.git"
+# npm builds a package from a git URL again for every installation. This script builds it once for all pages, and prints its path.
+PACK_SDK = """#!/bin/sh -e
+cd "$(dirname "$0")/.."
+exec 9>sdk.lock
+flock 9
+[ -s sdk.name ] || npm pack --loglevel error "git+file://$PWD/repository" >sdk.name
+echo "$PWD/$(tail -n 1 sdk.name)"
+"""
 # The ports that pages may use, and their distances from the base port.
 PORTS = {7401 + offset: offset for offset in (0, 1, 2, 100, 101, 102, 200, 201, 202)} | {8080: 50}
 MAIN = "main"
@@ -91,11 +99,11 @@ def free_bases(count: int) -> list[int]:
     return bases[:count]
 
 
-def localize(page: str, base: int, repository: Path) -> str:
+def localize(page: str, base: int) -> str:
     """Replaces a page's ports and the SDK's URL. Nothing else differs from what a reader runs."""
     page = re.sub(rf"\b({'|'.join(map(str, PORTS))})\b", lambda port: str(base + PORTS[int(port[0])]), page)
     page = re.sub(r"\bmessenger dev\b", f"messenger dev --base-port {base}", page)
-    return page.replace(REPOSITORY_URL, f"git+file://{repository}")
+    return page.replace(REPOSITORY_URL, '"$(pack-sdk)"')
 
 
 def snapshot(repository: Path) -> None:
@@ -235,7 +243,7 @@ def environment_for(work: Path, base: int) -> dict[str, str]:
 async def check(page: Path, work: Path, base: int) -> bool:
     """Runs one page, and reports the result."""
     started = time.monotonic()
-    blocks = list(blocks_of(localize(page.read_text(encoding="utf-8"), base, work / "repository")))
+    blocks = list(blocks_of(localize(page.read_text(encoding="utf-8"), base)))
     if not any(block.info == "text" for block in blocks):
         print(f"FAILED {page}: it shows no output to compare", file=sys.stderr)
         return False
@@ -277,6 +285,8 @@ def main() -> int:
         work = Path(name)
         (work / "bin").mkdir()
         (work / "bin/messenger").symlink_to(Path(sys.argv[1]).resolve(strict=True))
+        (work / "bin/pack-sdk").write_text(PACK_SDK)
+        (work / "bin/pack-sdk").chmod(0o755)
         snapshot(work / "repository")
         try:
             return 0 if asyncio.run(check_all([Path(page) for page in sys.argv[2:]], work)) else 1
