@@ -37,7 +37,7 @@ find "$root/usr/share/man" -type f -exec gzip -9n {} +
 
 install -D -m 0644 -t "$docs/examples" "$tree"/deploy/prometheus/rules.yml "$tree"/deploy/grafana/dashboards/messenger.json
 (cd "$tree" && find docs -path docs/site -prune -o -type f -exec install -D -m 0644 {} "$docs/{}" \;)
-install -m 0644 -t "$docs" "$here/copyright" "$tree"/{README,ARCHITECTURE,BENCHMARKS,CHAOS}.md
+install -m 0644 -t "$docs" "$here/copyright" "$tree"/{README,ARCHITECTURE,BENCHMARKS,CHAOS,SECURITY}.md
 gzip -9n < "$tree/CHANGELOG.md" > "$docs/changelog.gz"
 printf 'messenger (%s) stable; urgency=medium\n\n  * See changelog.gz for the list of changes.\n\n -- %s  %s\n' \
   "$version" "$maintainer" "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n > "$docs/changelog.Debian.gz"
