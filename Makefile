@@ -1,4 +1,4 @@
-# `make run` and `make test` install what they need. `make help` lists the other targets; docs/development.md explains them.
+# `make run` and `make test` install what they need. `make help` lists the other targets; docs/internals/development.md explains them.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -24,7 +24,7 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
 .PHONY: help setup web build run check test test-clients test-sdks test-upgrade lint format wasm generate chaos chaos-long prove release release-pgo deb \
-  bench bench-grow screenshots conformance fuzz
+  bench bench-grow screenshots conformance fuzz docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -79,7 +79,7 @@ format: ## format the Rust sources
 wasm: ## rebuild the committed WebAssembly module after a change to client/ or proto/
 	@client/wasm/build
 
-generate: build ## regenerate the route table in docs/api.md and the SDK's API types
+generate: build ## regenerate the route table in docs/apps/api.md and the SDK's API types
 	@UPDATE_DOCS=1 .ci/rust-tests gateway -- route_table
 	@.ci/npm sdk/typescript
 	@npm --silent --prefix sdk/typescript run build
@@ -112,19 +112,22 @@ release-pgo: web ## the same with profile-guided optimization: about 10 % faster
 deb: $(if $(BINARY),,release) ## build a Debian package (BINARY=path: from an existing binary)
 	@deploy/debian/build.sh "$(or $(BINARY),$(OPTIMISED))" "$(CARGO_TARGET_DIR)/debian"
 
-bench: $(if $(BINARY),,release) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md (14 minutes)
+bench: $(if $(BINARY),,release) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md
 	@exec node/scripts/bench.py "$(or $(BINARY),$(OPTIMISED))" $(if $(BASELINE),--baseline "$(BASELINE)") \
 	  $(if $(PARTS),--parts $(PARTS)) $(if $(UPDATE),--update)
 
 bench-grow: release ## measure a cluster with a million messages while it grows and shrinks under load
 	@exec node/scripts/grow.py "$(OPTIMISED)"
 
-screenshots: release ## capture the console under load, including docs/console.png (needs Chromium)
+screenshots: release ## capture the console under load, including docs/operating/console.png (needs Chromium)
 	@.ci/setup
 	@mkdir -p "$(CARGO_TARGET_DIR)/screenshots"
 	@MESSENGER_BIN="$(OPTIMISED)" MESSENGER_SCREENSHOTS="$(CARGO_TARGET_DIR)/screenshots" \
 	  .ci/rust-tests tests -- console::an_operator_signs_in --nocapture
-	@cp "$(CARGO_TARGET_DIR)/screenshots/console.png" docs/console.png
+	@cp "$(CARGO_TARGET_DIR)/screenshots/console.png" docs/operating/console.png
+
+docs: $(if $(MESSENGER_BIN),,build) ## build the documentation site, with search and the API reference (MESSENGER_BIN=path: use that binary)
+	@.ci/docs
 
 conformance: build ## test generated clients, and every route against its description (needs Go; installs its other tools)
 	@exec node/scripts/conformance.sh "$(MESSENGER)"

@@ -41,6 +41,7 @@ const SERVICE: Layers = &[
     ("moderation::audit", &[]),
     ("access::revocations", &[]),
     ("access::rates", &[]),
+    ("access::issuers", &[]),
     ("access::bearers", &["access::revocations", "access::rates"]),
     ("access", &[]),
     ("accounts", &["notifications::mail"]),
@@ -48,7 +49,10 @@ const SERVICE: Layers = &[
     ("notifications::factor_mail", &["notifications::mail", "notifications::account_mail"]),
     ("notifications::invite_mail", &["notifications::mail", "notifications::account_mail", "accounts"]),
     ("notifications::wake", &["notifications::push", "notifications::account_mail"]),
-    ("integrations::webhooks", &["notifications::outbound", "notifications::mail", "notifications::account_mail"]),
+    (
+        "integrations::webhooks",
+        &["access::issuers", "notifications::outbound", "notifications::mail", "notifications::account_mail"],
+    ),
     ("notifications", &[]),
     (
         USE_CASES,
@@ -57,6 +61,7 @@ const SERVICE: Layers = &[
             "files::media",
             "access::revocations",
             "access::rates",
+            "access::issuers",
             "accounts",
             "notifications::outbound",
             "integrations::webhooks",

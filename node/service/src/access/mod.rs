@@ -4,5 +4,6 @@
 //! Must not know: which route or frame a request arrived by.
 
 pub mod bearers;
+pub(crate) mod issuers;
 pub mod rates;
 pub mod revocations;

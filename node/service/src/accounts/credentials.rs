@@ -4,12 +4,13 @@
 //! Must not know: where a credential is stored, or which events end it.
 //! Invariants: a device that an event has signed out never obtains the standing or the password mark from after that event.
 
+use crate::access::issuers::{account, is_honored};
 use crate::access::revocations::Revocations;
 use crate::actor::Actor;
 use crate::devices::sessions;
 use crate::integrations::api_keys;
 use messenger_base::auth::Holder;
-use messenger_proto::accounts::{Account, AccountQuery, ServerRole};
+use messenger_proto::accounts::{Account, ServerRole};
 use messenger_proto::api_key::{API_KEYS_PAGE_MAX, ApiKeysQuery, ListedApiKey};
 use messenger_proto::credentials::Issuer;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -63,15 +64,6 @@ impl CreatingSession {
             _ => Err(Refusal::new(ErrorCode::Forbidden, "This operation requires the admin role.")),
         }
     }
-}
-
-async fn account(router: &Router, user: &UserId, deadline: Instant) -> Result<Option<Box<Account>>, Refusal> {
-    Ok(router.ask(AccountQuery { user: user.clone() }, deadline).await?.account)
-}
-
-/// Whether a credential that an admin created is still valid.
-pub(crate) async fn is_honored(router: &Router, issuer: &Issuer, deadline: Instant) -> Result<bool, Refusal> {
-    Ok(account(router, &issuer.user, deadline).await?.is_some_and(|account| account.honors_as_admin(Some(issuer))))
 }
 
 /// Deletes the API keys that a user created as an admin, and that have ended. `deadline` yields the deadline of each step.

@@ -9,7 +9,7 @@ use super::alerts::{self, AlertKind};
 use super::health::assess;
 use super::registry::{Statistics, copy, statistics};
 use super::{Webhooks, deadline};
-use crate::accounts::credentials;
+use crate::access::issuers;
 use futures_util::{StreamExt, stream};
 use messenger_base::metric_names::{WEBHOOK_BACKLOG, WEBHOOK_DEAD_LETTERS, WEBHOOKS_FAILING, WEBHOOKS_OVERFLOWING};
 use messenger_proto::accounts::{AccountQuery, ServerRole};
@@ -85,7 +85,7 @@ async fn is_authorized(router: &Router, webhook: &Webhook, now: Millis) -> Resul
     let Some(key) = key.filter(|key| key.expires_at.is_none_or(|end| now < end)) else { return Ok(false) };
     // A key that has ended with the admin who created it may not have been deleted yet.
     if let Some(issuer) = &key.issuer
-        && !credentials::is_honored(router, issuer, deadline()).await?
+        && !issuers::is_honored(router, issuer, deadline()).await?
     {
         return Ok(false);
     }
