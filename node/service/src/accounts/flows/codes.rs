@@ -5,6 +5,7 @@
 //! Invariants: a code is good once, and the last one alone.
 
 use super::{AccountContext, Login, refused};
+use crate::access::issuers;
 use crate::accounts::credentials;
 use crate::accounts::{Password, Purpose, Secrets};
 use messenger_base::auth::Identity;
@@ -36,7 +37,7 @@ impl AccountContext<'_> {
     /// The account's reset code, unless it has ended with the session or the role of the admin who created it.
     async fn reset_challenge(&self, account: &Account) -> Result<Option<Challenge>, Refusal> {
         if let Some(issuer) = account.reset.as_ref().and(account.reset_issuer.as_deref())
-            && !credentials::is_honored(self.router, issuer, self.deadline).await?
+            && !issuers::is_honored(self.router, issuer, self.deadline).await?
         {
             return Ok(None);
         }
