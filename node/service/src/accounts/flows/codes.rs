@@ -6,7 +6,6 @@
 
 use super::{AccountContext, Login, refused};
 use crate::access::issuers;
-use crate::accounts::credentials;
 use crate::accounts::{Password, Purpose, Secrets};
 use messenger_base::auth::Identity;
 use messenger_proto::accounts::{Account, AccountChange, Challenge, NewCode, NewPassword, SignInId};
