@@ -1,10 +1,10 @@
 import { MessengerError, type Api, type FullEncryption, type KeptMessage, type LiveFrame } from "messenger-sdk";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Message } from "../model";
-import type { Database } from "./database";
+import type { Database } from "./storage/database";
 import { Engine } from "./engine";
-import { managementHandlers } from "./management";
-import { threadOf } from "./threads";
+import { managementHandlers } from "./threads/management";
+import { threadOf } from "./threads/threads";
 
 const ME = "me";
 const WIRE = {

@@ -5,24 +5,24 @@
 
 import { EncryptionError, GapReader, MessengerError, type Api, type DeviceNews, type FullEncryption, type GapFrame, type KeptMessage, type LiveFrame, type MessagePage, type Taken, type ThreadFrame, type ThreadPage } from "messenger-sdk";
 import { may, type Change, type Connection, type Durability, type KeyNews, type Message, type Snapshot, type Thread } from "../model";
-import { Backup } from "./backup";
-import type { Database, Known, StoredThread } from "./database";
-import { setLifetime } from "./disappearing";
-import { behind, between, END, fetched, streamed } from "./holes";
+import { Backup } from "./devices/backup";
+import type { Database, Known, StoredThread } from "./storage/database";
+import { setLifetime } from "./messages/disappearing";
+import { behind, between, END, fetched, streamed } from "./messages/holes";
 import type { DeviceFiles } from "./files";
-import { countReply, loadFollowed, takeReplyThread } from "./followed";
-import { HiddenMessages } from "./hidden";
-import { takeImport } from "./imported";
-import { withKind } from "./kinds";
-import { Pinning, reconciled, withRecipient } from "./members";
-import { messageOf } from "./messages";
-import { Outbox, type Failures } from "./outbox";
-import { OwnDevices } from "./own-devices";
-import { People, personOf, unnamed } from "./people";
-import type { Pictures } from "./pictures";
+import { countReply, loadFollowed, takeReplyThread } from "./threads/followed";
+import { HiddenMessages } from "./messages/hidden";
+import { takeImport } from "./messages/imported";
+import { withKind } from "./threads/kinds";
+import { Pinning, reconciled, withRecipient } from "./threads/members";
+import { messageOf } from "./messages/messages";
+import { Outbox, type Failures } from "./messages/outbox";
+import { OwnDevices } from "./devices/own-devices";
+import { People, personOf, unnamed } from "./users/people";
+import type { Pictures } from "./users/pictures";
 import { Retry } from "./retry";
-import { summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads";
-import type { ImportFields } from "./wire";
+import { summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads/threads";
+import type { ImportFields } from "./threads/wire";
 
 /** The limit on threads with unapplied frames, and on such frames per thread. */
 const UNAPPLIED_MAX = 200;
@@ -170,7 +170,7 @@ export class Engine {
   /** Pictures of people and groups; what keeps them is loaded with the first. */
   pictures(): Promise<Pictures> {
     const isNamed = (id: string): boolean => [...this.people.known.values(), ...this.threads.values()].some(({ picture }) => picture?.endsWith(id) === true);
-    this.openingPictures ??= import("./pictures")
+    this.openingPictures ??= import("./users/pictures")
       .then(({ Pictures }) => Pictures.open(`${this.database.name}.pictures`, this.api, isNamed))
       .catch((error: unknown) => {
         this.openingPictures = undefined;

@@ -1,7 +1,7 @@
 // What went wrong in a call of the cluster or the encryption, as pages are told.
 
 import { EncryptionError, MessengerError } from "messenger-sdk";
-import { CallError } from "./calls";
+import { CallError } from "./tabs/calls";
 
 /** Nobody answered, or nobody who could say more. */
 export const UNREACHED: ReadonlySet<string> = new Set(["unreachable", "timed_out", "aborted", "unavailable", "outcome_unknown"]);

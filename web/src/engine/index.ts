@@ -2,19 +2,19 @@
 
 import { Api, Live, SendFields, Servers, tokensOf, type CallCluster, type FullEncryption, type LiveState } from "messenger-sdk";
 import type { Change, Durability } from "../model";
-import { Database } from "./database";
-import { withLifetime } from "./disappearing";
-import { openKeep } from "./encrypted";
+import { Database } from "./storage/database";
+import { withLifetime } from "./messages/disappearing";
+import { openKeep } from "./storage/encrypted";
 import { Engine } from "./engine";
-import { handlersOf } from "./handlers";
-import { identityOf, storageOf, TOKEN } from "./identity";
-import type { Running } from "./link";
-import { withMarks } from "./marks";
-import { unnamed } from "./people";
-import { CallError } from "./calls";
+import { handlersOf } from "./tabs/handlers";
+import { identityOf, storageOf, TOKEN } from "./devices/identity";
+import type { Running } from "./tabs/link";
+import { withMarks } from "./messages/marks";
+import { unnamed } from "./users/people";
+import { CallError } from "./tabs/calls";
 import { Retry } from "./retry";
 import { serversOf } from "./servers";
-import { storesOf, type Kinds } from "./stores";
+import { storesOf, type Kinds } from "./storage/stores";
 
 const DELETED = "account_deleted";
 const REVOKED = "device_revoked";
@@ -27,7 +27,7 @@ export const SERVERS = new Servers(serversOf(location.origin, named?.content ?? 
 const subscription = (): Promise<typeof import("../push/subscription")> => import("../push/subscription");
 
 /** Keeps the messages of a device whose session has ended. */
-const retention = (): Promise<typeof import("./retained")> => import("./retained");
+const retention = (): Promise<typeof import("./devices/retained")> => import("./devices/retained");
 
 /** Asks the browser not to evict messages and keys, and returns whether it agreed. Firefox responds only after the user has decided. */
 async function keepStorage(): Promise<boolean> {
@@ -55,7 +55,7 @@ async function retain(account: string): Promise<boolean> {
 
 /** `isInMemory` is set if the browser has no working IndexedDB. */
 export async function startEngine(account: string, push: (changes: Change[]) => void, isInMemory = false): Promise<Running> {
-  if (isInMemory) await (await import("./in-memory")).keepInMemory();
+  if (isInMemory) await (await import("./storage/in-memory")).keepInMemory();
   const identity = await identityOf(account, SERVERS).catch(async (error: unknown) => {
     // A sign-in that could not be read is there all the same, and so are the messages.
     if (error instanceof CallError && error.code === "token_expired") {

@@ -1,6 +1,6 @@
 // Accounts of this browser that the cluster wakes, for the service worker, which sees nothing else that says who is signed in.
 
-import { openTables, transact } from "../engine/database";
+import { openTables, transact } from "../engine/storage/database";
 
 export interface WokenAccount {
   /** The name of its local store. */

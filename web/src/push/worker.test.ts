@@ -4,10 +4,10 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 
 const peek = vi.hoisted(() => vi.fn<() => Promise<unknown>>());
 vi.mock("../../../sdk/typescript/src/encryption/peek", () => ({ peek }));
-vi.mock("../engine/messages", () => ({ messageOf: ({ text }: { text: string }) => ({ content: "plain", text, files: [] }) }));
+vi.mock("../engine/messages/messages", () => ({ messageOf: ({ text }: { text: string }) => ({ content: "plain", text, files: [] }) }));
 /** The thread that the page has stored. It is the first row that the worker reads. */
 const stored = vi.hoisted(() => vi.fn<() => Promise<unknown>>(() => Promise.resolve(undefined)));
-vi.mock("../engine/database", () => ({ Database: { open: () => Promise.resolve({ run: stored, close: () => undefined }) } }));
+vi.mock("../engine/storage/database", () => ({ Database: { open: () => Promise.resolve({ run: stored, close: () => undefined }) } }));
 vi.mock("./accounts", () => ({ wokenAccounts: () => Promise.resolve([{ account: "a", user: "ann", device: "d", language: "en" }]) }));
 
 const AGENTS = {

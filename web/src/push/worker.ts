@@ -7,8 +7,8 @@
 
 import { textOf, unmarked, type KeptMessage, type Message } from "messenger-sdk";
 import { peek } from "../../../sdk/typescript/src/encryption/peek";
-import { Database, type StoredThread } from "../engine/database";
-import { messageOf } from "../engine/messages";
+import { Database, type StoredThread } from "../engine/storage/database";
+import { messageOf } from "../engine/messages/messages";
 import { brief as de } from "../i18n/brief.de";
 import { brief as en, type Brief } from "../i18n/brief.en";
 import { isSaid, type Person } from "../model";

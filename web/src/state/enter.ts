@@ -3,10 +3,10 @@
 import type { Session, SessionOptions } from "messenger-sdk";
 import { adoptToken, SERVERS } from "../engine";
 import { failureOf } from "../engine/failure";
-import { storageOf } from "../engine/identity";
-import { Database } from "../engine/database";
-import { hasIndexedDb, isInMemory, keepInMemory } from "../engine/in-memory";
-import { retainedDevices } from "../engine/retained";
+import { storageOf } from "../engine/devices/identity";
+import { Database } from "../engine/storage/database";
+import { hasIndexedDb, isInMemory, keepInMemory } from "../engine/storage/in-memory";
+import { retainedDevices } from "../engine/devices/retained";
 import { openAccount } from "./accounts";
 import { preference } from "./preferences";
 import { go } from "./route";

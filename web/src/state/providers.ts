@@ -2,7 +2,7 @@
 
 import { Api, Session, type Provider } from "messenger-sdk";
 import { SERVERS } from "../engine";
-import { CallError } from "../engine/calls";
+import { CallError } from "../engine/tabs/calls";
 import { enter, reenter, type Begin } from "./enter";
 import type { Attempt, Returned } from "./returned";
 import { ATTEMPT, device, redirectUri } from "./sign-in";

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { CallError } from "../engine/calls";
+import { CallError } from "../engine/tabs/calls";
 import type { Hit, Message } from "../model";
 import { MessageSearch, type Sources } from "./search";
 

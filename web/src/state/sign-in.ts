@@ -3,7 +3,7 @@
 import { signal } from "@preact/signals";
 import { Api, Session, type Providers } from "messenger-sdk";
 import { SERVERS } from "../engine";
-import { CallError } from "../engine/calls";
+import { CallError } from "../engine/tabs/calls";
 import { failureOf } from "../engine/failure";
 import { preference } from "./preferences";
 import { readReturn, withoutReturn, type Attempt, type Returned } from "./returned";

@@ -1,9 +1,9 @@
 // What a tab shows: signals that the engine's changes keep true.
 
 import { batch, computed, signal, type Signal } from "@preact/signals";
-import { CallError, type Args, type CallName, type Result } from "../engine/calls";
+import { CallError, type Args, type CallName, type Result } from "../engine/tabs/calls";
 import { failureOf } from "../engine/failure";
-import { connect, type Link } from "../engine/link";
+import { connect, type Link } from "../engine/tabs/link";
 import { startEngine } from "../engine";
 import { sentence, t } from "../i18n";
 import type { AskingDevice, Change, Connection, Durability, KeyNews, Message, Offer, Person, Presence, Snapshot, Thread, UnverifiedDevice } from "../model";

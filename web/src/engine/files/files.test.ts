@@ -1,8 +1,8 @@
 import { FileCipher, MessengerError, type Api, type MessageFile } from "messenger-sdk";
 import { afterEach, expect, test, vi } from "vitest";
 import type { Message } from "../../model";
-import type { FileToSend } from "../calls";
-import { attachmentOf } from "../messages";
+import type { FileToSend } from "../tabs/calls";
+import { attachmentOf } from "../messages/messages";
 import { surplus, type Copy, type FileStore, type Sending } from "./store";
 import { copiesOf, Uploads } from "./uploads";
 

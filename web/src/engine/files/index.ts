@@ -5,9 +5,9 @@
 
 import { blobOf, fileStream, openStored, safeType, storedBytes, type KeptMessage, type MessageFile, type StoredFile } from "messenger-sdk";
 import { successor, type Message } from "../../model";
-import { CallError, type Args } from "../calls";
+import { CallError, type Args } from "../tabs/calls";
 import type { Engine } from "../engine";
-import type { Outgoing } from "../messages";
+import type { Outgoing } from "../messages/messages";
 import { FileStore, surplus, type Copy, type Sending } from "./store";
 import { Turns } from "./turns";
 import { copiesOf, Uploads, type NewMessage } from "./uploads";

@@ -2,7 +2,7 @@
 
 import type { MessageFile } from "messenger-sdk";
 import type { Extras, Millis } from "../../model";
-import { Connection } from "../database";
+import { Connection } from "../storage/database";
 
 /** One blob that is to be uploaded. */
 export interface Part {

@@ -6,9 +6,9 @@
 import { FileCipher, freshFileKey, giveUpUpload, MessengerError, upload, type About, type Api, type MessageFile, type StoredFile } from "messenger-sdk";
 import { cleanFileName } from "../../../../sdk/typescript/src/files/name";
 import { pendingId, type Attachment, type Extras, type Message } from "../../model";
-import type { FileToSend } from "../calls";
+import type { FileToSend } from "../tabs/calls";
 import { failureOf } from "../failure";
-import { bytesToBase64, messageToSend, type Outgoing } from "../messages";
+import { bytesToBase64, messageToSend, type Outgoing } from "../messages/messages";
 import { Retry } from "../retry";
 import type { Copy, FileStore, Part, Sending, SendingFile } from "./store";
 import { Turns } from "./turns";

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { startFailure } from "../../engine/link";
+import { startFailure } from "../../engine/tabs/link";
 import { moment, t } from "../../i18n";
 import { isPending, joinedLate, unreadReplies, unreadSince, type Message, type Thread } from "../../model";
 import { back, go, route } from "../../state/route";

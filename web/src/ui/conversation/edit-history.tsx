@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { Result } from "../../engine/calls";
+import type { Result } from "../../engine/tabs/calls";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import type { Message } from "../../model";

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { ReactionInfo, RecipientInfo } from "../../engine/calls";
+import type { ReactionInfo, RecipientInfo } from "../../engine/tabs/calls";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import type { Message } from "../../model";

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { freshKey } from "messenger-sdk";
-import type { ChatExport, ExportFormat } from "../../engine/calls";
+import type { ChatExport, ExportFormat } from "../../engine/tabs/calls";
 import { failureOf } from "../../engine/failure";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";

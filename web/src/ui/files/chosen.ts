@@ -2,7 +2,7 @@
 
 import { effect, signal, type Signal } from "@preact/signals";
 import { words } from "../../i18n/files";
-import type { FileToSend } from "../../engine/calls";
+import type { FileToSend } from "../../engine/tabs/calls";
 import { account, say } from "../../state/store";
 import { printable } from "../../text/parse";
 import { prepare } from "./prepare";

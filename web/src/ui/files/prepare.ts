@@ -1,6 +1,6 @@
 // Makes of a file that somebody chose what is sent: pictures small enough, with their sizes, a thumbnail and a preview.
 
-import type { FileToSend } from "../../engine/calls";
+import type { FileToSend } from "../../engine/tabs/calls";
 import { kindOf } from "../../text/files";
 import { withoutMetadata } from "./heif";
 import { withoutTags } from "./matroska";

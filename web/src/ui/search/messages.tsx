@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { CallError } from "../../engine/calls";
+import { CallError } from "../../engine/tabs/calls";
 import { moment, t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import type { Hit } from "../../model";

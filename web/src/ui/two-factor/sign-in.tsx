@@ -7,9 +7,9 @@ import { answerWithPasskey, challengeOf, TwoFactor, userOfPasskey, type FactorAn
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { SERVERS } from "../../engine";
-import { CallError } from "../../engine/calls";
+import { CallError } from "../../engine/tabs/calls";
 import { failureOf } from "../../engine/failure";
-import { retainedDevices } from "../../engine/retained";
+import { retainedDevices } from "../../engine/devices/retained";
 import { t2 } from "../../i18n/two-factor";
 import { preference } from "../../state/preferences";
 import { device } from "../../state/sign-in";
