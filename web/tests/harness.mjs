@@ -12,8 +12,8 @@ import { delimiter, join } from "node:path";
 import { after, before } from "node:test";
 import { promisify } from "node:util";
 import { chromium } from "playwright-core";
-import { serve } from "./serve.mjs";
-import { FOLDER, startStore } from "./store.mjs";
+import { serve } from "./support/serve.mjs";
+import { FOLDER, startStore } from "./support/store.mjs";
 
 const run = promisify(execFile);
 const START_MS = 120_000;

@@ -1,7 +1,7 @@
 // Measures how a browser does that holds much: 1,000 conversations, one of them with as many messages as MESSAGES says.
 
 import { test } from "node:test";
-import { fillThread } from "./fill.mjs";
+import { fillThread } from "./support/fill.mjs";
 import { composer, message, send, signUp, stage, writeTo } from "./harness.mjs";
 
 const all = stage();

@@ -3,7 +3,7 @@
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { idOf, message, PASSWORD, programOf, send, signUp, stage, writeTo } from "./harness.mjs";
-import { button, openChat, row } from "./team.mjs";
+import { button, openChat, row } from "./support/team.mjs";
 
 const all = stage();
 

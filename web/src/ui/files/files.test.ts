@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import heic from "../../../tests/place.heic?inline";
+import heic from "../../../tests/files/place.heic?inline";
 import { withoutMetadata } from "./heif";
 import { columns, single } from "./layout";
 import { levelOf, levelsOf } from "./levels";
