@@ -135,11 +135,13 @@ export function parse(raw: string): Block[] {
   return text.length > PARSED_MAX ? [{ t: "inline", parts: [{ t: "text", text }] }] : blocksOf(text, 0);
 }
 
-const EMOJI_ONLY = /^(?:\p{RGI_Emoji}\s*){1,3}$/v;
+/** Compiling this expression takes about 20 ms, so it is created only for a text without Latin letters. */
+let emojiOnly: RegExp | undefined;
 
 /** One to three emoji and nothing else, which are shown large. */
 export function isEmojiOnly(text: string): boolean {
-  return text.length <= 64 && EMOJI_ONLY.test(text.trim());
+  if (text.length > 64 || /[A-Za-z]/.test(text)) return false;
+  return (emojiOnly ??= new RegExp("^(?:\\p{RGI_Emoji}\\s*){1,3}$", "v")).test(text.trim());
 }
 
 /** Returns the markers to display. A list with a `+` keeps its signs, because they may mean "for" and "against". */
