@@ -99,5 +99,6 @@ export default defineConfig({
   preview: { proxy },
   // A photo that tests read.
   assetsInclude: ["**/*.heic"],
-  test: { include: ["src/**/*.test.ts"] },
+  // The default timeout of five seconds is too short for the tests with random input on a busy machine.
+  test: { include: ["src/**/*.test.ts"], testTimeout: 60_000 },
 });

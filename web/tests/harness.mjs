@@ -3,22 +3,17 @@
 // MESSENGER_BIN names the server's binary, CHROMIUM the browser.
 
 import assert from "node:assert/strict";
-import { execFile, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { access, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import net from "node:net";
-import { tmpdir } from "node:os";
+import { access, readFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { after, before } from "node:test";
-import { promisify } from "node:util";
+import { after, before, test as nodeTest } from "node:test";
 import { chromium } from "playwright-core";
+import { startCluster } from "./support/cluster.mjs";
+import { START_MS, TEST_MS, WAIT_MS } from "./support/limits.mjs";
 import { serve } from "./support/serve.mjs";
-import { FOLDER, startStore } from "./support/store.mjs";
+import { startStore } from "./support/store.mjs";
 
-const run = promisify(execFile);
-const START_MS = 120_000;
-/** What is right comes soon; what is wrong may take so long on a busy machine. */
-export const WAIT_MS = 60_000;
+export { WAIT_MS };
 export const PASSWORD = "correct horse battery";
 
 export async function found(name) {
@@ -29,132 +24,104 @@ export async function found(name) {
   return undefined;
 }
 
-const isFree = (port) =>
-  new Promise((resolve) => {
-    const server = net.createServer().once("error", () => resolve(false));
-    server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
+/** The browser contexts that are closed when the current test ends. */
+const opened = new Set();
+
+/**
+ * Declares a test that has a timeout, and whose browser contexts are closed after it.
+ * @param {string} name
+ * @param {(context: import("node:test").TestContext) => Promise<void>} run
+ */
+export function test(name, run) {
+  return nodeTest(name, { timeout: TEST_MS }, async (context) => {
+    try {
+      await run(context);
+    } finally {
+      // After a timeout, the contexts may be those of the next test.
+      if (!context.signal.aborted) await closeOpened();
+    }
   });
-
-/** Three nodes take three ports each: for clients, operators and each other. */
-async function freePorts() {
-  for (;;) {
-    const base = 20_000 + Math.floor(Math.random() * 10_000);
-    const ports = [0, 100, 200].flatMap((offset) => [0, 1, 2].map((node) => base + offset + node));
-    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return base;
-  }
 }
 
-/** Runs a cluster until all of its nodes are ready. */
-async function runCluster(base, data, store) {
-  const binary = process.env.MESSENGER_BIN;
-  assert.ok(binary, "MESSENGER_BIN has to name the server's binary");
-  // Idle shards use processor time that the browsers need. Six still give every node leaders.
-  const args = ["dev", "--shards", "6", "--base-port", String(base), "--data", data, ...store.args];
-  const child = spawn(binary, args, { env: { ...process.env, ...store.env }, stdio: ["ignore", "pipe", "pipe"] });
-  let said = "";
-  await new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(`the cluster did not start:\n${said}`)), START_MS);
-    const hear = (chunk) => {
-      said += chunk;
-      if (!/nodes are ready/.test(said) || !/node 3/.test(said)) return;
-      clearTimeout(timer);
-      resolve();
-    };
-    child.stdout.on("data", hear);
-    child.stderr.on("data", hear);
-    child.once("exit", (code) => reject(new Error(`the cluster ended with ${code}:\n${said}`)));
-  });
-  return {
-    /** What a pattern finds in what the program prints, mails among it, once that is there. */
-    async heard(pattern) {
-      for (const until = Date.now() + WAIT_MS; Date.now() < until; await new Promise((resolve) => setTimeout(resolve, 50))) {
-        const found = pattern.exec(said);
-        if (found !== null) return found;
-      }
-      throw new Error(`${pattern} is not in:\n${said}`);
-    },
-    processOf: (node) => Number(new RegExp(`node ${node}\\b.*process (\\d+)`).exec(said)?.[1]),
-    async end() {
-      child.removeAllListeners("exit");
-      const ended = new Promise((resolve) => child.once("exit", resolve));
-      child.kill("SIGINT");
-      await ended;
-    },
+async function closeOpened() {
+  const contexts = [...opened];
+  opened.clear();
+  await Promise.all(contexts.map((context) => context.close()));
+}
+
+/**
+ * Returns a function that runs `create` on its first call. The contexts that `create` opens stay open for the following tests.
+ * @template T
+ * @param {() => Promise<T>} create
+ * @returns {() => Promise<T>}
+ */
+export function shared(create) {
+  let created;
+  const createAndKeep = async () => {
+    const earlier = new Set(opened);
+    const result = await create();
+    for (const context of opened) if (!earlier.has(context)) opened.delete(context);
+    return result;
   };
+  return () => (created ??= createAndKeep());
 }
 
-export async function startCluster(withStore) {
-  const data = await mkdtemp(join(tmpdir(), "messenger-web-"));
-  const base = await freePorts();
-  const store = withStore ? await startStore() : FOLDER;
-  let running = await runCluster(base, data, store);
-  return {
-    data,
-    ports: [base, base + 1, base + 2],
-    objects: () => store.objects(),
-    /** What a command of the program prints. */
-    async tell(...words) {
-      const { stdout } = await run(process.env.MESSENGER_BIN, [...words, "--data", data, "--admin", `http://127.0.0.1:${base + 200}`]);
-      return stdout.trim();
-    },
-    /** Signs a token for a device of any user id. */
-    token: async (user, device) => (await run(process.env.MESSENGER_BIN, ["token", user, "--device", device, "--data", data])).stdout.trim(),
-    heard: (pattern) => running.heard(pattern),
-    /** Ends a node as a crash would. */
-    kill(node) {
-      const process_id = running.processOf(node);
-      assert.ok(process_id > 1);
-      process.kill(process_id, "SIGKILL");
-    },
-    /** Starts all nodes anew. `change` is given each configuration and says the next. */
-    async configure(change) {
-      await running.end();
-      for (const node of [1, 2, 3]) {
-        const path = join(data, `node-${node}`, "node.toml");
-        await writeFile(path, change(await readFile(path, "utf8")));
-      }
-      running = await runCluster(base, data, store);
-    },
-    async stop() {
-      await running.end();
-      store.stop();
-      await rm(data, { recursive: true, force: true });
-    },
-  };
-}
+const FLAGS = ["--disable-background-networking", "--disable-quic", "--disable-component-update", "--disable-sync"];
+/**
+ * The full browser would load two pages for the address bar of every window. This flag replaces Playwright's list of disabled
+ * features, so it repeats those that affect pages or contact a server.
+ */
+const WITHOUT_ADDRESS_BAR = `--disable-features=${[
+  ...["WebUIOmniboxPopup", "WebUIOmniboxAimPopup", "WebUIOmniboxFullPopup", "PreloadTopChromeWebUI", "SpareRendererForSitePerProcess"],
+  ...["AimEnabled", "AvoidCorsURLLoaderRestartOnRedirect", "AvoidUnnecessaryBeforeUnloadCheckSync", "DestroyProfileOnBrowserClose"],
+  ...["HttpsFirstBalancedModeAutoEnable", "HttpsUpgrades", "LensOverlay", "MediaRouter", "NetworkTimeServiceQuerying"],
+  ...["OptimizationHints", "PaintHolding", "PreconnectToSearch", "ThirdPartyStoragePartitioning"],
+]}`;
+const MICROPHONE = ["--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream"];
 
-/** For a test file: what it needs, from its first test to its last. `flags` are the browser's. */
-export const stage = (...flags) => stageWith(false, flags);
-
-/** The same in the full browser, because the headless shell has no notifications. */
-export const stageWithNotifications = () => stageWith(false, [], ["chromium", "google-chrome"]);
-
-/** The same with a cluster that keeps files in an S3 store, where one is installed. */
-export const stageWithStore = (...flags) => stageWith(true, flags);
-
-/** The headless shell is preferred because it draws no browser window, which saves about a quarter of the processor time. */
-function stageWith(withStore, flags, programs = ["chromium-headless-shell", "chromium", "google-chrome"]) {
-  const all = { cluster: undefined, site: undefined, browser: undefined, problems: [], neighbours: [] };
-  before(async () => {
-    all.cluster = await startCluster(withStore);
-    all.site = await serve(all.cluster.ports);
+/**
+ * Starts a cluster, the site and a browser before the first test of a file, and stops them after the last one.
+ * @param {object} [options]
+ * @param {number} [options.nodes] One by default, which starts in a second and uses little processor time.
+ * @param {boolean} [options.s3] Keeps files in an S3 store, if one is installed.
+ * @param {boolean} [options.serviceWorker] Lets every page install the service worker, which downloads the whole build.
+ * @param {boolean} [options.animations] Without it, pages are asked for reduced motion.
+ * @param {boolean} [options.notifications] Uses the full browser. The headless shell is faster, but has no notifications.
+ * @param {boolean} [options.microphone] Provides a fake microphone and camera.
+ * @param {string[]} [options.flags] More flags for the browser.
+ */
+export function stage({ nodes = 1, s3, serviceWorker, animations, notifications, microphone, flags = [] } = {}) {
+  const defaults = { reducedMotion: animations ? "no-preference" : "reduce", serviceWorkers: serviceWorker ? "allow" : "block" };
+  const all = { cluster: undefined, site: undefined, browser: undefined, defaults, problems: [], neighbours: [] };
+  let store;
+  const setUp = async () => {
+    const programs = [...(notifications ? [] : ["chromium-headless-shell"]), "chromium", "google-chrome"];
     const executablePath = process.env.CHROMIUM ?? (await Promise.all(programs.map(found))).find(Boolean);
     assert.ok(executablePath, "Chromium is not installed; CHROMIUM can name it");
-    const args = ["--disable-background-networking", "--disable-quic", "--disable-component-update", "--disable-sync", ...flags];
-    all.browser = await chromium.launch({ executablePath, args });
-  });
-  after(async () => {
-    await all.browser?.close();
-    await all.site?.close();
-    await all.cluster?.stop();
+    if (s3) store = await startStore();
+    all.cluster = await startCluster({ nodes, store });
+    all.site = await serve(all.cluster.ports);
+    const args = [...FLAGS, ...(notifications ? [WITHOUT_ADDRESS_BAR] : []), ...(microphone ? MICROPHONE : []), ...flags];
+    // `support/cleanup.mjs` handles the signals.
+    all.browser = await chromium.launch({ executablePath, args, handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false });
+  };
+  const tearDown = async () => {
+    try {
+      await all.browser?.close();
+    } finally {
+      await Promise.all([all.site?.close(), all.cluster?.stop(), store?.stop()]);
+    }
     assert.deepEqual(all.problems, [], "what the pages complained of");
-  });
+  };
+  before(setUp, { timeout: 2 * START_MS });
+  after(tearDown, { timeout: START_MS });
   return all;
 }
 
 /** A browser of somebody's own. What goes wrong in its pages fails the test file. They may ask their server and `neighbours` alone. */
-export async function openBrowser({ browser, site, problems, neighbours }, options = {}) {
-  const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, locale: "en-GB", ...options });
+export async function openBrowser({ browser, site, defaults, problems, neighbours }, options = {}) {
+  const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, locale: "en-GB", ...defaults, ...options });
+  opened.add(context);
   context.setDefaultTimeout(WAIT_MS);
   // No test asks the push service of the browser's maker.
   await context.addInitScript(() => {
@@ -174,11 +141,44 @@ export async function openBrowser({ browser, site, problems, neighbours }, optio
 
 let people = 0;
 
-/** Signs somebody up. */
+const usernameOf = (name) => `${name.toLowerCase().replace(/[^a-z]/g, "").slice(0, 20)}${++people}`;
+
+/** Runs in a page before the client does. Stores an account as the sign-up form would, on the first load only. */
+function storeAccount({ url, name, session, deviceToken }) {
+  if (location.href !== url || localStorage.getItem("messenger.accounts") !== null) return;
+  const id = crypto.getRandomValues(new Uint32Array(2)).join("");
+  const preferences = { accounts: [{ id, name }], current: id, deviceToken };
+  for (const [key, value] of Object.entries(preferences)) localStorage.setItem(`messenger.${key}`, JSON.stringify(value));
+  // The client's own request to open the database waits for this one.
+  const request = indexedDB.open(`messenger.${id}.session`, 1);
+  request.onupgradeneeded = () => request.result.createObjectStore("values").put(JSON.stringify(session), "session");
+  request.onsuccess = () => request.result.close();
+}
+
+/** Registers a user through the API, and opens a browser in which they are signed in. */
 export async function signUp(all, name, options = {}) {
+  const { url } = all.site;
+  const username = usernameOf(name);
+  const body = JSON.stringify({ username, password: PASSWORD, display_name: name, device_type: "Chrome", platform: "Linux" });
+  const response = await fetch(new URL("/v1/auth/register", url), { method: "POST", headers: { "Content-Type": "application/json" }, body });
+  assert.ok(response.ok, `the registration failed: ${response.status}`);
+  const { user, device_id, access_token, refresh_token, expires_in, device_token } = await response.json();
+  const tokens = { accessToken: access_token, refreshToken: refresh_token, expiresAt: Date.now() + expires_in * 1000 };
+  const session = { userId: user.user_id, username, deviceId: device_id, ...tokens };
+
   const context = await openBrowser(all, options);
   const page = await context.newPage();
-  const username = `${name.toLowerCase().replace(/[^a-z]/g, "").slice(0, 20)}${++people}`;
+  await page.addInitScript(storeAccount, { url, name, session, deviceToken: device_token ?? "" });
+  await page.goto(url);
+  await page.getByRole("heading", { name: "No conversations yet" }).waitFor();
+  return { name, username, context, page };
+}
+
+/** Like `signUp`, but through the sign-up form. */
+export async function signUpByForm(all, name, options = {}) {
+  const context = await openBrowser(all, options);
+  const page = await context.newPage();
+  const username = usernameOf(name);
   await page.goto(all.site.url);
   await page.getByLabel("Your name").fill(name);
   await page.getByLabel("Username").fill(username);

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { fillThread } from "./support/fill.mjs";
 import { composer, message, send, signUp, stage, writeTo } from "./harness.mjs";
 
-const all = stage();
+const all = stage({ nodes: 3, serviceWorker: true, animations: true });
 const MESSAGES = Number(process.env.MESSAGES ?? 10_000);
 const SCROLLED_MS = 8000;
 

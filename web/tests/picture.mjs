@@ -1,11 +1,10 @@
 // Takes the picture in the main README, `docs/web.png`, of a team that it sets up on a new cluster.
 
-import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { idOf, message, PASSWORD, programOf, send, signUp, stage, writeTo } from "./harness.mjs";
+import { idOf, message, PASSWORD, programOf, send, signUp, stage, test, writeTo } from "./harness.mjs";
 import { button, openChat, row } from "./support/team.mjs";
 
-const all = stage();
+const all = stage({ serviceWorker: true });
 
 /** Registers a colleague who uses the API. */
 async function colleague(name) {

@@ -1,8 +1,7 @@
 // The administration pages, for an admin on a desktop and a phone, a moderator and a member.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { openBrowser, PASSWORD, photo, programOf, signUp, stage } from "../harness.mjs";
+import { openBrowser, PASSWORD, photo, programOf, signUp, stage, test } from "../harness.mjs";
 import { HOSTILE, look, PHONE } from "../support/look.mjs";
 import { absent, button, closeDialogs, confirm, dialog, register } from "../support/team.mjs";
 

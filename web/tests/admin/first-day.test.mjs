@@ -1,8 +1,7 @@
 // A team's first day on a new cluster whose registration is closed, done only through the printed command and the browser.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { composer, message, openBrowser, PASSWORD, send, stage } from "../harness.mjs";
+import { composer, message, openBrowser, PASSWORD, send, stage, test } from "../harness.mjs";
 import { look, PHONE } from "../support/look.mjs";
 import { addAuthenticator, addPasskey, atLocalhost, signInWithPasskey } from "../support/passkeys.mjs";
 import { button, confirm, openChat, register, row, toList } from "../support/team.mjs";

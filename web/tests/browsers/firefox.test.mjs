@@ -3,9 +3,9 @@
 // Playwright needs its own build of Firefox, so this file uses Puppeteer, which speaks WebDriver BiDi. FIREFOX names the browser.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import puppeteer from "puppeteer-core";
-import { found, PASSWORD, startCluster, WAIT_MS } from "../harness.mjs";
+import { found, PASSWORD, test, WAIT_MS } from "../harness.mjs";
+import { startCluster } from "../support/cluster.mjs";
 import { missing } from "../support/missing.mjs";
 import { serve } from "../support/serve.mjs";
 
@@ -38,13 +38,11 @@ async function send(page, text, recipient) {
 test("two users chat in a normal and a private Firefox window, and keep their messages across a reload", async (context) => {
   const executablePath = process.env.FIREFOX ?? (await found("firefox-esr")) ?? (await found("firefox"));
   if (executablePath === undefined) return context.skip(missing(context.name, "Firefox is not installed (apt-get install firefox-esr)"));
-  const cluster = await startCluster(false);
+  const cluster = await startCluster();
   const site = await serve(cluster.ports);
   const browsers = [];
   context.after(async () => {
-    await Promise.all(browsers.map((browser) => browser.close()));
-    await site.close();
-    await cluster.stop();
+    await Promise.all([...browsers.map((browser) => browser.close()), site.close(), cluster.stop()]);
   });
   const problems = [];
   const open = async (...args) => {

@@ -1,22 +1,16 @@
 // Every page, in both themes and on a phone: axe finds nothing serious, and nothing is wider than the screen.
 
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
-import { test } from "node:test";
-import { attach, message, photo, send, signUp, stage, writeTo } from "../harness.mjs";
+import { attach, message, photo, send, signUp, stage, test, writeTo } from "../harness.mjs";
+import { violationsOf } from "../support/axe.mjs";
 
-const all = stage("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream");
-const axe = await readFile(new URL("../../node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
+const all = stage({ microphone: true });
 
-/** The page's policy lets no script in, so axe comes by way of the debugger. */
 async function look(page, what) {
   const problems = [];
   for (const colorScheme of ["light", "dark"]) {
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
-    await page.evaluate(axe);
-    const found = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ["violations"] }));
-    const wrong = found.violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-    const named = wrong.map(({ id, nodes }) => `${id}: ${nodes.slice(0, 3).map(({ html, any }) => `${html.slice(0, 200)} ${any[0]?.message ?? ""}`).join(" | ")}`);
+    const named = await violationsOf(page, { onlyColors: colorScheme === "dark" });
     problems.push(...named.map((problem) => `${what}, ${colorScheme}: ${problem}`));
   }
   const { width, wanted } = await page.evaluate(() => ({ width: innerWidth, wanted: document.documentElement.scrollWidth }));

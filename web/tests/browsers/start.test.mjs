@@ -1,13 +1,12 @@
 // The page says when it can't start, keeps what is typed, and starts when it is told to try again.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { composer, message, send, signUp, stage, writeTo } from "../harness.mjs";
+import { composer, message, send, signUp, stage, test, writeTo } from "../harness.mjs";
 
 const all = stage();
 
 test("what is typed while the page can't start is sent once it could", async () => {
-  const ann = await signUp(all, "Ann Smith", { serviceWorkers: "block" });
+  const ann = await signUp(all, "Ann Smith");
   const ben = await signUp(all, "Ben Okafor");
   const cleo = await signUp(all, "Cleo Hart");
   for (const other of [cleo, ben]) {

@@ -1,8 +1,7 @@
 // Channels: creating, browsing, previewing, joining, leaving and managing them, on a desktop and on a phone.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { composer, idOf, message, programOf, signUp, stage, writeTo } from "../harness.mjs";
+import { composer, idOf, message, programOf, shared, signUp, stage, test, writeTo } from "../harness.mjs";
 import { HOSTILE, look, PHONE } from "../support/look.mjs";
 import { eventually } from "../support/messaging.mjs";
 import { slackExport } from "../support/slack.mjs";
@@ -11,8 +10,7 @@ import { absent, button, closeDialogs, confirm, createLink, details, dialog, mem
 const all = stage();
 
 /** Ann uses a desktop, and has a hostile name. Ben uses a phone. */
-let users;
-const signUpUsers = () => (users ??= (async () => ({ ann: await signUp(all, `Ann ${HOSTILE}`), ben: await signUp(all, "Ben Okafor", PHONE) }))());
+const signUpUsers = shared(async () => ({ ann: await signUp(all, `Ann ${HOSTILE}`), ben: await signUp(all, "Ben Okafor", PHONE) }));
 
 async function browse(page, query = "") {
   await toList(page);

@@ -1,16 +1,14 @@
 // Running a group: admins, permissions, invite links, join requests, bans and retention, on a desktop and on a phone.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { attach, composer, idOf, message, openBrowser, programOf, saved, signUp, stage } from "../harness.mjs";
+import { attach, composer, idOf, message, openBrowser, programOf, saved, shared, signUp, stage, test } from "../harness.mjs";
 import { HOSTILE, look, PHONE } from "../support/look.mjs";
 import { absent, button, closeDialogs, confirm, createLink, details, dialog, memberMenu, openChat, post, register, row } from "../support/team.mjs";
 
 const all = stage();
 
 /** Ann uses a desktop. Ben uses a phone, and has a hostile name. */
-let users;
-const signUpUsers = () => (users ??= (async () => ({ ann: await signUp(all, "Ann Smith"), ben: await signUp(all, `Ben ${HOSTILE}`, PHONE) }))());
+const signUpUsers = shared(async () => ({ ann: await signUp(all, "Ann Smith"), ben: await signUp(all, `Ben ${HOSTILE}`, PHONE) }));
 
 /** Creates an encrypted group, and opens it for its admin and its members. */
 async function group(title, admin, ...members) {

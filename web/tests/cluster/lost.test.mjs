@@ -1,11 +1,11 @@
 // What people write survives: no network, a closed tab, a dead node.
 
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
-import { composer, message, send, signUp, stage, writeTo } from "../harness.mjs";
+import { after } from "node:test";
+import { composer, message, send, signUp, stage, test, writeTo } from "../harness.mjs";
 import { serve } from "../support/serve.mjs";
 
-const all = stage();
+const all = stage({ nodes: 3, serviceWorker: true });
 
 const texts = (page) => page.locator(".message .content .text").allInnerTexts();
 

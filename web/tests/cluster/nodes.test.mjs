@@ -1,17 +1,16 @@
 // Pages that nodes serve themselves, without a load balancer: one whose node is gone goes on through another.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { message, PASSWORD, send, signUp, stage, writeTo } from "../harness.mjs";
+import { message, PASSWORD, send, signUpByForm, stage, test, writeTo } from "../harness.mjs";
 
-const all = stage();
+const all = stage({ nodes: 3, serviceWorker: true });
 
 test("a page whose node is killed goes on through another one, also when it is opened again", async () => {
   const at = all.cluster.ports.map((port) => `http://127.0.0.1:${port}/`);
   all.neighbours.push(...at);
   const on = (node) => ({ ...all, site: { url: at[node - 1] } });
-  const one = await signUp(on(1), "Ann Smith");
-  const other = await signUp(on(2), "Ben Okafor");
+  const one = await signUpByForm(on(1), "Ann Smith");
+  const other = await signUpByForm(on(2), "Ben Okafor");
   await writeTo(one.page, other);
   await send(one.page, "through its own node");
   await other.page.getByRole("link", { name: one.name }).click();

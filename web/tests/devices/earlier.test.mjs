@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
-import { test } from "node:test";
-import { confirmLink, enterLinkCode, message, send, signInAnew, signUp, stage, writeTo } from "../harness.mjs";
+import { confirmLink, enterLinkCode, message, send, signInAnew, signUp, stage, test, writeTo } from "../harness.mjs";
 
 const all = stage();
 

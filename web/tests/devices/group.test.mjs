@@ -1,14 +1,14 @@
 // One encrypted group with every kind of client: the browser, the SDK, the terminal chat and a device of release 0.2.0.
 
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
+import { after } from "node:test";
 import { openEncryption } from "../../../sdk/typescript/dist/encryption/node.js";
 import { Messenger } from "../../../sdk/typescript/dist/index.js";
 import { openReleasedEncryption } from "../../../sdk/typescript/test/released-device.js";
-import { idOf, message, send, signUp, stage, WAIT_MS } from "../harness.mjs";
+import { idOf, message, send, signUp, stage, test, WAIT_MS } from "../harness.mjs";
 import { terminal } from "../support/terminal.mjs";
 
-const all = stage();
+const all = stage({ nodes: 3 });
 
 async function until(what, isTrue) {
   for (const end = Date.now() + WAIT_MS; !(await isTrue()); await new Promise((resolve) => setTimeout(resolve, 50))) {

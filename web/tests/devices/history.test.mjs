@@ -1,11 +1,10 @@
 // Message history survives a password reset, and the client warns before history can be lost.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { composer, escrowed, message, PASSWORD, programOf, resetPassword, send, signIn, signUp, stage, writeTo } from "../harness.mjs";
+import { composer, escrowed, message, PASSWORD, programOf, resetPassword, send, signIn, signUp, signUpByForm, stage, test, writeTo } from "../harness.mjs";
 
 const INSECURE = "messenger.test";
-const all = stage(`--host-resolver-rules=MAP ${INSECURE} 127.0.0.1`);
+const all = stage({ flags: [`--host-resolver-rules=MAP ${INSECURE} 127.0.0.1`] });
 
 /** Two users who have exchanged a message each. */
 async function pair() {
@@ -134,7 +133,7 @@ test("the client warns of eviction, suggests a backup, and offers one before the
 
 test("a page without HTTPS and a browser without IndexedDB work, and say that they keep nothing", async () => {
   const url = all.site.url.replace("127.0.0.1", INSECURE);
-  const dan = await signUp({ ...all, site: { url } }, "Dan Ruiz");
+  const dan = await signUpByForm({ ...all, site: { url } }, "Dan Ruiz");
   await dan.page.getByRole("note").filter({ hasText: "This page doesn’t use HTTPS." }).waitFor();
 
   const broken = {
@@ -148,7 +147,7 @@ test("a page without HTTPS and a browser without IndexedDB work, and say that th
       return context;
     },
   };
-  const eve = await signUp({ ...all, browser: broken }, "Eve Long");
+  const eve = await signUpByForm({ ...all, browser: broken }, "Eve Long");
   await eve.page.getByRole("note").filter({ hasText: "This browser can’t store messages." }).waitFor();
   await writeTo(eve.page, dan);
   await send(eve.page, "from memory");

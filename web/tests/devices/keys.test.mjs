@@ -4,9 +4,8 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { test } from "node:test";
 import { promisify } from "node:util";
-import { attach, composer, confirmLink, idOf, link, message, openBrowser, photo, send, signIn, signUp, stage, writeTo } from "../harness.mjs";
+import { attach, composer, confirmLink, idOf, link, message, openBrowser, photo, send, signIn, signUp, stage, test, writeTo } from "../harness.mjs";
 import { terminal } from "../support/terminal.mjs";
 
 const all = stage();

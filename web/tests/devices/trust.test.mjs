@@ -1,15 +1,13 @@
 // The client shows who receives the user's messages, even if the node does not report it. Request interception plays the dishonest node.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { composer, idOf, message, programOf, send, signIn, signUp, stage, writeTo } from "../harness.mjs";
+import { composer, idOf, message, programOf, send, shared, signIn, signUp, stage, test, writeTo } from "../harness.mjs";
 
 const all = stage();
 
-let users;
 /** Ann's requests and frames can be intercepted. While `hidesFrames` is set, she receives no `thread` frames. */
-async function signUpUsers() {
-  const ann = await signUp(all, "Ann Smith", { serviceWorkers: "block" });
+const signUpUsers = shared(async () => {
+  const ann = await signUp(all, "Ann Smith");
   const [ben, eve] = [await signUp(all, "Ben Okafor"), await signUp(all, "Eve Long")];
   for (const person of [ann, ben, eve]) person.id = await idOf(person.page);
   ben.ask = await programOf(all, ben);
@@ -22,7 +20,7 @@ async function signUpUsers() {
   });
   await ann.page.reload();
   return { ann, ben, eve };
-}
+});
 
 /** Rewrites the JSON responses to GET requests. */
 function rewrite(page, url, change) {
@@ -66,7 +64,7 @@ test("an unverified device of the account is shown on every screen until it is r
 });
 
 test("every change of a group's recipients is shown once, whether or not the node announces it", async () => {
-  const { ann, ben, eve } = await (users ??= signUpUsers());
+  const { ann, ben, eve } = await signUpUsers();
   const { page } = ann;
   const group = await ben.ask("POST", "/v1/threads", { type: "GROUP", title: "Trip", participants: [ann.id] });
   const add = () => ben.ask("POST", `/v1/threads/${group.id}/participants`, { user_ids: [eve.id] });
@@ -110,7 +108,7 @@ test("every change of a group's recipients is shown once, whether or not the nod
 });
 
 test("a member whom the node hides from the list is shown when a message is encrypted for them", async () => {
-  const { ann, ben, eve } = await (users ??= signUpUsers());
+  const { ann, ben, eve } = await signUpUsers();
   const { page } = ann;
   ann.hidesFrames = false;
   const group = await ben.ask("POST", "/v1/threads", { type: "GROUP", title: "Work", participants: [ann.id, eve.id] });
@@ -130,7 +128,7 @@ test("a member whom the node hides from the list is shown when a message is encr
 });
 
 test("a direct conversation is never encrypted for a third user, and a send or an edit says why it failed", async () => {
-  const { ann, ben, eve } = await (users ??= signUpUsers());
+  const { ann, ben, eve } = await signUpUsers();
   const { page } = ann;
   await writeTo(page, ben);
   await page.getByLabel("Message to Ben Okafor").waitFor();
@@ -180,7 +178,7 @@ test("a direct conversation is never encrypted for a third user, and a send or a
 });
 
 test("a warning whose code the node withholds is replaced by a general one", async () => {
-  const fay = await signUp(all, "Fay Moss", { serviceWorkers: "block" });
+  const fay = await signUp(all, "Fay Moss");
   await signIn(all, fay);
   await fay.page.getByText("Unverified device on your account.").waitFor();
   await fay.page.route(/\/assets\/pages-.*\.js$/, (route) => route.abort());

@@ -4,13 +4,12 @@ import assert from "node:assert/strict";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
-import { attach, composer, message, photo, PLACE, programOf, saved, signUp, stageWithStore, writeTo } from "../harness.mjs";
+import { attach, composer, message, photo, PLACE, programOf, saved, signUp, stage, test, writeTo } from "../harness.mjs";
 
-const all = stageWithStore("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream");
+const all = stage({ s3: true, microphone: true });
 
-async function pair(options) {
-  const [ann, ben] = [await signUp(all, "Ann Smith", options), await signUp(all, "Ben Okafor")];
+async function pair(annOptions, benOptions) {
+  const [ann, ben] = [await signUp(all, "Ann Smith", annOptions), await signUp(all, "Ben Okafor", benOptions)];
   await writeTo(ann.page, ben);
   return { ann: ann.page, ben: ben.page, person: ann };
 }
@@ -203,7 +202,7 @@ test("what waits for a connection can be cancelled, and goes when it is back", a
 });
 
 test("what the server refuses says why, and goes when it is tried again", async () => {
-  const { ann, ben } = await pair({ serviceWorkers: "block" });
+  const { ann, ben } = await pair();
   const refusal = { status: 507, contentType: "application/problem+json", body: JSON.stringify({ status: 507, code: "storage_full", title: "Insufficient Storage", detail: "full" }) };
   await ann.route(/\/v1\/(assets|media)/, (route) => route.fulfill(refusal));
   await attach(ann, "File", [{ name: "notes.txt", mimeType: "text/plain", buffer: Buffer.from("notes") }]);
@@ -446,7 +445,7 @@ test("photos and films of which the system knows no type are shown, and go witho
 });
 
 test("what was seen is there without a server", async () => {
-  const { ann, ben } = await pair();
+  const { ann, ben } = await pair({}, { serviceWorkers: "allow" });
   await attach(ann, "Photo or video", [{ name: "a.jpg", mimeType: "image/jpeg", buffer: await photo(ann, 1200, 900) }]);
   await composer(ann).press("Enter");
   await ben.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));

@@ -3,10 +3,9 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { test } from "node:test";
-import { attach, composer, message, send, signUp, stage, writeTo } from "../harness.mjs";
+import { attach, composer, message, send, signUp, stage, test, writeTo } from "../harness.mjs";
 
-const all = stage();
+const all = stage({ nodes: 3, serviceWorker: true });
 
 const digest = (bytes) => createHash("sha256").update(bytes).digest("hex");
 const stores = (page) => page.evaluate(async () => (await indexedDB.databases()).map(({ name }) => name).filter((name) => name.startsWith("messenger.")));
@@ -21,7 +20,7 @@ const kept = (page) =>
     return counts.join();
   });
 
-test("a large file comes through a reload and the end of a node, holds up no text, and goes with its message and the account", { timeout: 180_000 }, async () => {
+test("a large file comes through a reload and the end of a node, holds up no text, and goes with its message and the account", async () => {
   const ann = await signUp(all, "Ann Smith");
   const ben = await signUp(all, "Ben Okafor");
   await writeTo(ann.page, ben);
@@ -108,7 +107,7 @@ async function film(page, padding) {
   return Buffer.concat([Buffer.from(recorded), Buffer.of(0xec), size, Buffer.alloc(padding)]);
 }
 
-test("a large film plays before all of it is there", { timeout: 180_000 }, async () => {
+test("a large film plays before all of it is there", async () => {
   const ann = await signUp(all, "Cleo Hart");
   const ben = await signUp(all, "Dan Ruiz");
   await writeTo(ann.page, ben);

@@ -1,14 +1,14 @@
 // Two people chat: all that can be done with a message.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { composer, message, send, signIn, signUp, stage, writeTo } from "../harness.mjs";
+import { composer, message, send, signIn, signUp, signUpByForm, stage, test, writeTo } from "../harness.mjs";
 
-const all = stage();
+// The main flow runs with everything that other files leave out: several nodes, the service worker and animations.
+const all = stage({ nodes: 3, serviceWorker: true, animations: true });
 
 test("two people sign up, find each other and chat", async () => {
-  const ann = await signUp(all, "Ann Smith");
-  const ben = await signUp(all, "Ben Okafor");
+  const ann = await signUpByForm(all, "Ann Smith");
+  const ben = await signUpByForm(all, "Ben Okafor");
   await writeTo(ann.page, ben);
   await send(ann.page, "Hello Ben, see https://example.org/a?b=1.");
   await message(ann.page, "Hello Ben").getByRole("img", { name: "Delivered" }).waitFor();

@@ -1,8 +1,7 @@
 // Messages that disappear.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { message, send, signUp, stage, writeTo } from "../harness.mjs";
+import { message, send, signUp, stage, test, writeTo } from "../harness.mjs";
 
 const all = stage();
 

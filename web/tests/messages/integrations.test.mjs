@@ -5,26 +5,21 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { test } from "node:test";
-import { composer, idOf, message, programOf, signUp, stage, writeTo } from "../harness.mjs";
+import { composer, idOf, message, programOf, shared, signUp, stage, test, writeTo } from "../harness.mjs";
+import { violationsOf } from "../support/axe.mjs";
 
 const all = stage();
-const axe = await readFile(new URL("../../node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
 const PHONE = { viewport: { width: 360, height: 640 }, hasTouch: true, isMobile: true };
 
 async function look(page, name) {
   await page.emulateMedia({ reducedMotion: "reduce" });
   if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}.png`) });
-  await page.evaluate(axe);
-  const { violations } = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ["violations"] }));
-  const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-  assert.deepEqual(serious.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), [], name);
+  assert.deepEqual(await violationsOf(page), [], name);
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${name} fits the window`);
 }
 
 /** Ann, the admin of a readable group, uses a desktop. Ben uses a phone. Each has registered commands. */
-let users;
-async function signUpUsers() {
+const signUpUsers = shared(async () => {
   const [ann, ben] = [await signUp(all, "Ann Smith"), await signUp(all, "Ben Okafor", PHONE)];
   const [asAnn, asBen] = [await programOf(all, ann), await programOf(all, ben)];
   await asAnn("PUT", "/v1/users/me/commands", { commands: [{ name: "poll", description: "Starts a poll with a description that is longer than a phone is wide", usage: "<question>" }] });
@@ -32,10 +27,10 @@ async function signUpUsers() {
   await asAnn("POST", "/v1/threads", { type: "GROUP", title: "Releases", participants: [await idOf(ben.page)], encryption: "server" });
   for (const { page } of [ann, ben]) await page.getByRole("link", { name: /Releases/ }).click();
   return { ann, ben };
-}
+});
 
 test("slash commands are suggested, and chosen by keyboard or by touch", async () => {
-  const { ann, ben } = await (users ??= signUpUsers());
+  const { ann, ben } = await signUpUsers();
   const { page } = ann;
   const [field, list] = [composer(page), page.getByRole("listbox", { name: "Commands" })];
   const active = () => field.evaluate((input) => document.getElementById(input.getAttribute("aria-activedescendant"))?.querySelector(".name").textContent);
@@ -76,7 +71,7 @@ test("slash commands are suggested, and chosen by keyboard or by touch", async (
 });
 
 test("an admin creates and revokes an incoming webhook, and a member exports the chat", async () => {
-  const { ann, ben } = await (users ??= signUpUsers());
+  const { ann, ben } = await signUpUsers();
   const { page } = ann;
   await page.getByRole("button", { name: "Details", exact: true }).click();
   await page.getByRole("button", { name: "Incoming webhooks" }).click();

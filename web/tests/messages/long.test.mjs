@@ -1,14 +1,13 @@
 // Much is on this device: what is known is shown at once, and a look back draws nothing twice.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { fillThread } from "../support/fill.mjs";
-import { composer, message, send, signUp, stage, writeTo } from "../harness.mjs";
+import { composer, message, send, signUp, stage, test, writeTo } from "../harness.mjs";
 
 const all = stage();
 
 test("the list is there before the encryption is", async () => {
-  const ann = await signUp(all, "Ann Smith", { serviceWorkers: "block" });
+  const ann = await signUp(all, "Ann Smith");
   const ben = await signUp(all, "Ben Okafor");
   await writeTo(ann.page, ben);
   await send(ann.page, "See you at eight");

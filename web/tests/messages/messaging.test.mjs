@@ -1,20 +1,16 @@
 // Formatting, forwarding, selection, deleting for oneself, the unread marker, the gallery, custom emoji and shortcuts. Ben has a phone.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { attach, composer, message, photo, signIn, stage } from "../harness.mjs";
+import { attach, composer, message, photo, shared, signIn, stage, test } from "../harness.mjs";
 import { chatAction, choose, create, eventually, look, member, open, PHONE, post, row, sent, toList } from "../support/messaging.mjs";
 
 const all = stage();
-let team;
 
-function people() {
-  return (team ??= (async () => {
-    const [ann, ben] = [await member(all, "Ann Smith"), await member(all, "Ben Okafor", PHONE)];
-    for (const [kind, title] of [["encrypted", "Secret plans"], ["readable", "Open notes"], ["readable", "Shelf"]]) await create(ann, kind, title, [ben]);
-    return { ann, ben };
-  })());
-}
+const people = shared(async () => {
+  const [ann, ben] = [await member(all, "Ann Smith"), await member(all, "Ben Okafor", PHONE)];
+  for (const [kind, title] of [["encrypted", "Secret plans"], ["readable", "Open notes"], ["readable", "Shelf"]]) await create(ann, kind, title, [ben]);
+  return { ann, ben };
+});
 
 async function forwardTo(page, title) {
   const dialog = page.getByRole("dialog", { name: /^Forward/ });

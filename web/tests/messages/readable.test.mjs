@@ -5,21 +5,17 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { test } from "node:test";
-import { attach, composer, idOf, message, photo, programOf, send, signIn, signUp, stage, WAIT_MS, writeTo } from "../harness.mjs";
+import { attach, composer, idOf, message, photo, programOf, send, shared, signIn, signUp, stage, test, WAIT_MS, writeTo } from "../harness.mjs";
+import { violationsOf } from "../support/axe.mjs";
 
-const all = stage("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream");
-const axe = await readFile(new URL("../../node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
+const all = stage({ microphone: true });
 
 /** Checks the accessibility of a page in both themes. */
 async function look(page, name) {
-  await page.evaluate(axe);
   for (const colorScheme of ["dark", "light"]) {
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}-${colorScheme}.png`) });
-    const { violations } = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ["violations"] }));
-    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-    assert.deepEqual(serious.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), [], `${name}, ${colorScheme}`);
+    assert.deepEqual(await violationsOf(page, { onlyColors: colorScheme === "light" }), [], `${name}, ${colorScheme}`);
   }
 }
 
@@ -64,8 +60,7 @@ async function writeReadably(page, person) {
 }
 
 /** Ann and Ben have a chat of each kind. */
-let users;
-async function signUpUsers() {
+const signUpUsers = shared(async () => {
   const [ann, ben] = [await signUp(all, "Ann Smith"), await signUp(all, "Ben Okafor")];
   await writeTo(ann.page, ben);
   await send(ann.page, "the secret harbour");
@@ -73,10 +68,10 @@ async function signUpUsers() {
   const secret = await threadOf(ann.page);
   await writeReadably(ann.page, ben);
   return { ann, ben, secret, open: await threadOf(ann.page), ask: await programOf(all, ben) };
-}
+});
 
 test("a readable chat is labelled, and has replies, reactions, edits, files and voice messages", async () => {
-  const { ann, ben, open, secret, ask } = await (users ??= signUpUsers());
+  const { ann, ben, open, secret, ask } = await signUpUsers();
   const { page } = ann;
   assert.notEqual(open, secret);
   await send(page, "Lunch at noon?");
@@ -121,7 +116,7 @@ test("a readable chat is labelled, and has replies, reactions, edits, files and 
 });
 
 test("a new device shows a readable group's history, and search pages through it and jumps to a message", async () => {
-  const { ann, ben, ask } = await (users ??= signUpUsers());
+  const { ann, ben, ask } = await signUpUsers();
   await ann.page.getByRole("button", { name: "New chat" }).first().click();
   await ann.page.getByRole("button", { name: "New group" }).click();
   const dialog = ann.page.getByRole("dialog", { name: "New group" });
@@ -161,7 +156,7 @@ test("a new device shows a readable group's history, and search pages through it
 });
 
 test("search merges both kinds, reports missing results, and keeps a query in an encrypted chat on the device", async () => {
-  const { ann, open, ask } = await (users ??= signUpUsers());
+  const { ann, open, ask } = await signUpUsers();
   const { page } = ann;
   await ask("POST", `/v1/threads/${open}/messages`, { client_seq: 1, content: "an open lighthouse" });
   await row(page, "Ben Okafor", "End-to-end encrypted").click();
@@ -194,7 +189,7 @@ test("search merges both kinds, reports missing results, and keeps a query in an
 });
 
 test("an encrypted message keeps its earlier texts on the devices that decrypted them", async () => {
-  const { ann, ben, secret, ask } = await (users ??= signUpUsers());
+  const { ann, ben, secret, ask } = await signUpUsers();
   await row(ann.page, "Ben Okafor", "End-to-end encrypted").click();
   await row(ben.page, "Ann Smith", "End-to-end encrypted").click();
   await send(ann.page, "first draft");
@@ -223,7 +218,7 @@ test("an encrypted message keeps its earlier texts on the devices that decrypted
 });
 
 test("a server that presents an encrypted chat as readable gets no plain text, and its content is not shown", async () => {
-  const { ann, ben, secret } = await (users ??= signUpUsers());
+  const { ann, ben, secret } = await signUpUsers();
   const { page } = ann;
   const lie = (text) => JSON.stringify(JSON.parse(text), (_key, value) => {
     if (value?.id === secret && "encryption" in value) return { ...value, encryption: "server" };
@@ -255,7 +250,7 @@ test("a server that presents an encrypted chat as readable gets no plain text, a
 });
 
 test("the privacy switches are saved separately, and people search shows mutual contacts", async () => {
-  const { ben, ask } = await (users ??= signUpUsers());
+  const { ben, ask } = await signUpUsers();
   const { page } = ben;
   await page.getByRole("button", { name: "Settings" }).click();
   await page.getByRole("button", { name: "Privacy", exact: true }).click();
@@ -279,7 +274,7 @@ test("the privacy switches are saved separately, and people search shows mutual 
 });
 
 test("only the kinds that the server allows are offered, and a readable chat is never chosen for the user", async () => {
-  const { ben } = await (users ??= signUpUsers());
+  const { ben } = await signUpUsers();
   await all.cluster.configure((text) => `${text}\n[threads]\nallow_e2e = false\n`);
   const { page } = await signUp(all, "Dan Ruiz");
   await page.getByRole("button", { name: "New chat" }).first().click();

@@ -1,13 +1,11 @@
 // Mentions and reply threads in an encrypted group and in a channel, and a channel's history and rules. Ann has a desktop, Ben a phone.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { composer, message, stage } from "../harness.mjs";
+import { composer, message, shared, stage, test } from "../harness.mjs";
 import { chatAction, choose, create, eventually, look, member, open, PHONE, post, row, sent, toList } from "../support/messaging.mjs";
 
 const all = stage();
-let team;
-const people = () => (team ??= (async () => ({ ann: await member(all, "Ann Smith"), ben: await member(all, "Ben <b>Okafor</b>", PHONE) }))());
+const people = shared(async () => ({ ann: await member(all, "Ann Smith"), ben: await member(all, "Ben <b>Okafor</b>", PHONE) }));
 const panel = (page) => page.getByRole("complementary", { name: "Thread" });
 const lastOf = async ({ api }, thread) => (await api("GET", `/v1/threads/${thread}/messages`)).messages[0];
 

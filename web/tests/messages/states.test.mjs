@@ -1,15 +1,14 @@
 // A conversation explains why a message is not sent, not shown or not possible.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { composer, message, PASSWORD, programOf, send, signUp, stage, writeTo } from "../harness.mjs";
+import { composer, message, PASSWORD, programOf, send, shared, signUp, stage, test, writeTo } from "../harness.mjs";
 
 const all = stage();
 let ann, ben;
-const users = async () => {
-  ann ??= await signUp(all, "Ann Smith", { serviceWorkers: "block" });
-  ben ??= await signUp(all, "Ben Okafor");
-};
+const users = shared(async () => {
+  ann = await signUp(all, "Ann Smith");
+  ben = await signUp(all, "Ben Okafor");
+});
 
 async function chatWith(person) {
   await writeTo(ann.page, person);

@@ -1,11 +1,11 @@
 // Notifications without an open page: the cluster pushes, and the service worker tells.
 
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
-import { idOf, leaveEarlier, message, PASSWORD, programOf, send, signUp, stageWithNotifications, writeTo } from "../harness.mjs";
+import { after } from "node:test";
+import { idOf, leaveEarlier, message, PASSWORD, programOf, send, signUp, stage, test, writeTo } from "../harness.mjs";
 import { askOnAndOn, click, deliver, deliverWhole, digestOfStore, dismiss, hidePages, startPushService, untilShown } from "../support/push.mjs";
 
-const all = stageWithNotifications();
+const all = stage({ notifications: true });
 const service = await startPushService();
 after(() => service.stop());
 
@@ -16,7 +16,7 @@ async function openSettings(page) {
 
 /** Somebody who has notifications on, and what their device is allowed to ask the cluster. */
 async function listener(name) {
-  const person = await signUp(all, name);
+  const person = await signUp(all, name, { serviceWorkers: "allow" });
   const { page, context } = person;
   await context.grantPermissions(["notifications"]);
   const { next } = await service.subscriber(context);

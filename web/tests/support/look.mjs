@@ -3,10 +3,8 @@
 // SCREENSHOTS names a directory for pictures of the pages that are checked.
 
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-
-const axe = await readFile(new URL("../../node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
+import { violationsOf } from "./axe.mjs";
 
 export const PHONE = { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true };
 
@@ -15,15 +13,11 @@ export const HOSTILE = '<img src=x id=injected onerror="throw 1">';
 
 export async function look(page, name) {
   const device = page.viewportSize().width < 600 ? "phone" : "desktop";
-  // The page's policy blocks script tags, so axe is loaded through the debugger.
-  if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe);
   for (const colorScheme of ["dark", "light"]) {
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     await page.evaluate(() => Promise.allSettled(document.getAnimations().filter((animation) => "transitionProperty" in animation).map(({ finished }) => finished)));
     if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}-${device}-${colorScheme}.png`) });
-    const { violations } = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ["violations"] }));
-    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-    assert.deepEqual(serious.map(({ id, nodes: [{ html, any }] }) => `${id}: ${html.slice(0, 200)} ${any[0]?.message ?? ""}`), [], `${name}, ${colorScheme}`);
+    assert.deepEqual(await violationsOf(page, { onlyColors: colorScheme === "light" }), [], `${name}, ${colorScheme}`);
   }
   const tooWide = await page.evaluate(() =>
     [...document.querySelectorAll("html, dialog[open] > .body, .invitation")].filter((element) => element.scrollWidth > element.clientWidth).map(({ tagName, className }) => `${tagName}.${className}`),

@@ -74,16 +74,22 @@ function withSubscriptions(context, endpoint, keys) {
   }, [endpoint, keys]);
 }
 
-/** Hands a push to the service worker, as the browser does when its push service has one. */
-export async function deliver(context, site, push) {
-  // Any page reaches the service workers of its browser.
-  const page = await context.newPage();
-  const tools = await context.newCDPSession(page);
+/** A debugging session and the service worker's registration, by browser context. */
+const debuggers = new WeakMap();
+
+async function debuggerOf(context) {
+  // Any page reaches the service workers of its context. A blank one is not their client.
+  const tools = await context.newCDPSession(await context.newPage());
   const registered = new Promise((resolve) => tools.on("ServiceWorker.workerRegistrationUpdated", ({ registrations: [first] }) => first && resolve(first)));
   await tools.send("ServiceWorker.enable");
-  const { registrationId } = await registered;
+  return { tools, registrationId: (await registered).registrationId };
+}
+
+/** Hands a push to the service worker, as the browser does when its push service has one. */
+export async function deliver(context, site, push) {
+  if (!debuggers.has(context)) debuggers.set(context, await debuggerOf(context));
+  const { tools, registrationId } = debuggers.get(context);
   await tools.send("ServiceWorker.deliverPushMessage", { origin: new URL(site.url).origin, registrationId, data: JSON.stringify(push) });
-  await page.close();
 }
 
 async function serviceWorkerOf(context) {

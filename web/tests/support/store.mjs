@@ -1,10 +1,10 @@
 // A store of files that speaks S3, as others made it (moto). `.ci/servers` brings it in.
 
-import { spawn } from "node:child_process";
 import { access, readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { start } from "./cleanup.mjs";
 import { missing } from "./missing.mjs";
 
 const MODULES = join(homedir(), ".cache/messenger/servers/python");
@@ -20,7 +20,7 @@ export async function startStore() {
   }
   const script = await readFile(new URL("../../../tests/src/servers/s3.py", import.meta.url), "utf8");
   const env = { ...process.env, PYTHONPATH: MODULES, SERVER: JSON.stringify({ bucket: "files" }) };
-  const child = spawn("python3", ["-W", "ignore", "-c", script], { env, stdio: ["pipe", "pipe", "inherit"] });
+  const { child, stop } = start("python3", ["-W", "ignore", "-c", script], { env, stdio: ["pipe", "pipe", "inherit"] });
   const port = await new Promise((resolve, reject) => {
     createInterface({ input: child.stdout }).once("line", (line) => resolve(JSON.parse(line).port));
     child.once("exit", (code) => reject(new Error(`the store ended with ${code}`)));
@@ -37,9 +37,6 @@ export async function startStore() {
         yield Buffer.from(await answer.arrayBuffer());
       }
     },
-    stop() {
-      child.removeAllListeners("exit");
-      child.kill();
-    },
+    stop,
   };
 }

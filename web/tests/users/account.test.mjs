@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
-import { test } from "node:test";
-import { message, PASSWORD, send, signUp, stage, writeTo } from "../harness.mjs";
+import { message, PASSWORD, send, signUp, stage, test, writeTo } from "../harness.mjs";
 
 const NEXT = "staple battery horse";
 const all = stage();
@@ -73,7 +72,7 @@ test("who leaves takes their messages along, if they want that", async () => {
 });
 
 test("a deletion is reported as one even if the session ends before the response arrives", async () => {
-  const { page } = await signUp(all, "Eve Stone", { serviceWorkers: "block" });
+  const { page } = await signUp(all, "Eve Stone");
   await openAccount(page);
   await page.route("**/v1/users/me", async (route) => {
     if (route.request().method() !== "DELETE") return route.continue();

@@ -2,9 +2,8 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { test } from "node:test";
 import { promisify } from "node:util";
-import { leaveEarlier, message, openBrowser, PASSWORD, send, signUp, stage, writeTo } from "../harness.mjs";
+import { leaveEarlier, message, openBrowser, PASSWORD, send, signUp, stage, test, writeTo } from "../harness.mjs";
 
 const all = stage();
 const run = promisify(execFile);

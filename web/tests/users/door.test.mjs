@@ -3,19 +3,20 @@
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
-import { escrowed, openBrowser, PASSWORD, resetPassword, stage } from "../harness.mjs";
+import { after, before } from "node:test";
+import { escrowed, openBrowser, PASSWORD, resetPassword, stage, test, WAIT_MS } from "../harness.mjs";
 import { missing } from "../support/missing.mjs";
 import { SECRET, startProvider } from "../support/provider.mjs";
 
 const NEXT = "staple battery horse";
-const all = stage();
+// The provider's redirects pass through the service worker.
+const all = stage({ serviceWorker: true });
 let provider;
 after(() => provider?.stop());
 before(async () => {
   provider = await startProvider();
   if (provider !== null) all.neighbours.push(provider.issuer);
-});
+}, { timeout: WAIT_MS });
 
 /** Has the cluster take newcomers as `registration` says, and people of the provider, if there is one. */
 async function allow(registration) {

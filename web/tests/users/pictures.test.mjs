@@ -1,10 +1,9 @@
 // Pictures of people and groups.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { photo, PLACE, programOf, send, signUp, stageWithStore, writeTo } from "../harness.mjs";
+import { photo, PLACE, programOf, send, signUp, stage, test, writeTo } from "../harness.mjs";
 
-const all = stageWithStore();
+const all = stage({ s3: true });
 
 /** Chooses a file in an open dialog. */
 async function choose(page, file) {
@@ -31,7 +30,7 @@ function downloads(page) {
 const size = (picture) => picture.evaluate((image) => image.decode().then(() => [image.naturalWidth, image.naturalHeight]));
 
 test("a picture of one's own is cut to a square, and shown to others wherever they see a face", async () => {
-  const [ann, ben] = [await signUp(all, "Ann Smith"), await signUp(all, "Ben Okafor")];
+  const [ann, ben] = [await signUp(all, "Ann Smith"), await signUp(all, "Ben Okafor", { serviceWorkers: "allow" })];
   await writeTo(ann.page, ben);
   await send(ann.page, "Hello");
   const row = ben.page.getByRole("link", { name: "Ann Smith" });

@@ -1,14 +1,13 @@
 // Strangers ask before they are let in, and a window in the background tells of messages.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { attach, composer, message, photo, send, signUp, stageWithNotifications, writeTo } from "../harness.mjs";
+import { attach, composer, message, photo, send, signUp, stage, test, writeTo } from "../harness.mjs";
 
-const all = stageWithNotifications();
+const all = stage({ notifications: true });
 
 test("a stranger is let in or blocked, and heard in the background from then on", async () => {
   await all.cluster.configure((text) => text.replace("requests = false", "requests = true"));
-  const ann = await signUp(all, "Ann Smith");
+  const ann = await signUp(all, "Ann Smith", { serviceWorkers: "allow" });
   const ben = await signUp(all, "Ben Okafor");
   const eve = await signUp(all, "Eve Adams");
   for (const stranger of [ben, eve]) {

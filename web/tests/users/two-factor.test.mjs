@@ -1,8 +1,7 @@
 // Two-factor sign-in, with Chromium's virtual authenticator.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { escrowed, message, openBrowser, PASSWORD, resetPassword, send, signInAnew, signUp, stage, writeTo } from "../harness.mjs";
+import { escrowed, message, openBrowser, PASSWORD, resetPassword, send, signInAnew, signUpByForm, stage, test, writeTo } from "../harness.mjs";
 import { HOSTILE, look, PHONE } from "../support/look.mjs";
 import { addAuthenticator, addPasskey, atLocalhost, confirmPassword, openTwoFactor, saveRecoveryCodes, signInWithPasskey, totpCode } from "../support/passkeys.mjs";
 
@@ -23,7 +22,7 @@ async function enterCode(page, label, code) {
 
 test("a passkey signs in alone or after the password, and the browser keeps its messages", async () => {
   const site = atLocalhost(all);
-  const [ann, ben] = [await signUp(site, "Ann Smith"), await signUp(site, "Ben Okafor")];
+  const [ann, ben] = [await signUpByForm(site, "Ann Smith"), await signUpByForm(site, "Ben Okafor")];
   const { page } = ann;
   const authenticator = await addAuthenticator(page);
   await writeTo(page, ben);
@@ -55,7 +54,7 @@ test("a passkey signs in alone or after the password, and the browser keeps its 
   });
 
   // The consent page is served by a node, and has a script of its own.
-  const node = `http://localhost:${all.cluster.ports[1]}/`;
+  const node = `http://localhost:${all.cluster.ports[0]}/`;
   all.neighbours.push(node, all.site.url);
   const client_id = await all.cluster.tell("app", "create", "Calendar", "--public", "--scopes", "chat.read", "--redirect-uri", `${all.site.url}back`);
   const query = { response_type: "code", client_id, redirect_uri: `${all.site.url}back`, code_challenge: "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM", code_challenge_method: "S256" };
@@ -73,7 +72,7 @@ test("a passkey signs in alone or after the password, and the browser keeps its 
 
 test("an authenticator app and recovery codes are set up, used and removed on a phone", async () => {
   const site = atLocalhost(all);
-  const cleo = await signUp(site, "Cleo Hart", PHONE);
+  const cleo = await signUpByForm(site, "Cleo Hart", PHONE);
   const { page } = cleo;
   await addAuthenticator(page);
   await openTwoFactor(page);

@@ -1,0 +1,106 @@
+// Runs a local cluster for a test file. MESSENGER_BIN names the server's binary.
+
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { mkdtemp, readFile, writeFile } from "node:fs/promises";
+import net from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { start } from "./cleanup.mjs";
+import { START_MS, WAIT_MS } from "./limits.mjs";
+import { FOLDER } from "./store.mjs";
+
+const run = promisify(execFile);
+
+const isFree = (port) =>
+  new Promise((resolve) => {
+    const server = net.createServer().once("error", () => resolve(false));
+    server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
+  });
+
+/** Three nodes take three ports each: for clients, operators and each other. */
+async function freePorts() {
+  for (;;) {
+    const base = 20_000 + Math.floor(Math.random() * 10_000);
+    const ports = [0, 100, 200].flatMap((offset) => [0, 1, 2].map((node) => base + offset + node));
+    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return base;
+  }
+}
+
+/** Runs a cluster until all of its nodes are ready. */
+async function runCluster(nodes, base, data, store) {
+  const binary = process.env.MESSENGER_BIN;
+  assert.ok(binary, "MESSENGER_BIN has to name the server's binary");
+  // Idle shards use processor time that the browsers need. Two per node still give every node leaders.
+  const args = ["dev", "--nodes", String(nodes), "--shards", String(2 * nodes), "--base-port", String(base), "--data", data, ...store.args];
+  const { child, stop } = start(binary, args, { env: { ...process.env, ...store.env }, stdio: ["ignore", "pipe", "pipe"] });
+  let said = "";
+  await new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(`the cluster did not start:\n${said}`)), START_MS).unref();
+    const hear = (chunk) => {
+      said += chunk;
+      if (!/nodes are ready/.test(said) || !new RegExp(`node ${nodes} .*process \\d+ `).test(said)) return;
+      clearTimeout(timer);
+      resolve();
+    };
+    child.stdout.on("data", hear);
+    child.stderr.on("data", hear);
+    child.once("error", reject);
+    child.once("exit", (code) => reject(new Error(`the cluster ended with ${code}:\n${said}`)));
+  }).catch(async (error) => {
+    await stop();
+    throw error;
+  });
+  return {
+    /** What a pattern finds in what the program prints, mails among it, once that is there. */
+    async heard(pattern) {
+      for (const until = Date.now() + WAIT_MS; Date.now() < until; await new Promise((resolve) => setTimeout(resolve, 50))) {
+        const found = pattern.exec(said);
+        if (found !== null) return found;
+      }
+      throw new Error(`${pattern} is not in:\n${said}`);
+    },
+    processOf: (node) => Number(new RegExp(`node ${node}\\b.*process (\\d+)`).exec(said)?.[1]),
+    stop,
+  };
+}
+
+/**
+ * Starts a cluster in a temporary directory, which is deleted when this process ends.
+ * @param {{ nodes?: number, store?: typeof FOLDER }} options `store` keeps the files.
+ */
+export async function startCluster({ nodes = 1, store = FOLDER } = {}) {
+  const data = await mkdtemp(join(tmpdir(), "cluster-"));
+  const base = await freePorts();
+  let running = await runCluster(nodes, base, data, store);
+  return {
+    data,
+    ports: Array.from({ length: nodes }, (_, index) => base + index),
+    objects: () => store.objects(),
+    /** What a command of the program prints. */
+    async tell(...words) {
+      const { stdout } = await run(process.env.MESSENGER_BIN, [...words, "--data", data, "--admin", `http://127.0.0.1:${base + 200}`]);
+      return stdout.trim();
+    },
+    /** Signs a token for a device of any user id. */
+    token: async (user, device) => (await run(process.env.MESSENGER_BIN, ["token", user, "--device", device, "--data", data])).stdout.trim(),
+    heard: (pattern) => running.heard(pattern),
+    /** Ends a node as a crash would. */
+    kill(node) {
+      const process_id = running.processOf(node);
+      assert.ok(process_id > 1);
+      process.kill(process_id, "SIGKILL");
+    },
+    /** Starts all nodes anew. `change` is given each configuration and says the next. */
+    async configure(change) {
+      await running.stop("SIGINT");
+      for (let node = 1; node <= nodes; node++) {
+        const path = join(data, `node-${node}`, "node.toml");
+        await writeFile(path, change(await readFile(path, "utf8")));
+      }
+      running = await runCluster(nodes, base, data, store);
+    },
+    stop: () => running.stop(),
+  };
+}
