@@ -1,17 +1,20 @@
-// Starts a cluster, the page and a browser for a test file, and ends them. People sign up in browsers of their own.
+// Starts a cluster, the site and a browser for a test file, and stops them. Each user has a separate browser context.
 //
 // MESSENGER_BIN names the server's binary, CHROMIUM the browser.
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { access, readFile } from "node:fs/promises";
+import { createRequire } from "node:module";
 import { delimiter, join } from "node:path";
 import { after, before, test as nodeTest } from "node:test";
-import { chromium } from "playwright-core";
 import { startCluster } from "./support/cluster.mjs";
 import { START_MS, TEST_MS, WAIT_MS } from "./support/limits.mjs";
 import { serve } from "./support/serve.mjs";
 import { startStore } from "./support/store.mjs";
+
+// An import would also scan the whole package for its exports, in every file's process.
+const { chromium } = createRequire(import.meta.url)("playwright-core");
 
 export { WAIT_MS };
 export const PASSWORD = "correct horse battery";

@@ -1,5 +1,6 @@
 // Releases what a test file has acquired: after its last test, and also when its process ends early.
 
+import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -14,40 +15,55 @@ const groups = new Set();
 const folder = mkdtempSync(join(tmpdir(), "web-"));
 process.env.TMPDIR = folder;
 
-/** Kills the process group that the process `id` leads. */
-function killGroup(id) {
+/**
+ * Kills the process group that the process `id` leads, if it was started or adopted here.
+ * @param {number} id
+ * @returns {boolean} Whether the group was running.
+ */
+export function killGroup(id) {
   try {
-    process.kill(-id, "SIGKILL");
+    return groups.delete(id) && process.kill(-id, "SIGKILL");
   } catch (error) {
     if (error.code !== "ESRCH") throw error;
+    return false;
   }
 }
 
 function cleanUp() {
   for (const id of groups) killGroup(id);
-  // Browsers are killed by their libraries, possibly after this, and a killed process can still complete a write.
+  // A killed process can still complete a write.
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 }
 
-process.once("exit", cleanUp);
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(128 + constants.signals[signal]));
+process.on("exit", cleanUp);
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
+  process.on(signal, () => {
+    // Moves the listener behind those of Playwright and Puppeteer, which kill the browsers.
+    process.off("exit", cleanUp).on("exit", cleanUp);
+    process.exit(128 + constants.signals[signal]);
+  });
+}
 
 /**
- * Starts a program in its own process group, which is killed when the program or this process ends.
+ * Starts a program in its own process group, which is killed when the program or this process ends. `adopt` adds the group of a
+ * child that the program has started in a separate one.
  * @param {string} command
  * @param {string[]} args
  * @param {import("node:child_process").SpawnOptions} options
- * @returns {{ child: import("node:child_process").ChildProcess, stop: (signal?: NodeJS.Signals) => Promise<void> }}
  */
 export function start(command, args, options) {
   const child = spawn(command, args, { ...options, detached: true });
-  if (child.pid !== undefined) groups.add(child.pid);
-  child.once("exit", () => {
-    killGroup(child.pid);
-    groups.delete(child.pid);
-  });
+  /** @param {number} id */
+  const adopt = (id) => {
+    assert.ok(id > 1, `${id} is not a process id`);
+    groups.add(id);
+    child.once("exit", () => killGroup(id));
+  };
+  if (child.pid !== undefined) adopt(child.pid);
   return {
     child,
+    adopt,
+    /** @param {NodeJS.Signals} signal */
     async stop(signal = "SIGKILL") {
       if (!groups.has(child.pid)) return;
       child.kill(signal);

@@ -7,7 +7,7 @@ import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { start } from "./cleanup.mjs";
+import { killGroup, start } from "./cleanup.mjs";
 import { START_MS, WAIT_MS } from "./limits.mjs";
 import { FOLDER } from "./store.mjs";
 
@@ -34,7 +34,7 @@ async function runCluster(nodes, base, data, store) {
   assert.ok(binary, "MESSENGER_BIN has to name the server's binary");
   // Idle shards use processor time that the browsers need. Two per node still give every node leaders.
   const args = ["dev", "--nodes", String(nodes), "--shards", String(2 * nodes), "--base-port", String(base), "--data", data, ...store.args];
-  const { child, stop } = start(binary, args, { env: { ...process.env, ...store.env }, stdio: ["ignore", "pipe", "pipe"] });
+  const { child, adopt, stop } = start(binary, args, { env: { ...process.env, ...store.env }, stdio: ["ignore", "pipe", "pipe"] });
   let said = "";
   await new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(new Error(`the cluster did not start:\n${said}`)), START_MS).unref();
@@ -49,9 +49,11 @@ async function runCluster(nodes, base, data, store) {
     child.once("error", reject);
     child.once("exit", (code) => reject(new Error(`the cluster ended with ${code}:\n${said}`)));
   }).catch(async (error) => {
-    await stop();
+    await stop("SIGINT");
     throw error;
   });
+  const processOf = (node) => Number(new RegExp(`node ${node}\\b.*process (\\d+)`).exec(said)?.[1]);
+  for (let node = 1; node <= nodes; node++) adopt(processOf(node));
   return {
     /** What a pattern finds in what the program prints, mails among it, once that is there. */
     async heard(pattern) {
@@ -61,7 +63,7 @@ async function runCluster(nodes, base, data, store) {
       }
       throw new Error(`${pattern} is not in:\n${said}`);
     },
-    processOf: (node) => Number(new RegExp(`node ${node}\\b.*process (\\d+)`).exec(said)?.[1]),
+    processOf,
     stop,
   };
 }
@@ -89,8 +91,7 @@ export async function startCluster({ nodes = 1, store = FOLDER } = {}) {
     /** Ends a node as a crash would. */
     kill(node) {
       const process_id = running.processOf(node);
-      assert.ok(process_id > 1);
-      process.kill(process_id, "SIGKILL");
+      assert.ok(killGroup(process_id), `node ${node} is running`);
     },
     /** Starts all nodes anew. `change` is given each configuration and says the next. */
     async configure(change) {
@@ -101,6 +102,6 @@ export async function startCluster({ nodes = 1, store = FOLDER } = {}) {
       }
       running = await runCluster(nodes, base, data, store);
     },
-    stop: () => running.stop(),
+    stop: () => running.stop("SIGINT"),
   };
 }
