@@ -86,7 +86,8 @@ export async function startCluster({ nodes = 1, store = FOLDER } = {}) {
       return stdout.trim();
     },
     /** Signs a token for a device of any user id. */
-    token: async (user, device) => (await run(process.env.MESSENGER_BIN, ["token", user, "--device", device, "--data", data])).stdout.trim(),
+    token: async (user, device) =>
+      (await run(process.env.MESSENGER_BIN, ["token", user, "--device", device, "--data", data])).stdout.trim(),
     heard: (pattern) => running.heard(pattern),
     /** Ends a node as a crash would. */
     kill(node) {

@@ -13,10 +13,13 @@ const NEXT = "staple battery horse";
 const all = stage({ serviceWorker: true });
 let provider;
 after(() => provider?.stop());
-before(async () => {
-  provider = await startProvider();
-  if (provider !== null) all.neighbours.push(provider.issuer);
-}, { timeout: WAIT_MS });
+before(
+  async () => {
+    provider = await startProvider();
+    if (provider !== null) all.neighbours.push(provider.issuer);
+  },
+  { timeout: WAIT_MS },
+);
 
 /** Has the cluster take newcomers as `registration` says, and people of the provider, if there is one. */
 async function allow(registration) {
