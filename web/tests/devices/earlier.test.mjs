@@ -131,6 +131,9 @@ test("a new device gets the messages by the recovery key", async () => {
   // One device takes another backup; the other one says so once it has something to add, and goes on with that.
   await openBackup(fresh);
   await fresh.getByRole("button", { name: "Turn off backup" }).click();
+  // If the first device uploaded between the two backups, it would report that the backup was turned off.
+  const replaced = fresh.getByRole("dialog", { name: "Backup is on" }).waitFor();
+  await page.route(/\/v1\/users\/me\/data/, (route) => replaced.then(() => route.continue()));
   await fresh.getByRole("dialog", { name: "Delete the backup?" }).getByRole("button", { name: "Delete" }).click();
   const next = await beginBackup(fresh);
   assert.notEqual(next, key);
