@@ -12,7 +12,7 @@ mod split;
 mod status;
 
 use super::operators::{AdminArgs, Query};
-use super::{CliError, Output, moves};
+use super::{CliError, Output};
 use clap::{Args, Subcommand};
 use http::Method;
 use messenger_base::operator_api::{Finalized, MovesChanged, NodeChanged, NodeStanding};

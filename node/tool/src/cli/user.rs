@@ -9,7 +9,7 @@ pub mod people;
 
 use super::operators::{AdminArgs, Said};
 use super::people::{Person, PersonArgs};
-use super::{CliError, Output, accounts};
+use super::{CliError, Output};
 use clap::{Args, Subcommand};
 use http::Method;
 use indicatif::HumanBytes;

@@ -13,8 +13,8 @@ function exportOf({ id, state, progress, error }: Task): ChatExport {
   return { id, state, done: progress.done, of: progress.total, error: error?.detail ?? null };
 }
 
-function webhookOf({ id, name, sender_id, created_at, ended_by_password_change }: IncomingWebhook): WebhookInfo {
-  return { id, name, sender: sender_id, created: Date.parse(created_at), ended: ended_by_password_change };
+function webhookOf({ id, name, sender_id, created_at, ended_by_password_change, active }: IncomingWebhook): WebhookInfo {
+  return { id, name, sender: sender_id, created: Date.parse(created_at), ended: ended_by_password_change || active === false };
 }
 
 /** Ignores an error that has this code, and rethrows any other. */
