@@ -158,23 +158,20 @@ async fn a_hold_preserves_edited_deleted_and_expired_messages_and_files_for_admi
 async fn a_picture_that_only_a_hold_keeps_is_rejected_like_a_deleted_one() {
     let cluster = Cluster::start(Size { nodes: 1, shards: 2 });
     let (admin, ann) = (with_role(&cluster, "admin").await, cluster.device(1, &unique("ann"), "phone"));
-    let mut responses = Vec::new();
-    for is_held in [false, true] {
-        let thread = ann.readable_group("Team", &[&admin.user]).await;
-        if is_held {
-            let _ =
-                call(&admin, &Method::PUT, &format!("/v1/admin/legal-holds/{thread}"), &json!({})).await.expect(204);
-        }
-        let upload = ann.try_call(Method::POST, "/v1/assets", &[], photo(16, 16, &[])).await;
-        let picture = upload.expect("a response").expect(201);
-        let sent = ann.send_body(&thread, json!({"content": "look", "attachments": [{"id": picture["id"]}]})).await;
-        let _ = ann.delete(&format!("/v1/messages/{}", text(&sent, "id"))).await.expect(204);
-        let url = text(&picture, "url");
-        eventually("the file is deleted", async || (ann.get(&url).await.status == 404).then_some(())).await;
-        for path in ["/v1/users/me".to_owned(), format!("/v1/threads/{thread}")] {
-            let problem = call(&ann, &Method::PATCH, &path, &json!({"picture": url})).await.expect(400);
-            responses.push(json!([problem["code"], problem["detail"], problem["errors"]]));
-        }
+    let thread = ann.readable_group("Team", &[&admin.user]).await;
+    let _ = call(&admin, &Method::PUT, &format!("/v1/admin/legal-holds/{thread}"), &json!({})).await.expect(204);
+    let upload = async |width| {
+        ann.try_call(Method::POST, "/v1/assets", &[], photo(width, 16, &[])).await.expect("a response").expect(201)
+    };
+    let (deleted, held) = (upload(16).await, upload(32).await);
+    let _ = ann.delete(&text(&deleted, "url")).await.expect(204);
+    let sent = ann.send_body(&thread, json!({"content": "look", "attachments": [{"id": held["id"]}]})).await;
+    let _ = ann.delete(&format!("/v1/messages/{}", text(&sent, "id"))).await.expect(204);
+    for path in ["/v1/users/me".to_owned(), format!("/v1/threads/{thread}")] {
+        let rejection = async |picture: &Value| {
+            let problem = call(&ann, &Method::PATCH, &path, &json!({"picture": picture["url"]})).await.expect(400);
+            json!([problem["code"], problem["detail"], problem["errors"]])
+        };
+        assert_eq!(rejection(&held).await, rejection(&deleted).await, "{path}");
     }
-    assert_eq!(responses[..2], responses[2..]);
 }
