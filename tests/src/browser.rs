@@ -5,6 +5,7 @@
 //! Invariants: it ends with the test that started it, and leaves nothing behind; all that the page asked for and complained of
 //! is remembered.
 
+use crate::cluster::process::Guard;
 use crate::wait;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -19,9 +20,14 @@ use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 /// Names that Chromium goes by.
 const PROGRAMS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "chrome"];
 
+/// The subdirectory for user data.
+const DATA: &str = "data";
+
 /// A browser with one page.
 pub struct Browser {
     child: Child,
+    /// Kills the child processes, which would otherwise write to the profile after it is deleted.
+    _guard: Guard,
     _profile: tempfile::TempDir,
     socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
     session: Option<String>,
@@ -48,7 +54,9 @@ fn start(profile: &Path) -> Option<Child> {
             .args(["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run"])
             .args(["--disable-background-networking", "--disable-component-update", "--hide-scrollbars"])
             .args(["--remote-debugging-address=127.0.0.1", "--remote-debugging-port=0"])
-            .arg(format!("--user-data-dir={}", profile.display()))
+            .arg(format!("--user-data-dir={}", profile.join(DATA).display()))
+            // A killed Chromium leaves its temporary files behind.
+            .env("TMPDIR", profile)
             .arg("about:blank")
             .stdin(Stdio::null())
             .stdout(Stdio::null())
@@ -66,8 +74,9 @@ impl Browser {
     /// When there is one and it does not work.
     pub async fn open() -> Option<Self> {
         let profile = tempfile::Builder::new().prefix("messenger-browser-").tempdir().expect("a temporary directory");
+        let guard = Guard::over(profile.path());
         let child = start(profile.path())?;
-        let told = profile.path().join("DevToolsActivePort");
+        let told = profile.path().join(DATA).join("DevToolsActivePort");
         let address = wait::until("the browser listens", wait::PATIENCE, || {
             let text = std::fs::read_to_string(&told).ok()?;
             let (port, path) = text.trim().split_once('\n')?;
@@ -75,7 +84,8 @@ impl Browser {
         });
         let (socket, _) = connect_async(address).await.expect("the browser speaks");
         let (asked, complaints) = (Vec::new(), Vec::new());
-        let mut browser = Self { child, _profile: profile, socket, session: None, calls: 0, asked, complaints };
+        let mut browser =
+            Self { child, _guard: guard, _profile: profile, socket, session: None, calls: 0, asked, complaints };
         let target = browser.call("Target.createTarget", &json!({"url": "about:blank"})).await;
         let attach = json!({"targetId": target["targetId"], "flatten": true});
         let attached = browser.call("Target.attachToTarget", &attach).await;

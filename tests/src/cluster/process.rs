@@ -7,7 +7,8 @@
 use crate::wait;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use std::path::Path;
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::time::Duration;
 
@@ -24,7 +25,8 @@ pub fn with_argument(argument: &str) -> Vec<Pid> {
 #[must_use]
 pub fn naming(directory: &Path) -> Vec<Pid> {
     let directory = directory.to_string_lossy().into_owned();
-    with_arguments(|own| own.starts_with(&directory))
+    // A path may be the value of an option, as in `--user-data-dir=PATH`.
+    with_arguments(|own| own.contains(&directory))
 }
 
 fn with_arguments(wanted: impl Fn(&str) -> bool) -> Vec<Pid> {
@@ -75,16 +77,18 @@ pub fn kill_all(directory: &Path) {
     });
 }
 
-/// Kills a directory's processes when the test process ends without having done so, be it by `kill -9`.
+/// Kills a temporary directory's processes when it is dropped. If the test process ends first, even by `kill -9`, a shell kills them
+/// and deletes the directory.
 #[derive(Debug)]
 pub struct Guard {
+    directory: PathBuf,
     shell: Child,
     /// Closed by the kernel when this process ends.
     lifeline: Option<ChildStdin>,
 }
 
 impl Guard {
-    /// Stands guard over a directory's processes.
+    /// Guards a temporary directory and the processes that have a path in it as an argument.
     ///
     /// # Panics
     /// When no shell can be started.
@@ -92,29 +96,66 @@ impl Guard {
     pub fn over(directory: &Path) -> Self {
         const SCRIPT: &str = r#"
             while read -r line; do [ "$line" = dismissed ] && exit 0; done
-            for process in /proc/[0-9]*; do
-                if tr '\0' '\n' < "$process/cmdline" 2>/dev/null | grep -q "^$GUARDED/"; then
-                    kill -9 "${process#/proc/}" 2>/dev/null
-                fi
-            done"#;
+            while found=$(printf '%s/\n' "$GUARDED" | grep -lsFf - /proc/[0-9]*/cmdline | cut -d/ -f3); [ -n "$found" ]; do
+                kill -9 $found || break
+            done
+            rm -rf "$GUARDED""#;
         let mut shell = Command::new("sh")
             .args(["-c", SCRIPT])
             .env("GUARDED", directory)
+            // Ctrl-C and timeouts signal the test's process group, and the shell must survive that.
+            .process_group(0)
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
             .expect("a shell starts");
         let lifeline = shell.stdin.take();
-        Self { shell, lifeline }
+        Self { directory: directory.to_owned(), shell, lifeline }
     }
 }
 
 impl Drop for Guard {
     fn drop(&mut self) {
+        kill_all(&self.directory);
         if let Some(mut lifeline) = self.lifeline.take() {
             let _ended = std::io::Write::write_all(&mut lifeline, b"dismissed\n");
         }
         let _reaped = self.shell.wait();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A process that runs until it is killed, or until its handle is dropped.
+    fn process_in(directory: &Path) -> Child {
+        let mut shell = Command::new("sh");
+        let child = shell.args(["-c", "read -r line"]).arg(directory.join("data")).stdin(Stdio::piped()).spawn();
+        wait::until("it has started", wait::PATIENCE, || naming(directory).pop());
+        child.expect("a shell starts")
+    }
+
+    fn wait_for_exit(mut child: Child) {
+        wait::until("it is killed", REAPED_WITHIN, || child.try_wait().ok().flatten());
+    }
+
+    #[test]
+    fn a_dropped_guard_kills_the_processes_and_keeps_the_directory() {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let (guard, child) = (Guard::over(directory.path()), process_in(directory.path()));
+        drop(guard);
+        wait_for_exit(child);
+        assert!(directory.path().exists());
+    }
+
+    #[test]
+    fn a_guard_kills_the_processes_and_deletes_the_directory_when_its_owner_exits() {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let (mut guard, child) = (Guard::over(directory.path()), process_in(directory.path()));
+        guard.lifeline = None;
+        wait_for_exit(child);
+        wait::until("the directory is deleted", REAPED_WITHIN, || (!directory.path().exists()).then_some(()));
     }
 }
