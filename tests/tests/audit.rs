@@ -286,7 +286,7 @@ async fn a_report_through_any_node_reaches_the_operators() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_operators_look_at_is_recorded_without_what_they_looked_for() {
     // The test pages through the whole log.
-    let cluster = Cluster::start(Size::default());
+    let cluster = Cluster::start(Size::COMPACT);
     // Nobody else here goes by that name.
     let (name, nobody) = ("ruth", unique("nobody"));
     let asked = ["audit", "senders", "reports"].map(|what| format!("/admin/{what}?page_size=1"));

@@ -22,7 +22,7 @@ async fn overview(cluster: &Cluster, node: u16) -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_overview_is_of_all_nodes_through_any() {
     // Only the busiest threads are listed, so other tests must not add any.
-    let cluster = Cluster::start(Size::default());
+    let cluster = Cluster::start(Size::COMPACT);
     let (alice, bob) = (unique("alice"), unique("bob"));
     let hers = cluster.device(1, &alice, "phone");
     let thread = hers.one_to_one(&bob).await;

@@ -22,7 +22,7 @@ fn leads(status: &Value, node: u16) -> usize {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_is_told_to_stop_leaves_in_good_order() {
     const LEAVING: u16 = 2;
-    let cluster = Cluster::start(Size::default());
+    let cluster = Cluster::start(Size::COMPACT);
     // As a child of this test, so that its exit status can be seen.
     cluster.kill(LEAVING);
     cluster.restart(LEAVING);
@@ -169,7 +169,7 @@ async fn a_node_ends_in_time_though_its_database_is_at_work() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_that_is_told_to_stop_ends_whole_and_comes_back_whole() {
-    let cluster = Cluster::start(Size::default());
+    let cluster = Cluster::start(Size::COMPACT);
     let (alice, bob) = (unique("alice"), unique("bob"));
     let hers = cluster.device(1, &alice, "phone");
     let thread = hers.one_to_one(&bob).await;

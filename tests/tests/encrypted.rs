@@ -76,7 +76,7 @@ fn holding(cluster: &Cluster, text: &str) -> Vec<PathBuf> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn devices_talk_through_a_nodes_death_and_no_node_learns_what() {
-    let cluster = Cluster::start(Size::default());
+    let cluster = Cluster::start(Size::COMPACT);
     let (alice, bob) = (unique("alice"), unique("bob"));
     // Random digits do not compress: what is stored of them is stored as it is.
     let (canary, control) = (unique("canary"), unique("control"));

@@ -99,7 +99,7 @@ async fn a_stream_delivers_missed_and_live_events_and_only_an_id_acknowledges_th
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stream_resumes_on_another_node_after_a_kill_without_loss() {
-    let cluster = Cluster::start(Size::default());
+    let cluster = Cluster::start(Size::COMPACT);
     let (alice, bob) = (cluster.device(3, "alice", "phone"), cluster.device(1, "bob", "phone"));
     let mut threads = Vec::new();
     for title in ["a", "b", "c"] {
@@ -233,7 +233,7 @@ async fn events_of_more_threads_than_an_id_holds_arrive_over_several_requests() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn waiting_polls_do_not_count_as_requests_in_flight_and_a_drain_ends_them() {
-    let cluster = Cluster::start(Size { nodes: 1, ..Size::default() });
+    let cluster = Cluster::start(Size { nodes: 1, shards: 2 });
     let alice = cluster.device(1, "alice", "phone");
     let users = ["bob", "carol", "dave"];
     alice.group("events", &users).await;

@@ -1,6 +1,6 @@
 //! Tests of a new device that gets its person's messages: from another device, and from the backup.
 
-use messenger_tests::cluster::{Cluster, Size};
+use messenger_tests::cluster::Cluster;
 use messenger_tests::device::unique;
 use messenger_tests::talker::Talker;
 use messenger_tests::wait;
@@ -57,7 +57,7 @@ fn phones(cluster: &Cluster, ann: &str, ben: &str) -> (Talker, Talker) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_new_device_reads_what_was_said_before_it_came() {
-    let cluster = Cluster::start(Size { nodes: 3, shards: 4 });
+    let cluster = Cluster::shared();
     let (ann, ben) = (unique("ann"), unique("ben"));
     let mut phone = Talker::start(&cluster, 1, &ann, "phone", &ben);
     let mut his = Talker::start(&cluster, 2, &ben, "phone", &ann);

@@ -59,12 +59,7 @@ fn configure(cluster: &Cluster, registration: &str, providers: &[(&str, String)]
         accounts.insert("providers".into(), toml::Value::Table(all.collect()));
         fs::write(&path, config.to_string()).expect("it is writable");
     }
-    for node in cluster.nodes() {
-        cluster.terminate(node);
-        cluster.wait_gone(node);
-    }
-    cluster.nodes().for_each(|node| cluster.start_node(node));
-    cluster.wait_ready();
+    cluster.restart_all();
 }
 
 impl World {

@@ -51,10 +51,7 @@ impl World {
         accounts.insert("redirect_uris".into(), vec!["http://127.0.0.1/", "http://127.0.0.1/oauth/signed-in"].into());
         accounts.insert("providers".into(), toml::Value::try_from(tables).expect("it is TOML"));
         fs::write(&path, config.to_string()).expect("it is writable");
-        world.cluster.terminate(1);
-        world.cluster.wait_gone(1);
-        world.cluster.start_node(1);
-        world.cluster.wait_ready();
+        world.cluster.restart_all();
         Some(world)
     }
 

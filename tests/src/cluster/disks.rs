@@ -27,9 +27,8 @@ impl Cluster {
             let text = fs::read_to_string(&path).expect("the configuration is readable");
             let often = text.replacen("[limits]\n", "[limits]\nerase_every_seconds = 1\n", 1);
             fs::write(&path, often).expect("the configuration is writable");
-            cluster.kill(node);
-            cluster.restart(node);
         }
+        cluster.restart_all();
         cluster
     }
 

@@ -4,6 +4,7 @@
 //! Must not know: what its nodes do; it sees ports, processes and exit statuses.
 //! Invariants: two clusters share nothing; none outlives the process that started it; a failing test prints its logs.
 
+mod admission;
 mod backups;
 pub mod binary;
 mod disks;
@@ -17,6 +18,7 @@ pub mod ports;
 pub mod preload;
 pub mod process;
 mod reload;
+mod shared;
 mod splits;
 pub mod trouble;
 
@@ -34,7 +36,7 @@ use std::net::TcpListener;
 use std::ops::Deref;
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 /// How long a cluster may take to serve, from nothing or after a crash.
@@ -51,14 +53,16 @@ pub struct Size {
     pub shards: u32,
 }
 
+impl Size {
+    /// Two shards per node, as in `messenger dev`. Every shard uses processor time, even when it is idle.
+    pub const COMPACT: Self = Self { nodes: 3, shards: 6 };
+}
+
 impl Default for Size {
     fn default() -> Self {
         Self { nodes: 3, shards: 16 }
     }
 }
-
-/// Idle shards use processor time. Six give every node two leaders.
-const SHARED_SIZE: Size = Size { nodes: 3, shards: 6 };
 
 /// The size of the clusters in `tests/released`.
 const RELEASED: Size = Size { nodes: 3, shards: 4 };
@@ -135,6 +139,7 @@ impl Cluster {
     }
 
     fn launch(size: Size, base_port: u16, more: &[&str], prepare: impl FnOnce(&Path, u16) -> Environment) -> Self {
+        admission::enter();
         let directory = tempfile::Builder::new().prefix("messenger-test-").tempdir().expect("a temporary directory");
         let guard = process::Guard::over(directory.path());
         let environment = prepare(directory.path(), base_port + ports::PEER_OFFSET);
@@ -164,22 +169,6 @@ impl Cluster {
         });
         cluster.first = cluster.nodes().filter_map(|node| Some((node, cluster.pid(node)?))).collect();
         cluster
-    }
-
-    /// The cluster that tests share for as long as one of them is running. Only for tests that stop no node, and that do
-    /// not count what other tests also write.
-    #[must_use]
-    pub fn shared() -> Arc<Self> {
-        static SHARED: Mutex<Weak<Cluster>> = Mutex::new(Weak::new());
-        // A start that panicked left nothing behind.
-        let mut shared = SHARED.lock().unwrap_or_else(PoisonError::into_inner);
-        shared.upgrade().unwrap_or_else(|| {
-            let cluster = Arc::new(Self::start(SHARED_SIZE));
-            // Leaders still move after the nodes are ready, and a new leader knows no connection or presence for up to five seconds.
-            let _leaders = cluster.settled_leaders();
-            *shared = Arc::downgrade(&cluster);
-            cluster
-        })
     }
 
     /// The ways into it.
@@ -310,6 +299,14 @@ impl Cluster {
     pub fn restart(&self, node: u16) {
         self.start_node(node);
         self.wait_node_ready(node);
+    }
+
+    /// Kills all nodes, starts them again and waits until they are ready. This is the quickest way to apply a changed configuration.
+    pub fn restart_all(&self) {
+        self.nodes().for_each(|node| self.strike(node));
+        self.nodes().for_each(|node| self.wait_gone(node));
+        self.nodes().for_each(|node| self.start_node(node));
+        self.wait_ready();
     }
 
     /// Waits until every node is ready.
