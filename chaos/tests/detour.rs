@@ -24,9 +24,9 @@ async fn threads(cluster: &Cluster) -> BTreeMap<u16, String> {
 
 #[test]
 fn every_node_reaches_every_thread_while_one_way_is_closed() {
-    let _shared = crate::MACHINE.blocking_read();
+    let _turn = crate::LIGHT.blocking_lock();
     let logs = tempfile::tempdir().expect("a temporary directory");
-    let done = testbed::visit(Size::default(), Environment::new(), logs.path(), async |testbed| {
+    let done = testbed::visit(Size::COMPACT, Environment::new(), logs.path(), async |testbed| {
         let threads = threads(&testbed.cluster).await;
         let mut ears = Vec::new();
         for node in testbed.cluster.nodes() {

@@ -14,9 +14,9 @@ const BOUND: Duration = Duration::from_secs(20);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_thread_accepts_writes_again_after_its_leader_was_killed() {
-    let _shared = crate::MACHINE.read().await;
+    let _turn = crate::LIGHT.lock().await;
     let seed = Seed::choose("failover");
-    let size = Size::default();
+    let size = Size::COMPACT;
     let cluster = Cluster::start(size);
     let clock = Clock::start();
     let owner = cluster.device(1, "owner", "hand");

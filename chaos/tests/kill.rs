@@ -8,7 +8,7 @@ use messenger_tests::cluster::{Cluster, Size};
 use std::sync::Arc;
 
 async fn survive(fault: Fault<'_>, times: usize) {
-    let _alone = crate::MACHINE.write().await;
+    let _turn = crate::LOADED.lock().await;
     let seed = Seed::choose("kill");
     let cluster = Arc::new(Cluster::start(Size::default()));
     let record = run::record(&cluster, Shape::default(), seed, &vec![fault; rounds(times)]).await;

@@ -12,8 +12,16 @@ mod regions;
 mod sim;
 mod split;
 
-use tokio::sync::RwLock;
+use tokio::sync::Mutex;
 
-/// Tests that load a cluster hold this for reading. Those in [`kill`] hold it for writing: beside a second cluster under load, a
-/// small machine makes no progress in either.
-static MACHINE: RwLock<()> = RwLock::const_new(());
+/// Held by a test that puts a cluster under load. With two such clusters, a small machine makes no progress in either.
+static LOADED: Mutex<()> = Mutex::const_new(());
+/// Held by a test whose cluster mostly waits for elections. One of these runs beside the test that holds [`LOADED`].
+static LIGHT: Mutex<()> = Mutex::const_new(());
+
+/// Lowers the priority of this thread and of the processes that it starts. Simulated time does not depend on scheduling, so
+/// simulations run in the processor time that the other tests leave.
+fn use_idle_time() {
+    // This fails only if the priority is already lower.
+    let _lowered = rustix::process::setpriority_process(None, 15);
+}

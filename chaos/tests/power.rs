@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_nodes_lose_what_they_had_not_synced() {
-    let _shared = crate::MACHINE.read().await;
+    let _turn = crate::LOADED.lock().await;
     let seed = Seed::choose("power");
     let cluster = Arc::new(Cluster::start_with(Size::default(), power::disks_in));
     let disks = Disks::of(&cluster);
@@ -39,9 +39,9 @@ fn note(cluster: &Cluster, node: u16) -> PathBuf {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn disks_that_only_say_they_have_synced_are_found_out() {
     const SENDS: u64 = 50;
-    let _shared = crate::MACHINE.read().await;
+    let _turn = crate::LIGHT.lock().await;
     let seed = Seed::choose("power");
-    let cluster = Cluster::start_with(Size::default(), power::disks_in);
+    let cluster = Cluster::start_with(Size::COMPACT, power::disks_in);
     let disks = Disks::of(&cluster);
     let threads = [cluster.device(1, "owner", "hand").group("on shaky ground", &["other"]).await];
     let mut sender = Sender::new(&cluster, "owner", seed.actor(Actor::Sender, 0), Clock::start());

@@ -21,37 +21,37 @@ fn is_noticed(bug: Bug) {
 
 #[test]
 fn a_read_mark_that_goes_back_is_noticed() {
-    let _shared = crate::MACHINE.blocking_read();
+    let _turn = crate::LIGHT.blocking_lock();
     is_noticed(Bug::WatermarkGoesBack);
 }
 
 #[test]
 fn a_key_that_is_handed_out_twice_is_noticed() {
-    let _shared = crate::MACHINE.blocking_read();
+    let _turn = crate::LIGHT.blocking_lock();
     is_noticed(Bug::PrekeyTwice);
 }
 
 #[test]
 fn a_deleted_device_that_writes_is_noticed() {
-    let _shared = crate::MACHINE.blocking_read();
+    let _turn = crate::LIGHT.blocking_lock();
     is_noticed(Bug::DeletedDeviceWrites);
 }
 
 #[test]
 fn a_leader_that_was_replaced_and_answers_is_noticed() {
-    let _shared = crate::MACHINE.blocking_read();
+    let _turn = crate::LIGHT.blocking_lock();
     is_noticed(Bug::StaleRead);
 }
 
 #[test]
 fn ids_that_go_back_with_a_clock_are_noticed() {
-    let _shared = crate::MACHINE.blocking_read();
+    let _turn = crate::LIGHT.blocking_lock();
     is_noticed(Bug::IdsGoBack);
 }
 
 #[test]
 fn a_split_that_loses_idempotency_records_is_detected_and_a_correct_one_passes() {
-    let _shared = crate::MACHINE.blocking_read();
+    let _turn = crate::LIGHT.blocking_lock();
     is_noticed(Bug::SplitLosesDedupe);
     let scene = proof::scene(Bug::SplitLosesDedupe).expect("every bug has a scenario");
     scene.passes(&logs("sound-split")).expect("correct nodes satisfy every invariant");
@@ -60,7 +60,7 @@ fn a_split_that_loses_idempotency_records_is_detected_and_a_correct_one_passes()
 /// A sound one once did what is a mistake on purpose above.
 #[test]
 fn a_leader_that_was_replaced_answers_nothing_that_is_out_of_date() {
-    let _shared = crate::MACHINE.blocking_read();
+    let _turn = crate::LIGHT.blocking_lock();
     let scene = proof::scene(Bug::StaleRead).expect("every mistake has a scene");
     scene.passes(&logs("sound-stale-read")).expect("sound nodes keep every promise");
 }

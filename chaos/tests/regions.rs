@@ -4,7 +4,7 @@ use messenger_chaos::sim::regions::{Figures, Options, run};
 use std::path::Path;
 
 fn simulate(options: &Options) -> Figures {
-    let _shared = crate::MACHINE.blocking_read();
+    crate::use_idle_time();
     run(Path::new(env!("CARGO_BIN_EXE_messenger-chaos")), options).expect("the simulation completes")
 }
 

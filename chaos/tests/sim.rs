@@ -10,7 +10,7 @@ use std::time::Duration;
 
 #[test]
 fn a_seed_tells_the_same_story_each_time_and_no_promise_is_broken_in_it() {
-    let _shared = crate::MACHINE.blocking_read();
+    crate::use_idle_time();
     let story = Story { seed: Seed(2), length: Duration::from_secs(1), only: None };
     let play = || {
         let place = Place::new().expect("there is a place for it");

@@ -26,7 +26,7 @@ const GROWN_WITHIN: Duration = Duration::from_mins(5);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shards_split_one_after_another() {
-    let _alone = crate::MACHINE.write().await;
+    let _turn = crate::LOADED.lock().await;
     let cluster = Arc::new(Cluster::start(Size { nodes: 3, shards: 1 }));
     let record = run::record(&cluster, LIGHT, Seed::choose("split"), &vec![Fault::Split; rounds(4)]).await;
     assert_eq!(record.splits, rounds(4));
@@ -40,7 +40,7 @@ fn has_grown(status: &Value) -> bool {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_grows_from_one_node_to_six_with_no_command_but_the_joins() {
-    let _alone = crate::MACHINE.write().await;
+    let _turn = crate::LOADED.lock().await;
     let cluster = Cluster::start_growing();
     let mut probed = Vec::new();
     let grow = async |stage: &Stage, threads: &Arc<[Thread]>| {
