@@ -84,6 +84,7 @@ mod sign_in_oauth2;
 mod skipped;
 mod split;
 mod startup;
+mod supervision;
 mod surface;
 mod tasks;
 mod terminal;
