@@ -16,5 +16,6 @@ mod notifications;
 mod operations;
 mod search;
 mod skipped;
+mod supervision;
 mod threads;
 mod users;
