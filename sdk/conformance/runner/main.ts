@@ -7,7 +7,7 @@ import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { availableParallelism, tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
-import { startCluster, type Cluster } from "../../typescript/test/cluster.js";
+import { startCluster, type Cluster } from "../../typescript/test/support/cluster.js";
 import type { Journal } from "./journal.js";
 import { Run, type Environment, type Plan } from "./run.js";
 import { changesClock, drainsNode, parseScenario } from "./scenario.js";

@@ -5,9 +5,9 @@
  *
  * A connection passes through a TCP proxy, which can cut or freeze it, and then through a proxy that parses HTTP and WebSocket frames.
  */
-import { ConnectionCut, NodeProxy, type Forward, type NodeRequest, type NodeResponse } from "../../typescript/test/node-proxy.js";
-import { Proxy, type Weather } from "../../typescript/test/proxy.js";
-import type { Frame, Link, SocketTap } from "../../typescript/test/socket-relay.js";
+import { ConnectionCut, NodeProxy, type Forward, type NodeRequest, type NodeResponse } from "../../typescript/test/support/node-proxy.js";
+import { Proxy, type Weather } from "../../typescript/test/support/proxy.js";
+import type { Frame, Link, SocketTap } from "../../typescript/test/support/socket-relay.js";
 import type { Journal } from "./journal.js";
 import { codeOf, Gate, isControl, Sends, type SendBody } from "./sends.js";
 import { TokenWatch, type Signer } from "./tokens.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { randomOf } from "../../typescript/test/proxy.js";
+import { randomOf } from "../../typescript/test/support/proxy.js";
 import { parseScenario } from "./scenario.js";
 
 const VALID = {

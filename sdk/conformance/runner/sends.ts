@@ -4,7 +4,7 @@
  * Invariant: each attempt meets at most one fault, the oldest one that is still armed.
  */
 import { randomUUID } from "node:crypto";
-import { ConnectionCut, problem, type NodeResponse } from "../../typescript/test/node-proxy.js";
+import { ConnectionCut, problem, type NodeResponse } from "../../typescript/test/support/node-proxy.js";
 import type { Journal } from "./journal.js";
 import type { SendFault } from "./scenario.js";
 

@@ -1,20 +1,20 @@
 /** One thread, as a client writes and reads it. */
 import type { Api } from "./api.js";
-import type { Contents } from "./contents.js";
-import type { Deletions } from "./deletions.js";
+import type { Contents } from "./messages/contents.js";
+import type { Deletions } from "./messages/deletions.js";
 import type { KeptMessage, MessageExtras, MessageFile, QueuedMessage, ThreadEncryption } from "./encryption/types.js";
 import { MessengerError } from "./errors.js";
 import type { Events } from "./events.js";
 import type { Files, FileToSend, UploadOptions } from "./files/files.js";
 import { forwardedFile } from "./files/forward.js";
 import type { Thread } from "./generated/schema.js";
-import { rangeOf, reactionsOf, versionsOf, type HistoryRange, type MessageVersion, type TimedReaction } from "./history.js";
-import { throwIfAborted, type Kinds } from "./kinds.js";
-import { hasMentions } from "./marks.js";
+import { rangeOf, reactionsOf, versionsOf, type HistoryRange, type MessageVersion, type TimedReaction } from "./messages/history.js";
+import { throwIfAborted, type Kinds } from "./messages/kinds.js";
+import { hasMentions } from "./messages/marks.js";
 import type { Members } from "./members.js";
-import type { Outbox } from "./outbox.js";
-import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions, type ReplyThreadState } from "./replies.js";
-import type { Typing } from "./typing.js";
+import type { Outbox } from "./messages/outbox.js";
+import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions, type ReplyThreadState } from "./messages/replies.js";
+import type { Typing } from "./realtime/typing.js";
 
 /** The parts of a client that its threads share. */
 export interface Parts {

@@ -10,8 +10,8 @@ import type {
   TypingFrame,
   UserFrame,
 } from "./generated/schema.js";
-import type { LiveState } from "./live.js";
-import type { ReplyThreadState } from "./replies.js";
+import type { LiveState } from "./realtime/live.js";
+import type { ReplyThreadState } from "./messages/replies.js";
 
 /** The events and their payloads. Payloads are plain data, except for errors. */
 export interface MessengerEvents {

@@ -2,7 +2,7 @@
 import type { Api } from "./api.js";
 import { EncryptionError, type Encryption } from "./encryption/types.js";
 import type { Thread, ThreadFrame } from "./generated/schema.js";
-import { mismatch, reportedKind, type Kinds } from "./kinds.js";
+import { mismatch, reportedKind, type Kinds } from "./messages/kinds.js";
 
 /** Threads remembered at most. */
 const THREADS_MAX = 1024;

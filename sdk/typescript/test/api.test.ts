@@ -8,8 +8,8 @@ import { test } from "node:test";
 import { Api, MessengerError, tokensOf } from "messenger-sdk";
 import { describe, typesOf } from "../scripts/schema.js";
 import { problemOf } from "../src/problem.js";
-import { FakeServer, message, token, type FakeAnswer } from "./fake-server.js";
-import type { Addresses } from "./place.js";
+import { FakeServer, message, token, type FakeAnswer } from "./support/fake-server.js";
+import type { Addresses } from "./support/place.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const NEW = { path: { thread_id: "t" }, body: { client_seq: 1, ciphertext: "aGk=" } } as const;

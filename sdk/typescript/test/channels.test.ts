@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Integrations } from "messenger-sdk/integrations";
 import { Channels } from "messenger-sdk/team";
-import { tokenOf, unique } from "./devices.js";
-import type { Addresses } from "./place.js";
+import { tokenOf, unique } from "./support/devices.js";
+import type { Addresses } from "./support/place.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 

@@ -4,8 +4,8 @@ import { execFileSync } from "node:child_process";
 import { appendFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { chromium, type Browser } from "playwright-core";
-import type { Addresses } from "./place.js";
-import { scenarios, type Note } from "./scenarios.js";
+import type { Addresses } from "./support/place.js";
+import { scenarios, type Note } from "./support/scenarios.js";
 
 const addresses = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 

@@ -12,9 +12,9 @@ import { serverAudits } from "graphql-http";
 import { createClient } from "graphql-ws";
 import { Messenger } from "messenger-sdk";
 import { WebSocket } from "ws";
-import { tokenOf, unique } from "./devices.js";
-import { until, type Addresses } from "./place.js";
-import { freePorts } from "./ports.js";
+import { tokenOf, unique } from "./support/devices.js";
+import { until, type Addresses } from "./support/place.js";
+import { freePorts } from "./support/ports.js";
 
 const { folder, servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const url = `${servers[0] ?? ""}/v1/graphql`;

@@ -7,8 +7,8 @@ import { test, type TestContext } from "node:test";
 import type { Task } from "messenger-sdk";
 import { Integrations, verifyWebhook, type WebhookRequest } from "messenger-sdk/integrations";
 import { SseParser, type ServerSentEvent } from "../dist/integrations/sse.js";
-import { FakeServer } from "./fake-server.js";
-import { randomOf } from "./proxy.js";
+import { FakeServer } from "./support/fake-server.js";
+import { randomOf } from "./support/proxy.js";
 
 const secretOf = (byte: number, length: number): string => `whsec_${Buffer.alloc(length, byte).toString("base64")}`;
 const [NEW, OLD, OTHER] = [secretOf(1, 32), secretOf(2, 24), secretOf(3, 32)];

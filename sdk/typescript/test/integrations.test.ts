@@ -10,8 +10,8 @@ import { test, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import { Messenger } from "messenger-sdk";
 import { Integrations, verifyWebhook, type TaskCallback, type WebhookEvent, type WebhookRequest } from "messenger-sdk/integrations";
-import { tokenOf, unique } from "./devices.js";
-import { until, type Addresses } from "./place.js";
+import { tokenOf, unique } from "./support/devices.js";
+import { until, type Addresses } from "./support/place.js";
 
 const { folder, servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Live, Messenger, Session, memoryStorage, tokensOf, type KeptMessage, type LiveFrame, type LiveState } from "messenger-sdk";
-import { FakeServer, message, token } from "./fake-server.js";
-import { until } from "./place.js";
+import { FakeServer, message, token } from "./support/fake-server.js";
+import { until } from "./support/place.js";
 
 interface Watched {
   readonly server: FakeServer;

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fieldsOf, marked, mention, mentionsOf, unmarked, type KeptMessage, type ReplyThreadState } from "messenger-sdk";
-import { isUpload, readableUsers, TestDevice, users } from "./devices.js";
-import { until } from "./place.js";
-import { randomOf } from "./proxy.js";
+import { isUpload, readableUsers, TestDevice, users } from "./support/devices.js";
+import { until } from "./support/place.js";
+import { randomOf } from "./support/proxy.js";
 
 const texts = (messages: readonly KeptMessage[]): string[] => messages.map(({ text }) => text);
 

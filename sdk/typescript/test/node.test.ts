@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { openEncryption } from "messenger-sdk/encryption";
 import { fileStorage } from "messenger-sdk/node";
-import { placeOf, type Addresses } from "./place.js";
-import { scenarios, type Note } from "./scenarios.js";
+import { placeOf, type Addresses } from "./support/place.js";
+import { scenarios, type Note } from "./support/scenarios.js";
 
 const addresses = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const place = placeOf(addresses, "node", {

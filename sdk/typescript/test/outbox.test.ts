@@ -4,11 +4,11 @@ import { test } from "node:test";
 import { memoryStorage, MessengerError, type KeptMessage } from "messenger-sdk";
 import type { Api } from "../src/api.js";
 import { Backoff } from "../src/backoff.js";
-import { ClearText, textOf } from "../src/cleartext.js";
-import { Kinds } from "../src/kinds.js";
-import { Outbox } from "../src/outbox.js";
-import { Typing } from "../src/typing.js";
-import { message } from "./fake-server.js";
+import { ClearText, textOf } from "../src/messages/cleartext.js";
+import { Kinds } from "../src/messages/kinds.js";
+import { Outbox } from "../src/messages/outbox.js";
+import { Typing } from "../src/realtime/typing.js";
+import { message } from "./support/fake-server.js";
 
 const sentAs = (text: string): KeptMessage => textOf(message(1, text));
 

@@ -6,8 +6,8 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import type { Addresses } from "./place.js";
-import { until } from "./place.js";
+import type { Addresses } from "./support/place.js";
+import { until } from "./support/place.js";
 
 const { folder, servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const root = fileURLToPath(new URL("..", import.meta.url));

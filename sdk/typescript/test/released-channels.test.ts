@@ -4,8 +4,8 @@ import { readFile, writeFile } from "node:fs/promises";
 import { test, type TestContext } from "node:test";
 import { gunzipSync } from "node:zlib";
 import type { Messenger, OpenEncryption } from "messenger-sdk";
-import { tokenOf, unique } from "./devices.js";
-import { until, type Addresses } from "./place.js";
+import { tokenOf, unique } from "./support/devices.js";
+import { until, type Addresses } from "./support/place.js";
 import { openReleasedEncryption } from "./released-device.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { Messenger } from "messenger-sdk";
 import { openEncryption } from "messenger-sdk/encryption";
 import { fileStorage } from "messenger-sdk/node";
-import { until, type Addresses } from "./place.js";
+import { until, type Addresses } from "./support/place.js";
 
 const { folder } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 /** The sample's cluster metadata fixes its ports. */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Groups, inviteCode, inviteLink, Invites, may, Retention } from "messenger-sdk/team";
-import { isUpload, TestDevice, users, type Upload } from "./devices.js";
+import { isUpload, TestDevice, users, type Upload } from "./support/devices.js";
 
 async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   const found: T[] = [];

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Messenger } from "messenger-sdk";
 import { Upload, type UploadOptions } from "tus-js-client";
-import type { Addresses } from "./place.js";
+import type { Addresses } from "./support/place.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const [first = "", second = ""] = servers;

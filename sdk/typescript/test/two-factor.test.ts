@@ -4,8 +4,8 @@ import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { Api, Messenger } from "messenger-sdk";
 import { canUsePasskeys, challengeOf, TwoFactor } from "messenger-sdk/team";
-import { unique } from "./devices.js";
-import type { Addresses } from "./place.js";
+import { unique } from "./support/devices.js";
+import type { Addresses } from "./support/place.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const password = "correct horse battery";

@@ -8,7 +8,7 @@ import type { Api } from "../api.js";
 import { Backoff, requiredPause, sleep, USUAL_PAUSE } from "../backoff.js";
 import { MessengerError } from "../errors.js";
 import type { HelloFrame, ServerFrame } from "../generated/schema.js";
-import type { LiveFrame } from "../live.js";
+import type { LiveFrame } from "../realtime/live.js";
 import { problemOf } from "../problem.js";
 import { SseParser, type ServerSentEvent } from "./sse.js";
 

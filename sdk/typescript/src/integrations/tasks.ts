@@ -7,7 +7,7 @@ import type { Api } from "../api.js";
 import { Backoff, sleep, type Pause } from "../backoff.js";
 import { MessengerError } from "../errors.js";
 import type { Task } from "../generated/schema.js";
-import { throwIfAborted } from "../kinds.js";
+import { throwIfAborted } from "../messages/kinds.js";
 import { problemOf } from "../problem.js";
 
 const POLL: Pause = { first: 100, ceiling: 2_000 };

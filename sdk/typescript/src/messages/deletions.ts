@@ -3,12 +3,12 @@
  * Must not know: how a device's copy of a message is erased.
  * Invariant: the stored count advances only after the messages that it covers are erased, so an interrupted sync is repeated.
  */
-import type { Api } from "./api.js";
+import type { Api } from "../api.js";
 import type { Contents } from "./contents.js";
-import { MessengerError } from "./errors.js";
-import type { Events } from "./events.js";
-import { Seen } from "./seen.js";
-import type { Storage } from "./storage/types.js";
+import { MessengerError } from "../errors.js";
+import type { Events } from "../events.js";
+import { Seen } from "../realtime/seen.js";
+import type { Storage } from "../storage/types.js";
 
 /** The storage prefix of the number of a thread's deletions that this device has applied. */
 const APPLIED = "deleted_for_me/";

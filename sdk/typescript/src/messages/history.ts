@@ -3,10 +3,10 @@
  * Must not know: connections and the send queue.
  * Invariant: `content` is returned only for a thread that admits plain text.
  */
-import type { Api } from "./api.js";
+import type { Api } from "../api.js";
 import { read } from "./cleartext.js";
 import type { Contents } from "./contents.js";
-import type { KeptMessage } from "./encryption/types.js";
+import type { KeptMessage } from "../encryption/types.js";
 import type { MarkedContent } from "./marked.js";
 
 const PAGE = 100;

@@ -1,6 +1,6 @@
 /** Runs scenarios in a page. */
 import { indexedDbStorage, type OpenEncryption } from "messenger-sdk";
-import { openEncryption } from "../dist/encryption/browser.js";
+import { openEncryption } from "../../dist/encryption/browser.js";
 import { placeOf, type Addresses } from "./place.js";
 import { scenarios, type Note } from "./scenarios.js";
 

@@ -5,11 +5,11 @@
  * the server reports is used only for a message without text.
  */
 import type { Content } from "./cleartext.js";
-import type { Encryption, KeptMessage, MessageExtras, QueuedMessage, QueueOptions, Taken } from "./encryption/types.js";
-import { MessengerError } from "./errors.js";
+import type { Encryption, KeptMessage, MessageExtras, QueuedMessage, QueueOptions, Taken } from "../encryption/types.js";
+import { MessengerError } from "../errors.js";
 import { successorOf } from "./history.js";
 import { marked, unmarked, type SendFields } from "./marks.js";
-import type { Storage } from "./storage/types.js";
+import type { Storage } from "../storage/types.js";
 
 /** The storage prefix of what must be known of a message after its text is erased: the id of its root, or {@link HIDDEN}. */
 const NOTE = "note/";

@@ -2,15 +2,15 @@
  * Plain-text messages: those of readable threads, and those that a program without encryption sends to encrypted threads, which
  * `messenger chat` shows as "(not encrypted)".
  */
-import { freshKey, type Api } from "./api.js";
-import type { Encryption, KeptMessage, MessageExtras, QueuedMessage, QueueOptions, Taken } from "./encryption/types.js";
-import { MessengerError } from "./errors.js";
-import { attachmentOf, filesOf } from "./files/attachments.js";
-import type { Message } from "./generated/schema.js";
+import { freshKey, type Api } from "../api.js";
+import type { Encryption, KeptMessage, MessageExtras, QueuedMessage, QueueOptions, Taken } from "../encryption/types.js";
+import { MessengerError } from "../errors.js";
+import { attachmentOf, filesOf } from "../files/attachments.js";
+import type { Message } from "../generated/schema.js";
 import { hasContent, mismatch, type Kinds } from "./kinds.js";
-import type { LiveFrame } from "./live.js";
+import type { LiveFrame } from "../realtime/live.js";
 import { fieldsOf } from "./marks.js";
-import type { Storage } from "./storage/types.js";
+import type { Storage } from "../storage/types.js";
 
 /** What a client needs done about what messages say. `MarkedContent` does it for {@link Encryption}, and {@link ClearText} for plain text. */
 export type Content = Pick<Encryption, "take" | "takeMessages" | "queue" | "waiting" | "giveUp" | "edit" | "history" | "close">;

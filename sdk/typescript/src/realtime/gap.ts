@@ -1,6 +1,6 @@
 /** Reader for the messages that a `gap` frame left out. */
-import type { Api } from "./api.js";
-import type { GapFrame, Message } from "./generated/schema.js";
+import type { Api } from "../api.js";
+import type { GapFrame, Message } from "../generated/schema.js";
 
 /** Rows asked for at a time. */
 const PAGE = 100;

@@ -1,5 +1,5 @@
 /** Messages that this device sent, until their frames say where they stand among the others. */
-import type { KeptMessage } from "./encryption/types.js";
+import type { KeptMessage } from "../encryption/types.js";
 
 /** Messages remembered at most. */
 const MAX = 1024;

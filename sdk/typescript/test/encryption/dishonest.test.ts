@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { KeptMessage, Message } from "messenger-sdk";
-import { requestResend, TestDevice, users, usersOf, type Version } from "./devices.js";
-import type { Interceptor } from "./node-proxy.js";
+import { requestResend, TestDevice, users, usersOf, type Version } from "../support/devices.js";
+import type { Interceptor } from "../support/node-proxy.js";
 
 const SECRET = "the secret";
 

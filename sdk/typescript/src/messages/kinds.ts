@@ -4,12 +4,12 @@
  * Invariants: with encryption, a thread that was ever presented as encrypted stays encrypted, and no thread is treated as readable
  * without `allowReadable`, which requires an encryption that has `pinEncryption`.
  */
-import type { Api } from "./api.js";
-import { Backoff, requiredPause, sleep, type Pause } from "./backoff.js";
-import type { Encryption, ThreadEncryption } from "./encryption/types.js";
-import { MessengerError } from "./errors.js";
-import type { Message, Thread } from "./generated/schema.js";
-import type { Storage } from "./storage/types.js";
+import type { Api } from "../api.js";
+import { Backoff, requiredPause, sleep, type Pause } from "../backoff.js";
+import type { Encryption, ThreadEncryption } from "../encryption/types.js";
+import { MessengerError } from "../errors.js";
+import type { Message, Thread } from "../generated/schema.js";
+import type { Storage } from "../storage/types.js";
 
 /** The storage prefix of the threads that the server reported as readable. It lets a client queue messages for them while offline. */
 const READABLE = "readable/";

@@ -1,9 +1,9 @@
 /** One WebSocket to one server, from the first `auth` frame to its end. */
-import { MessengerError } from "./errors.js";
-import type { ClientFrame, HelloFrame, ServerFrame } from "./generated/schema.js";
-import { problemFrom } from "./problem.js";
-import { secondsLeft, type TokenSource } from "./token.js";
-import type { OpenSocket, Socket } from "./websocket.js";
+import { MessengerError } from "../errors.js";
+import type { ClientFrame, HelloFrame, ServerFrame } from "../generated/schema.js";
+import { problemFrom } from "../problem.js";
+import { secondsLeft, type TokenSource } from "../token.js";
+import type { OpenSocket, Socket } from "../websocket.js";
 
 /** Acknowledgements within this time, in milliseconds, travel as one. */
 const ACK_DELAY = 20;

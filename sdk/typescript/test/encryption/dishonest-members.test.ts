@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { EncryptionError, Message, Thread } from "messenger-sdk";
-import { isUpload, TestDevice, users, usersOf, type Upload, type Version } from "./devices.js";
-import { problem, type Interceptor } from "./node-proxy.js";
+import { isUpload, TestDevice, users, usersOf, type Upload, type Version } from "../support/devices.js";
+import { problem, type Interceptor } from "../support/node-proxy.js";
 
 const SECRET = "the secret";
 

@@ -4,16 +4,16 @@
  * Invariants: the encryption module never receives `content`. With encryption, the plain-text client is used only if the program has
  * set `allowReadable`.
  */
-import type { Api } from "./api.js";
+import type { Api } from "../api.js";
 import { ClearText, NOTHING, READABLE_FIRST, type Content, type HistoryFilter } from "./cleartext.js";
-import type { Encryption, KeptMessage, QueuedMessage, Taken } from "./encryption/types.js";
-import type { Message } from "./generated/schema.js";
+import type { Encryption, KeptMessage, QueuedMessage, Taken } from "../encryption/types.js";
+import type { Message } from "../generated/schema.js";
 import { hasContent, type Kinds } from "./kinds.js";
-import type { LiveFrame } from "./live.js";
+import type { LiveFrame } from "../realtime/live.js";
 import { MarkedContent } from "./marked.js";
 import type { SendFields } from "./marks.js";
-import type { Members } from "./members.js";
-import type { Storage } from "./storage/types.js";
+import type { Members } from "../members.js";
+import type { Storage } from "../storage/types.js";
 
 export interface ContentsOptions {
   readonly api: Api;

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { describe, typesOf } from "../scripts/schema.js";
+import { describe, typesOf } from "../../scripts/schema.js";
 import { startCluster, type Cluster } from "./cluster.js";
 import type { Addresses } from "./place.js";
 import { Proxy, randomOf, type Weather } from "./proxy.js";

@@ -3,8 +3,8 @@
  * Must not know: who follows a reply thread.
  */
 import type { Contents } from "./contents.js";
-import type { KeptMessage } from "./encryption/types.js";
-import type { ReplyThread } from "./generated/schema.js";
+import type { KeptMessage } from "../encryption/types.js";
+import type { ReplyThread } from "../generated/schema.js";
 
 /** The replies under a root message, and the user's own state in them. */
 export interface ReplyThreadState {

@@ -4,11 +4,11 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Messenger, type CallCluster, type KeptMessage } from "messenger-sdk";
-import { memoryDisk, type Disk } from "../dist/encryption/disk.js";
-import { peekWithCopy } from "../dist/encryption/peek.js";
-import { isUpload, TestDevice, users, type Upload } from "./devices.js";
-import type { NodeRequest } from "./node-proxy.js";
-import { until } from "./place.js";
+import { memoryDisk, type Disk } from "../../dist/encryption/disk.js";
+import { peekWithCopy } from "../../dist/encryption/peek.js";
+import { isUpload, TestDevice, users, type Upload } from "../support/devices.js";
+import type { NodeRequest } from "../support/node-proxy.js";
+import { until } from "../support/place.js";
 
 const LONG = "0123456789".repeat(6_000);
 const EDITED = "9876543210".repeat(6_000);

@@ -3,10 +3,10 @@
  * Must not know: the device's own store, which `Encryption.search` searches.
  * Invariant: no result belongs to a thread that the device has seen as encrypted.
  */
-import type { Api } from "./api.js";
+import type { Api } from "../api.js";
 import type { ClearText } from "./cleartext.js";
-import type { KeptMessage } from "./encryption/types.js";
-import { MessengerError } from "./errors.js";
+import type { KeptMessage } from "../encryption/types.js";
+import { MessengerError } from "../errors.js";
 import { boundsOf, type HistoryRange } from "./history.js";
 import type { Kinds } from "./kinds.js";
 

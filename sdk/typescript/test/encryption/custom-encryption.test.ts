@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Messenger, type Encryption, type EncryptionOptions, type KeptMessage } from "messenger-sdk";
 import { openEncryption } from "messenger-sdk/encryption";
-import { readableUsers, tokenOf, unique } from "./devices.js";
-import { until, type Addresses } from "./place.js";
+import { readableUsers, tokenOf, unique } from "../support/devices.js";
+import { until, type Addresses } from "../support/place.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 

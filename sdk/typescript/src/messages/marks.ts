@@ -5,7 +5,7 @@
  * a client that does not know them displays the message unchanged. A message that is not a reply, is not forwarded and has no mentions
  * has no marks.
  */
-import type { ClusterCall, MessageExtras, QueuedMessage, QueueOptions } from "./encryption/types.js";
+import type { ClusterCall, MessageExtras, QueuedMessage, QueueOptions } from "../encryption/types.js";
 import { tokensIn } from "./syntax.js";
 
 /** The message that the encrypted `replyTo` names is this message's root. */

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { memoryStorage, type Message, type MessengerError } from "messenger-sdk";
-import { isUpload, readableUsers, users, usersOf, type TestDevice } from "./devices.js";
-import { problem, type Interceptor } from "./node-proxy.js";
-import { until } from "./place.js";
+import { isUpload, readableUsers, users, usersOf, type TestDevice } from "../support/devices.js";
+import { problem, type Interceptor } from "../support/node-proxy.js";
+import { until } from "../support/place.js";
 
 const SECRET = "the secret";
 const FORGED = "forged by the server";

@@ -9,10 +9,10 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { memoryStorage, Messenger, type DeviceNews, type FullEncryption, type KeptMessage, type Message, type OpenEncryption } from "messenger-sdk";
 import { openEncryption } from "messenger-sdk/encryption";
-import { memoryDisk } from "../dist/encryption/disk.js";
+import { memoryDisk } from "../../dist/encryption/disk.js";
 import { NodeProxy, type NodeRequest } from "./node-proxy.js";
 import { until, type Addresses } from "./place.js";
-import { openReleasedEncryption } from "./released-device.js";
+import { openReleasedEncryption } from "../released-device.js";
 
 const { folder, servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 

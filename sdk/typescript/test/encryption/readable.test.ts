@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { Messenger, type KeptMessage, type MessengerError } from "messenger-sdk";
-import { isUpload, readableUsers, tokenOf, unique, users } from "./devices.js";
-import { FakeServer, token } from "./fake-server.js";
-import { problem } from "./node-proxy.js";
-import { until, type Addresses } from "./place.js";
+import { isUpload, readableUsers, tokenOf, unique, users } from "../support/devices.js";
+import { FakeServer, token } from "../support/fake-server.js";
+import { problem } from "../support/node-proxy.js";
+import { until, type Addresses } from "../support/place.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const READABLE = { encryption: "server" } as const;

@@ -1,12 +1,12 @@
 /** A device's realtime connection, which survives reconnects. */
 import { openSocket } from "#websocket";
-import { Backoff, requiredPause, USUAL_PAUSE, type Pause } from "./backoff.js";
+import { Backoff, requiredPause, USUAL_PAUSE, type Pause } from "../backoff.js";
 import { Connection, type Over } from "./connection.js";
-import { MessengerError } from "./errors.js";
-import type { AuthenticatedFrame, HelloFrame, MsgFrame, PingFrame, ServerFrame } from "./generated/schema.js";
+import { MessengerError } from "../errors.js";
+import type { AuthenticatedFrame, HelloFrame, MsgFrame, PingFrame, ServerFrame } from "../generated/schema.js";
 import { Seen } from "./seen.js";
-import { Servers } from "./servers.js";
-import type { TokenSource } from "./token.js";
+import { Servers } from "../servers.js";
+import type { TokenSource } from "../token.js";
 
 /** Characters of frames that wait to be taken at most. What comes beyond is not kept, and comes again on the next connection. */
 const WAITING_MAX = 32 * 2 ** 20;

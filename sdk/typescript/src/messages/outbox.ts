@@ -1,6 +1,6 @@
 /** Sends what waits: in order, one at a time for each thread, again until it is committed or refused for good. */
-import { Backoff, requiredPause, type Pause } from "./backoff.js";
-import type { KeptMessage, QueuedMessage } from "./encryption/types.js";
+import { Backoff, requiredPause, type Pause } from "../backoff.js";
+import type { KeptMessage, QueuedMessage } from "../encryption/types.js";
 
 /** Between tries of a message, in milliseconds; one is also made whenever the connection comes back. */
 const PAUSE: Pause = { first: 200, ceiling: 15_000 };
