@@ -1,4 +1,4 @@
-// Each installed package exchanges encrypted messages with the web client in Chromium. ./test installs the packages.
+// Each installed package exchanges encrypted messages with the web client in Chromium. ./install installs the packages.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -41,7 +41,7 @@ describe("an installed package receives an encrypted message from a browser, and
   let ann;
 
   for (const name of process.env.INSTALLED_PACKAGES.split(" ")) {
-    test(name, async (context) => {
+    test(name, { timeout: 300_000 }, async (context) => {
       const username = `${name}peer`;
       await startPeer(context, name, `http://127.0.0.1:${all.cluster.ports[0]}`, username);
       ann ??= await signUp(all, "Ann Smith");

@@ -11,6 +11,15 @@ export default defineConfig(
     languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
   },
   {
+    files: ["test/**/*.ts"],
+    rules: {
+      "no-restricted-imports": [
+        "error",
+        { name: "node:test", importNames: ["default", "it", "test"], message: "Use support/test.js, which sets a time limit." },
+      ],
+    },
+  },
+  {
     files: ["**/*.js"],
     languageOptions: { globals: { console: "readonly", fetch: "readonly", process: "readonly", URL: "readonly" } },
   },

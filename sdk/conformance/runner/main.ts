@@ -6,6 +6,7 @@
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { availableParallelism, tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { startCluster, type Cluster } from "../../typescript/test/support/cluster.js";
 import type { Journal } from "./journal.js";
@@ -17,6 +18,8 @@ import { Signer } from "./tokens.js";
 const SCENARIOS = new URL("../scenarios/", import.meta.url);
 /** Runs that are busy at the same time. Each spends much of its time waiting for the cluster. */
 const CONCURRENCY = Math.min(3 * availableParallelism(), 16);
+/** The limit of one run, including its wait for the drain. It ends hangs in calls that have no deadline of their own. */
+const RUN_LIMIT_MS = 600_000;
 
 interface NamedPlan extends Plan {
   readonly name: string;
@@ -82,7 +85,7 @@ class Suite {
     const started = performance.now();
     const report = (result: string): string => `${result} ${plan.name}, ${((performance.now() - started) / 1000).toFixed(1)} s`;
     this.#runs.add(run);
-    try {
+    const perform = async (): Promise<void> => {
       await run.setUp();
       if (plan.scenario.mostly_idle) idle.open();
       await run.execute(async () => {
@@ -90,6 +93,13 @@ class Suite {
         await this.#quiet.opened;
         await (this.#drained ??= this.#drain(run.journal));
       });
+    };
+    const timeOut = async (): Promise<never> => {
+      await sleep(RUN_LIMIT_MS, undefined, { ref: false });
+      throw new Error(`the run did not end within ${String(RUN_LIMIT_MS / 1000)} s`);
+    };
+    try {
+      await Promise.race([perform(), timeOut()]);
       console.log(report("ok    "));
     } catch (error) {
       this.failures.push(plan.name);

@@ -4,12 +4,12 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { test } from "node:test";
 import { Api, MessengerError, tokensOf } from "messenger-sdk";
 import { describe, typesOf } from "../scripts/schema.js";
 import { problemOf } from "../src/problem.js";
 import { FakeServer, message, token, type FakeAnswer } from "./support/fake-server.js";
 import type { Addresses } from "./support/place.js";
+import { test } from "./support/test.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const NEW = { path: { thread_id: "t" }, body: { client_seq: 1, ciphertext: "aGk=" } } as const;

@@ -1,10 +1,10 @@
 /** `Channels` of `messenger-sdk/team` against a cluster. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { Integrations } from "messenger-sdk/integrations";
 import { Channels } from "messenger-sdk/team";
 import { tokenOf, unique } from "./support/devices.js";
 import type { Addresses } from "./support/place.js";
+import { test } from "./support/test.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 

@@ -2,10 +2,11 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { appendFileSync } from "node:fs";
-import { after, before, test } from "node:test";
+import { after, before } from "node:test";
 import { chromium, type Browser } from "playwright-core";
 import type { Addresses } from "./support/place.js";
 import { scenarios, type Note } from "./support/scenarios.js";
+import { test } from "./support/test.js";
 
 const addresses = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 
@@ -35,10 +36,10 @@ let browser: Browser;
 
 before(async () => {
   if (executablePath !== undefined) browser = await chromium.launch({ executablePath, args: ["--disable-background-networking"] });
-});
+}, { timeout: 180_000 });
 after(async () => {
   if (executablePath !== undefined) await browser.close();
-});
+}, { timeout: 60_000 });
 
 for (const [name, steps] of Object.entries(scenarios)) {
   void test(`in Chromium, ${name}`, { skip, timeout: 180_000 }, async () => {

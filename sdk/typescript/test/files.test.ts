@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { test } from "node:test";
 import { safeType, type MessageFile } from "messenger-sdk";
 import { attachmentOf, filesOf } from "../src/files/attachments.js";
 import { blobOf } from "../src/files/download.js";
 import { cleanFileName } from "../src/files/name.js";
 import { FileCipher, freshFileKey, sealedSize } from "../src/files/sealed.js";
+import { test } from "./support/test.js";
 
 interface Vector {
   readonly key: string;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { test, type TestContext } from "node:test";
+import type { TestContext } from "node:test";
 import { ApolloClient, ApolloLink, gql, HttpLink, InMemoryCache, ServerError, type TypedDocumentNode } from "@apollo/client";
 import { RetryLink } from "@apollo/client/link/retry";
 import { GraphQLWsLink } from "@apollo/client/link/subscriptions";
@@ -15,6 +15,7 @@ import { WebSocket } from "ws";
 import { tokenOf, unique } from "./support/devices.js";
 import { until, type Addresses } from "./support/place.js";
 import { freePorts } from "./support/ports.js";
+import { test } from "./support/test.js";
 
 const { folder, servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const url = `${servers[0] ?? ""}/v1/graphql`;

@@ -3,12 +3,13 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { test, type TestContext } from "node:test";
+import type { TestContext } from "node:test";
 import type { Task } from "messenger-sdk";
 import { Integrations, verifyWebhook, type WebhookRequest } from "messenger-sdk/integrations";
 import { SseParser, type ServerSentEvent } from "../dist/integrations/sse.js";
 import { FakeServer } from "./support/fake-server.js";
 import { randomOf } from "./support/proxy.js";
+import { test } from "./support/test.js";
 
 const secretOf = (byte: number, length: number): string => `whsec_${Buffer.alloc(length, byte).toString("base64")}`;
 const [NEW, OLD, OTHER] = [secretOf(1, 32), secretOf(2, 24), secretOf(3, 32)];

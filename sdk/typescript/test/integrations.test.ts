@@ -6,12 +6,13 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { test, type TestContext } from "node:test";
+import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { Messenger } from "messenger-sdk";
 import { Integrations, verifyWebhook, type TaskCallback, type WebhookEvent, type WebhookRequest } from "messenger-sdk/integrations";
 import { tokenOf, unique } from "./support/devices.js";
 import { until, type Addresses } from "./support/place.js";
+import { test } from "./support/test.js";
 
 const { folder, servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 

@@ -1,9 +1,9 @@
 /** What a client does about rare frames, refusals and faults of its own. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { Live, Messenger, Session, memoryStorage, tokensOf, type KeptMessage, type LiveFrame, type LiveState } from "messenger-sdk";
 import { FakeServer, message, token } from "./support/fake-server.js";
 import { until } from "./support/place.js";
+import { test } from "./support/test.js";
 
 interface Watched {
   readonly server: FakeServer;

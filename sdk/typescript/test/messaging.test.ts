@@ -1,10 +1,10 @@
 /** Mentions, reply threads, forwarding and personal deletions, in both kinds of thread. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { fieldsOf, marked, mention, mentionsOf, unmarked, type KeptMessage, type ReplyThreadState } from "messenger-sdk";
 import { isUpload, readableUsers, TestDevice, users } from "./support/devices.js";
 import { until } from "./support/place.js";
 import { randomOf } from "./support/proxy.js";
+import { test } from "./support/test.js";
 
 const texts = (messages: readonly KeptMessage[]): string[] => messages.map(({ text }) => text);
 

@@ -1,10 +1,10 @@
 /** The scenarios, in Node. */
 import { join } from "node:path";
-import { test } from "node:test";
 import { openEncryption } from "messenger-sdk/encryption";
 import { fileStorage } from "messenger-sdk/node";
 import { placeOf, type Addresses } from "./support/place.js";
 import { scenarios, type Note } from "./support/scenarios.js";
+import { test } from "./support/test.js";
 
 const addresses = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const place = placeOf(addresses, "node", {

@@ -1,6 +1,5 @@
 /** Order, retries and refusals of what is sent; typing notices. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { memoryStorage, MessengerError, type KeptMessage } from "messenger-sdk";
 import type { Api } from "../src/api.js";
 import { Backoff } from "../src/backoff.js";
@@ -9,6 +8,7 @@ import { Kinds } from "../src/messages/kinds.js";
 import { Outbox } from "../src/messages/outbox.js";
 import { Typing } from "../src/realtime/typing.js";
 import { message } from "./support/fake-server.js";
+import { test } from "./support/test.js";
 
 const sentAs = (text: string): KeptMessage => textOf(message(1, text));
 

@@ -4,10 +4,10 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Addresses } from "./support/place.js";
 import { until } from "./support/place.js";
+import { test } from "./support/test.js";
 
 const { folder, servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const root = fileURLToPath(new URL("..", import.meta.url));

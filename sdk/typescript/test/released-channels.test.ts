@@ -1,12 +1,13 @@
 /** The SDK of release 0.2.0, whose user is a member of a channel. It cannot read the channel, and everything else must keep working. */
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
-import { test, type TestContext } from "node:test";
+import type { TestContext } from "node:test";
 import { gunzipSync } from "node:zlib";
 import type { Messenger, OpenEncryption } from "messenger-sdk";
 import { tokenOf, unique } from "./support/devices.js";
 import { until, type Addresses } from "./support/place.js";
 import { openReleasedEncryption } from "./released-device.js";
+import { test } from "./support/test.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 

@@ -4,12 +4,13 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { test, type TestContext } from "node:test";
+import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Messenger } from "messenger-sdk";
 import { openEncryption } from "messenger-sdk/encryption";
 import { fileStorage } from "messenger-sdk/node";
 import { until, type Addresses } from "./support/place.js";
+import { test } from "./support/test.js";
 
 const { folder } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 /** The sample's cluster metadata fixes its ports. */

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
 import { memoryStorage, type Storage } from "messenger-sdk";
 import { fileStorage } from "messenger-sdk/node";
+import { test } from "./support/test.js";
 
 async function keepsThings(storage: Storage): Promise<void> {
   await Promise.all(Array.from({ length: 50 }, (_, at) => storage.set(`a/${String(at).padStart(2, "0")}`, String(at))));

@@ -1,8 +1,8 @@
 /** Roles, rules, invites, bans, metadata and retention of `messenger-sdk/team`, against a cluster. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { Groups, inviteCode, inviteLink, Invites, may, Retention } from "messenger-sdk/team";
 import { isUpload, TestDevice, users, type Upload } from "./support/devices.js";
+import { test } from "./support/test.js";
 
 async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   const found: T[] = [];

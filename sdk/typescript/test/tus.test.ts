@@ -1,9 +1,9 @@
 /** Resumable uploads by a client that others wrote. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { Messenger } from "messenger-sdk";
 import { Upload, type UploadOptions } from "tus-js-client";
 import type { Addresses } from "./support/place.js";
+import { test } from "./support/test.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const [first = "", second = ""] = servers;

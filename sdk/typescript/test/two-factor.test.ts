@@ -1,11 +1,11 @@
 /** Two-factor sign-in against a cluster. Passkeys are tested in the web client, with a virtual authenticator. */
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
-import { test } from "node:test";
 import { Api, Messenger } from "messenger-sdk";
 import { canUsePasskeys, challengeOf, TwoFactor } from "messenger-sdk/team";
 import { unique } from "./support/devices.js";
 import type { Addresses } from "./support/place.js";
+import { test } from "./support/test.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const password = "correct horse battery";

@@ -1,10 +1,10 @@
 /** A program that supplies its own `Encryption`, written for release 0.2.0. `npm run check` verifies that it still compiles. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { Messenger, type Encryption, type EncryptionOptions, type KeptMessage } from "messenger-sdk";
 import { openEncryption } from "messenger-sdk/encryption";
 import { readableUsers, tokenOf, unique } from "../support/devices.js";
 import { until, type Addresses } from "../support/place.js";
+import { test } from "../support/test.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 

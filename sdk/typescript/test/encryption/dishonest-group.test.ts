@@ -1,9 +1,9 @@
 /** A dishonest node replays group messages, or gives them to devices that are not their recipients. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import type { Message } from "messenger-sdk";
 import { isUpload, requestResend, users, type TestDevice, type Upload } from "../support/devices.js";
 import type { NodeRequest } from "../support/node-proxy.js";
+import { test } from "../support/test.js";
 
 /** Returns a valid message id that differs from `id`. */
 const otherId = (id: string): string => id.slice(0, -4) + (id.endsWith("ZZZZ") ? "YYYY" : "ZZZZ");

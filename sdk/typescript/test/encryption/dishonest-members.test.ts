@@ -1,9 +1,10 @@
 /** A dishonest node lies about who is in a thread. Where release 0.2.0 is vulnerable, the same attack also runs against its module. */
 import assert from "node:assert/strict";
-import { test, type TestContext } from "node:test";
+import type { TestContext } from "node:test";
 import type { EncryptionError, Message, Thread } from "messenger-sdk";
 import { isUpload, TestDevice, users, usersOf, type Upload, type Version } from "../support/devices.js";
 import { problem, type Interceptor } from "../support/node-proxy.js";
+import { test } from "../support/test.js";
 
 const SECRET = "the secret";
 

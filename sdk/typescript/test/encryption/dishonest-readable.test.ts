@@ -1,10 +1,10 @@
 /** A dishonest node presents an encrypted thread as readable, to obtain plain text or to forge messages. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { memoryStorage, type Message, type MessengerError } from "messenger-sdk";
 import { isUpload, readableUsers, users, usersOf, type TestDevice } from "../support/devices.js";
 import { problem, type Interceptor } from "../support/node-proxy.js";
 import { until } from "../support/place.js";
+import { test } from "../support/test.js";
 
 const SECRET = "the secret";
 const FORGED = "forged by the server";

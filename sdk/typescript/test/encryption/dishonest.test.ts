@@ -3,10 +3,11 @@
  * module, which proves that the attack is real.
  */
 import assert from "node:assert/strict";
-import { test, type TestContext } from "node:test";
+import type { TestContext } from "node:test";
 import type { KeptMessage, Message } from "messenger-sdk";
 import { requestResend, TestDevice, users, usersOf, type Version } from "../support/devices.js";
 import type { Interceptor } from "../support/node-proxy.js";
+import { test } from "../support/test.js";
 
 const SECRET = "the secret";
 

@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { test } from "node:test";
 import { Messenger, type CallCluster, type KeptMessage } from "messenger-sdk";
 import { memoryDisk, type Disk } from "../../dist/encryption/disk.js";
 import { peekWithCopy } from "../../dist/encryption/peek.js";
 import { isUpload, TestDevice, users, type Upload } from "../support/devices.js";
 import type { NodeRequest } from "../support/node-proxy.js";
 import { until } from "../support/place.js";
+import { test } from "../support/test.js";
 
 const LONG = "0123456789".repeat(6_000);
 const EDITED = "9876543210".repeat(6_000);

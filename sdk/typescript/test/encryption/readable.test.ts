@@ -1,11 +1,12 @@
 /** Server-readable threads, search, edit history and the account queries, against an honest cluster. */
 import assert from "node:assert/strict";
-import { test, type TestContext } from "node:test";
+import type { TestContext } from "node:test";
 import { Messenger, type KeptMessage, type MessengerError } from "messenger-sdk";
 import { isUpload, readableUsers, tokenOf, unique, users } from "../support/devices.js";
 import { FakeServer, token } from "../support/fake-server.js";
 import { problem } from "../support/node-proxy.js";
 import { until, type Addresses } from "../support/place.js";
+import { test } from "../support/test.js";
 
 const { servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 const READABLE = { encryption: "server" } as const;

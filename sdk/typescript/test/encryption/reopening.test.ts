@@ -1,9 +1,9 @@
 /** Opening a failed store again, with scripted devices. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import type { OpenDevice } from "../../src/encryption/device.js";
 import { DeviceFailed, reopening } from "../../src/encryption/reopening.js";
 import { EncryptionError } from "../../src/encryption/types.js";
+import { test } from "../support/test.js";
 
 const FAILURE = { code: "store", message: "the file was closed", retryable: false };
 const failing = (error: Error): OpenDevice => ({ call: () => Promise.reject(error), close: () => Promise.resolve() });

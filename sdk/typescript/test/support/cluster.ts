@@ -4,6 +4,8 @@ import { once } from "node:events";
 import { freePorts } from "./ports.js";
 
 const NODES = 3;
+/** Enough for every node to lead one. Each shard costs processor time even when it is idle. */
+const SHARDS = 3;
 const READY_WITHIN = 120_000;
 
 export interface Cluster {
@@ -32,7 +34,8 @@ export async function startCluster(folder: string, origin?: string): Promise<Clu
   const program = process.env["MESSENGER_BIN"];
   if (!program) throw new Error("MESSENGER_BIN is not set: name the messenger program to test against");
   const base = await freePorts(NODES);
-  const args = ["dev", "--nodes", String(NODES), "--base-port", String(base), "--data", folder, ...(origin ? ["--origin", origin] : [])];
+  const size = ["--nodes", String(NODES), "--shards", String(SHARDS)];
+  const args = ["dev", ...size, "--base-port", String(base), "--data", folder, ...(origin ? ["--origin", origin] : [])];
   const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
   await once(child, "spawn");
   let [output, errors] = ["", ""];

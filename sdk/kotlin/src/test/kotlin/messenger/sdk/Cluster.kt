@@ -29,7 +29,10 @@ private val READY = Regex("nodes? (is|are) ready")
 /** One node is enough here. The conformance suite covers failover. */
 object Cluster {
     private val binary = checkNotNull(System.getenv("MESSENGER_BIN")) { "set MESSENGER_BIN to the messenger binary to test against" }
-    private val root = Files.createTempDirectory("messenger-kotlin-").toFile()
+
+    // The JVM ignores TMPDIR.
+    private val temporary = File(System.getenv("TMPDIR") ?: System.getProperty("java.io.tmpdir"))
+    private val root = Files.createTempDirectory(temporary.toPath(), "messenger-kotlin-").toFile()
     private val data = root.resolve("cluster").path
     private val names = AtomicInteger()
     private val port = generateSequence { Random.nextInt(20_000, 30_000) }.first { base -> (0..2).all { isFree(base + it * 100) } }
