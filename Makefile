@@ -47,10 +47,11 @@ run: build ## build and start a local cluster of three nodes (RELEASE=1: the opt
 	@exec "$(MESSENGER)" dev
 endif
 
-check: ## before a commit: format, lint, and test the crates that changed (BASE=commit: since that commit)
+# The scripts run without a terminal's input, so `setup` comes first, in case it has to ask for a password.
+check: setup ## before a commit: format, lint, and test what the changes affect (BASE=commit: since that commit)
 	@.ci/check
 
-test: $(if $(CRATE)$(FILTER),setup web) ## run all tests (CRATE=gateway FILTER=pins: only some Rust tests)
+test: setup $(if $(CRATE)$(FILTER),web) ## run all tests (CRATE=gateway FILTER=pins: only some Rust tests)
 	@$(if $(CRATE)$(FILTER),.ci/rust-tests $(CRATE) -- $(FILTER),.ci/test)
 
 test-clients: build ## test the TypeScript SDK and the web client, in Node.js, Chromium and Firefox
@@ -66,15 +67,13 @@ test-upgrade: setup web ## upgrade a cluster of the previous release node by nod
 	  MESSENGER_PREVIOUS_BIN="$$previous" MESSENGER_BIN="$(MESSENGER)" cargo test --locked --tests --package messenger-tests \
 	  --package messenger-features --features messenger-tests/previous-release -- upgrade::previous
 
-lint: setup web ## check formatting, lints, types and links; with cargo-deny also licences and advisories
-	@.ci/lint
-	@if cargo deny --version >/dev/null 2>&1; then cargo deny --locked check && \
-	  cargo deny --locked --manifest-path sdk/Cargo.toml check --config deny.toml; \
-	else . .ci/lib; skip "licences and advisories" "cargo-deny is not installed (cargo install cargo-deny --locked)"; fi
+lint: setup web ## check formatting, lints, types, links, licences and security advisories
+	@.ci/lint all advisories
 
-format: ## format the Rust sources
+format: ## format the Rust sources, and the TypeScript and JavaScript files that .prettierignore does not list
 	@cargo fmt --all
 	@cargo fmt --all --manifest-path sdk/Cargo.toml
+	@.ci/format write
 
 wasm: ## rebuild the committed WebAssembly module after a change to client/ or proto/
 	@client/wasm/build
