@@ -31,8 +31,8 @@ pub use second_step::{Consent, FactorAnswer};
 pub use totp_secrets::Reencrypted;
 pub use upgrade::upgrade_names;
 
-use super::credentials;
 use crate::access::revocations::Revocations;
+use crate::accounts::credentials;
 use crate::accounts::{AccessToken, Accounts, Email, Password, RefreshToken, Username};
 use crate::actor::idempotency::IdempotencyKey;
 use futures_util::future::try_join_all;

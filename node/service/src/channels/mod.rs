@@ -4,10 +4,10 @@
 //! Must not know: who is a server admin. The caller checks that.
 //! Invariants: a page of the directory fails if a shard does not respond, so following the cursors never skips a channel.
 
-use super::{threads, users};
 use crate::actor::Actor;
 use crate::actor::idempotency::Origin;
 use crate::integrations::bot_commands::require_version;
+use crate::{threads, users};
 use messenger_proto::channel::{
     ChannelChange, ChannelEntry, ChannelPlace, ChannelPreview, ChannelPreviewQuery, ChannelVisibility, ChannelsAnswer,
     ChannelsQuery, DEFAULT_CHANNELS_MAX, DefaultChannelsQuery, JoinBasis, JoinChannel, MemberPlace, MembersAnswer,

@@ -12,9 +12,9 @@ pub mod thread_invites;
 pub(crate) use list::ask_shards;
 pub use list::{accepted_by, active, of_user, summaries};
 
-use super::channels;
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
+use crate::channels;
 use crate::files::assets;
 use crate::users::contacts;
 use messenger_base::config::ThreadsConfig;

@@ -9,11 +9,11 @@ pub mod exports;
 pub mod presence;
 pub mod profiles;
 
-use super::threads;
 use crate::access::revocations::Revocations;
 use crate::accounts::credentials;
 use crate::actor::Actor;
 use crate::actor::idempotency::Origin;
+use crate::threads;
 use messenger_proto::command::{SetBlock, SetPrivacy};
 use messenger_proto::ephemeral::{BlockChange, Ephemeral, Presence, PrivacyChange};
 use messenger_proto::error::{ErrorCode, Refusal};

@@ -3668,6 +3668,8 @@ export interface components {
         };
         /** @description A new incoming webhook, with its secret. */
         CreatedIncomingWebhook: {
+            /** @description False if the webhook has ended with its creator's password, session or API key, and while its creator is suspended. */
+            active: boolean;
             /** @description The API key that created it. The webhook stops working when that key is revoked or expires. */
             api_key_id: components["schemas"]["DeviceId"] | null;
             created_at: components["schemas"]["Time"];
@@ -3685,6 +3687,8 @@ export interface components {
         };
         /** @description A new invite link, with its code. */
         CreatedThreadInvite: {
+            /** @description False if the link has expired, is used up or has ended with its API key, and while its creator is suspended. */
+            active: boolean;
             code: string;
             created_at: components["schemas"]["Time"];
             created_by: components["schemas"]["UserId"];
@@ -4161,6 +4165,8 @@ export interface components {
         };
         /** @description An incoming webhook, without its secret. */
         IncomingWebhook: {
+            /** @description False if the webhook has ended with its creator's password, session or API key, and while its creator is suspended. */
+            active: boolean;
             /** @description The API key that created it. The webhook stops working when that key is revoked or expires. */
             api_key_id: components["schemas"]["DeviceId"] | null;
             created_at: components["schemas"]["Time"];
@@ -5745,6 +5751,8 @@ export interface components {
         ThreadId: string;
         /** @description An invite link, without its code. */
         ThreadInvite: {
+            /** @description False if the link has expired, is used up or has ended with its API key, and while its creator is suspended. */
+            active: boolean;
             created_at: components["schemas"]["Time"];
             created_by: components["schemas"]["UserId"];
             expires_at: components["schemas"]["Time"] | null;

@@ -1,0 +1,95 @@
+//! The execution of queries at a replica.
+//!
+//! Owns: passing the read gate, and repeating a query that waits for the outbox or the search index, up to its deadline.
+//! Must not know: what a query means.
+
+use super::{ANSWER_TAKES, Replica, overloaded};
+use crate::group::reads::Readable;
+use crate::search::{IndexReader, Waiting};
+use messenger_machine::tables::TableError;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::query::{Query, QueryResult};
+use messenger_proto::rpc::{Redirect, ShardOutcome};
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
+
+/// How long a query waits for consensus while the disk does not answer.
+const STUCK_READ: Duration = Duration::from_millis(500);
+
+/// The result of one attempt at a query.
+#[allow(
+    clippy::large_enum_variant,
+    reason = "nearly every attempt is done, and boxing would cost each read an allocation"
+)]
+enum Attempt {
+    Done(QueryResult),
+    /// A thread of the query has not finished adding the viewer.
+    AwaitsOutbox,
+    /// The index is behind or busy.
+    AwaitsIndex(Box<Waiting>),
+}
+
+impl Replica {
+    /// Answers a query.
+    pub async fn query(&self, query: &Query, deadline: Instant) -> ShardOutcome {
+        // With a disk that does not answer it may read what it has, unless its core waits for it.
+        let patience = if self.0.stall.is_stuck() { deadline.min(Instant::now() + STUCK_READ) } else { deadline };
+        match timeout_at(patience, self.0.gate.pass()).await {
+            Err(_) => return ShardOutcome::Redirect(Redirect { leader: None }),
+            Ok(Readable::NotLeader(leader)) => return ShardOutcome::Redirect(Redirect { leader }),
+            Ok(Readable::Overloaded) => return ShardOutcome::Refused(overloaded()),
+            Ok(Readable::Yes) => {}
+        }
+        let mut progress = self.0.outbox.progress();
+        let limit = deadline.checked_sub(ANSWER_TAKES + self.0.quiescence.round_trip()).unwrap_or(deadline);
+        let mut waiting = None;
+        loop {
+            progress.mark_unchanged();
+            let (replica, copy, earlier) = (self.clone(), query.clone(), waiting.take());
+            // Rows that are not in memory take the disk's time, and a page of them many times that.
+            let attempt = match self.0.readers.run(move || replica.attempt(copy, earlier, limit)).await {
+                // The rows may have been destroyed during the read.
+                Ok(Ok(_)) if self.0.has_stopped.load(Ordering::Acquire) => {
+                    return ShardOutcome::Redirect(Redirect { leader: None });
+                }
+                Ok(Ok(attempt)) => attempt,
+                Ok(Err(error)) => return self.unreadable(&error.to_string()),
+                Err(_) => return self.unreadable("the query panicked or was cancelled"),
+            };
+            let ready = match attempt {
+                Attempt::Done(result) => return result.map_or_else(ShardOutcome::Refused, ShardOutcome::Answer),
+                Attempt::AwaitsOutbox => {
+                    self.0.outbox.wake();
+                    timeout_at(limit, progress.changed()).await.ok().and_then(Result::ok).ok_or_else(arriving)
+                }
+                Attempt::AwaitsIndex(state) => Box::pin(self.0.search.ready(waiting.insert(state), limit)).await,
+            };
+            if let Err(refusal) = ready {
+                return ShardOutcome::Refused(refusal);
+            }
+        }
+    }
+
+    /// Executes a query once, on a reader thread.
+    fn attempt(&self, query: Query, waiting: Option<Box<Waiting>>, deadline: Instant) -> Result<Attempt, TableError> {
+        let view = self.0.reader.view();
+        let Some(shard) = self.0.group.shard() else {
+            return messenger_machine::meta::answer(&view, &query).map(Attempt::Done);
+        };
+        let Some(query) = messenger_machine::answerable(&view, query)? else { return Ok(Attempt::AwaitsOutbox) };
+        let mut index = IndexReader { search: &self.0.search, shard, rows: &self.0.reader, deadline, waiting };
+        let result = messenger_machine::answer(&view, &mut index, &query, self.0.clock.agreed())?;
+        let attempt = result.map(Attempt::Done).or(index.waiting.map(Attempt::AwaitsIndex));
+        attempt.ok_or_else(|| TableError("the index neither answered nor waits".into()))
+    }
+
+    fn unreadable(&self, why: &str) -> ShardOutcome {
+        self.0.reader.fail("executing a query", why);
+        ShardOutcome::Refused(Refusal::new(ErrorCode::Internal, "the shard's data can't be read"))
+    }
+}
+
+fn arriving() -> Refusal {
+    Refusal::new(ErrorCode::Unavailable, "the thread has not finished adding its new member; try again shortly")
+}
