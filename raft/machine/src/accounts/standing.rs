@@ -181,7 +181,7 @@ pub(crate) fn session_revoked<T: Tables>(
     }
     // A device is listed when it creates a credential, so an unknown id has none and must not fill the list of revoked sessions.
     let has_link = account.session_links.iter().any(|link| link.device == *device);
-    if !has_link && !keys::is_known(&step.rows, user, device)? {
+    if !has_link && !keys::may_have_been_used(&step.rows, user, device)? {
         return Ok(());
     }
     unlink(&mut account, |linked_on| linked_on == device);

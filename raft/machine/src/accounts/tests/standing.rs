@@ -142,6 +142,19 @@ fn deleting_unknown_devices_ends_no_credential() {
 }
 
 #[test]
+fn a_device_can_be_revoked_after_its_record_was_evicted() {
+    let mut shard = shard_with(Version::NINE, admin());
+    let issuer = account(&shard).issuer(&user("ann"), &device("phone"));
+    shard.run(ListDevice { user: user("ann"), device: device("phone") }.into()).unwrap();
+    for number in 0..messenger_proto::limits::CONNECTED_DEVICES_MAX {
+        shard.now += 1;
+        shard.run(ListDevice { user: user("ann"), device: device(&format!("d{number}")) }.into()).unwrap();
+    }
+    revoke_phone(&mut shard);
+    assert!(!account(&shard).honors(Some(&issuer)));
+}
+
+#[test]
 fn a_known_device_can_be_revoked_after_it_signed_out() {
     let (user, device, id) = (user("ann"), device("phone"), SignInId([1; 16]));
     let list = ListDevice { user: user.clone(), device: device.clone() };

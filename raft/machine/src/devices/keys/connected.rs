@@ -7,6 +7,7 @@
 
 use crate::devices::rows::connected_device::{ConnectedDeviceKey, ConnectedDeviceRow};
 use crate::devices::rows::device::DeviceKey;
+use crate::devices::rows::devices::{DevicesKey, DevicesRow};
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
@@ -17,6 +18,7 @@ use messenger_proto::command::Command;
 use messenger_proto::ids::{DeviceId, RegistrationId, UserId};
 use messenger_proto::keys::{DeviceInfo, ListDevice};
 use messenger_proto::limits::CONNECTED_DEVICES_MAX;
+use messenger_proto::version::Version;
 
 impl Rule for ListDevice {
     fn own_user(&self) -> Option<&UserId> {
@@ -38,6 +40,11 @@ pub(crate) fn list<T: Tables>(step: &mut Step<'_, T>, op: &ListDevice) -> Result
         let left = listed.len().saturating_add(1).saturating_sub(CONNECTED_DEVICES_MAX);
         for (key, _) in listed.iter().take(left) {
             step.delete(key);
+        }
+        if left > 0 && step.shard.version >= Version::NINE {
+            let key = DevicesKey { user: user.clone() };
+            let counts = step.get(&key)?.unwrap_or_default();
+            step.put(&key, &DevicesRow { has_forgotten: true, ..counts });
         }
         let key = ConnectedDeviceKey { user: user.clone(), device: device.clone() };
         step.put(&key, &ConnectedDeviceRow { since: step.now });

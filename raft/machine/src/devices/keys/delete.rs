@@ -39,8 +39,14 @@ impl Rule for DeleteDevice {
     }
 }
 
+/// Whether a device may have been in use: it is known, or its record may have been evicted.
+pub(crate) fn may_have_been_used(tables: &impl Tables, user: &UserId, device: &DeviceId) -> Result<bool, TableError> {
+    let counts = rows::get(tables, &DevicesKey { user: user.clone() })?;
+    Ok(counts.is_some_and(|counts| counts.has_forgotten) || is_known(tables, user, device)?)
+}
+
 /// Whether a device has signed in, published keys or been listed, even if it has been deleted since.
-pub(crate) fn is_known(tables: &impl Tables, user: &UserId, device: &DeviceId) -> Result<bool, TableError> {
+fn is_known(tables: &impl Tables, user: &UserId, device: &DeviceId) -> Result<bool, TableError> {
     let past = rows::get(tables, &DevicePastKey { user: user.clone(), device: device.clone() })?;
     Ok(past.is_some_and(|past| !past.is_unused)
         || rows::get(tables, &SignInKey { user: user.clone(), device: device.clone() })?.is_some()
@@ -126,7 +132,8 @@ fn remember<T: Tables>(
     counts.deleted = counts.deleted.saturating_add(is_counted.into());
     step.put(key, past);
     if counts.deleted as usize > DELETED_DEVICES_MAX {
-        forget_oldest(step, &key.user)?;
+        let was_used = forget_oldest(step, &key.user)?;
+        counts.has_forgotten |= was_used && step.shard.version >= Version::NINE;
         counts.deleted = counts.deleted.saturating_sub(1);
     }
     step.put(&DevicesKey { user: key.user.clone() }, &counts);
@@ -134,15 +141,14 @@ fn remember<T: Tables>(
     Ok(())
 }
 
-/// Forgets the device that was deleted first, of those that did not come back.
-fn forget_oldest<T: Tables>(step: &mut Step<'_, T>, user: &UserId) -> Result<(), Stop> {
+/// Forgets the device that was deleted first, of those that did not come back. Returns whether that device was ever in use.
+fn forget_oldest<T: Tables>(step: &mut Step<'_, T>, user: &UserId) -> Result<bool, Stop> {
     let present: BTreeSet<_> = devices(&step.rows, user)?.into_iter().map(|(key, _)| key.device).collect();
     let mut all = KeyWriter::of::<DevicePastKey>();
     let range = all.slotted_user(user).range();
     let pasts = rows::collect::<DevicePastKey>(&step.rows, &range, Direction::Forward, usize::MAX)?;
     let gone = pasts.into_iter().filter(|(key, _)| !present.contains(&key.device));
-    if let Some((key, _)) = gone.min_by_key(|(_, past)| past.revoked_at) {
-        step.delete(&key);
-    }
-    Ok(())
+    let Some((key, past)) = gone.min_by_key(|(_, past)| past.revoked_at) else { return Ok(false) };
+    step.delete(&key);
+    Ok(!past.is_unused)
 }

@@ -18,7 +18,7 @@ pub(crate) mod spent;
 mod take;
 
 pub(crate) use connected::list;
-pub(crate) use delete::{delete, is_known, revoke_tokens};
+pub(crate) use delete::{delete, may_have_been_used, revoke_tokens};
 
 use super::rows::device::{DeviceKey, DeviceRow};
 use crate::engine::rows;

@@ -36,6 +36,8 @@ messenger_proto::wire_struct! {
         1 => devices: u32,
         /// Pasts that are kept of devices that have none.
         2 => deleted: u32,
+        /// Whether a bound has evicted the record of a device that was in use. Set from version 9.
+        3 => has_forgotten: bool,
     }
 }
 
@@ -57,8 +59,8 @@ mod tests {
         }
 
         #[test]
-        fn rows_round_trip(devices: u32, deleted: u32) {
-            row_round_trips(&DevicesRow { devices, deleted });
+        fn rows_round_trip(devices: u32, deleted: u32, has_forgotten: bool) {
+            row_round_trips(&DevicesRow { devices, deleted, has_forgotten });
         }
     }
 
