@@ -75,7 +75,7 @@ impl Words {
         Self { code }
     }
 
-    /// Whether `name` stands there as a word of its own.
+    /// Whether `name` occurs as a whole word.
     pub(super) fn contains(&self, name: &str) -> bool {
         let is_word = |c: char| c.is_alphanumeric() || c == '_';
         self.code.match_indices(name).any(|(at, _)| {

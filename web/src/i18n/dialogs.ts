@@ -113,7 +113,7 @@ const en = {
   webhooks: "Incoming webhooks", webhooksHint: "A webhook lets another service post to this group under your name. The service sends {\"text\": \"…\"} to a secret URL.",
   webhookName: "Name of the service", createWebhook: "Create webhook", webhookUrl: "Webhook URL", copyWebhookUrl: "Copy URL",
   webhookUrlHint: "Copy this URL now. It won’t be shown again. Anyone who has it can post to this group as you.",
-  webhookEnded: "Ended with its creator’s password or session",
+  webhookEnded: "Inactive",
   noWebhooks: "This group has no webhooks.", tooManyWebhooks: "You’ve reached the limit for webhooks. Revoke one first.", postsAs: (name: string) => `Posts as ${name}`,
   revoke: "Revoke", revokeAsk: (name: string) => `Revoke “${name}”?`, revokeHint: "Its URL will stop working. Messages that it posted will stay.",
 };
@@ -227,7 +227,7 @@ const de: typeof en = {
   webhooks: "Eingehende Webhooks", webhooksHint: "Über einen Webhook kann ein anderer Dienst in deinem Namen in diese Gruppe schreiben. Dazu sendet er {\"text\": \"…\"} an eine geheime URL.",
   webhookName: "Name des Dienstes", createWebhook: "Webhook erstellen", webhookUrl: "Webhook-URL", copyWebhookUrl: "URL kopieren",
   webhookUrlHint: "Kopiere diese URL jetzt. Sie wird nicht noch einmal angezeigt. Wer sie kennt, kann in deinem Namen in diese Gruppe schreiben.",
-  webhookEnded: "Mit dem Passwort oder der Sitzung des Erstellers beendet",
+  webhookEnded: "Inaktiv",
   noWebhooks: "Diese Gruppe hat keine Webhooks.", tooManyWebhooks: "Du hast die Höchstzahl an Webhooks erreicht. Widerrufe zuerst einen.", postsAs: (name) => `Schreibt als ${name}`,
   revoke: "Widerrufen", revokeAsk: (name) => `„${name}“ widerrufen?`, revokeHint: "Die URL funktioniert dann nicht mehr. Bereits gesendete Nachrichten bleiben erhalten.",
 };

@@ -55,7 +55,7 @@ async function runCluster(nodes, base, data, store) {
   const processOf = (node) => Number(new RegExp(`node ${node}\\b.*process (\\d+)`).exec(said)?.[1]);
   for (let node = 1; node <= nodes; node++) adopt(processOf(node));
   return {
-    /** What a pattern finds in what the program prints, mails among it, once that is there. */
+    /** Waits until the output matches the pattern, and returns the match. */
     async heard(pattern) {
       for (const until = Date.now() + WAIT_MS; Date.now() < until; await new Promise((resolve) => setTimeout(resolve, 50))) {
         const found = pattern.exec(said);
@@ -94,7 +94,7 @@ export async function startCluster({ nodes = 1, store = FOLDER } = {}) {
       const process_id = running.processOf(node);
       assert.ok(killGroup(process_id), `node ${node} is running`);
     },
-    /** Starts all nodes anew. `change` is given each configuration and says the next. */
+    /** Restarts all nodes. `change` receives each configuration and returns the new one. */
     async configure(change) {
       await running.stop("SIGINT");
       for (let node = 1; node <= nodes; node++) {

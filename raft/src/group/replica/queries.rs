@@ -14,7 +14,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// How long a query waits for consensus while the disk does not answer.
+/// How long a query waits for consensus while the disk is stalled.
 const STUCK_READ: Duration = Duration::from_millis(500);
 
 /// The result of one attempt at a query.
@@ -33,7 +33,7 @@ enum Attempt {
 impl Replica {
     /// Answers a query.
     pub async fn query(&self, query: &Query, deadline: Instant) -> ShardOutcome {
-        // With a disk that does not answer it may read what it has, unless its core waits for it.
+        // With a stalled disk, the replica can still serve reads unless consensus waits for the disk.
         let patience = if self.0.stall.is_stuck() { deadline.min(Instant::now() + STUCK_READ) } else { deadline };
         match timeout_at(patience, self.0.gate.pass()).await {
             Err(_) => return ShardOutcome::Redirect(Redirect { leader: None }),
@@ -81,7 +81,7 @@ impl Replica {
         let mut index = IndexReader { search: &self.0.search, shard, rows: &self.0.reader, deadline, waiting };
         let result = messenger_machine::answer(&view, &mut index, &query, self.0.clock.agreed())?;
         let attempt = result.map(Attempt::Done).or(index.waiting.map(Attempt::AwaitsIndex));
-        attempt.ok_or_else(|| TableError("the index neither answered nor waits".into()))
+        attempt.ok_or_else(|| TableError("the index returned neither a result nor a wait state".into()))
     }
 
     fn unreadable(&self, why: &str) -> ShardOutcome {

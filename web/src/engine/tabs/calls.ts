@@ -115,7 +115,7 @@ export interface WebhookInfo {
   name: string;
   sender: string;
   created: Millis;
-  /** A new password of `sender` has ended it. */
+  /** Posts are rejected, because its creator's password, session or API key has ended, or the creator is suspended. */
   ended: boolean;
 }
 
