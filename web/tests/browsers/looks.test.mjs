@@ -10,7 +10,7 @@ async function look(page, what) {
   const problems = [];
   for (const colorScheme of ["light", "dark"]) {
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
-    const named = await violationsOf(page, { onlyColors: colorScheme === "dark" });
+    const named = await violationsOf(page);
     problems.push(...named.map((problem) => `${what}, ${colorScheme}: ${problem}`));
   }
   const { width, wanted } = await page.evaluate(() => ({ width: innerWidth, wanted: document.documentElement.scrollWidth }));

@@ -15,7 +15,7 @@ async function look(page, name) {
   for (const colorScheme of ["dark", "light"]) {
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}-${colorScheme}.png`) });
-    assert.deepEqual(await violationsOf(page, { onlyColors: colorScheme === "light" }), [], `${name}, ${colorScheme}`);
+    assert.deepEqual(await violationsOf(page), [], `${name}, ${colorScheme}`);
   }
 }
 

@@ -7,21 +7,20 @@ const source = await readFile(new URL("../../node_modules/axe-core/axe.min.js", 
 /**
  * Returns one line for each rule that the page violates.
  * @param {import("playwright-core").Page} page
- * @param {{ onlyColors?: boolean }} options `onlyColors` is for a page that was just checked in the other theme.
  * @returns {Promise<string[]>}
  */
-export async function violationsOf(page, { onlyColors = false } = {}) {
+export async function violationsOf(page) {
   // The page's policy blocks script tags, so axe is loaded through the debugger.
   if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(source);
-  return page.evaluate(async (onlyColors) => {
+  return page.evaluate(async () => {
     const { axe } = globalThis;
     // A rule's impact is the impact of all its violations, so the rules with a lower one need not run.
-    const isNeeded = ({ impact, tags }) => impact !== "minor" && impact !== "moderate" && (!onlyColors || tags.includes("cat.color"));
+    const isNeeded = ({ impact }) => impact !== "minor" && impact !== "moderate";
     const rules = Object.fromEntries(axe._audit.rules.filter((rule) => !isNeeded(rule)).map(({ id }) => [id, { enabled: false }]));
     const { violations } = await axe.run(document, { rules, resultTypes: ["violations"], selectors: false });
     const describe = ({ html, any }) => `${html.slice(0, 200)} ${any[0]?.message ?? ""}`;
     return violations
       .filter(({ impact }) => impact === "serious" || impact === "critical")
       .map(({ id, nodes }) => `${id}: ${nodes.slice(0, 3).map(describe).join(" | ")}`);
-  }, onlyColors);
+  });
 }

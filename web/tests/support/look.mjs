@@ -17,7 +17,7 @@ export async function look(page, name) {
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     await page.evaluate(() => Promise.allSettled(document.getAnimations().filter((animation) => "transitionProperty" in animation).map(({ finished }) => finished)));
     if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}-${device}-${colorScheme}.png`) });
-    assert.deepEqual(await violationsOf(page, { onlyColors: colorScheme === "light" }), [], `${name}, ${colorScheme}`);
+    assert.deepEqual(await violationsOf(page), [], `${name}, ${colorScheme}`);
   }
   const tooWide = await page.evaluate(() =>
     [...document.querySelectorAll("html, dialog[open] > .body, .invitation")].filter((element) => element.scrollWidth > element.clientWidth).map(({ tagName, className }) => `${tagName}.${className}`),
