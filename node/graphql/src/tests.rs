@@ -44,10 +44,9 @@ fn repeated(count: usize, each: impl Fn(usize) -> String) -> String {
 
 #[test]
 fn the_published_schema_is_current() {
-    let (path, sdl) =
-        (Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/apps/schema.graphql"), schema::build().sdl());
+    let (path, sdl) = (Path::new("../../docs/apps/schema.graphql"), schema::build().sdl());
     if std::env::var_os("UPDATE_DOCS").is_some() {
-        std::fs::write(&path, &sdl).unwrap();
+        std::fs::write(path, &sdl).unwrap();
     }
     let published = std::fs::read_to_string(path).unwrap_or_default();
     assert!(published == sdl, "docs/apps/schema.graphql is out of date; run this test with UPDATE_DOCS=1");

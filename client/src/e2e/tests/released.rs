@@ -8,7 +8,7 @@ use std::path::Path;
 
 /// A copy of the folder of a user's `terminal`, opened.
 fn open(version: &str, user: &UserId, copy: &Path) -> KeyStore {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/e2e/tests/released").join(version).join(user.as_str());
+    let folder = Path::new("src/e2e/tests/released").join(version).join(user.as_str());
     std::fs::create_dir(copy).unwrap();
     for file in ["key", "store"] {
         std::fs::write(copy.join(file), std::fs::read(folder.join(file)).unwrap()).unwrap();
