@@ -44,9 +44,13 @@ export class People {
     while (this.wanted.size > 0) {
       const ids = [...this.wanted].slice(0, BATCH);
       for (const id of ids) this.wanted.delete(id);
+      const before = new Map(ids.map((id) => [id, this.known.get(id)]));
       try {
         const { users } = await this.api.get("/v1/users", { query: { ids: ids.join(",") } });
-        await this.keep(users.map(personOf));
+        // A profile that changed during the request may be newer than the response, so it is requested again.
+        const changed = ids.filter((id) => this.known.get(id) !== before.get(id));
+        for (const id of changed) this.wanted.add(id);
+        await this.keep(users.map(personOf).filter(({ id }) => !changed.includes(id)));
       } catch {
         // They are called by their ids until they are wanted again.
         return;
