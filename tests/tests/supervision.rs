@@ -8,11 +8,11 @@ use std::process::Command;
 
 /// Runs a shell script in place of a test binary, checks that no file remains, and returns the exit status and the output.
 fn supervise(seconds: &str, script: &str) -> (Option<i32>, String) {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().expect("a temporary directory");
     let mut command = Command::new(workspace::root().join(".ci/supervise"));
     command.args([seconds, "disk", "sh", "-c", script]).env("TMPDIR", directory.path()).env_remove("TEST_TIMEOUT");
-    let output = command.output().unwrap();
-    assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0, "{output:?}");
+    let output = command.output().expect("the supervisor starts");
+    assert_eq!(std::fs::read_dir(directory.path()).expect("the directory is readable").count(), 0, "{output:?}");
     (output.status.code(), printed(&output))
 }
 
