@@ -1,8 +1,5 @@
 //! Build script of the command: finds the commit for `messenger --version`, and links RocksDB like the other crates.
 
-#[path = "../../raft/link.rs"]
-mod link;
-
 use std::path::Path;
 use std::process::Command;
 
@@ -26,7 +23,7 @@ fn checked_out() -> Option<String> {
 }
 
 fn main() {
-    link::main();
+    messenger_link::rocksdb();
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-env-changed=SOURCE_COMMIT");
     let commit = std::env::var("SOURCE_COMMIT").ok().filter(|commit| !commit.is_empty()).or_else(checked_out);

@@ -164,7 +164,7 @@ pub fn sources(root: &Path) -> std::io::Result<Vec<Source>> {
 /// Every breach of every rule.
 #[must_use]
 pub fn check(sources: &[Source]) -> Vec<Breach> {
-    let rules = [imports, manifests, kept_libraries, purity, headers, length, marks, shard_calls];
+    let rules = [imports, manifests, kept_libraries, purity, headers, length, marks, shard_calls, outside_files];
     let found = sources.iter().flat_map(|source| rules.iter().flat_map(move |rule| rule(source)));
     found.chain(listed(sources)).chain(undeclared_tests(sources)).collect()
 }
@@ -268,7 +268,7 @@ pub fn headers(source: &Source) -> Vec<Breach> {
     if opening.is_empty() {
         return vec![breach(source, "does not open with `//!`".to_owned())];
     }
-    let thin = ["build.rs", "raft/link.rs", "src/main.rs"].iter().any(|name| source.path.ends_with(name));
+    let thin = ["build.rs", "src/main.rs"].iter().any(|name| source.path.ends_with(name));
     if thin || is_test_file(&source.path) {
         return Vec::new();
     }
@@ -324,6 +324,19 @@ pub fn shard_calls(source: &Source) -> Vec<Breach> {
         .into_iter()
         .filter(is_called)
         .map(|method| breach(source, format!("calls Router::{method} instead of a use case")))
+        .collect()
+}
+
+/// A crate compiles no file from outside its directory. Cargo tracks such a file by its absolute path, so another clone that shares the
+/// target directory would either compile the crate again or miss a change to the file.
+#[must_use]
+pub fn outside_files(source: &Source) -> Vec<Breach> {
+    let Some((directory, ..)) = crate_of(source) else { return Vec::new() };
+    let outside = "../".repeat(source.path[directory.len()..].matches('/').count());
+    ["include!(", "include_str!(", "include_bytes!(", "#[path = ", "\nbuild = "]
+        .iter()
+        .filter(|opening| source.text.contains(&format!("{opening}\"{outside}")))
+        .map(|_| breach(source, "compiles a file from outside its crate".to_owned()))
         .collect()
 }
 

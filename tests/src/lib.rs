@@ -17,7 +17,6 @@ pub mod files;
 pub mod http;
 pub mod layout;
 pub mod ledger;
-pub mod missing;
 pub mod readable;
 pub mod released;
 pub mod s3;
@@ -32,3 +31,5 @@ pub mod two_factor;
 pub mod wait;
 pub mod workspace;
 pub mod yaml;
+
+pub use messenger_missing as missing;

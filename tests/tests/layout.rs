@@ -244,3 +244,12 @@ fn unfinished_work_is_caught() {
     assert_eq!(layout::marks(&source("node/src/a.rs", "metrics::counter!(\"x_total\").increment(1);\n")).len(), 1);
     assert!(layout::marks(&source("node/src/a.rs", "metrics::counter!(names::X).increment(1);\n")).is_empty());
 }
+
+#[test]
+fn a_file_from_outside_the_crate_is_caught() {
+    let count = |path, text| layout::outside_files(&source(path, text)).len();
+    assert_eq!(count("node/Cargo.toml", "[package]\nbuild = \"../raft/build.rs\"\n"), 1);
+    assert_eq!(count("node/base/src/lib.rs", "#[path = \"../../src/x.rs\"]\nmod x;\n"), 1);
+    assert_eq!(count("client/src/files/format.rs", "include_str!(\"../../../README.md\")"), 1);
+    assert_eq!(count("client/src/files/format.rs", "include_str!(\"../../testdata/files.json\")"), 0);
+}

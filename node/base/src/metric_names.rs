@@ -240,11 +240,8 @@ mod tests {
 
     #[test]
     fn every_metric_is_described() {
-        let files = [
-            include_str!("metric_names.rs"),
-            include_str!("../../../router/src/metric_names.rs"),
-            include_str!("../../../raft/src/metric_names.rs"),
-        ];
+        let read = |folder| &*std::fs::read_to_string(format!("{folder}/src/metric_names.rs")).unwrap().leak();
+        let files = [".", "../../router", "../../raft"].map(read);
         let all: Vec<&'static str> = files.into_iter().flat_map(names).filter(|name| *name != "messenger_").collect();
         assert!(all.len() >= 29, "{all:?}");
         let recorder = PrometheusBuilder::new().build_recorder();

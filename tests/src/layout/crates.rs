@@ -9,17 +9,27 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
     ("client", "messenger_client", &["messenger_proto"]),
     ("client/wasm", "messenger_wasm", &["messenger_proto", "messenger_client"]),
     ("router", "messenger_router", &["messenger_proto"]),
+    ("raft/link", "messenger_link", &[]),
     ("raft/text", "messenger_text", &["messenger_proto"]),
     ("raft/machine", "messenger_machine", &["messenger_proto", "messenger_text"]),
     ("raft/search", "messenger_search", &["messenger_proto", "messenger_text"]),
-    ("raft", "messenger_raft", &["messenger_proto", "messenger_machine", "messenger_search"]),
+    ("raft", "messenger_raft", &["messenger_link", "messenger_proto", "messenger_machine", "messenger_search"]),
     ("node/archive", "messenger_archive", &[]),
-    ("node/base", "messenger_base", &["messenger_proto", "messenger_client", "messenger_router", "messenger_raft"]),
-    ("node/fixtures", "messenger_fixtures", &["messenger_proto", "messenger_machine", "messenger_base"]),
+    (
+        "node/base",
+        "messenger_base",
+        &["messenger_link", "messenger_proto", "messenger_client", "messenger_router", "messenger_raft"],
+    ),
+    (
+        "node/fixtures",
+        "messenger_fixtures",
+        &["messenger_proto", "messenger_machine", "messenger_base", "messenger_missing"],
+    ),
     (
         "node/service",
         "messenger_service",
         &[
+            "messenger_link",
             "messenger_proto",
             "messenger_router",
             "messenger_machine",
@@ -34,6 +44,7 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
         "node/gateway",
         "messenger_gateway",
         &[
+            "messenger_link",
             "messenger_proto",
             "messenger_router",
             "messenger_raft",
@@ -47,6 +58,7 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
         "node/realtime",
         "messenger_realtime",
         &[
+            "messenger_link",
             "messenger_proto",
             "messenger_router",
             "messenger_raft",
@@ -59,12 +71,20 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
     (
         "node/graphql",
         "messenger_graphql",
-        &["messenger_proto", "messenger_base", "messenger_service", "messenger_gateway", "messenger_realtime"],
+        &[
+            "messenger_link",
+            "messenger_proto",
+            "messenger_base",
+            "messenger_service",
+            "messenger_gateway",
+            "messenger_realtime",
+        ],
     ),
     (
         "node/admin",
         "messenger_admin",
         &[
+            "messenger_link",
             "messenger_proto",
             "messenger_router",
             "messenger_machine",
@@ -79,6 +99,7 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
         "node",
         "messenger_node",
         &[
+            "messenger_link",
             "messenger_proto",
             "messenger_client",
             "messenger_router",
@@ -93,17 +114,25 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
         ],
     ),
     ("web", "messenger_web", &[]),
-    ("node/devkey", "messenger_devkey", &["messenger_proto", "messenger_client", "messenger_base"]),
+    ("node/devkey", "messenger_devkey", &["messenger_link", "messenger_proto", "messenger_client", "messenger_base"]),
     (
         "node/bench",
         "messenger_bench",
-        &["messenger_proto", "messenger_client", "messenger_base", "messenger_service", "messenger_devkey"],
+        &[
+            "messenger_link",
+            "messenger_proto",
+            "messenger_client",
+            "messenger_base",
+            "messenger_service",
+            "messenger_devkey",
+        ],
     ),
-    ("node/chat", "messenger_chat", &["messenger_proto", "messenger_client", "messenger_service"]),
+    ("node/chat", "messenger_chat", &["messenger_link", "messenger_proto", "messenger_client", "messenger_service"]),
     (
         "node/tool",
         "messenger_tool",
         &[
+            "messenger_link",
             "messenger_proto",
             "messenger_client",
             "messenger_router",
@@ -118,11 +147,12 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
             "messenger_chat",
         ],
     ),
-    ("tests", "messenger_tests", &["messenger_proto", "messenger_client"]),
+    ("tests", "messenger_tests", &["messenger_proto", "messenger_client", "messenger_missing"]),
     (
         "chaos",
         "messenger_chaos",
         &[
+            "messenger_link",
             "messenger_proto",
             "messenger_client",
             "messenger_router",
@@ -133,6 +163,7 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
             "messenger_tool",
         ],
     ),
+    ("tests/missing", "messenger_missing", &[]),
     ("tests/features", "messenger_features", &["messenger_proto", "messenger_client", "messenger_chaos"]),
 ];
 

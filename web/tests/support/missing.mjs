@@ -1,4 +1,4 @@
-// Reports a test that cannot run because a tool is missing, as tests/src/missing.rs does for Rust tests.
+// Reports a test that cannot run because a tool is missing, as tests/missing does for Rust tests.
 
 import { appendFileSync } from "node:fs";
 

@@ -3,6 +3,8 @@
 //! Owns: failing such a test when `CI=true`, and otherwise adding it to the list that `make test` prints last.
 //! Must not know: how a tool is installed or used.
 
+#![forbid(unsafe_code)]
+
 use std::fs::File;
 use std::io::Write;
 use std::path::Path;

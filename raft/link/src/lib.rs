@@ -1,11 +1,16 @@
-//! Build script of every crate that links RocksDB.
+//! Linker settings for the build script of every crate that links RocksDB.
 //!
-//! When `ROCKSDB_LIB_DIR` names a prebuilt shared library, this records the directory in the crate's binaries and tests, so that they
-//! start without `LD_LIBRARY_PATH`. Cargo does not pass linker arguments on to dependent crates, so each crate runs this script.
+//! Owns: where binaries and tests find a prebuilt shared library.
+//! Must not know: how that library is installed.
+
+#![forbid(unsafe_code)]
 
 use std::env;
 
-pub(crate) fn main() {
+/// Records `ROCKSDB_LIB_DIR` in the calling crate's binaries and tests, so that they start without `LD_LIBRARY_PATH`.
+///
+/// Cargo does not pass linker arguments on to dependent crates, so each crate's build script calls this.
+pub fn rocksdb() {
     for name in ["ROCKSDB_LIB_DIR", "ROCKSDB_COMPILE", "ROCKSDB_STATIC"] {
         println!("cargo::rerun-if-env-changed={name}");
     }
