@@ -1,5 +1,5 @@
 //! Build script: links RocksDB.
 
 fn main() {
-    messenger_link::rocksdb();
+    messenger_link::database();
 }

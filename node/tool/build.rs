@@ -23,7 +23,7 @@ fn checked_out() -> Option<String> {
 }
 
 fn main() {
-    messenger_link::rocksdb();
+    messenger_link::database();
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-env-changed=SOURCE_COMMIT");
     let commit = std::env::var("SOURCE_COMMIT").ok().filter(|commit| !commit.is_empty()).or_else(checked_out);

@@ -10,7 +10,7 @@ use std::env;
 /// Records `ROCKSDB_LIB_DIR` in the calling crate's binaries and tests, so that they start without `LD_LIBRARY_PATH`.
 ///
 /// Cargo does not pass linker arguments on to dependent crates, so each crate's build script calls this.
-pub fn rocksdb() {
+pub fn database() {
     for name in ["ROCKSDB_LIB_DIR", "ROCKSDB_COMPILE", "ROCKSDB_STATIC"] {
         println!("cargo::rerun-if-env-changed={name}");
     }
