@@ -11,6 +11,7 @@ fn supervise(seconds: &str, script: &str) -> (Option<i32>, String) {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let mut command = Command::new(workspace::root().join(".ci/supervise"));
     command.args([seconds, "disk", "sh", "-c", script]).env("TMPDIR", directory.path()).env_remove("TEST_TIMEOUT");
+    command.env_remove("RUN_DIRECTORY");
     let output = command.output().expect("the supervisor starts");
     assert_eq!(std::fs::read_dir(directory.path()).expect("the directory is readable").count(), 0, "{output:?}");
     (output.status.code(), printed(&output))

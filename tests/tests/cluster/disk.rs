@@ -40,12 +40,13 @@ async fn a_cluster_starts_though_some_of_its_nodes_are_short_of_disk() {
         trouble::begin_in(directory, 1, Trouble::Free(1 << 20));
         environment
     });
-    let alice = unique("alice");
-    let thread = cluster.device(1, &alice, "phone").one_to_one(&unique("bob")).await;
-    let sent = text(&cluster.device(1, &alice, "phone").send(&thread, "there is room elsewhere").await, "id");
+    // If the others start late, node 1 leads as a last resort, and rejects writes until it has handed over.
     wait::until("the node without room leads nothing", wait::PATIENCE, || {
         (leads(&cluster, 1) == 0 && cluster.status(2)["meta"]["leader"] != 1).then_some(())
     });
+    let alice = unique("alice");
+    let thread = cluster.device(1, &alice, "phone").one_to_one(&unique("bob")).await;
+    let sent = text(&cluster.device(1, &alice, "phone").send(&thread, "there is room elsewhere").await, "id");
 
     // Two that are short have a majority, and nobody with room is there yet: one of them has to lead.
     (1..=3).for_each(|node| cluster.strike(node));
@@ -55,6 +56,7 @@ async fn a_cluster_starts_though_some_of_its_nodes_are_short_of_disk() {
         cluster.start_node(node);
     }
     cluster.wait_node_ready(1);
+    cluster.wait_node_ready(3);
     assert_eq!(ids(&cluster.device(1, &alice, "phone").history(&thread).await), [sent.as_str()]);
     cluster.restart(2);
     leads_all(&cluster, 2);

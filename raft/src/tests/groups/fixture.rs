@@ -10,7 +10,7 @@ use crate::group::outbox::{CrossShard, NotArrived};
 use crate::group::registry::Registry;
 use crate::group::timing::Timing;
 use crate::search::SearchOptions;
-use crate::store::{Store, StoreOptions};
+use crate::store::{OpenError, Store, StoreOptions};
 use crate::transport::{LinkHandler, Links, Method, Peer, PeerServer, Peers, Runs, TransportConfig};
 use crate::types::GroupId;
 use bytes::Bytes;
@@ -110,7 +110,7 @@ impl Node {
     pub async fn start_with(id: u64, directory: &Path, addresses: &[SocketAddr], timing: Timing, world: World) -> Self {
         let World { cross, clock, storage, jobs } = world;
         let cluster = ClusterId([9; 16]);
-        let store = Store::open(&directory.join(id.to_string()), storage).unwrap();
+        let store = open_when_released(&directory.join(id.to_string()), storage).await;
         let known = store.identity().unwrap();
         let identity = known.unwrap_or_else(|| store.create_identity(cluster, NodeId(id)).unwrap());
         let peers: Peers = (1..)
@@ -160,6 +160,19 @@ impl Node {
     pub async fn stop(self) {
         self.cut_off();
         self.host.stop().await;
+    }
+}
+
+/// The tasks of a stopped node can hold its store for a moment longer.
+async fn open_when_released(path: &Path, options: StoreOptions) -> Store {
+    let deadline = Instant::now() + WITHIN;
+    loop {
+        match Store::open(path, options.clone()) {
+            Err(OpenError::Locked(_)) if Instant::now() < deadline => {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+            opened => return opened.unwrap(),
+        }
     }
 }
 

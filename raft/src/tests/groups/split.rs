@@ -9,7 +9,7 @@ use super::fixture::{
 };
 use super::moves::record;
 use crate::group::timing::Timing;
-use crate::store::{OpenError, Store, StoreOptions};
+use crate::store::StoreOptions;
 use crate::types::GroupId;
 use messenger_proto::command::Op;
 use messenger_proto::ids::ShardId;
@@ -110,16 +110,6 @@ async fn children_agree(nodes: &[&Node]) {
     timeout(WITHIN, levelling).await.expect("the children apply the same entries");
 }
 
-/// Waits until the last task of a stopped node has closed its data directory.
-async fn released(path: &Path) {
-    let opening = async {
-        while matches!(Store::open(path, StoreOptions::default()), Err(OpenError::Locked(_))) {
-            sleep(Duration::from_millis(5)).await;
-        }
-    };
-    timeout(WITHIN, opening).await.expect("the directory is closed");
-}
-
 fn is_wrong_shard(outcome: &ShardOutcome) -> bool {
     matches!(outcome, ShardOutcome::Refused(refusal) if refusal.is_wrong_shard())
 }
@@ -154,7 +144,6 @@ async fn a_replica_that_was_away_creates_the_child_from_the_log() {
     away.stop().await;
     split(&nodes.iter().collect::<Vec<_>>()).await;
 
-    released(&directory.path().join("3")).await;
     // Nothing but the split starts the child here.
     nodes.push(Node::start(3, directory.path(), &addresses, timing).await);
     children_agree(&nodes.iter().collect::<Vec<_>>()).await;
@@ -183,7 +172,6 @@ async fn a_replica_that_passes_the_split_by_snapshot_gets_the_child_by_snapshot(
         timeout(WITHIN, purging).await.expect("the split leaves the log");
     }
 
-    released(&directory.path().join("3")).await;
     nodes.push(Node::start(3, directory.path(), &addresses, timing).await);
     let (all, back) = (nodes.iter().collect::<Vec<_>>(), &nodes[2]);
     agree(&all).await;
@@ -203,7 +191,6 @@ async fn a_node_without_space_for_the_copy_still_stops_and_starts() {
     nodes.pop().unwrap().stop().await;
     split(&nodes.iter().collect::<Vec<_>>()).await;
 
-    released(&directory.path().join("3")).await;
     // The second start finds the commit among the entries that are known to be committed.
     for _ in 0..2 {
         let storage = StoreOptions { disk_reserve_bytes: (u64::MAX / 2).into(), ..StoreOptions::default() };
@@ -225,7 +212,6 @@ async fn a_node_without_space_for_the_copy_still_stops_and_starts() {
         full.stop().await;
         timeout(WITHIN, store.settled(GroupId::of_shard(SHARD))).await.expect("the copy stops").unwrap();
         drop(store);
-        released(&directory.path().join("3")).await;
     }
 
     nodes.push(Node::start(3, directory.path(), &addresses, timing).await);
