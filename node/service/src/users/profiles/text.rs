@@ -12,11 +12,12 @@ use icu_properties::props::DefaultIgnorableCodePoint;
 /// turn the direction of what is written beside it. `None` if nothing is left.
 #[must_use]
 pub fn tidy(text: &str) -> Option<String> {
-    let composed = ComposingNormalizerBorrowed::new_nfc().normalize(text);
     let turns = |char: &char| matches!(char, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     let spaced = |char: char| if char.is_control() { ' ' } else { char };
-    let shown: String = composed.chars().filter(|char| !turns(char)).map(spaced).collect();
-    let words: Vec<&str> = shown.split_whitespace().collect();
+    let shown: String = text.chars().filter(|char| !turns(char)).map(spaced).collect();
+    // Removing a character can bring a letter and its accent together, so composing comes last.
+    let composed = ComposingNormalizerBorrowed::new_nfc().normalize(&shown);
+    let words: Vec<&str> = composed.split_whitespace().collect();
     let is_blank = words.iter().all(|word| word.chars().all(is_ignorable));
     (!is_blank).then(|| words.join(" "))
 }
@@ -35,6 +36,7 @@ mod tests {
         for (typed, kept) in [
             ("  Ann \t Smith\r\n", "Ann Smith"),
             ("Zoe\u{308}", "Zoë"),
+            ("Zoe\u{202e}\u{308}", "Zoë"),
             ("Ann\u{202e}htimS", "AnnhtimS"),
             ("\u{ff21}nn", "\u{ff21}nn"),
             ("Ann 🦄", "Ann 🦄"),
