@@ -17,6 +17,8 @@ pub const VIRTUAL_NODES: u32 = 128;
 struct VirtualNode {
     node: NodeId,
     index: u32,
+    /// The position of `node` in the sorted node list. It is not hashed.
+    owner: u32,
 }
 
 /// Fixed-width big-endian bytes in one write: derived hashes of integers and slices follow the platform's byte order
@@ -42,8 +44,9 @@ impl Hash for ShardPoint {
 /// A ring of nodes.
 #[derive(Debug, Clone)]
 pub struct Ring {
-    points: HashRing<VirtualNode>,
-    nodes: usize,
+    points: Vec<VirtualNode>,
+    /// Sorted by id.
+    nodes: Vec<NodeId>,
 }
 
 impl Ring {
@@ -54,28 +57,68 @@ impl Ring {
         // Points that hash alike stay in the order they were added, so that order is fixed here.
         nodes.sort_unstable();
         nodes.dedup();
-        let mut points = HashRing::new();
-        let of_node = |&node: &NodeId| (0..VIRTUAL_NODES).map(move |index| VirtualNode { node, index });
-        points.batch_add(nodes.iter().flat_map(of_node).collect());
-        Self { points, nodes: nodes.len() }
+        let of_node = |(owner, &node)| (0..VIRTUAL_NODES).map(move |index| VirtualNode { node, index, owner });
+        let mut points = Vec::with_capacity(nodes.len() * VIRTUAL_NODES as usize);
+        points.extend((0..).zip(&nodes).flat_map(of_node));
+        Self { points, nodes }
     }
 
-    /// Every node once, the most preferred first.
+    /// Every node once, the most preferred first. Each call hashes and sorts all points of the ring.
     #[must_use]
     pub fn preference(&self, shard: ShardId) -> Vec<NodeId> {
-        // Asking for more points than there are gives each exactly once; asking for all of them would repeat the first.
-        let walk = self.points.get_with_replicas(&ShardPoint(shard), self.points.len() + 1).unwrap_or_default();
-        let mut order = Vec::with_capacity(self.nodes);
-        for point in walk {
-            if !order.contains(&point.node) {
-                order.push(point.node);
-            }
-            if order.len() == self.nodes {
-                break;
-            }
-        }
-        order
+        self.preferences([shard]).concat().into_iter().map(|owner| self.nodes[owner as usize]).collect()
     }
+
+    /// The preference order of each shard, as indices into the nodes sorted by id. An empty ring returns no orders.
+    ///
+    /// A shard's order consists of the nodes between it and the next shard on the ring, followed by the rest of that shard's
+    /// order. All shards therefore share one walk around the ring.
+    pub(crate) fn preferences(&self, shards: impl IntoIterator<Item = ShardId>) -> Vec<Vec<u32>> {
+        // Sorting the points is the largest part of a plan's time, and references are faster to sort.
+        let mut ring = HashRing::new();
+        ring.batch_add(self.points.iter().collect());
+        let number = |point: &VirtualNode| point.owner * VIRTUAL_NODES + point.index;
+        let first_point = |shard| ring.get(&ShardPoint(shard)).copied().map(number);
+        let first_points: Vec<u32> = shards.into_iter().filter_map(first_point).collect();
+        let walk: Vec<u32> = ring.into_iter().map(number).collect();
+        let mut positions = vec![0_u32; walk.len()];
+        for (position, &point) in (0..).zip(&walk) {
+            positions[point as usize] = position;
+        }
+        let owners: Vec<u32> = walk.into_iter().map(|point| point / VIRTUAL_NODES).collect();
+        let mut starts: Vec<_> =
+            first_points.iter().map(|&point| positions[point as usize] as usize).zip(0..).collect();
+        starts.sort_unstable();
+
+        let mut orders = vec![Vec::new(); starts.len()];
+        // The last shard on the ring wraps around to the first point.
+        let all: Vec<u32> = (0..self.nodes.len() as u32).collect();
+        let wrapped = move_to_front(&owners, &all);
+        let (mut end, mut rest) = (owners.len(), &wrapped);
+        for (start, shard) in starts.into_iter().rev() {
+            orders[shard] = move_to_front(&owners[start..end], rest);
+            (end, rest) = (start, &orders[shard]);
+        }
+        orders
+    }
+}
+
+/// Reorders `order`, a permutation of the node indices, to begin with the distinct nodes of `front`.
+fn move_to_front(front: &[u32], order: &[u32]) -> Vec<u32> {
+    let mut is_missing = vec![true; order.len()];
+    // Every node is written, and the next one overwrites a duplicate. This avoids an unpredictable branch.
+    let mut result = vec![0; order.len() + 1];
+    let mut length = 0;
+    for &node in front {
+        result[length] = node;
+        length += usize::from(std::mem::take(&mut is_missing[node as usize]));
+    }
+    for &node in order {
+        result[length] = node;
+        length += usize::from(is_missing[node as usize]);
+    }
+    result.truncate(length);
+    result
 }
 
 #[cfg(test)]
@@ -102,10 +145,26 @@ mod tests {
     fn shares_are_within_reach_of_the_mean() {
         let ring = Ring::new(&ids(1..=8));
         let mut firsts = [0_u32; 9];
-        for shard in 0..4_096 {
-            firsts[ring.preference(ShardId(shard))[0].0 as usize] += 1;
+        for order in ring.preferences((0..4_096).map(ShardId)) {
+            firsts[ring.nodes[order[0] as usize].0 as usize] += 1;
         }
         assert!(firsts[1..].iter().all(|&share| (300..=800).contains(&share)), "{firsts:?}");
+    }
+
+    #[test]
+    fn the_shared_walk_matches_a_separate_walk_for_each_shard() {
+        for count in [1, 3, 12] {
+            let ring = Ring::new(&ids(1..=count));
+            let mut reference = HashRing::new();
+            reference.batch_add(ring.points.clone());
+            let orders = ring.preferences((0..100).map(ShardId));
+            for shard in 0..100 {
+                let walk = reference.get_with_replicas(&ShardPoint(ShardId(shard)), usize::MAX).unwrap();
+                let mut expected: Vec<u32> = (0..count as u32).collect();
+                expected.sort_by_key(|&owner| walk.iter().position(|point| point.owner == owner));
+                assert_eq!(orders[shard as usize], expected, "{count} nodes, shard {shard}");
+            }
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //! Must not know: how much there is room for.
 
 use messenger_proto::ephemeral::PresenceCall;
-use messenger_proto::rpc::ShardCall;
+use messenger_proto::rpc::{SessionCall, ShardCall};
 use messenger_proto::weight::{BASE, ITEM};
 
 /// Bytes of a call.
@@ -13,6 +13,7 @@ pub(crate) fn of_call(call: &ShardCall) -> usize {
         ShardCall::Command(command) => command.op.weight(),
         ShardCall::Run(run) => run.commands.iter().map(|command| command.op.weight()).sum(),
         ShardCall::Query(query) => query.weight(),
+        ShardCall::Session(SessionCall::Lease(update)) => BASE + 2 * (update.opened.len() + update.closed.len()) * ITEM,
         ShardCall::Session(_) => BASE,
         ShardCall::Presence(PresenceCall::Ask(ask)) => BASE + ask.users.len() * ITEM,
         ShardCall::Presence(PresenceCall::Shown(shown)) => BASE + shown.users.len() * ITEM,

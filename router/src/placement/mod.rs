@@ -8,11 +8,14 @@
 //! given back unchanged.
 
 pub mod auto_split;
+mod cost;
 mod flow;
 mod leaders;
+mod network;
 pub mod plan;
 pub mod prefer;
 mod replicas;
+mod search;
 mod shares;
 pub mod splits;
 
@@ -51,7 +54,9 @@ pub enum PlacementError {
 struct Scene<'a> {
     nodes: Vec<&'a NodeInfo>,
     /// The ring's order for each shard, as indices into `nodes`.
-    preference: Vec<Vec<usize>>,
+    preference: Vec<Vec<u32>>,
+    /// The active nodes that already hold each shard, as ascending indices into `nodes`.
+    holders: Vec<Vec<usize>>,
     /// Where each shard was; empty for a new one.
     previous: Vec<Option<&'a ShardPlacement>>,
     replication: u32,
@@ -60,7 +65,7 @@ struct Scene<'a> {
 impl Scene<'_> {
     /// Whether a node held a replica before.
     fn held(&self, shard: usize, node: usize) -> bool {
-        self.previous[shard].is_some_and(|placement| placement.replicas.contains(&self.nodes[node].id))
+        self.holders[shard].contains(&node)
     }
 
     /// Whether a node was the preferred leader before.
@@ -140,10 +145,16 @@ fn survey<'a>(
         }
     }
     let ids: Vec<NodeId> = nodes.iter().map(|node| node.id).collect();
-    let ring = Ring::new(&ids);
-    let order = |shard| ring.preference(ShardId(shard)).iter().filter_map(|id| ids.binary_search(id).ok()).collect();
-    let preference = (0..shards).map(order).collect();
-    Ok(Scene { nodes, preference, previous: existing, replication })
+    let preference = Ring::new(&ids).preferences((0..shards).map(ShardId));
+    let holders_of = |placement: Option<&ShardPlacement>| {
+        let replicas = placement.iter().flat_map(|placement| &placement.replicas);
+        let mut holders: Vec<usize> = replicas.filter_map(|id| ids.binary_search(id).ok()).collect();
+        holders.sort_unstable();
+        holders.dedup();
+        holders
+    };
+    let holders = existing.iter().copied().map(holders_of).collect();
+    Ok(Scene { nodes, preference, holders, previous: existing, replication })
 }
 
 #[cfg(test)]

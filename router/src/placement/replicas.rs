@@ -7,7 +7,9 @@
 //! must be and one per node. What spreading over zones would take beyond that is left to the next time.
 
 use super::Scene;
-use super::flow::{Cost, EdgeId, Flow};
+use super::cost::{COLLISION, Cost, IDLE_COLLISION, RANK};
+use super::flow;
+use super::network::{Candidates, Problem};
 use super::shares::{self, Share};
 use std::collections::BTreeSet;
 
@@ -41,8 +43,11 @@ fn shares_of(scene: &Scene<'_>) -> Vec<Share> {
 /// What must move however it is done: replicas that are not there, and those above a node's share.
 fn fewest_moves(scene: &Scene<'_>) -> usize {
     let units = scene.previous.len() * scene.replication as usize;
-    let load = |node: usize| (0..scene.previous.len()).filter(|&shard| scene.held(shard, node)).count();
-    let kept: usize = (0..).zip(shares_of(scene)).map(|(node, share)| load(node).min(share.most as usize)).sum();
+    let mut loads = vec![0; scene.nodes.len()];
+    for &node in scene.holders.iter().flatten() {
+        loads[node] += 1;
+    }
+    let kept: usize = loads.into_iter().zip(shares_of(scene)).map(|(load, share)| share.most.min(load) as usize).sum();
     units.saturating_sub(kept)
 }
 
@@ -59,48 +64,21 @@ fn solve(scene: &Scene<'_>, mended: usize) -> Option<Vec<Vec<usize>>> {
     let names: Vec<&str> = names.into_iter().collect();
     let zone_of = |node: &&super::NodeInfo| names.binary_search(&node.zone.as_str()).ok();
     let zones: Vec<usize> = scene.nodes.iter().filter_map(zone_of).collect();
-    let (shards, nodes) = (scene.previous.len(), scene.nodes.len());
-    let zone_vertex = |shard: usize, zone: usize| shards + shard * names.len() + zone;
-    let node_vertex = |node: usize| shards + shards * names.len() + node;
-    let sink = node_vertex(nodes);
-
-    let mut flow = Flow::new(sink + 1);
-    let mut edges: Vec<Vec<(usize, EdgeId)>> = Vec::with_capacity(shards);
-    for shard in 0..shards {
-        for zone in 0..names.len() {
-            for nth in 0..i64::from(scene.replication) {
-                let collisions = Cost { collisions: nth, ..Cost::default() };
-                let idle = Cost { idle_collisions: nth, ..Cost::default() };
-                flow.edge(shard, zone_vertex(shard, zone), 1, if shard < mended { collisions } else { idle });
-            }
+    let of_shard = |shard: usize| {
+        // Of the existing replicas, the preferred leader's is the last to move.
+        let price = |&node: &usize| (node, Cost::from(!scene.led(shard, node)) * RANK);
+        Candidates {
+            priced: scene.holders[shard].iter().map(price).collect(),
+            ranked: &scene.preference[shard],
+            collision: if shard < mended { COLLISION } else { IDLE_COLLISION },
+            exists: scene.previous[shard].is_some(),
         }
-        let to_node = |(rank, &node): (i64, &usize)| {
-            let held = scene.held(shard, node);
-            // Of the replicas that exist, the preferred leader's is the last to go.
-            let rank = if held { i64::from(!scene.led(shard, node)) } else { rank };
-            let cost = Cost { moves: i64::from(!held), rank, ..Cost::default() };
-            (node, flow.edge(zone_vertex(shard, zones[node]), node_vertex(node), 1, cost))
-        };
-        edges.push((0..).zip(&scene.preference[shard]).map(to_node).collect());
-    }
-    connect_sink(&mut flow, &shares_of(scene), node_vertex, sink);
-    for shard in 0..shards {
-        for _ in 0..scene.replication {
-            if !flow.push(shard, sink) {
-                return None;
-            }
-        }
-    }
-    let chosen = |edges: Vec<(usize, EdgeId)>| {
-        edges.into_iter().filter(|&(_, edge)| flow.carried(edge) > 0).map(|(node, _)| node).collect()
     };
-    Some(edges.into_iter().map(chosen).collect())
-}
-
-/// Lets each node take the least of its share for nothing, and the rest at a price.
-pub(super) fn connect_sink(flow: &mut Flow, shares: &[Share], vertex: impl Fn(usize) -> usize, sink: usize) {
-    for (node, share) in shares.iter().enumerate() {
-        flow.edge(vertex(node), sink, share.least, Cost::default());
-        flow.edge(vertex(node), sink, share.most - share.least, Cost { above_floor: 1, ..Cost::default() });
+    let candidates: Vec<_> = (0..scene.previous.len()).map(of_shard).collect();
+    let units = scene.replication as usize;
+    let mut replicas = flow::solve(&Problem { shards: &candidates, units, zones: &zones, shares: &shares_of(scene) })?;
+    for (nodes, order) in replicas.iter_mut().zip(&scene.preference) {
+        nodes.sort_by_cached_key(|&node| order.iter().position(|&other| other as usize == node));
     }
+    Some(replicas)
 }

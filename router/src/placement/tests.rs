@@ -1,5 +1,7 @@
 //! Tests of the placement rule's bounds, over the cluster sizes it is made for.
 
+mod seeded;
+
 use super::*;
 use messenger_proto::version::Versions;
 use proptest::prelude::*;
