@@ -19,6 +19,9 @@ const HINTS_AT_ONCE: u32 = 2;
 const SHUNNED: Duration = Duration::from_millis(500);
 /// Rounds over the replicas before the other nodes are asked too.
 const ROUNDS: usize = 3;
+/// The other nodes that are queried before the replicas have their next round, so that a new leader is found equally soon in a cluster
+/// of any size.
+const OTHERS_PER_ROUND: usize = 3;
 
 /// What to do with a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -225,10 +228,12 @@ fn follow(search: &mut Search, from: NodeId, hint: Option<NodeId>, now: Instant)
 
 /// The next of the rotation, passing over nodes that could not be reached lately while there are others.
 fn take_turn(replicas: &[NodeId], others: &[NodeId], search: &mut Search, now: Instant) -> Option<NodeId> {
-    let cycle = replicas.len() * ROUNDS + others.len();
-    let at = |turn: usize| match turn % cycle {
-        turn if turn < replicas.len() * ROUNDS => replicas[turn % replicas.len()],
-        turn => others[turn - replicas.len() * ROUNDS],
+    let (first, round) = (replicas.len() * (ROUNDS - 1), replicas.len() + OTHERS_PER_ROUND);
+    let cycle = first + replicas.len() * others.len().div_ceil(OTHERS_PER_ROUND).max(1) + others.len();
+    let at = |turn: usize| match (turn % cycle).checked_sub(first) {
+        None => replicas[turn % cycle % replicas.len()],
+        Some(turn) if turn % round < replicas.len() => replicas[turn % round],
+        Some(turn) => others[turn / round * OTHERS_PER_ROUND + turn % round - replicas.len()],
     };
     if cycle == 0 {
         return None;
@@ -260,6 +265,17 @@ mod tests {
                 Next::WaitUntil(then) => *now = then,
                 Next::Nobody => panic!("there are nodes"),
             }
+        }
+    }
+
+    #[test]
+    fn a_search_returns_to_the_replicas_equally_soon_at_any_size_and_reaches_every_node() {
+        for count in [3, 4, 6, 7, 48, 1_000] {
+            let (nodes, now): (Vec<_>, _) = ((1..=count).map(NodeId).collect(), Instant::now());
+            let ((replicas, others), mut search) = (nodes.split_at(3), Search::new(now));
+            let asked: Vec<_> = (0..5 * count).filter_map(|_| take_turn(replicas, others, &mut search, now)).collect();
+            assert!(asked.windows(6).all(|turns| replicas.iter().all(|node| turns.contains(node))), "{count}");
+            assert!(others.iter().all(|node| asked.contains(node)), "{count}");
         }
     }
 
