@@ -15,7 +15,7 @@ use crate::report::{self, Played, Verdict};
 use crate::round::{self, Plan, Planned};
 use crate::scenarios::{SCENARIOS, Scenario, scenario};
 use crate::shrink::{Chosen, shrink};
-use crate::sim::{self, Story, cost, regions};
+use crate::sim::{self, Story, cost, regions, scale};
 use crate::workload::Seed;
 use clap::{Args, Parser, Subcommand};
 use messenger_proto::bug_injection::Bug;
@@ -96,6 +96,19 @@ enum Commands {
         directory: PathBuf,
         #[command(flatten)]
         options: regions::Options,
+    },
+    /// Simulate clusters of several sizes at the same load per node, and compare the work of a node
+    #[command(after_help = help::SCALE_HELP)]
+    Scale(scale::Options),
+    /// Run one simulation of `scale` in this process
+    #[command(hide = true)]
+    SimulateScale {
+        /// Working directory
+        directory: PathBuf,
+        /// Number of nodes
+        nodes: u16,
+        #[command(flatten)]
+        setup: scale::Setup,
     },
     /// List the scenarios
     List,
@@ -227,6 +240,10 @@ pub fn main() -> ExitCode {
         Commands::Regions(options) => regions::report(&options),
         Commands::SimulateRegions { directory, options } => {
             regions::simulate(&directory, options).map(|()| Verdict::Kept).map_err(Into::into)
+        }
+        Commands::Scale(options) => scale::report(&options).map(|()| Verdict::Kept),
+        Commands::SimulateScale { directory, nodes, setup } => {
+            scale::simulate(&directory, nodes, setup).map(|()| Verdict::Kept).map_err(Into::into)
         }
         Commands::List => {
             for Scenario { name, about, kinds } in &SCENARIOS {

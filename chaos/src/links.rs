@@ -25,6 +25,25 @@ const PORTS: u16 = 10;
 /// Nodes that there are ways between, whether they are there from the beginning, come later, or never do.
 pub(crate) const NODES: u16 = PORTS - 1;
 
+/// Which connections between nodes pass through a proxy.
+#[derive(Debug, Clone, Copy)]
+pub struct Topology {
+    /// The peer port of node 1. The other nodes' ports follow it, and then a block of proxy ports for each node.
+    pub peers: u16,
+    /// The highest node number.
+    pub nodes: u16,
+    /// Connections from and to the nodes up to this number are proxied. The others are direct.
+    pub proxied: u16,
+}
+
+impl Topology {
+    /// Proxies all connections of up to nine nodes.
+    #[must_use]
+    pub const fn full(peers: u16) -> Self {
+        Self { peers, nodes: NODES, proxied: NODES }
+    }
+}
+
 /// How the way from one node to another is.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Way {
@@ -71,7 +90,7 @@ impl Links {
     pub fn between(peers: u16) -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let runtime = runtime.expect("a runtime starts");
-        let mut links = Self::on(&runtime, peers, Way::default());
+        let mut links = Self::on(&runtime, Topology::full(peers), Way::default());
         links.runtime = Some(runtime);
         links
     }
@@ -81,13 +100,13 @@ impl Links {
     /// # Panics
     /// When a port is taken.
     #[must_use]
-    pub fn on(runtime: &Runtime, peers: u16, calm: Way) -> Self {
-        let nodes = 1..=NODES;
-        let pairs =
-            nodes.clone().flat_map(|from| nodes.clone().map(move |to| (from, to))).filter(|(from, to)| from != to);
+    pub fn on(runtime: &Runtime, Topology { peers, nodes, proxied }: Topology, calm: Way) -> Self {
+        let pairs = (1..=nodes).flat_map(|from| (1..=nodes).map(move |to| (from, to)));
+        let pairs = pairs.filter(|&(from, to)| from != to && from.min(to) <= proxied);
         let ways: Ways = Arc::new(pairs.map(|pair| (pair, watch::Sender::new(calm))).collect());
         for (from, to) in ways.keys().copied() {
-            let listener = runtime.block_on(TcpListener::bind((Ipv4Addr::LOCALHOST, peers + PORTS * from + to - 1)));
+            let port = peers + (nodes + 1) * from + to - 1;
+            let listener = runtime.block_on(TcpListener::bind((Ipv4Addr::LOCALHOST, port)));
             let listener = listener.expect("a cluster's ports are its own");
             runtime.spawn(accept(listener, (Ipv4Addr::LOCALHOST, peers + to - 1).into(), (from, to), ways.clone()));
         }

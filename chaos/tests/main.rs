@@ -9,6 +9,7 @@ mod oracle;
 mod power;
 mod proof;
 mod regions;
+mod scale;
 mod sim;
 mod split;
 

@@ -39,12 +39,18 @@ pub const ROUND_TRIP_SECONDS: &str = "messenger_peer_round_trip_seconds";
 pub const ROUND_TRIP_EXCEEDED: &str = "messenger_peer_round_trip_exceeded";
 /// Requests for votes that this node sent in elections and leadership transfers. Pre-votes are not counted.
 pub const VOTE_REQUESTS: &str = "messenger_vote_requests_total";
+/// Calls between this node and its peers. An item of a subscription counts as a call. Labels: [`KIND`], [`DIRECTION`].
+pub const PEER_CALLS: &str = "messenger_peer_calls_total";
+/// Bytes of the requests and responses of those calls, without framing. Labels: [`KIND`], [`DIRECTION`].
+pub const PEER_CALL_BYTES: &str = "messenger_peer_call_bytes_total";
+/// `outbound` for calls that this node makes, `inbound` for calls that it serves.
+pub const DIRECTION: &str = "direction";
 
 /// Jobs that run at the shards led here. Label: [`KIND`].
 pub const JOBS_RUNNING: &str = "messenger_jobs_running";
 /// Runs of jobs that ended. Labels: [`KIND`], [`OUTCOME`].
 pub const JOB_RUNS: &str = "messenger_job_runs_total";
-/// What kind of work a job is.
+/// The kind of a job, or of a call between nodes.
 pub const KIND: &str = "kind";
 /// `done`, `failed` (it is tried again) or `dead`.
 pub const OUTCOME: &str = "outcome";
@@ -80,6 +86,8 @@ pub fn describe() {
     describe_gauge!(ROUND_TRIP_SECONDS, Unit::Seconds, "Measured round trip to the most distant peer");
     describe_gauge!(ROUND_TRIP_EXCEEDED, Unit::Count, "1 while a round trip exceeds cluster.round_trip_ms");
     describe_counter!(VOTE_REQUESTS, Unit::Count, "Vote requests sent in elections and leadership transfers");
+    describe_counter!(PEER_CALLS, Unit::Count, "Calls to and from other nodes, by kind and direction");
+    describe_counter!(PEER_CALL_BYTES, Unit::Bytes, "Request and response bytes of calls to and from other nodes");
     describe_gauge!(JOBS_RUNNING, Unit::Count, "Running jobs on the shards this node leads, by kind");
     describe_counter!(JOB_RUNS, Unit::Count, "Finished job runs, by kind and outcome");
     describe_counter!(

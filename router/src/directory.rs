@@ -122,6 +122,7 @@ struct Table {
     /// Indexed by shard. A child that the record lacks has its parent's replicas.
     replicas: Vec<Vec<NodeId>>,
     routes: Vec<Arc<RouteCell>>,
+    node_count: usize,
 }
 
 impl Table {
@@ -152,7 +153,7 @@ impl Table {
         };
         let routes = replicas.iter().enumerate().map(route).collect();
         let slots = SlotTable::new(replicas.len(), &splits).map(Arc::new);
-        Self { state, splits, slots, replicas, routes }
+        Self { state, splits, slots, replicas, routes, node_count: nodes.len() }
     }
 
     fn shard_of(&self, slot: Slot) -> ShardId {
@@ -334,6 +335,11 @@ impl Directory {
     /// The nodes of the cluster.
     pub(crate) fn nodes(&self) -> Vec<NodeId> {
         nodes_of(&self.cluster.borrow())
+    }
+
+    /// The number of nodes.
+    pub(crate) fn node_count(&self) -> usize {
+        self.table().node_count
     }
 
     /// The version in force.

@@ -16,7 +16,9 @@ use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::query::{Query, QueryResult};
 use messenger_proto::request::{CommandHeader, Operation, Replied, ReplyType, Routed, ShardQuery};
-use messenger_proto::rpc::{CommandOutcome, CommandRun, SessionCall, SessionOutcome, ShardCall, ShardOutcome};
+use messenger_proto::rpc::{
+    CommandOutcome, CommandRun, LeaseOutcome, LeaseUpdate, SessionCall, SessionOutcome, ShardCall, ShardOutcome,
+};
 use messenger_proto::slot::Slot;
 use messenger_proto::split::SlotTable;
 use messenger_proto::version::Version;
@@ -239,6 +241,36 @@ impl Router {
             ShardOutcome::Session(outcome) => Ok(outcome),
             _ => Err(mismatch()),
         }
+    }
+
+    /// Updates this node's lease at the leader of a shard.
+    ///
+    /// # Errors
+    /// As [`Router::command`]. It also fails if the shard does not own all users of the update.
+    pub async fn lease(&self, shard: ShardId, update: LeaseUpdate, deadline: Instant) -> Result<LeaseOutcome, Refusal> {
+        let ignored = || Refusal::new(ErrorCode::Unavailable, "the leader did not apply the lease update");
+        match self.shared.forward_to(shard, ShardCall::Session(SessionCall::Lease(update)), deadline).await? {
+            ShardOutcome::Session(outcome) => outcome.lease.ok_or_else(ignored),
+            _ => Err(mismatch()),
+        }
+    }
+
+    /// The nodes that should hold a replica of a shard, starting with its preferred leader.
+    #[must_use]
+    pub fn replicas(&self, shard: ShardId) -> Vec<NodeId> {
+        self.shared.directory.replicas(shard)
+    }
+
+    /// Watches the cluster's record.
+    #[must_use]
+    pub fn watch_record(&self) -> watch::Receiver<Arc<ClusterState>> {
+        self.shared.directory.watch()
+    }
+
+    /// The number of [`Router::nodes`], in constant time.
+    #[must_use]
+    pub fn node_count(&self) -> usize {
+        self.shared.directory.node_count()
     }
 
     /// The nodes of the cluster, this one included, as far as it knows.

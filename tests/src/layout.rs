@@ -74,7 +74,7 @@ const PURE: [&str; 17] = [
 
 /// Rules of one node's memory: told what time it is, and never asking. No other node has to come to the same, so a map
 /// may be in any order.
-const TOLD_THE_TIME: [&str; 12] = [
+const TOLD_THE_TIME: [&str; 16] = [
     "router/src/retry.rs",
     "router/src/interest.rs",
     "node/service/src/moderation/audit/senders.rs",
@@ -87,6 +87,10 @@ const TOLD_THE_TIME: [&str; 12] = [
     "node/realtime/src/presence/table.rs",
     "node/realtime/src/presence/last_known.rs",
     "node/realtime/src/registry/connections.rs",
+    "node/realtime/src/registry/leases.rs",
+    "node/realtime/src/registry/ledger.rs",
+    "node/realtime/src/shard_checks.rs",
+    "node/base/src/rpc/gossip/table.rs",
 ];
 
 /// What pure code has no business with: I/O, tasks, clocks, chance, and maps whose order differs between runs.

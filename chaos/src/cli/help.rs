@@ -60,3 +60,13 @@ Exit status:
   0  all targets were met
   2  invalid command line, no C compiler, or the simulation aborted
   4  a target was missed";
+
+pub(super) const SCALE_HELP: &str = "\
+Examples:
+  messenger-chaos scale
+  messenger-chaos scale --nodes 12,48 --version 8 --output json
+  messenger-chaos scale --nodes 3,12 --faults
+
+Exit status:
+  0  all clusters were measured
+  2  invalid command line, no C compiler, too few open files allowed, or a cluster did not start or deliver its load";

@@ -89,6 +89,25 @@ impl Place {
             .status()
     }
 
+    /// Runs a subcommand of `program` in a new simulation, and returns the contents of the file `result` that it writes.
+    pub(super) fn measure(
+        program: &Path,
+        subcommand: &str,
+        arguments: &[String],
+        seed: Seed,
+        result: &str,
+    ) -> io::Result<Vec<u8>> {
+        let place = Self::new()?;
+        let directory = place.room(seed)?;
+        let mut command = Command::new(program);
+        command.arg(subcommand).arg(&directory).args(arguments);
+        let status = place.run(command, &directory, seed)?;
+        if !status.success() {
+            return Err(io::Error::other(format!("{status}: {}", last_panic(&directory.join(LOG)))));
+        }
+        fs::read(directory.join(result))
+    }
+
     /// Has `program`, whose command `simulate` is [`simulate`], play a story, and waits for its end.
     ///
     /// # Errors

@@ -34,7 +34,7 @@
 
 #define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 
-enum { PARTS = 16, NODE_PORTS = 10 };
+enum { PARTS = 129 };
 static const int64_t SECOND = 1000000000, MILLISECOND = 1000000;
 /* What a look at the network seems to take, so that whoever waits without sleeping sees time pass. */
 static const int64_t LOOK = 2000;
@@ -52,7 +52,12 @@ struct page {
     volatile int64_t wake;         /* told by the machine: when who runs has something to do again; 0 while it has */
     volatile int64_t said[PARTS];  /* told by the machine: how often something was said to each on the network */
     volatile int64_t peers;        /* the first node's port for others */
+    volatile int64_t nodes;        /* the number of consecutive peer ports */
+    volatile int64_t proxied;      /* connections from and to the nodes up to this number pass through `links.rs` */
     volatile int64_t ahead[PARTS]; /* nanoseconds by which each wall's clock is wrong */
+    struct {
+        volatile int64_t open, writes, bytes;
+    } peer_io[PARTS];              /* set here: each part's open peer connections, and its writes to them */
 };
 
 static struct page *page;
@@ -195,9 +200,9 @@ ssize_t write(int file, const void *bytes, size_t count) {
     static int is_within;
     real = real ? real : REAL(write);
     if (file == STDERR_FILENO && is_main && page->part && count) {
-        char who[] = {(char)('0' + page->part), ' '};
+        char who[16];
         if (!is_within)
-            real(file, who, sizeof who);
+            real(file, who, (size_t)snprintf(who, sizeof who, "%d ", (int)page->part));
         is_within = ((const char *)bytes)[count - 1] != '\n';
     }
     return real(file, bytes, count);
@@ -228,11 +233,15 @@ ssize_t getrandom(void *bytes, size_t count, unsigned flags) {
  * the main thread that closes one of the database's depends on the others.
  */
 
-enum { FILES = 1 << 16, PORTS = 1 << 16, CONNECTION = 1, FULL = 2 };
+enum { FILES = 1 << 17, PORTS = 1 << 16, CONNECTION = 1, FULL = 2 };
 static char kind[FILES];
 /* Who is at the other end; everybody, as long as there is none. */
 static unsigned char hearer[FILES];
 static unsigned char listener[PORTS];
+/* Whether a socket listens on a peer port. */
+static char accepts_peers[FILES];
+/* The node that owns this end of a peer connection; 0 for every other file. */
+static unsigned char peer_owner[FILES];
 /* Connections that had no room for all that was written last. */
 static int full;
 
@@ -248,6 +257,17 @@ static int connection(int file) {
     return file;
 }
 
+static int is_peer_port(int port) {
+    return port >= page->peers && port < page->peers + page->nodes;
+}
+
+static void count_peer_connection(int file) {
+    if (is_connection(file) && page->part) {
+        peer_owner[file] = (unsigned char)page->part;
+        page->peer_io[page->part].open++;
+    }
+}
+
 static void fill(int file, int is_full) {
     full += is_full - (kind[file] == FULL);
     kind[file] = is_full ? FULL : CONNECTION;
@@ -256,8 +276,11 @@ static void fill(int file, int is_full) {
 static void say(int file) {
     if (!is_connection(file))
         return;
-    for (int part = 0; part < PARTS; part++)
-        page->said[part] += hearer[file] == PARTS || hearer[file] == part;
+    if (hearer[file] < PARTS)
+        page->said[hearer[file]]++;
+    else
+        for (int part = 0; part < PARTS; part++)
+            page->said[part]++;
 }
 
 static ssize_t sent(int file, ssize_t count, size_t wanted) {
@@ -265,6 +288,10 @@ static ssize_t sent(int file, ssize_t count, size_t wanted) {
         return count;
     if (count > 0)
         say(file);
+    if (count > 0 && peer_owner[file]) {
+        page->peer_io[peer_owner[file]].writes++;
+        page->peer_io[peer_owner[file]].bytes += count;
+    }
     fill(file, count < 0 ? errno == EAGAIN : (size_t)count < wanted);
     return count;
 }
@@ -314,7 +341,9 @@ int close(int file) {
     if (is_connection(file)) {
         say(file);
         fill(file, 0);
-        kind[file] = 0;
+        if (peer_owner[file])
+            page->peer_io[peer_owner[file]].open--;
+        kind[file] = accepts_peers[file] = peer_owner[file] = 0;
     }
     return real(file);
 }
@@ -323,10 +352,10 @@ static int port_of(const struct sockaddr *address, int away) {
     struct sockaddr_in wanted;
     memcpy(&wanted, address, sizeof wanted);
     int port = ntohs(wanted.sin_port);
-    /* The ways between nodes begin at ports of their own, ten for each node, as in `trouble.c`. */
-    int own = (int)page->part, peers = (int)page->peers;
-    if (away && own && port >= peers && port < peers + NODE_PORTS - 1 && port != peers + own - 1)
-        port += NODE_PORTS * own;
+    /* Each node has a block of proxy ports, as in `links.rs`. */
+    int from = (int)page->part, to = port - (int)page->peers + 1;
+    if (away && from && is_peer_port(port) && to != from && (from <= page->proxied || to <= page->proxied))
+        port += ((int)page->nodes + 1) * from;
     return port;
 }
 
@@ -358,6 +387,8 @@ int bind(int file, const struct sockaddr *address, socklen_t length) {
         return REAL(bind)(file, address, length);
     int port = port_of(address, 0);
     listener[port] = (unsigned char)page->part;
+    if (is_connection(file))
+        accepts_peers[file] = (char)is_peer_port(port);
     length = name_of('@', port, &name);
     return REAL(bind)(file, (struct sockaddr *)&name, length);
 }
@@ -372,6 +403,8 @@ int connect(int file, const struct sockaddr *address, socklen_t length) {
     int port = port_of(address, 1);
     if (is_connection(file))
         hearer[file] = listener[port];
+    if (is_peer_port(port_of(address, 0)))
+        count_peer_connection(file);
     say(file);
     length = name_of('@', port, &name);
     return REAL(connect)(file, (struct sockaddr *)&name, length);
@@ -383,6 +416,8 @@ int accept4(int file, struct sockaddr *address, socklen_t *length, int flags) {
     int accepted = connection(REAL(accept4)(file, (struct sockaddr *)&name, &room, flags));
     if (is_connection(accepted))
         hearer[accepted] = (unsigned char)(name.sun_path[1] - 'a');
+    if (is_connection(file) && accepts_peers[file])
+        count_peer_connection(accepted);
     if (accepted >= 0)
         tell_address(address, length);
     return accepted;

@@ -3,29 +3,43 @@
 //! Owns: that page, and what a process is started with for it to be there.
 //! Must not know: what runs.
 
+use crate::links::Topology;
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
-/// Parts that have clocks of their own.
-const PARTS: usize = 16;
+/// The most nodes that a simulation can have.
+pub const NODES_MAX: u16 = 128;
+/// The nodes, and one part for the clients and the network. `machine.c` has the same number.
+pub const PARTS: usize = NODES_MAX as usize + 1;
 /// The page's fields, eight bytes each, in the order of `struct page`.
 const FIELD: usize = size_of::<i64>();
-/// Where the machine tells when whoever runs has something to do again, and after that how often something was said to each.
+/// The offsets of those fields.
 const WAKE: u64 = 3 * FIELD as u64;
-const TOLD: usize = 1 + PARTS;
-const PEERS: u64 = WAKE + (TOLD * FIELD) as u64;
-const WALLS: u64 = PEERS + FIELD as u64;
+const SAID: u64 = WAKE + FIELD as u64;
+const PEERS: u64 = SAID + (PARTS * FIELD) as u64;
+const WALLS: u64 = PEERS + 3 * FIELD as u64;
+const PEER_IO: u64 = WALLS + (PARTS * FIELD) as u64;
+/// The size of one part's [`PeerIo`] in the page.
+const PEER_IO_BYTES: usize = 3 * FIELD;
+
+/// A node's connections to other nodes.
+#[derive(Debug, Clone, Copy)]
+pub struct PeerIo {
+    /// Open connections, both dialed and accepted.
+    pub open: u64,
+    /// Writes to them so far.
+    pub writes: u64,
+    /// Bytes of those writes.
+    pub bytes: u64,
+}
 
 /// The machine's page.
 #[derive(Debug)]
 pub struct Page {
     file: File,
-    /// To each part, as of the last look.
-    said: [AtomicI64; PARTS],
 }
 
 /// How a part is once it rests.
@@ -43,7 +57,7 @@ impl Page {
     /// # Errors
     /// What the file system says.
     pub fn make(path: &Path) -> io::Result<()> {
-        std::fs::write(path, [0; WALLS as usize + PARTS * FIELD])
+        std::fs::write(path, [0; PEER_IO as usize + PARTS * PEER_IO_BYTES])
     }
 
     /// Opens that of this process.
@@ -52,7 +66,7 @@ impl Page {
     /// What the file system says.
     pub fn open(path: &Path) -> io::Result<Self> {
         let file = File::options().read(true).write(true).open(path)?;
-        Ok(Self { file, said: Default::default() })
+        Ok(Self { file })
     }
 
     /// From now on a part runs, for which it is no earlier than `now`, until it has nothing left to do before `end`: nodes by
@@ -70,27 +84,39 @@ impl Page {
     /// # Errors
     /// What the file system says.
     pub fn look(&self, part: u16) -> io::Result<Option<Rest>> {
-        let mut fields = [[0; FIELD]; TOLD];
-        self.file.read_exact_at(fields.as_flattened_mut(), WAKE)?;
-        let [wake, said @ ..] = fields.map(i64::from_ne_bytes);
-        for (known, said) in self.said.iter().zip(said) {
-            known.store(said, Ordering::Relaxed);
-        }
+        let wake = self.field(WAKE)?;
         Ok((wake != 0).then(|| Rest { wake: Duration::from_nanos(wake.unsigned_abs()), said: self.said(part) }))
     }
 
-    /// How often somebody had said something to a part by the last look.
+    /// The number of network events that have reached a part.
     #[must_use]
     pub fn said(&self, part: u16) -> i64 {
-        self.said[usize::from(part)].load(Ordering::Relaxed)
+        self.field(SAID + u64::from(part) * FIELD as u64).expect("the shim serves the page from memory")
     }
 
-    /// The first node hears others at this port, and the ways between nodes begin where [`crate::links`] has them.
+    /// A node's use of the peer ports that [`Self::lay_ways`] has declared.
     ///
     /// # Errors
-    /// What the file system says.
-    pub fn lay_ways(&self, peers: u16) -> io::Result<()> {
-        self.file.write_all_at(&i64::from(peers).to_ne_bytes(), PEERS)
+    /// When the page cannot be read.
+    pub fn peer_io(&self, node: u16) -> io::Result<PeerIo> {
+        let start = PEER_IO + u64::from(node) * PEER_IO_BYTES as u64;
+        let field = |index: u64| self.field(start + index * FIELD as u64).map(i64::unsigned_abs);
+        Ok(PeerIo { open: field(0)?, writes: field(1)?, bytes: field(2)? })
+    }
+
+    fn field(&self, offset: u64) -> io::Result<i64> {
+        let mut bytes = [0; FIELD];
+        self.file.read_exact_at(&mut bytes, offset)?;
+        Ok(i64::from_ne_bytes(bytes))
+    }
+
+    /// Declares the peer ports, and redirects connections to the proxies of [`crate::links`].
+    ///
+    /// # Errors
+    /// When the page cannot be written.
+    pub fn lay_ways(&self, Topology { peers, nodes, proxied }: Topology) -> io::Result<()> {
+        let fields = [peers, nodes, proxied].map(|field| i64::from(field).to_ne_bytes());
+        self.file.write_all_at(fields.as_flattened(), PEERS)
     }
 
     /// The wall's clock of a part is wrong by so many nanoseconds.

@@ -15,6 +15,7 @@ mod node_health;
 mod part;
 pub mod play;
 pub mod regions;
+pub mod scale;
 mod world;
 
 use crate::called;

@@ -7,7 +7,7 @@
 use super::machine::Page;
 use super::part::Part;
 use crate::power::cut::{self, Lost};
-use messenger_base::config::{Config, Overrides};
+use messenger_base::config::{Config, ConfigError, Overrides};
 use messenger_node::boot::{self, BootError};
 use messenger_proto::version::Versions;
 use std::io;
@@ -30,12 +30,17 @@ pub struct Node {
     pub still: bool,
     /// How long a sync takes.
     pub sync: Duration,
+    /// The versions that it supports from its next start.
+    pub versions: Versions,
+    /// Reads its configuration file.
+    pub load: fn(&Path) -> Result<Config, ConfigError>,
 }
 
 impl Node {
     /// A node that has yet to start, by its configuration.
     pub fn new(file: PathBuf) -> Self {
-        Self { file, running: None, still: false, sync: SYNC }
+        let load = |file: &Path| Config::load(file, &Overrides::default());
+        Self { file, running: None, still: false, sync: SYNC, versions: Versions::SPOKEN, load }
     }
 
     /// What it runs on, if it does and doesn't stand still.
@@ -58,17 +63,17 @@ impl Node {
     /// # Panics
     /// When its configuration is wrong.
     pub fn start(&mut self, number: u16, page: &Arc<Page>) {
-        let file = self.file.clone();
+        let (file, load) = (self.file.clone(), self.load);
         let read = move || {
-            let mut config = Config::load(&file, &Overrides::default())?;
+            let mut config = load(&file)?;
             config.limits.store_bytes = STORE_BYTES;
             config.audit.enabled = false;
             config.log.filter = std::env::var("MESSENGER_LOG").unwrap_or_else(|_| "off".into());
             Ok(config)
         };
-        let config = read().unwrap_or_else(|error: messenger_base::config::ConfigError| panic!("{error}"));
+        let config = read().unwrap_or_else(|error: ConfigError| panic!("{error}"));
         let part = Part::new(number, page);
-        let life = part.runtime().spawn(boot::run_here(config, Box::new(read), Versions::SPOKEN));
+        let life = part.runtime().spawn(boot::run_here(config, Box::new(read), self.versions));
         self.running = Some((part, life));
         self.still = false;
     }

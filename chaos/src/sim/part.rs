@@ -6,6 +6,7 @@
 //! with a timer or with what somebody says.
 
 use super::machine::{Page, Rest};
+use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
@@ -13,6 +14,15 @@ use tokio::sync::Notify;
 use tokio::task::LocalSet;
 
 const READABLE: &str = "the machine's page can be read and written";
+
+thread_local! {
+    static RUNNING: Cell<u16> = const { Cell::new(0) };
+}
+
+/// The number of the part whose turn it is; 0 on other threads.
+pub fn running() -> u16 {
+    RUNNING.get()
+}
 
 /// See the module.
 #[derive(Debug)]
@@ -22,6 +32,8 @@ pub struct Part {
     runtime: Runtime,
     rests: Arc<Notify>,
     rest: Rest,
+    /// The number of its turns in which a timer was due.
+    pub timer_wakeups: u64,
 }
 
 impl Part {
@@ -40,7 +52,14 @@ impl Part {
         };
         let runtime = Builder::new_current_thread().enable_all().on_thread_park(look).build();
         let rest = Rest { wake: Duration::ZERO, said: 0 };
-        Self { number, page: Arc::clone(page), runtime: runtime.expect("a runtime starts"), rests, rest }
+        Self {
+            number,
+            page: Arc::clone(page),
+            runtime: runtime.expect("a runtime starts"),
+            rests,
+            rest,
+            timer_wakeups: 0,
+        }
     }
 
     /// What it runs on.
@@ -65,6 +84,8 @@ impl Part {
     /// # Panics
     /// When something in `scene` does, which runs with it.
     pub fn live(&mut self, now: Duration, end: Duration, scene: Option<&LocalSet>) {
+        RUNNING.set(self.number);
+        self.timer_wakeups += u64::from(self.rest.wake < end);
         self.page.turn(self.number, now, end).expect(READABLE);
         loop {
             let rests = self.rests.notified();

@@ -10,7 +10,7 @@ use crate::actors::Stage;
 use crate::availability_probe::{self, AvailabilityProbe};
 use crate::conclusion::Conclusion;
 use crate::history::Thread;
-use crate::links::{Links, Way};
+use crate::links::{Links, Topology, Way};
 use crate::oracle;
 use crate::proof;
 use crate::run;
@@ -70,8 +70,9 @@ pub fn play(home: &Path, story: Story) -> Value {
     let turn = TURN * (1 << (random.random_range(0..=COARSEST) + calmness.min(COARSER)));
     let rarity = 1 << random.random_range(0..=calmness);
     let (mut world, endpoints) = World::new(home, size, turn);
-    let links = Links::on(world.around.runtime(), BASE_PORT + ports::PEER_OFFSET, calm);
-    world.page.lay_ways(BASE_PORT + ports::PEER_OFFSET).expect("the machine's page can be written");
+    let topology = Topology::full(BASE_PORT + ports::PEER_OFFSET);
+    let links = Links::on(world.around.runtime(), topology, calm);
+    world.page.lay_ways(topology).expect("the machine's page can be written");
     let orders = world.orders.clone();
     let struck = home.join(super::launch::STRUCK);
     let record = world.live(async move {

@@ -7,14 +7,13 @@
 mod load;
 mod measure;
 
-use super::launch::{LOG, Place, last_panic};
+use super::launch::Place;
 use crate::report::Verdict;
 use crate::workload::Seed;
 use clap::Args;
 use serde_json::{Value, json};
 use std::error::Error;
 use std::path::Path;
-use std::process::Command;
 use std::{fmt, fs, io};
 
 /// The file in which the simulation's process leaves its figures.
@@ -122,15 +121,8 @@ impl fmt::Display for Figures {
 /// # Errors
 /// When there is no C compiler, or the simulation aborts: the cluster did not start or recover, or a message was not delivered.
 pub fn run(program: &Path, options: &Options) -> Result<Figures, Box<dyn Error>> {
-    let (place, seed) = (Place::new()?, Seed(options.seed));
-    let directory = place.room(seed)?;
-    let mut command = Command::new(program);
-    command.arg("simulate-regions").arg(&directory).args(options.arguments());
-    let status = place.run(command, &directory, seed)?;
-    if !status.success() {
-        return Err(format!("{status}: {}", last_panic(&directory.join(LOG))).into());
-    }
-    Ok(Figures::parse(&fs::read(directory.join(FIGURES))?)?)
+    let figures = Place::measure(program, "simulate-regions", &options.arguments(), Seed(options.seed), FIGURES)?;
+    Ok(Figures::parse(&figures)?)
 }
 
 /// Runs the simulation and prints its figures.

@@ -178,7 +178,5 @@ impl World {
                 self.drifts.insert(number, (ahead, drift, self.now));
             }
         }
-        // Others notice when a node is gone.
-        self.page.look(number).expect(READABLE);
     }
 }

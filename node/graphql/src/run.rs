@@ -148,7 +148,8 @@ impl Run {
     /// because failing would end it.
     pub(crate) async fn admit(&self, id: &str) -> Result<(), ApiError> {
         let class = rest::class_of(id)?;
-        rest::rates(&self.api.gateway).pace(class, Some(&self.client.identity), self.client.address).await;
+        let pace = || rest::rates(&self.api.gateway).pace(class, Some(&self.client.identity), self.client.address);
+        pace().await;
         while let Err(error) = self.charge(class) {
             let pause = Duration::from_secs(failure::retry_after(&error).unwrap_or(1).max(1));
             let can_wait = {
@@ -159,6 +160,7 @@ impl Run {
                 return Err(error);
             }
             sleep(pause).await;
+            pace().await;
         }
         rest::authorize(&self.api.gateway, &self.client, id).await
     }

@@ -17,9 +17,11 @@ pub mod mailbox;
 pub mod presence;
 pub mod registry;
 pub mod session;
+mod shard_checks;
 mod signals;
 mod socket;
 
+pub use self::ephemeral::routing::Streams;
 pub use self::registry::NodeCaller;
 pub use self::signals::PRESENCE_LEASE;
 pub use self::socket::{Channel, ChannelEvent, Close, FeedItem, PresenceFeed, ThreadFeed, Tuning};
@@ -31,16 +33,17 @@ use self::mailbox::CloseReason;
 use self::presence::shown_users::ShownUsers;
 use self::presence::silent::Silent;
 use self::presence::{Leads, PresencePublisher, greeting};
-use self::registry::{Registrations, Verdict};
+use self::registry::Registrations;
 use axum::extract::Request;
 use messenger_base::auth::{Clock, Identity};
+use messenger_base::rpc::gossip::Gossip;
 use messenger_gateway::middleware::cors::Origins;
 use messenger_gateway::routes::connect;
 use messenger_gateway::{GatewayState, Room};
 use messenger_proto::audit::{SendersAnswer, SendersQuery};
 use messenger_proto::ephemeral::{Ephemeral, EphemeralItems, PresenceAnswer, PresenceCall};
 use messenger_proto::ids::{DeviceId, Millis, NodeId, ShardId, Term, ThreadId, UserId};
-use messenger_proto::rpc::{ForgetDevice, RegisterConnection, SessionCall, SessionOutcome};
+use messenger_proto::rpc::{ForgetDevice, NoticeCall, RegisterConnection, SessionCall, SessionOutcome};
 use messenger_proto::slot::Slot;
 use messenger_router::Router;
 use messenger_service::access::bearers::Bearers;
@@ -85,6 +88,10 @@ pub struct RealtimeParts {
     pub caller: Arc<dyn NodeCaller>,
     /// Which shards the node leads.
     pub leads: Leads,
+    /// The liveness and leaderships of all nodes.
+    pub gossip: Gossip,
+    /// The shard streams that the node serves.
+    pub streams: Streams,
     /// Connections at a time, at most.
     pub sockets_max: usize,
     /// Connections' patience.
@@ -116,15 +123,17 @@ impl Realtime {
     /// Puts the parts together and starts what runs beside connections. Needs a runtime.
     #[must_use]
     pub fn start(parts: RealtimeParts) -> Self {
-        let hub = Hub::new(parts.router.clone());
         let acks = Acks::start(parts.router.clone());
-        let registrations = Registrations::start(parts.router.clone());
-        let (relay, heard) = Relay::new(parts.router.clone(), Arc::clone(&parts.caller), parts.node);
+        let registrations = Registrations::start(parts.router.clone(), parts.gossip.clone());
+        let (relay, heard) =
+            Relay::new(parts.router.clone(), Arc::clone(&parts.caller), parts.node, parts.streams.clone());
+        let hub = Hub::new(parts.router.clone(), relay.clone());
         let (clock, leads) = (Arc::clone(&parts.clock), Arc::clone(&parts.leads));
-        let publisher = PresencePublisher::start(parts.node, parts.router.clone(), relay.clone(), clock, leads);
+        let publisher =
+            PresencePublisher::start(parts.gossip.clone(), parts.router.clone(), relay.clone(), clock, leads);
         let (shown_users, greetings) = (Arc::default(), Semaphore::new(greeting::GREETINGS));
         tokio::spawn(Show::new(hub.clone(), publisher.clone(), Arc::clone(&shown_users)).run(heard));
-        tokio::spawn(presence::watch::watch(parts.router.clone(), Arc::downgrade(&shown_users)));
+        tokio::spawn(presence::watch::watch(parts.router.clone(), parts.gossip.clone(), Arc::downgrade(&shown_users)));
         let (resumes, seats) = (Arc::new(Semaphore::new(RESUMES_MAX)), Room::new(parts.sockets_max));
         let draining = watch::Sender::new(false);
         let open = registrations.clone();
@@ -162,7 +171,7 @@ impl Realtime {
         self.0.registrations.close_replaced(session);
     }
 
-    /// Tells every node something that is told once. To be called within a runtime.
+    /// Publishes an ephemeral item to the nodes that need it. Needs a runtime.
     pub fn tell(&self, item: &Ephemeral) {
         self.0.relay.tell(item);
     }
@@ -172,14 +181,24 @@ impl Realtime {
         self.0.relay.hear(items.items);
     }
 
+    /// Handles another node's call about notices. Needs a runtime.
+    pub fn notices(&self, call: NoticeCall) {
+        match call {
+            NoticeCall::Deliver(batch) => self.0.relay.deliver(batch),
+            NoticeCall::Forward(batch) => self.0.relay.forward(batch),
+            NoticeCall::Replay(request) => self.0.relay.replay(request.subscriber),
+            NoticeCall::Remember(known) => known.people.into_iter().for_each(|of| self.0.publisher.hear(of)),
+        }
+    }
+
     /// Registers or unregisters a connection here, as its user's shard leader in `term`. To be called within a runtime.
     #[must_use]
     pub fn session(&self, shard: ShardId, term: Term, call: &SessionCall) -> SessionOutcome {
-        let Verdict { replaced, displaced } = self.0.publisher.session(shard, term, call);
-        if let Some(displaced) = displaced {
+        let (outcome, displaced) = self.0.publisher.session(shard, term, call);
+        for displaced in displaced {
             tokio::spawn(registry::tell(Arc::clone(&self.0.parts.caller), displaced));
         }
-        SessionOutcome { replaced }
+        outcome
     }
 
     /// Says who is there, as a shard's leader in `term`.

@@ -10,8 +10,8 @@ use super::secured::Secured;
 use crate::control::account_upgrade::AccountUpgrade;
 use crate::control::name_upgrade::NameUpgrade;
 use crate::control::node_stats::StatsSource;
-use crate::control::rate_sharing;
 use crate::control::sessions::{Caller, Others};
+use crate::control::{gossip, rate_sharing};
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use messenger_admin::status::StatusSource;
@@ -26,7 +26,7 @@ use messenger_gateway::server::{ServeLimits, serve};
 use messenger_gateway::{AdmissionLimits, AsksConsent, DEADLINE, GatewayParts, GatewayState, Pages, Room};
 use messenger_raft::metric_names::SEND_PHASE_SECONDS;
 use messenger_raft::{blocking, send_phase};
-use messenger_realtime::{Realtime, RealtimeParts, Tuning};
+use messenger_realtime::{Realtime, RealtimeParts, Streams, Tuning};
 use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
 use messenger_service::access::revocations::Revocations;
@@ -113,6 +113,7 @@ pub fn start(
     }
     tokio::spawn(stop.clone().run_until_cancelled_owned(shared.name_upgrade(node).follow()));
     tokio::spawn(stop.clone().run_until_cancelled_owned(shared.share_rates(node)));
+    tokio::spawn(stop.clone().run_until_cancelled_owned(gossip::follow(node.transport.clone())));
     let folded = metrics.clone();
     tokio::spawn(stop.clone().run_until_cancelled_owned(keep_up(move || folded.run_upkeep())));
     let operators =
@@ -189,6 +190,7 @@ fn record_metrics() -> Result<PrometheusHandle, BootError> {
     metric_names::describe();
     messenger_service::integrations::webhooks::register_metrics();
     send_phase::register();
+    messenger_raft::transport::traffic::register();
     service_level::register();
     Ok(INSTALLED.get_or_init(|| handle).clone())
 }
@@ -221,7 +223,7 @@ impl Shared {
     }
 
     fn realtime(&self, config: &Config, node: &Node) -> Realtime {
-        let (hybrid, host) = (node.clock.clone(), node.host.clone());
+        let (hybrid, host, source) = (node.clock.clone(), node.host.clone(), node.host.clone());
         let realtime = Realtime::start(RealtimeParts {
             router: node.router.clone(),
             bearers: self.bearers.clone(),
@@ -234,6 +236,11 @@ impl Shared {
             audit: self.audit.clone(),
             caller: Arc::new(Caller(node.transport.clone())),
             leads: Arc::new(move |shard| host.shard(shard)?.leading_term()),
+            gossip: node.handler.gossip().clone(),
+            streams: Streams {
+                subscribers: node.handler.subscribers().clone(),
+                is_served: Arc::new(move |shard| source.accepts_subscribers(shard)),
+            },
             sockets_max: config.limits.connections as usize,
             tuning: Tuning::default(),
         });

@@ -9,6 +9,7 @@ pub(crate) mod backups;
 pub(crate) mod failure_detector;
 pub(crate) mod file_claim;
 pub(crate) mod gauges;
+pub(crate) mod gossip;
 pub(crate) mod leaders;
 pub(crate) mod led;
 pub(crate) mod moves;

@@ -8,8 +8,9 @@ use futures_util::stream;
 use messenger_base::rpc::transport::NodeTransport;
 use messenger_proto::ids::NodeId;
 use messenger_proto::meta::{ClusterState, NodeInfo, NodeState};
-use messenger_proto::rpc::NodeCall;
+use messenger_proto::rpc::{NodeCall, RateBalances};
 use messenger_proto::version::Version;
+use messenger_proto::wire::Wire;
 use messenger_service::access::rates::{Rates, Roster};
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -30,14 +31,15 @@ pub async fn follow(rates: Rates, transport: NodeTransport, mut record: watch::R
     });
     let send = move |node, usage| {
         let transport = transport.clone();
-        async move { transport.tell(node, NodeCall::RateUsage(usage)).await.is_ok() }
+        // The empty response to a broadcast decodes as balances without keys.
+        async move { RateBalances::decode_from(transport.tell(node, NodeCall::RateUsage(usage)).await.ok()?).ok() }
     };
     rates.share(rosters, send).await;
 }
 
 fn roster_of(state: &ClusterState, this: NodeId) -> Roster {
     let peers = state.present().filter(|node| node.id != this && accepts_reports(node));
-    Roster { secret: state.secret.clone(), peers: peers.map(|node| node.id).collect() }
+    Roster { secret: state.secret.clone(), version: state.version, this, peers: peers.map(|node| node.id).collect() }
 }
 
 fn accepts_reports(node: &NodeInfo) -> bool {

@@ -17,8 +17,8 @@ use messenger_proto::meta::{ClusterState, NodeState};
 use messenger_proto::node_settings::NodeSettings;
 use messenger_proto::node_stats::NodeStats;
 use messenger_proto::rpc::{
-    ForgetDevice, ForgetUser, NodeCall, RateUsage, RegisterConnection, RowsAnswer, RowsQuery, SessionCall,
-    SessionOutcome,
+    ForgetDevice, ForgetUser, NodeCall, NoticeCall, RateBalances, RateUsage, RegisterConnection, RowsAnswer, RowsQuery,
+    SessionCall, SessionOutcome,
 };
 use messenger_realtime::{NodeCaller, Realtime};
 use messenger_service::access::rates::Rates;
@@ -82,7 +82,7 @@ impl NodeSessions {
 impl Sessions for NodeSessions {
     fn session(&self, shard: ShardId, term: Term, call: SessionCall) -> SessionOutcome {
         // Before it is connected this node serves nobody, and a gateway elsewhere renews within seconds.
-        let nobody = SessionOutcome { replaced: false };
+        let nobody = SessionOutcome::default();
         self.realtime.load_full().map_or(nobody, |realtime| realtime.session(shard, term, &call))
     }
 
@@ -100,6 +100,12 @@ impl Sessions for NodeSessions {
     fn hear(&self, items: EphemeralItems) {
         if let Some(realtime) = self.realtime.load_full() {
             realtime.hear(items);
+        }
+    }
+
+    fn notices(&self, call: NoticeCall) {
+        if let Some(realtime) = self.realtime.load_full() {
+            realtime.notices(call);
         }
     }
 
@@ -136,10 +142,8 @@ impl Sessions for NodeSessions {
         self.settings.load_full()?.report()
     }
 
-    fn absorb_usage(&self, usage: &RateUsage) {
-        if let Some(rates) = self.rates.load_full() {
-            rates.absorb(usage);
-        }
+    fn absorb_usage(&self, usage: &RateUsage) -> Option<RateBalances> {
+        self.rates.load_full()?.absorb(usage)
     }
 
     fn senders(&self, query: &SendersQuery) -> SendersAnswer {

@@ -95,7 +95,11 @@ impl SettingsCheck {
     /// Compares once. Call it only after the node has started, because it can end the starting phase.
     pub async fn compare(&mut self) {
         let record = Arc::clone(&self.own.record.borrow());
-        let reports = collect(&self.transport, &record).await;
+        let gossip = self.transport.handler().gossip();
+        gossip.publish_settings(self.own.report());
+        // The first comparison decides readiness, and gossip may not have reached this node yet.
+        let must_poll = self.reports.is_empty() || !gossip.is_running();
+        let reports = if must_poll { collect(&self.transport, &record).await } else { gossip.settings() };
         let now = Instant::now();
         self.reports.retain(|_, (_, received)| now.duration_since(*received) < REPORT_LIFETIME);
         self.reports.extend(reports.iter().map(|(node, report)| (*node, (Peer::from(report), now))));
@@ -110,6 +114,7 @@ impl SettingsCheck {
         let active = self.own.active.load_full();
         let usage = self.own.usage.load().updated(active.enabled(), active.disabled(), &peers);
         self.own.usage.store(Arc::new(usage));
+        gossip.publish_settings(self.own.report());
         self.readiness.lacks(usage.missing);
         gauge!(FEATURES_MISSING).set(usage.missing.iter().count() as u32);
 

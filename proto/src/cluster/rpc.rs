@@ -4,6 +4,14 @@
 //! Must not know: sockets, retries, or how a call is carried out.
 //! Invariants: every call carries the time it may still take; a receiver never works on one that has run out.
 
+mod gossip;
+mod leases;
+mod notices;
+
+pub use self::gossip::{GossipExchange, LedShard, NodeReport, ReportVersion};
+pub use self::leases::{LeaseOutcome, LeaseUpdate};
+pub use self::notices::{KnownPresence, NoticeCall, Notices, NumberedNotice, ReplayNotices};
+
 use crate::audit::{AuditQuery, SendersQuery};
 use crate::command::{Command, CommandResult, Reply};
 use crate::ephemeral::{EphemeralItems, PresenceAnswer, PresenceCall};
@@ -99,6 +107,8 @@ crate::wire_enum! {
         1 => Register(RegisterConnection),
         /// A connection closed.
         2 => Unregister(RegisterConnection),
+        /// Changes the connections under a node's lease. Since version 9.
+        3 => Lease(LeaseUpdate),
     }
 }
 
@@ -120,8 +130,14 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// Whether a newer connection of the device is registered.
-    pub struct SessionOutcome { 1 => replaced: bool }
+    /// The response to a [`SessionCall`].
+    #[derive(Default)]
+    pub struct SessionOutcome {
+        /// A newer connection of the device is registered.
+        1 => replaced: bool,
+        /// Set if a [`SessionCall::Lease`] was applied.
+        2 => lease: Option<LeaseOutcome>,
+    }
 }
 
 crate::wire_enum! {
@@ -134,6 +150,10 @@ crate::wire_enum! {
         2 => Status(StatusQuery),
         /// Show these to whom they concern.
         20 => Ephemeral(EphemeralItems),
+        /// Delivers typing, presence and setting changes by interest. The response is empty. Since version 9.
+        22 => Notices(NoticeCall),
+        /// Exchanges reports about nodes. The response is another [`GossipExchange`]. Since version 9.
+        23 => Gossip(GossipExchange),
         /// A device was deleted: what this node knows of it is out of date.
         21 => ForgetDevice(ForgetDevice),
         /// A user or one of its devices was suspended, or is not any more: what this node knows of them is out of date.
@@ -156,7 +176,8 @@ crate::wire_enum! {
         /// Requests the settings that nodes compare. The response is [`crate::node_settings::NodeSettings`], or undecodable bytes
         /// until the node has the cluster metadata. Since version 8.
         244 => Settings(NodeSettingsQuery),
-        /// Reports the caller's usage of rate limits. The response is empty. Since version 8.
+        /// Reports the caller's usage of rate limits. Since version 8. The response is empty, or [`RateBalances`] if every key
+        /// has a [`KeyUsage::copy`].
         245 => RateUsage(RateUsage),
     }
 }
@@ -174,6 +195,42 @@ crate::wire_struct! {
         2 => taken: u32,
         /// Tokens of earlier reports that were refunded.
         3 => returned: u32,
+        /// Set if the caller treats the receiver as the key's owner. Since version 9.
+        4 => copy: Option<BucketCopy>,
+    }
+}
+
+crate::wire_struct! {
+    /// The caller's copy of a token bucket.
+    pub struct BucketCopy {
+        /// Thousandths of a token that have not been refilled, including the reported ones.
+        1 => used: u64,
+        /// The [`RateBalances::epoch`] that the copy is based on, or 0.
+        2 => epoch: u32,
+        /// How long ago the first of the reported tokens was taken.
+        3 => age_ms: u64,
+        /// Whether the caller requests a larger allowance.
+        4 => wants_lease: bool,
+    }
+}
+
+crate::wire_struct! {
+    /// An owner's response to [`NodeCall::RateUsage`].
+    pub struct RateBalances {
+        /// A random number other than 0, which changes when the owner's buckets are reset.
+        1 => epoch: u32,
+        /// One entry for each key of the report, in the same order.
+        2 => keys: Vec<KeyBalance>,
+    }
+}
+
+crate::wire_struct! {
+    /// The owner's token bucket after it applied a report.
+    pub struct KeyBalance {
+        /// Thousandths of a token that have not been refilled; `None` if the limit is disabled on the owner.
+        1 => used: Option<u64>,
+        /// How long the caller may use the larger allowance; 0 if no lease was granted.
+        2 => lease_ms: u32,
     }
 }
 

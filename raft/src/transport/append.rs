@@ -8,6 +8,7 @@
 use super::codec::{Append, encode_append_result};
 use super::inbound::Answers;
 use super::port::RaftPort;
+use super::traffic::{Kind, Meter};
 use crate::types::GroupId;
 use futures_util::StreamExt;
 use std::collections::HashMap;
@@ -76,7 +77,7 @@ impl<P: RaftPort> Sessions<P> {
     ) -> Result<(), String> {
         if self.by_group.get(&group).is_none_or(|current| current.id != session) {
             let port = port().ok_or_else(|| format!("group {group} is not hosted on this node"))?;
-            let opened = self.open(session, port);
+            let opened = self.open(group, session, port);
             self.by_group.insert(group, opened);
         }
         let Some(current) = self.by_group.get_mut(&group) else { return Err("the session no longer exists".into()) };
@@ -90,11 +91,12 @@ impl<P: RaftPort> Sessions<P> {
         pushed
     }
 
-    fn open(&self, id: u64, port: P) -> Session {
+    fn open(&self, group: GroupId, id: u64, port: P) -> Session {
         let (appends, input) = mpsc::channel(WAITING);
         let (tickets, unanswered) = mpsc::channel(UNANSWERED);
         let replaced = CancellationToken::new();
-        tokio::spawn(drive(port, input, unanswered, self.answers.clone(), replaced.clone()));
+        let meter = Kind::of_append(group).inbound();
+        tokio::spawn(drive(port, input, unanswered, self.answers.clone(), meter, replaced.clone()));
         Session { id, feed: Some(Feed { appends, tickets }), _replaced: replaced.drop_guard() }
     }
 }
@@ -104,6 +106,7 @@ async fn drive<P: RaftPort>(
     input: mpsc::Receiver<Append>,
     mut unanswered: mpsc::Receiver<Ticket>,
     answers: Answers,
+    meter: Meter,
     replaced: CancellationToken,
 ) {
     // The replica reads its input in a task of its own, which must not outlive the session.
@@ -116,7 +119,9 @@ async fn drive<P: RaftPort>(
         match result {
             Ok(result) => {
                 let rejected = result.is_err();
-                answers.send(call, Ok(encode_append_result(&result))).await;
+                let body = encode_append_result(&result);
+                meter.response(&body);
+                answers.send(call, Ok(body)).await;
                 drop(permit);
                 if rejected {
                     break;

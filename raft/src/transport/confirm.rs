@@ -8,14 +8,18 @@
 //! The consensus library has such a round of its own, and it can't be trusted: it takes an answer to an append for one
 //! to every append behind it that ends at the same entry, so an answer from before a pause vouches for a time after it.
 
-use super::codec::{Append, decode_append_result, encode_parts};
+use super::codec::{Append, decode_append, decode_append_result, encode_parts};
 use super::links::Links;
 use super::method::{Lane, Method};
 use crate::types::{GroupId, Vote};
+use bytes::Bytes;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use messenger_proto::ids::NodeId;
 use std::collections::BTreeSet;
 use tokio::time::Instant;
+
+/// A confirmation holds only a vote, so a longer body need not be decoded.
+const CONFIRMATION_BYTES_MAX: usize = 64;
 
 /// Asks the voters whether they follow the leader with this vote, which is this node's own, until a majority of each
 /// configuration says so. This node counts as following: its core must have said that it leads after the call was made
@@ -55,6 +59,14 @@ pub async fn still_leads(
         }
     }
     true
+}
+
+/// Whether the body of a heartbeat comes from [`still_leads`], which sends no log position.
+pub(super) fn is_confirmation(body: &Bytes) -> bool {
+    body.len() <= CONFIRMATION_BYTES_MAX
+        && decode_append(body.clone()).is_ok_and(|(_, append)| {
+            append.prev_log_id.is_none() && append.leader_commit.is_none() && append.entries.is_empty()
+        })
 }
 
 fn is_majority(nodes: &BTreeSet<u64>, configurations: &[BTreeSet<u64>]) -> bool {

@@ -18,6 +18,7 @@ use super::method::Method;
 use super::port::{Groups, LinkHandler, RaftPort};
 use super::quiescent::{decode_quiescents, encode_refused};
 use super::runs::{Heard, Runs};
+use super::traffic::{Kind, Meter};
 use crate::clock::HybridClock;
 use crate::trace;
 use crate::types::GroupId;
@@ -165,6 +166,7 @@ impl<G: Groups, H: LinkHandler> Inbound<G, H> {
         let group = GroupId(frame.group);
         match Method::of(frame.method) {
             Some(Method::Append) => {
+                Kind::of_append(group).inbound().call(&frame.body);
                 let (session, append) = decode_append(frame.body.clone()).map_err(|error| error.to_string())?;
                 let bytes = self.bytes.clone().acquire_many_owned(self.cost(&frame)).await;
                 let bytes = bytes.map_err(|_| "the lane is closed".to_owned())?;
@@ -183,6 +185,8 @@ impl<G: Groups, H: LinkHandler> Inbound<G, H> {
 
     /// Lets a call run in a task of its own. Its future is boxed: the task would hold it twice, and copy it when it ends.
     fn start(&self, method: Method, group: GroupId, frame: Frame) -> Result<(), Failed> {
+        let meter = Kind::of_call(method, group, &frame.body).inbound();
+        meter.call(&frame.body);
         let busy = |_| Failed::Busy;
         let work = self.work.clone().try_acquire_owned().map_err(busy)?;
         let bytes = self.bytes.clone().try_acquire_many_owned(self.cost(&frame)).map_err(busy)?;
@@ -199,23 +203,23 @@ impl<G: Groups, H: LinkHandler> Inbound<G, H> {
                     let port = groups.port(group).ok_or_else(|| format!("group {group} is not hosted on this node"))?;
                     consensus(&port, method, frame.body).await
                 });
-                tokio::spawn(work_on(frame.call, answer, deadline, answers, (work, bytes)));
+                tokio::spawn(work_on(frame.call, meter, answer, deadline, answers, (work, bytes)));
             }
             Method::Quiesce => {
                 let answer = Box::pin(async move {
                     let quiescent = decode_quiescents(frame.body).map_err(|error| error.to_string())?;
                     Ok(encode_refused(&groups.quiescent(from, &quiescent)))
                 });
-                tokio::spawn(work_on(frame.call, answer, deadline, answers, (work, bytes)));
+                tokio::spawn(work_on(frame.call, meter, answer, deadline, answers, (work, bytes)));
             }
             Method::Ping => {
-                tokio::spawn(work_on(frame.call, async { Ok(Bytes::new()) }, deadline, answers, (work, bytes)));
+                tokio::spawn(work_on(frame.call, meter, async { Ok(Bytes::new()) }, deadline, answers, (work, bytes)));
             }
             Method::Shard | Method::Node | Method::Admin => {
                 let context = trace::context_of(&frame);
                 let answer = Box::pin(async move { handler.handle(from, method, group, frame.body).await });
                 let answer = answer.with_context(context);
-                self.runtime.spawn(work_on(frame.call, answer, deadline, answers, (work, bytes)));
+                self.runtime.spawn(work_on(frame.call, meter, answer, deadline, answers, (work, bytes)));
             }
         }
         Ok(())
@@ -224,6 +228,7 @@ impl<G: Groups, H: LinkHandler> Inbound<G, H> {
 
 async fn work_on(
     call: u64,
+    meter: Meter,
     answer: impl Future<Output = Result<Bytes, String>>,
     deadline: Instant,
     answers: Answers,
@@ -231,6 +236,7 @@ async fn work_on(
 ) {
     // When time is up the caller knows, and reads nothing into it.
     if let Ok(result) = timeout_at(deadline, answer).await {
+        meter.response(result.as_deref().unwrap_or_default());
         answers.send(call, result.map_err(Failed::from)).await;
     }
 }

@@ -8,6 +8,7 @@
 use super::batch::Queued;
 use super::config::{FRAME_MAX, FRAME_OVERHEAD, TransportConfig};
 use super::method::Method;
+use super::traffic::{Kind, Meter};
 use crate::trace;
 use crate::types::GroupId;
 use bytes::Bytes;
@@ -172,6 +173,7 @@ pub(crate) struct Outgoing {
     number: u64,
     call: Call,
     ticket: Arc<Ticket>,
+    meter: Meter,
     /// What the call is made for, if that is traced.
     span: Option<SpanContext>,
     _bytes: OwnedSemaphorePermit,
@@ -188,6 +190,7 @@ impl Queued for Outgoing {
         if !self.ticket.take() {
             return None;
         }
+        self.meter.call(&self.call.body);
         let frame = Frame {
             call: self.number,
             method: self.call.method.code(),
@@ -275,8 +278,9 @@ impl LaneSender {
             return Err(ended());
         }
         let ticket = Arc::new(Ticket::default());
-        let outgoing = Outgoing { number, call, ticket: ticket.clone(), span: trace::at_work(), _bytes: bytes };
-        Ok((outgoing, Answer { number, receiver, ticket, pending: self.pending.clone(), _slot: slot }))
+        let meter = Kind::of_call(call.method, call.group, &call.body).outbound();
+        let outgoing = Outgoing { number, call, ticket: ticket.clone(), meter, span: trace::at_work(), _bytes: bytes };
+        Ok((outgoing, Answer { number, receiver, ticket, meter, pending: self.pending.clone(), _slot: slot }))
     }
 
     /// Lets nobody wait for room any longer: the connection has ended.
@@ -302,6 +306,7 @@ pub(crate) struct Answer {
     number: u64,
     receiver: oneshot::Receiver<Reply>,
     ticket: Arc<Ticket>,
+    meter: Meter,
     pending: Arc<Pending>,
     _slot: OwnedSemaphorePermit,
 }
@@ -326,7 +331,10 @@ impl Future for Answer {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         Pin::new(&mut self.receiver).poll(context).map(|reply| match reply {
-            Ok(Ok(body)) => Ok(body),
+            Ok(Ok(body)) => {
+                self.meter.response(&body);
+                Ok(body)
+            }
             Ok(Err(failed)) => Err(failed.into()),
             Err(_) => Err(self.failure("the connection has ended")),
         })

@@ -36,6 +36,7 @@ mod snapshot;
 mod snapshot_in;
 mod subscribe;
 mod tls;
+pub mod traffic;
 
 #[cfg(test)]
 mod tests;

@@ -19,7 +19,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-/// The interval between two pings to a peer.
+/// The most peers in one round of pings. In a larger cluster, the peers take turns.
+const ROUND_MAX: usize = 8;
+/// The interval between two rounds.
 const PING_EVERY: Duration = Duration::from_secs(5);
 /// How long a ping may take.
 const PING_TIMEOUT: Duration = Duration::from_secs(2);
@@ -33,9 +35,9 @@ const TOLERANCE: Duration = Duration::from_millis(20);
 struct Samples(BTreeMap<NodeId, VecDeque<Duration>>);
 
 impl Samples {
-    /// Adds one round of samples, and forgets the peers that are not in it.
-    fn add(&mut self, round: &BTreeMap<NodeId, Duration>) {
-        self.0.retain(|peer, _| round.contains_key(peer));
+    /// Adds one round of samples, and forgets the peers that are neither in it nor `waiting` for their turn, which is sorted.
+    fn add(&mut self, round: &BTreeMap<NodeId, Duration>, waiting: &[NodeId]) {
+        self.0.retain(|peer, _| round.contains_key(peer) || waiting.binary_search(peer).is_ok());
         for (peer, sample) in round {
             let samples = self.0.entry(*peer).or_default();
             samples.truncate(SAMPLES - 1);
@@ -61,10 +63,12 @@ pub async fn measure_round_trips(links: Links, clock: HybridClock) {
     let mut tick = interval(PING_EVERY);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
     counter!(VOTE_REQUESTS).increment(0);
+    let mut last = links.local();
     loop {
         tick.tick().await;
-        let round = join_all(links.connected().into_iter().map(|peer| ping(&links, peer))).await;
-        samples.add(&round.into_iter().flatten().collect());
+        let mut waiting = links.connected();
+        let round = join_all(take_turn(&mut waiting, &mut last).into_iter().map(|peer| ping(&links, peer))).await;
+        samples.add(&round.into_iter().flatten().collect(), &waiting);
         for (round_trip, peer) in samples.round_trips(1) {
             // The cap keeps a congested link from hiding a clock that is ahead.
             clock.set_transit(peer, round_trip.min(configured) / 2);
@@ -83,6 +87,15 @@ pub async fn measure_round_trips(links: Links, clock: HybridClock) {
         }
         was_exceeded = exceeding.is_some();
     }
+}
+
+/// Removes the next peers after `last` from a sorted list, and returns them.
+fn take_turn(peers: &mut Vec<NodeId>, last: &mut NodeId) -> Vec<NodeId> {
+    let (before, after) = peers.split_at(peers.partition_point(|peer| *peer <= *last));
+    let turn: Vec<NodeId> = after.iter().chain(before).copied().take(ROUND_MAX).collect();
+    peers.retain(|peer| !turn.contains(peer));
+    *last = turn.last().copied().unwrap_or(*last);
+    turn
 }
 
 async fn ping(links: &Links, peer: NodeId) -> Option<(NodeId, Duration)> {
@@ -107,20 +120,31 @@ mod tests {
     }
 
     #[test]
+    fn many_peers_take_turns_and_keep_their_samples() {
+        let (mut samples, mut last) = (Samples::default(), NodeId(5));
+        for measured in [8, 16, 20] {
+            let mut waiting = (1..=20).map(NodeId).collect();
+            let turn = take_turn(&mut waiting, &mut last);
+            samples.add(&turn.into_iter().map(|peer| (peer, ms(1))).collect(), &waiting);
+            assert_eq!(samples.round_trips(1).count(), measured);
+        }
+    }
+
+    #[test]
     fn only_a_peer_that_is_consistently_too_far_away_is_reported() {
         let mut samples = Samples::default();
         for _ in 0..SAMPLES {
             assert_eq!(samples.exceeding(ms(0)), None, "too few samples");
-            samples.add(&round(80, 150));
+            samples.add(&round(80, 150), &[]);
         }
         assert_eq!(samples.exceeding(ms(0)), Some((ms(150), NodeId(3))));
         assert_eq!(samples.exceeding(ms(130)), None, "within the tolerance");
         for _ in 0..SAMPLES {
             assert_eq!(samples.exceeding(ms(150)), None, "one short sample is enough");
-            samples.add(&round(80, 900));
+            samples.add(&round(80, 900), &[]);
         }
         assert_eq!(samples.exceeding(ms(150)), Some((ms(900), NodeId(3))));
-        samples.add(&[(NodeId(2), ms(80))].into());
+        samples.add(&[(NodeId(2), ms(80))].into(), &[]);
         assert_eq!(samples.exceeding(ms(150)), None, "the peer is gone");
     }
 }

@@ -16,6 +16,7 @@ use super::runs::{Heard, Runs};
 use super::snapshot_in;
 use super::subscribe;
 use super::tls::Caller;
+use super::traffic::Kind;
 use crate::clock::HybridClock;
 use crate::types::Identity;
 use futures_util::stream::BoxStream;
@@ -228,6 +229,7 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
     ) -> Result<Response<Self::SubscribeStream>, Status> {
         let caller = self.admit(&request)?;
         let (from, _) = self.meet(caller).await?;
+        Kind::Subscribe.inbound().call(&[]);
         let mut requests = request.into_inner();
         let late = |_| Status::deadline_exceeded("no shard was specified");
         let first = timeout(FIRST_REQUEST, requests.message()).await.map_err(late)??;

@@ -8,6 +8,7 @@
 use super::config::TransportConfig;
 use super::lane::LinkError;
 use super::links::Links;
+use super::traffic::Kind;
 use bytes::Bytes;
 use futures_util::future::ready;
 use futures_util::stream::{self, BoxStream};
@@ -35,8 +36,10 @@ pub(crate) async fn open(
     let (mut client, closed) = links.client_and_end(node)?;
     let (changes, wanted) = mpsc::channel::<InterestChange>(CHANGES);
     let first = SubscribeRequest { shard: shard.0, interest: Bytes::new() };
-    let rest =
-        ReceiverStream::new(wanted).map(|change| SubscribeRequest { shard: 0, interest: change.to_wire().into() });
+    let rest = ReceiverStream::new(wanted)
+        .map(|change| SubscribeRequest { shard: 0, interest: change.to_wire().into() })
+        .inspect(|request| Kind::Interest.outbound().call(&request.interest));
+    Kind::Subscribe.outbound().call(&[]);
     let mut request = tonic::Request::new(stream::once(async { first }).chain(rest));
     links.stamp(node, request.metadata_mut());
     let response = timeout_at(deadline, client.subscribe(request))
@@ -51,6 +54,7 @@ pub(crate) async fn open(
 }
 
 fn decoded(item: Bytes) -> Result<StreamItem, Status> {
+    Kind::of_item(&item).inbound().call(&item);
     StreamItem::decode_from(item).map_err(|_| {
         tracing::warn!("malformed stream item; closing the subscription");
         Status::internal("malformed")
@@ -68,6 +72,7 @@ pub(crate) async fn take_changes(
         let mut interest = first;
         loop {
             if !interest.is_empty() {
+                Kind::Interest.inbound().call(&interest);
                 let Ok(change) = InterestChange::decode_from(interest) else { return };
                 if changes.send(change).await.is_err() {
                     return;
@@ -99,6 +104,9 @@ pub(crate) fn messages(
             let item = Bytes::from(item.to_wire());
             bytes += item.len();
             batch.push(item);
+        }
+        for item in &batch {
+            Kind::of_item(item).outbound().call(item);
         }
         Some((Ok(StreamItems { items: batch }), items))
     })

@@ -131,7 +131,17 @@ async fn who_hides_is_seen_through_no_node() {
 
 #[tokio::test]
 async fn users_of_a_dead_node_are_offline_in_time_and_those_who_come_back_never_went() {
-    let cluster = Cluster::start(Size { nodes: 3, shards: 4 });
+    kill_a_node_with_users(Size { nodes: 3, shards: 4 }).await;
+}
+
+/// With nine nodes, presence is delivered by interest instead of by broadcast.
+#[tokio::test]
+async fn presence_survives_a_dead_node_in_a_larger_cluster() {
+    kill_a_node_with_users(Size { nodes: 9, shards: 3 }).await;
+}
+
+async fn kill_a_node_with_users(size: Size) {
+    let cluster = Cluster::start(size);
     // Enough of them that the dead node led some of their shards.
     let users: Vec<String> = (0..8).map(|n| unique(&format!("u{n}"))).collect();
     let returning = unique("returning");

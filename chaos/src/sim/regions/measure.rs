@@ -7,7 +7,7 @@
 
 use super::load::{Pair, deliveries, resumed_after};
 use super::{Figures, Options};
-use crate::links::{Links, Way};
+use crate::links::{Links, Topology, Way};
 use crate::sim::faults::ready;
 use crate::sim::play::settle_metrics;
 use crate::sim::world::{BASE_PORT, TURN, World};
@@ -34,8 +34,9 @@ pub(super) fn measure(home: &Path, options: Options) -> io::Result<Figures> {
     settle_metrics();
     let (mut world, cluster) = World::new(home, Size { nodes: NODES, shards: options.shards }, TURN);
     configure(&cluster, &options)?;
-    let links = Links::on(world.around.runtime(), BASE_PORT + ports::PEER_OFFSET, Way::default());
-    world.page.lay_ways(BASE_PORT + ports::PEER_OFFSET)?;
+    let topology = Topology::full(BASE_PORT + ports::PEER_OFFSET);
+    let links = Links::on(world.around.runtime(), topology, Way::default());
+    world.page.lay_ways(topology)?;
     for (one, other, round_trip) in [(1, 2, options.near_ms), (1, 3, options.far_ms), (2, 3, options.far_ms)] {
         for (from, to) in [(one, other), (other, one)] {
             links.change(from, to, |way| (way.delay, way.jitter) = (Duration::from_millis(round_trip) / 2, JITTER));

@@ -17,7 +17,7 @@ pub const WINDOW_S_MAX: u32 = 86_400;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RateLimitsConfig {
-    /// Users, devices and addresses whose use is remembered, each: 1,000 to 10,000,000, some 100 bytes apiece.
+    /// How many users, devices and addresses are tracked, each: 1,000 to 10,000,000, at about 130 bytes per entry.
     pub remembered_keys: u32,
     /// Messages sent, by POST or frame.
     pub sends: ClassLimits,

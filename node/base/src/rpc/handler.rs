@@ -5,6 +5,8 @@
 //! Must not know: how calls travel.
 //! Invariants: bytes that are no call get an error and nothing else happens; what is passed on is passed on once.
 
+use super::gossip::Gossip;
+use super::subscribers::Subscribers;
 use super::transport::over_link;
 use crate::readiness::Readiness;
 use bytes::Bytes;
@@ -16,8 +18,9 @@ use messenger_proto::ids::{NodeId, ShardId, Term};
 use messenger_proto::node_settings::NodeSettings;
 use messenger_proto::node_stats::NodeStats;
 use messenger_proto::rpc::{
-    ForgetDevice, ForgetUser, InterestChange, NodeCall, NodeStatus, RateUsage, Redirect, RegisterConnection, Relay,
-    RowsAnswer, RowsQuery, SessionCall, SessionOutcome, ShardCall, ShardOutcome, ShardRequest, StreamItem,
+    ForgetDevice, ForgetUser, InterestChange, NodeCall, NodeStatus, NoticeCall, RateBalances, RateUsage, Redirect,
+    RegisterConnection, Relay, RowsAnswer, RowsQuery, SessionCall, SessionOutcome, ShardCall, ShardOutcome,
+    ShardRequest, StreamItem,
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::split::Extent;
@@ -48,6 +51,8 @@ pub trait Sessions: Send + Sync + 'static {
     fn close_replaced(&self, session: RegisterConnection);
     /// Shows what another node tells to whom it concerns here.
     fn hear(&self, items: EphemeralItems);
+    /// Handles notices that are delivered by interest.
+    fn notices(&self, call: NoticeCall);
     /// What is known of a device is out of date.
     fn forget_device(&self, device: ForgetDevice);
     /// What is known of a user's devices is out of date.
@@ -64,8 +69,8 @@ pub trait Sessions: Send + Sync + 'static {
     fn differing(&self) -> Vec<ShardId>;
     /// The settings that nodes compare, once the node can report them.
     fn settings(&self) -> Option<NodeSettings>;
-    /// Counts another node's usage against this node's rate limits.
-    fn absorb_usage(&self, usage: &RateUsage);
+    /// Counts another node's usage against this node's rate limits. Returns the balances if the report requests them.
+    fn absorb_usage(&self, usage: &RateUsage) -> Option<RateBalances>;
 }
 
 /// The handler of a node; cheap to clone.
@@ -77,6 +82,8 @@ pub struct NodeHandler {
     readiness: Readiness,
     /// Where queries from other nodes run.
     queries: Handle,
+    gossip: Gossip,
+    subscribers: Subscribers,
 }
 
 impl NodeHandler {
@@ -84,7 +91,20 @@ impl NodeHandler {
     /// the few threads of consensus have no time for.
     #[must_use]
     pub fn new(host: Host, links: Links, sessions: Arc<dyn Sessions>, readiness: Readiness, queries: Handle) -> Self {
-        Self { host, links, sessions, readiness, queries }
+        let (gossip, subscribers) = (Gossip::new(host.node()), Subscribers::default());
+        Self { host, links, sessions, readiness, queries, gossip, subscribers }
+    }
+
+    /// The node's view of the other nodes.
+    #[must_use]
+    pub fn gossip(&self) -> &Gossip {
+        &self.gossip
+    }
+
+    /// The other nodes that subscribe at this node's replicas.
+    #[must_use]
+    pub fn subscribers(&self) -> &Subscribers {
+        &self.subscribers
     }
 
     /// The node's groups.
@@ -142,6 +162,11 @@ impl NodeHandler {
                 self.sessions.hear(items);
                 Bytes::new()
             }
+            NodeCall::Notices(call) => {
+                self.sessions.notices(call);
+                Bytes::new()
+            }
+            NodeCall::Gossip(request) => self.gossip.respond(request).to_wire().into(),
             NodeCall::ForgetDevice(device) => {
                 self.sessions.forget_device(device);
                 Bytes::new()
@@ -175,8 +200,7 @@ impl NodeHandler {
                 self.sessions.settings().map_or(Bytes::from_static(UNREADABLE), |settings| settings.to_wire().into())
             }
             NodeCall::RateUsage(usage) => {
-                self.sessions.absorb_usage(&usage);
-                Bytes::new()
+                self.sessions.absorb_usage(&usage).map_or_else(Bytes::new, |balances| balances.to_wire().into())
             }
             NodeCall::Relay(relay) => {
                 let outcome = self.pass_on(relay).await;
@@ -208,6 +232,9 @@ fn is_within(call: &ShardCall, extent: &Extent) -> bool {
     let users = match call {
         ShardCall::Session(SessionCall::Register(session) | SessionCall::Unregister(session)) => {
             std::slice::from_ref(&session.user)
+        }
+        ShardCall::Session(SessionCall::Lease(update)) => {
+            return update.opened.iter().chain(&update.closed).all(|it| extent.contains(Slot::of_user(&it.user)));
         }
         ShardCall::Presence(PresenceCall::Ask(ask)) => &ask.users,
         ShardCall::Presence(PresenceCall::Shown(shown)) => &shown.users,
@@ -248,10 +275,11 @@ impl LinkHandler for NodeHandler {
 
     fn subscribe(
         &self,
-        _from: NodeId,
+        from: NodeId,
         shard: ShardId,
         changes: mpsc::Receiver<InterestChange>,
     ) -> Result<BoxStream<'static, StreamItem>, String> {
+        let changes = self.subscribers.track(from, changes);
         self.host.follow(shard, changes).ok_or_else(|| format!("shard {shard} has no replica on this node"))
     }
 }

@@ -95,11 +95,14 @@ impl MetaClient {
         timeout_at(deadline, asking).await.unwrap_or_else(|_| Err(silent(ErrorCode::Unavailable)))
     }
 
-    /// Resolves, with the reason, once the cluster does not take this node for one of its own any more. A node that was
-    /// removed may never hear so by the record, as its part in the meta group ends with it: so it asks now and then.
+    /// Resolves, with the reason, once this node has been removed. The meta group may stop replicating to a removed node before it
+    /// has received that change, so a node queries the record while its own replica is not current.
     pub async fn disowned(&self) -> String {
         loop {
             sleep(ASK_EVERY).await;
+            if self.host.group(META_GROUP).is_some_and(|meta| meta.is_level()) {
+                continue;
+            }
             let record = self.record(Instant::now() + TRY_WITHIN).await;
             let state = record.ok().and_then(|record| record.node(self.host.node()).map(|node| node.state));
             if state == Some(NodeState::Removed) {

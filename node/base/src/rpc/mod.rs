@@ -5,8 +5,10 @@
 //! Must not know: HTTP, sockets, what commands mean.
 
 pub mod cross;
+pub mod gossip;
 pub mod handler;
 pub mod meta;
 pub mod observed;
 pub mod settings;
+pub mod subscribers;
 pub mod transport;

@@ -46,6 +46,12 @@ impl NodeTransport {
         self.node
     }
 
+    /// The handler of this node.
+    #[must_use]
+    pub fn handler(&self) -> &NodeHandler {
+        &self.handler
+    }
+
     /// One attempt, with a span of its own if its request is traced.
     async fn one(&self, node: NodeId, request: &ShardRequest, deadline: Instant) -> Result<ShardOutcome, CallError> {
         let attributes = || {

@@ -146,7 +146,7 @@ impl Memory {
             ShardCall::Presence(_) => {
                 ShardOutcome::Presence(PresenceAnswer { term: Term(1), leader: NodeId(1), people: Vec::new() })
             }
-            ShardCall::Session(_) => ShardOutcome::Session(SessionOutcome { replaced: false }),
+            ShardCall::Session(_) => ShardOutcome::Session(SessionOutcome::default()),
         }
     }
 }

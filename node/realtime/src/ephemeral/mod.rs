@@ -1,26 +1,36 @@
 //! Ephemeral notifications between nodes: typing, presence and setting changes.
 //!
-//! Owns: the queues to every node of the cluster, and what came for this one.
-//! Must not know: sockets, who listens to what here, who may say what.
-//! Invariants: an item goes to each node once, this one included, and the hub there shows it to whom it concerns; one call
-//! to a node is under way at a time and what waits behind it is bounded (see [`queue`]); a node that can't be reached
-//! hears later how users are by then, as it may not have noticed that it was away, and nobody waits for it.
+//! For example, Ann types on node 1, and Ben is connected to node 9. Node 1 sends the notice to the three replicas of their thread's
+//! shard. Node 9 subscribes to the thread at one of them, which forwards the notice. No other node receives it.
+//!
+//! Owns: the queues to other nodes, forwarding and replaying notices, and the queue to this node's sessions.
+//! Must not know: sockets, which sessions listen to a topic, or who may publish.
+//! Invariants: notices never enter a shard's stream, so they cannot delay or displace a stored event. Each queue is bounded (see
+//! [`queue`]) and has one call in flight. An unreachable node delays no other, and receives the latest state when it returns.
 
 pub mod audience;
 mod block_versions;
 mod channel_typists;
+mod notice;
 mod queue;
+mod recent;
+pub(super) mod routing;
 pub(super) mod show;
 pub(super) mod throttle;
 
-use super::registry::NodeCaller;
+use self::notice::Notice;
+use self::queue::Queue;
+use self::recent::Retained;
+use self::routing::{Streams, is_broadcast};
+use super::registry::{NodeCaller, notify};
 use messenger_base::metric_names as names;
-use messenger_proto::ephemeral::{Ephemeral, EphemeralItems};
-use messenger_proto::ids::NodeId;
-use messenger_proto::rpc::NodeCall;
+use messenger_proto::ephemeral::{Ephemeral, EphemeralItems, Presence};
+use messenger_proto::ids::{NodeId, ShardId};
+use messenger_proto::rpc::{KnownPresence, NodeCall, NoticeCall, Notices, ReplayNotices};
+use messenger_proto::version::Version;
 use messenger_router::Router;
-use queue::Queue;
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -33,8 +43,10 @@ const PAUSE: Duration = Duration::from_millis(500);
 const PAUSES_MAX: u32 = 4;
 /// Lists of items from other nodes that wait to be shown here; each is as large as a call, so 4 MiB or so.
 const HEARD: usize = 64;
+/// The most users in one call to a new replica.
+const BRIEFING_MAX: usize = 4_096;
 
-/// The way to every node; a cheap handle to clone.
+/// The way to other nodes' sessions; a cheap handle to clone.
 #[derive(Clone)]
 pub struct Relay {
     shared: Arc<Shared>,
@@ -44,101 +56,242 @@ struct Shared {
     router: Router,
     caller: Arc<dyn NodeCaller>,
     node: NodeId,
-    peers: Mutex<BTreeMap<NodeId, Peer>>,
-    heard: mpsc::Sender<Vec<Ephemeral>>,
+    streams: Streams,
+    next_number: AtomicU64,
+    /// A queue exists only while a task is sending it.
+    queues: Mutex<BTreeMap<(NodeId, Hop), Queue<Notice>>>,
+    /// Locked before `queues`.
+    retained: Mutex<Retained>,
+    /// The nodes from which a replay is being requested, and whether another request must follow.
+    replays: Mutex<BTreeMap<NodeId, bool>>,
+    heard: mpsc::Sender<Vec<Notice>>,
 }
 
-/// What waits for one node.
-#[derive(Default)]
-struct Peer {
-    queue: Queue,
-    /// A task sends what is queued.
-    sending: bool,
+/// The hops of a notice have separate queues, because a queue keeps one presence change per user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Hop {
+    Direct,
+    ToReplica,
+    ToSubscriber,
 }
 
 impl Relay {
-    /// The way from `node` to all nodes of the cluster; what this one is told comes out of the receiver.
-    #[must_use]
-    pub fn new(router: Router, caller: Arc<dyn NodeCaller>, node: NodeId) -> (Self, mpsc::Receiver<Vec<Ephemeral>>) {
+    /// Creates the relay of `node`, and the receiver of the notices for its own sessions.
+    pub(crate) fn new(
+        router: Router,
+        caller: Arc<dyn NodeCaller>,
+        node: NodeId,
+        streams: Streams,
+    ) -> (Self, mpsc::Receiver<Vec<Notice>>) {
         let (heard, hearing) = mpsc::channel(HEARD);
-        (Self { shared: Arc::new(Shared { router, caller, node, peers: Mutex::default(), heard }) }, hearing)
+        let next_number = AtomicU64::new(rand::random_range(1..1 << 62));
+        let (queues, retained, replays) = (Mutex::default(), Mutex::default(), Mutex::default());
+        let shared = Shared { router, caller, node, streams, next_number, queues, retained, replays, heard };
+        (Self { shared: Arc::new(shared) }, hearing)
     }
 
-    /// Tells every node. Never waits; to be called within a runtime.
+    /// Publishes an item to the nodes that need it, and to this one. Never waits; needs a runtime.
     pub fn tell(&self, item: &Ephemeral) {
-        let nodes = self.shared.router.nodes();
-        self.shared.lock().retain(|node, _| nodes.contains(node));
-        for node in nodes {
-            if self.shared.queue(node, item) {
-                tokio::spawn(send(Arc::clone(&self.shared), node));
+        let shared = &self.shared;
+        let number = shared.next_number.fetch_add(1, Ordering::Relaxed);
+        let notice = Notice { number, published: std::time::Instant::now(), item: item.clone() };
+        lock(&shared.retained).supersede(&notice);
+        let replicas = routing::replicas(&shared.router, &notice);
+        if is_broadcast(&shared.router, replicas.len()) {
+            for node in shared.router.nodes() {
+                shared.queue(node, Hop::Direct, notice.clone());
+            }
+            return;
+        }
+        for (node, threads) in replicas {
+            if node == shared.node {
+                shared.forward(&notice.narrowed(threads), node);
+            } else {
+                shared.queue(node, Hop::ToReplica, notice.narrowed(threads));
+            }
+        }
+        shared.queue(shared.node, Hop::Direct, notice);
+    }
+
+    /// Delivers items that arrived in the form of version 8.
+    pub fn hear(&self, items: Vec<Ephemeral>) {
+        let published = std::time::Instant::now();
+        self.shared.deliver(items.into_iter().map(|item| Notice { number: 0, published, item }).collect());
+    }
+
+    /// See [`NoticeCall::Deliver`].
+    pub(crate) fn deliver(&self, batch: Notices) {
+        self.shared.deliver(batch.notices.into_iter().map(Notice::received).collect());
+    }
+
+    /// See [`NoticeCall::Forward`].
+    pub(crate) fn forward(&self, batch: Notices) {
+        let notices: Vec<_> = batch.notices.into_iter().map(Notice::received).collect();
+        for notice in &notices {
+            self.shared.forward(notice, batch.sender);
+        }
+        self.shared.deliver(notices);
+    }
+
+    /// See [`NoticeCall::Replay`].
+    pub(crate) fn replay(&self, subscriber: NodeId) {
+        let shared = Arc::clone(&self.shared);
+        tokio::spawn(async move {
+            let notices = lock(&shared.retained).all();
+            for notice in notices {
+                tokio::task::coop::consume_budget().await;
+                let Some(part) = shared.streams.part_for(subscriber, &notice) else { continue };
+                // The lock keeps this copy from replacing a later change in the queue.
+                let retained = lock(&shared.retained);
+                if retained.is_latest(&part) {
+                    shared.queue(subscriber, Hop::ToSubscriber, part);
+                }
+            }
+        });
+    }
+
+    /// Requests the notices that this node may have missed while its subscription to a shard was interrupted.
+    pub(crate) fn request_replay(&self, shard: ShardId) {
+        let replicas = self.shared.router.replicas(shard);
+        if is_broadcast(&self.shared.router, replicas.len()) {
+            return;
+        }
+        for replica in replicas.into_iter().filter(|replica| *replica != self.shared.node) {
+            if lock(&self.shared.replays).insert(replica, true).is_none() {
+                tokio::spawn(request_replays(Arc::clone(&self.shared), replica));
             }
         }
     }
 
-    /// Takes what another node tells; drops it when too much waits here already.
-    pub fn hear(&self, items: Vec<Ephemeral>) {
-        if self.shared.heard.try_send(items).is_err() {
-            metrics::counter!(names::EPHEMERAL_DROPPED, names::WHERE => "heard").increment(1);
+    /// Sends the last known presence of users to a new replica. There is no retry, because it could overwrite a later change.
+    pub(crate) fn brief(&self, replica: NodeId, people: Vec<Presence>) {
+        if self.shared.router.version() < Version::NINE {
+            return;
         }
+        let caller = Arc::clone(&self.shared.caller);
+        tokio::spawn(async move {
+            for part in people.chunks(BRIEFING_MAX) {
+                let call = NodeCall::Notices(NoticeCall::Remember(KnownPresence { people: part.to_vec() }));
+                if !caller.call(replica, call, Instant::now() + DEADLINE).await {
+                    return tracing::debug!(%replica, "failed to send presence to a new replica");
+                }
+            }
+        });
     }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Shared {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, Peer>> {
-        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Queues an item; whether somebody has to begin to send.
-    fn queue(&self, node: NodeId, item: &Ephemeral) -> bool {
-        let mut peers = self.lock();
-        let peer = peers.entry(node).or_default();
-        peer.queue.push(item.clone());
-        !std::mem::replace(&mut peer.sending, true)
-    }
-
-    /// What to send to a node next; nothing, and the task that sends has ended.
-    fn next(&self, node: NodeId) -> Option<Vec<Ephemeral>> {
-        let mut peers = self.lock();
-        let peer = peers.get_mut(&node)?;
-        let items = peer.queue.take();
-        peer.sending = !items.is_empty();
-        peer.sending.then_some(items)
-    }
-
-    /// A call failed: keeps what is still worth telling.
-    fn failed(&self, node: NodeId, items: Vec<Ephemeral>) {
-        if let Some(peer) = self.lock().get_mut(&node) {
-            peer.queue.give_back(items);
+    /// Passes notices to this node's sessions, or drops them if too many are waiting.
+    fn deliver(&self, notices: Vec<Notice>) {
+        for notice in &notices {
+            lock(&self.retained).supersede(notice);
         }
+        if self.heard.try_send(notices).is_err() {
+            metrics::counter!(names::EPHEMERAL_DROPPED, names::WHERE => "heard").increment(1);
+        }
+    }
+
+    /// Forwards a notice to this node's subscribers, except its publisher.
+    fn forward(self: &Arc<Self>, notice: &Notice, publisher: NodeId) {
+        let mut retained = lock(&self.retained);
+        if !retained.keep(notice) {
+            return;
+        }
+        for (node, threads) in self.streams.recipients(&self.router, self.node, notice) {
+            if node != publisher && node != self.node {
+                self.queue(node, Hop::ToSubscriber, notice.narrowed(threads));
+            }
+        }
+    }
+
+    fn queue(self: &Arc<Self>, node: NodeId, hop: Hop, notice: Notice) {
+        let mut queues = lock(&self.queues);
+        if !queues.contains_key(&(node, hop)) {
+            tokio::spawn(send(Arc::clone(self), node, hop));
+        }
+        queues.entry((node, hop)).or_default().push(notice);
+    }
+
+    /// The next batch of a queue. An empty queue is removed, and its task must end.
+    fn next(&self, node: NodeId, hop: Hop) -> Option<Vec<Notice>> {
+        let mut queues = lock(&self.queues);
+        let notices = queues.get_mut(&(node, hop))?.take();
+        if notices.is_empty() {
+            queues.remove(&(node, hop));
+            return None;
+        }
+        Some(notices)
+    }
+
+    /// Queues a failed batch again, or empties the queue if its node has left the cluster.
+    fn failed(&self, node: NodeId, hop: Hop, mut notices: Vec<Notice>) {
+        if hop == Hop::ToSubscriber {
+            // A node that has subscribed elsewhere receives a replay there.
+            notices.retain(|notice| self.streams.part_for(node, notice).is_some());
+        }
+        let is_member = self.router.nodes().contains(&node);
+        match lock(&self.queues).get_mut(&(node, hop)) {
+            Some(queue) if is_member => queue.give_back(notices),
+            Some(queue) => *queue = Queue::default(),
+            None => {}
+        }
+    }
+
+    fn call_of(&self, hop: Hop, notices: &[Notice]) -> NodeCall {
+        // A replica that forwards notices knows that version 9 is active, even if its record lags.
+        if hop == Hop::Direct && self.router.version() < Version::NINE {
+            return NodeCall::Ephemeral(EphemeralItems { items: notices.iter().map(|it| it.item.clone()).collect() });
+        }
+        let batch = Notices { sender: self.node, notices: notices.iter().map(Notice::to_wire).collect() };
+        NodeCall::Notices(if hop == Hop::ToReplica { NoticeCall::Forward(batch) } else { NoticeCall::Deliver(batch) })
     }
 }
 
-/// Sends what is queued for a node until nothing is.
-async fn send(shared: Arc<Shared>, node: NodeId) {
+/// Sends a queue until it is empty.
+async fn send(shared: Arc<Shared>, node: NodeId, hop: Hop) {
     let mut failures = 0;
-    while let Some(items) = shared.next(node) {
+    while let Some(notices) = shared.next(node, hop) {
         if node == shared.node {
-            if shared.heard.send(items).await.is_err() {
+            if shared.heard.send(notices).await.is_err() {
                 // Nobody is shown anything any more.
                 return;
             }
             continue;
         }
-        let call = NodeCall::Ephemeral(EphemeralItems { items: items.clone() });
-        let until = Instant::now() + DEADLINE;
-        if shared.caller.call(node, call, until).await {
+        if shared.caller.call(node, shared.call_of(hop, &notices), Instant::now() + DEADLINE).await {
             failures = 0;
             continue;
         }
         failures = PAUSES_MAX.min(failures + 1);
-        shared.failed(node, items);
+        shared.failed(node, hop, notices);
         tokio::time::sleep(PAUSE * failures).await;
+    }
+}
+
+/// Requests replays from a node, with a pause between them, until no further one is needed.
+async fn request_replays(shared: Arc<Shared>, replica: NodeId) {
+    loop {
+        {
+            let mut replays = lock(&shared.replays);
+            if replays.remove(&replica) != Some(true) {
+                return;
+            }
+            replays.insert(replica, false);
+        }
+        let call = NodeCall::Notices(NoticeCall::Replay(ReplayNotices { subscriber: shared.node }));
+        notify(&*shared.caller, replica, call).await;
+        tokio::time::sleep(PAUSE).await;
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use messenger_base::rpc::subscribers::Subscribers;
     use messenger_fixtures::cluster_state;
     use messenger_proto::ephemeral::{Presence, PresenceChange, PresenceStatus, Typing};
     use messenger_proto::ids::{ShardId, Term, ThreadId, UserId};
@@ -194,8 +347,9 @@ mod tests {
 
     type Taken = mpsc::UnboundedReceiver<(NodeId, Vec<Ephemeral>)>;
 
-    fn relay(failing: u32) -> (Relay, mpsc::Receiver<Vec<Ephemeral>>, Taken) {
+    fn relay(failing: u32) -> (Relay, mpsc::Receiver<Vec<Notice>>, Taken) {
         let mut state = cluster_state();
+        state.version = Version::EIGHT;
         for id in [2, 3] {
             let node = NodeInfo { id: NodeId(id), ..state.nodes[0].clone() };
             state.nodes.push(node);
@@ -203,7 +357,8 @@ mod tests {
         let (_cluster, record) = watch::channel(Arc::new(state));
         let (taken, seen) = mpsc::unbounded_channel();
         let caller = Arc::new(Calls { taken, failing: Mutex::new(failing) });
-        let (relay, heard) = Relay::new(Router::new(Nowhere, record), caller, NodeId(1));
+        let streams = Streams { subscribers: Subscribers::default(), is_served: Arc::new(|_| true) };
+        let (relay, heard) = Relay::new(Router::new(Nowhere, record), caller, NodeId(1), streams);
         (relay, heard, seen)
     }
 
@@ -235,7 +390,8 @@ mod tests {
     async fn every_node_is_told_once_this_one_included() {
         let (relay, mut heard, mut seen) = relay(0);
         relay.tell(&typing());
-        assert_eq!(heard.recv().await, Some(vec![typing()]));
+        let own: Vec<_> = heard.recv().await.unwrap().into_iter().map(|notice| notice.item).collect();
+        assert_eq!(own, [typing()]);
         let mut told = [seen.recv().await.unwrap(), seen.recv().await.unwrap()];
         told.sort_by_key(|(node, _)| *node);
         assert_eq!(told, [(NodeId(2), vec![typing()]), (NodeId(3), vec![typing()])]);

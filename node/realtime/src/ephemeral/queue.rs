@@ -7,8 +7,9 @@
 //! oldest, of a typing if there is one; small items never take the place of presence.
 
 use messenger_base::metric_names as names;
-use messenger_proto::ephemeral::{Ephemeral, PresenceChange};
+use messenger_proto::ephemeral::Ephemeral;
 use messenger_proto::ids::UserId;
+use std::borrow::Borrow;
 use std::collections::{BTreeMap, VecDeque};
 
 /// Small items that wait for one node at most.
@@ -24,49 +25,57 @@ const SMALL_TAKE_BYTES: usize = 256 * 1024;
 const PRESENCE_TAKE: usize = 64 * 1024;
 
 /// The queue.
-#[derive(Debug, Default)]
-pub(super) struct Queue {
-    small: VecDeque<Ephemeral>,
+#[derive(Debug)]
+pub(super) struct Queue<T> {
+    small: VecDeque<T>,
     small_bytes: usize,
-    presence: BTreeMap<UserId, PresenceChange>,
+    presence: BTreeMap<UserId, T>,
     /// The users of `presence`, in the order in which they first changed.
     order: VecDeque<UserId>,
     bytes: usize,
 }
 
-/// A user's name, about.
-const NAME: usize = 70;
-
-fn small_weight(item: &Ephemeral) -> usize {
-    match item {
-        Ephemeral::Typing(typing) => 256 + NAME * typing.away.len(),
-        Ephemeral::Privacy(_) | Ephemeral::Block(_) | Ephemeral::Presence(_) => 256,
+impl<T> Default for Queue<T> {
+    fn default() -> Self {
+        Self { small: VecDeque::new(), small_bytes: 0, presence: BTreeMap::new(), order: VecDeque::new(), bytes: 0 }
     }
 }
 
-fn weight(change: &PresenceChange) -> usize {
-    256 + 20 * change.threads.len() + NAME * change.away.len()
+/// A user's name, about.
+const NAME: usize = 70;
+
+/// The approximate size of an item in memory.
+pub(super) fn weight(item: &impl Borrow<Ephemeral>) -> usize {
+    match item.borrow() {
+        Ephemeral::Typing(typing) => 256 + NAME * typing.away.len(),
+        Ephemeral::Presence(change) => 256 + 20 * change.threads.len() + NAME * change.away.len(),
+        Ephemeral::Privacy(_) | Ephemeral::Block(_) => 256,
+    }
+}
+
+fn is_typing(item: &impl Borrow<Ephemeral>) -> bool {
+    matches!(item.borrow(), Ephemeral::Typing(_))
 }
 
 fn dropped() {
     metrics::counter!(names::EPHEMERAL_DROPPED, names::WHERE => "queue").increment(1);
 }
 
-impl Queue {
+impl<T: Borrow<Ephemeral>> Queue<T> {
     /// Adds an item at the end, or where an older one of the same user waits.
-    pub(super) fn push(&mut self, item: Ephemeral) {
-        match item {
-            small @ (Ephemeral::Typing(_) | Ephemeral::Privacy(_) | Ephemeral::Block(_)) => {
-                self.small_bytes += small_weight(&small);
+    pub(super) fn push(&mut self, item: T) {
+        match item.borrow() {
+            Ephemeral::Typing(_) | Ephemeral::Privacy(_) | Ephemeral::Block(_) => {
+                self.small_bytes += weight(&item);
                 while (self.small.len() >= SMALL_MAX || self.small_bytes > SMALL_BYTES) && self.drop_small().is_some() {
                     dropped();
                 }
-                self.small.push_back(small);
+                self.small.push_back(item);
             }
             Ephemeral::Presence(change) => {
                 let user = change.of.user.clone();
-                self.bytes += weight(&change);
-                match self.presence.insert(user.clone(), change) {
+                self.bytes += weight(&item);
+                match self.presence.insert(user.clone(), item) {
                     Some(older) => self.bytes -= weight(&older),
                     None => self.order.push_back(user),
                 }
@@ -77,34 +86,34 @@ impl Queue {
         }
     }
 
-    fn pop(&mut self) -> Option<PresenceChange> {
+    fn pop(&mut self) -> Option<T> {
         let change = self.presence.remove(&self.order.pop_front()?)?;
         self.bytes -= weight(&change);
         Some(change)
     }
 
-    fn pop_small(&mut self) -> Option<Ephemeral> {
+    fn pop_small(&mut self) -> Option<T> {
         let small = self.small.pop_front()?;
-        self.small_bytes -= small_weight(&small);
+        self.small_bytes -= weight(&small);
         Some(small)
     }
 
     /// Makes room: of what is small the oldest typing goes first, as nobody misses that for long.
-    fn drop_small(&mut self) -> Option<Ephemeral> {
-        let at = self.small.iter().position(|item| matches!(item, Ephemeral::Typing(_))).unwrap_or(0);
+    fn drop_small(&mut self) -> Option<T> {
+        let at = self.small.iter().position(is_typing).unwrap_or(0);
         let small = self.small.remove(at)?;
-        self.small_bytes -= small_weight(&small);
+        self.small_bytes -= weight(&small);
         Some(small)
     }
 
     /// Takes what fits in one call.
-    pub(super) fn take(&mut self) -> Vec<Ephemeral> {
+    pub(super) fn take(&mut self) -> Vec<T> {
         let (mut items, mut bytes) = (Vec::new(), 0);
         while items.len() < SMALL_TAKE
             && bytes < SMALL_TAKE_BYTES
             && let Some(small) = self.pop_small()
         {
-            bytes += small_weight(&small);
+            bytes += weight(&small);
             items.push(small);
         }
         let mut bytes = 0;
@@ -112,17 +121,17 @@ impl Queue {
             && let Some(change) = self.pop()
         {
             bytes += weight(&change);
-            items.push(Ephemeral::Presence(change));
+            items.push(change);
         }
         items
     }
 
     /// Puts back what could not be told, where nothing newer came; typing is not worth telling late.
-    pub(super) fn give_back(&mut self, items: Vec<Ephemeral>) {
-        self.small.retain(|item| !matches!(item, Ephemeral::Typing(_)));
-        self.small_bytes = self.small.iter().map(small_weight).sum();
+    pub(super) fn give_back(&mut self, items: Vec<T>) {
+        self.small.retain(|item| !is_typing(item));
+        self.small_bytes = self.small.iter().map(weight).sum();
         for item in items.into_iter().rev() {
-            let change = match item {
+            let change = match item.borrow() {
                 Ephemeral::Typing(_) => continue,
                 Ephemeral::Privacy(_) | Ephemeral::Block(_) => {
                     self.push(item);
@@ -131,9 +140,9 @@ impl Queue {
                 Ephemeral::Presence(change) => change,
             };
             let user = change.of.user.clone();
-            if self.bytes + weight(&change) <= PRESENCE_BYTES && !self.presence.contains_key(&user) {
-                self.bytes += weight(&change);
-                self.presence.insert(user.clone(), change);
+            if self.bytes + weight(&item) <= PRESENCE_BYTES && !self.presence.contains_key(&user) {
+                self.bytes += weight(&item);
+                self.presence.insert(user.clone(), item);
                 self.order.push_front(user);
             }
         }
@@ -143,7 +152,7 @@ impl Queue {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_proto::ephemeral::{Presence, PresenceStatus, PrivacyChange, Typing};
+    use messenger_proto::ephemeral::{Presence, PresenceChange, PresenceStatus, PrivacyChange, Typing};
     use messenger_proto::ids::{NodeId, ShardId, Term, ThreadId};
     use proptest::prelude::*;
 
@@ -178,7 +187,7 @@ mod tests {
 
     #[test]
     fn of_too_much_the_oldest_is_dropped_each_of_its_own_kind() {
-        let mut queue = Queue::default();
+        let mut queue = Queue::<Ephemeral>::default();
         queue.push(change(0, 1, 1));
         for n in 0..SMALL_MAX + 10 {
             queue.push(typing(n));
@@ -206,7 +215,7 @@ mod tests {
     #[test]
     fn of_what_could_not_be_told_only_typing_is_dropped() {
         let privacy = |user: &str| Ephemeral::Privacy(PrivacyChange { user: UserId::new(user).unwrap() });
-        let mut queue = Queue::default();
+        let mut queue = Queue::<Ephemeral>::default();
         queue.push(typing(1));
         queue.push(privacy("u"));
         let items = queue.take();
@@ -220,7 +229,7 @@ mod tests {
         /// Whatever is pushed, taken and given back, each user's latest change comes out last, and nothing is left over.
         #[test]
         fn the_latest_of_each_user_comes_out(steps in prop::collection::vec((0_u8..4, 0_u32..4), 1..60)) {
-            let mut queue = Queue::default();
+            let mut queue = Queue::<Ephemeral>::default();
             let (mut latest, mut told) = (BTreeMap::new(), BTreeMap::new());
             for (term, (step, user)) in (1..).zip(steps) {
                 match step {

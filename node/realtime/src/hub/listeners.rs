@@ -23,6 +23,18 @@ impl Listeners {
         }
     }
 
+    /// The addresses that identify their mailboxes.
+    pub(crate) fn addresses(&self) -> impl Iterator<Item = usize> {
+        self.mailboxes.keys().copied()
+    }
+
+    /// Removes the mailboxes with these addresses.
+    pub(crate) fn exclude(&mut self, addresses: &[usize]) {
+        for address in addresses {
+            self.mailboxes.remove(address);
+        }
+    }
+
     /// Whether there is nobody.
     #[must_use]
     pub fn is_empty(&self) -> bool {

@@ -16,6 +16,7 @@ pub use self::listeners::Listeners;
 use self::reads::{HeldReads, INTERVAL, LARGE};
 use self::routes::Routes;
 use super::encode;
+use super::ephemeral::Relay;
 use super::event::SharedEvent;
 use super::mailbox::{Mail, Mailbox};
 use futures_util::StreamExt;
@@ -48,6 +49,7 @@ pub struct Hub {
 
 struct Shared {
     router: Router,
+    relay: Relay,
     subscriptions: Mutex<Subscriptions>,
     /// The task that moves topics after a split.
     mover: AbortHandle,
@@ -82,12 +84,12 @@ impl Drop for Open {
 impl Hub {
     /// A hub without subscriptions. Needs a runtime.
     #[must_use]
-    pub fn new(router: Router) -> Self {
+    pub fn new(router: Router, relay: Relay) -> Self {
         let changes = router.watch_slots();
         let shared = Arc::new_cyclic(|shared: &Weak<Shared>| {
             let subscriptions = Mutex::new(Subscriptions { slots: router.slot_table(), shards: HashMap::new() });
             let mover = tokio::spawn(follow_splits(Weak::clone(shared), changes)).abort_handle();
-            Shared { router, subscriptions, mover }
+            Shared { router, relay, subscriptions, mover }
         });
         Self { shared }
     }
@@ -137,27 +139,27 @@ impl Hub {
         }
     }
 
-    /// Those who are shown who is there in any of some threads, each once. Whoever is to hear a thread listens to it, so whoever
-    /// has left one is not among them; nor is, by that thread, who has not accepted it.
+    /// The sessions that have listened to any of these threads since `time` or earlier. A thread counts only if the session's user
+    /// has accepted it.
     #[must_use]
-    pub fn listeners(&self, threads: &[ThreadId]) -> Listeners {
+    pub fn listeners(&self, threads: &[ThreadId], time: Instant) -> Listeners {
         let mut listeners = Listeners::default();
         for &thread in threads {
             let (topic, subscriptions) = (Topic::Thread(thread), lock(&self.shared.subscriptions));
             if let Some(routes) = subscriptions.routes_of(&topic) {
-                listeners.add(routes.listeners(&topic).filter(|mailbox| mailbox.shows(thread)));
+                listeners.add(routes.listening_since(&topic, time).filter(|mailbox| mailbox.shows(thread)));
             }
         }
         listeners
     }
 
-    /// A user's own sessions.
+    /// The sessions of a user that have listened since `time` or earlier.
     #[must_use]
-    pub fn sessions_of(&self, user: &UserId) -> Listeners {
+    pub fn sessions_of(&self, user: &UserId, time: Instant) -> Listeners {
         let mut listeners = Listeners::default();
         let (topic, subscriptions) = (Topic::User(user.clone()), lock(&self.shared.subscriptions));
         if let Some(routes) = subscriptions.routes_of(&topic) {
-            listeners.add(routes.listeners(&topic));
+            listeners.add(routes.listening_since(&topic, time));
         }
         listeners
     }
@@ -176,7 +178,7 @@ impl Subscriptions {
 impl Shared {
     fn open(&self, shard: ShardId, (interest, subscription): (Interest, Subscription), routes: Routes) -> Open {
         let (routes, held, poller) = (Arc::new(Mutex::new(routes)), Arc::default(), self.router.clone());
-        let events = follow(shard, subscription, Arc::clone(&routes), Arc::clone(&held));
+        let events = follow(shard, subscription, Arc::clone(&routes), Arc::clone(&held), self.relay.clone());
         let task = tokio::spawn(async move { future::join(events, poller.poll_for_splits(shard)).await });
         Open { interest, routes, held, task: task.abort_handle() }
     }
@@ -210,7 +212,7 @@ impl Shared {
     }
 }
 
-fn slot_of(topic: &Topic) -> Slot {
+pub(crate) fn slot_of(topic: &Topic) -> Slot {
     match topic {
         Topic::Thread(thread) => Slot::of_thread(*thread),
         Topic::User(user) => Slot::of_user(user),
@@ -238,13 +240,17 @@ async fn follow(
     mut subscription: Subscription,
     routes: Arc<Mutex<Routes>>,
     held: Arc<Mutex<HeldReads>>,
+    relay: Relay,
 ) {
     loop {
         let due = lock(&held).due();
         tokio::select! {
             Some(item) = subscription.next() => match item {
                 SubscriptionItem::Event(event) => deliver(&routes, &mut lock(&held), &event),
-                SubscriptionItem::Reset => lock(&routes).interrupted(shard),
+                SubscriptionItem::Reset => {
+                    lock(&routes).interrupted(shard);
+                    relay.request_replay(shard);
+                }
             },
             () = sleep_until(due), if due.is_some() => release(&routes, &mut lock(&held), Instant::now()),
         }

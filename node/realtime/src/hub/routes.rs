@@ -11,11 +11,15 @@ use messenger_proto::ids::{ShardId, UserId};
 use messenger_router::Topic;
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::time::Instant;
+
+/// A mailbox, and when it began to listen to a topic.
+pub(super) type Listener = (Arc<Mailbox>, Instant);
 
 /// The listeners of one shard.
 #[derive(Debug, Default)]
 pub(super) struct Routes {
-    topics: HashMap<Topic, Vec<Arc<Mailbox>>>,
+    topics: HashMap<Topic, Vec<Listener>>,
 }
 
 impl Routes {
@@ -23,7 +27,7 @@ impl Routes {
     pub(super) fn add(&mut self, topic: Topic, mailbox: &Arc<Mailbox>) {
         let listeners = self.topics.entry(topic).or_insert_with(|| Vec::with_capacity(1));
         if let Err(index) = find(listeners, mailbox) {
-            listeners.insert(index, Arc::clone(mailbox));
+            listeners.insert(index, (Arc::clone(mailbox), Instant::now()));
         }
     }
 
@@ -41,12 +45,12 @@ impl Routes {
     }
 
     /// Removes the topics that match, and returns them with their listeners.
-    pub(super) fn extract(&mut self, matches: impl Fn(&Topic) -> bool) -> Vec<(Topic, Vec<Arc<Mailbox>>)> {
+    pub(super) fn extract(&mut self, matches: impl Fn(&Topic) -> bool) -> Vec<(Topic, Vec<Listener>)> {
         self.topics.extract_if(|topic, _| matches(topic)).collect()
     }
 
     /// Adds a topic that was extracted from another table.
-    pub(super) fn insert(&mut self, topic: Topic, listeners: Vec<Arc<Mailbox>>) {
+    pub(super) fn insert(&mut self, topic: Topic, listeners: Vec<Listener>) {
         self.topics.insert(topic, listeners);
     }
 
@@ -72,7 +76,7 @@ impl Routes {
 
     /// Hands everyone who listens to a topic mail of its own.
     pub(super) fn deliver_each(&self, topic: &Topic, mail: impl Fn(&Mailbox) -> Mail) {
-        for listener in self.listeners(topic) {
+        for (listener, _) in self.listeners(topic) {
             if !listener.push(mail(listener)) {
                 metrics::counter!(names::MAIL_DROPPED).increment(1);
             }
@@ -82,8 +86,8 @@ impl Routes {
     /// Delivers mail to one user's listeners of a topic, without visiting the others.
     pub(super) fn deliver_to_user(&self, topic: &Topic, user: &UserId, mail: impl Fn() -> Mail) {
         let Some(listeners) = self.topics.get(topic) else { return };
-        let first = listeners.partition_point(|listener| user_of(listener) < Some(user));
-        for listener in listeners[first..].iter().take_while(|listener| user_of(listener) == Some(user)) {
+        let first = listeners.partition_point(|(listener, _)| user_of(listener) < Some(user));
+        for (listener, _) in listeners[first..].iter().take_while(|(listener, _)| user_of(listener) == Some(user)) {
             if !listener.push(mail()) {
                 metrics::counter!(names::MAIL_DROPPED).increment(1);
             }
@@ -91,14 +95,19 @@ impl Routes {
     }
 
     /// Those who listen to a topic.
-    pub(super) fn listeners(&self, topic: &Topic) -> impl Iterator<Item = &Arc<Mailbox>> {
+    fn listeners(&self, topic: &Topic) -> impl Iterator<Item = &Listener> {
         self.topics.get(topic).into_iter().flatten()
+    }
+
+    /// The mailboxes that have listened to a topic since `time` or earlier.
+    pub(super) fn listening_since(&self, topic: &Topic, time: Instant) -> impl Iterator<Item = &Arc<Mailbox>> {
+        self.listeners(topic).filter(move |(_, since)| *since <= time).map(|(mailbox, _)| mailbox)
     }
 
     /// Tells everyone that the shard's stream was interrupted.
     pub(super) fn interrupted(&self, shard: ShardId) {
         // A mailbox that listens to several topics takes the same mark again.
-        for listener in self.topics.values().flatten() {
+        for (listener, _) in self.topics.values().flatten() {
             listener.interrupted(shard);
         }
     }
@@ -109,9 +118,9 @@ fn user_of(mailbox: &Mailbox) -> Option<&UserId> {
 }
 
 /// The index of a mailbox among a topic's listeners, or the index at which it belongs.
-fn find(listeners: &[Arc<Mailbox>], mailbox: &Arc<Mailbox>) -> Result<usize, usize> {
+fn find(listeners: &[Listener], mailbox: &Arc<Mailbox>) -> Result<usize, usize> {
     let wanted = (user_of(mailbox), Arc::as_ptr(mailbox));
-    listeners.binary_search_by(|listener| (user_of(listener), Arc::as_ptr(listener)).cmp(&wanted))
+    listeners.binary_search_by(|(listener, _)| (user_of(listener), Arc::as_ptr(listener)).cmp(&wanted))
 }
 
 #[cfg(test)]

@@ -35,6 +35,11 @@ impl LastKnown {
         }
     }
 
+    /// The last known presence of every user.
+    pub(super) fn all(&self) -> impl Iterator<Item = &Presence> {
+        self.users.values().map(|(presence, _)| presence)
+    }
+
     /// What was heard of a user last.
     pub(super) fn of(&self, user: &UserId) -> Option<&Presence> {
         self.users.get(user).map(|(presence, _)| presence)

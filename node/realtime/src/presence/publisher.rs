@@ -1,7 +1,7 @@
-//! Presence publisher: tells all nodes when a user's presence changes.
+//! Presence publisher: publishes the changes to users' presence.
 //!
 //! Owns: the presence table of the shards that this node leads, what it heard from other leaders, and the way from a
-//! change to all nodes; and what is told of a user that shows its presence to nobody.
+//! change to the relay; and what is told of a user that shows its presence to nobody.
 //! Must not know: sockets; what a status follows from (see [`table`]).
 //! Invariants: a change is told by a node that led the user's shard in one term from before the user's threads were read,
 //! with a quorum, until after it: so one that was cut off tells nothing. At most [`PUBLISHING`] changes are under way; the
@@ -14,19 +14,20 @@ use super::last_known::LastKnown;
 use super::table::{Due, PresenceTable};
 use super::{masking, moved_to};
 use crate::ephemeral::Relay;
-use crate::registry::Verdict;
 use messenger_base::auth::Clock;
 use messenger_base::metric_names as names;
+use messenger_base::rpc::gossip::Gossip;
 use messenger_proto::ephemeral::{Ephemeral, Presence, PresenceAnswer, PresenceCall, PresenceChange};
 use messenger_proto::ids::{DeviceId, NodeId, ShardId, Term, UserId};
+use messenger_proto::meta::ClusterState;
 use messenger_proto::query::BlocksAnswer;
-use messenger_proto::rpc::SessionCall;
+use messenger_proto::rpc::{RegisterConnection, SessionCall, SessionOutcome};
 use messenger_proto::slot::Slot;
 use messenger_router::{Router, SlotWatch};
 use messenger_service::users::presence::{Audience, audience};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, watch};
 
 /// Changes that are being told at a time; of each the user's threads are read, 10,000 at most.
 const PUBLISHING: usize = 64;
@@ -46,6 +47,7 @@ pub struct PresencePublisher {
 
 struct Shared {
     node: NodeId,
+    gossip: Gossip,
     router: Router,
     relay: Relay,
     clock: Clock,
@@ -59,16 +61,22 @@ struct Shared {
 impl PresencePublisher {
     /// A publisher, at work until its last handle is gone. Needs a runtime.
     #[must_use]
-    pub fn start(node: NodeId, router: Router, relay: Relay, clock: Clock, leads: Leads) -> Self {
+    pub fn start(gossip: Gossip, router: Router, relay: Relay, clock: Clock, leads: Leads) -> Self {
         let (table, last_known, stirred) = (Mutex::default(), Mutex::default(), Notify::new());
-        let room = Arc::new(Semaphore::new(PUBLISHING));
-        let shared = Arc::new(Shared { node, router, relay, clock, leads, table, last_known, stirred, room });
+        let (node, room) = (gossip.process().0, Arc::new(Semaphore::new(PUBLISHING)));
+        let shared = Arc::new(Shared { node, gossip, router, relay, clock, leads, table, last_known, stirred, room });
+        tokio::spawn(brief_new_replicas(Arc::downgrade(&shared), shared.router.watch_record()));
         tokio::spawn(work(Arc::downgrade(&shared), shared.router.watch_slots()));
         Self { shared }
     }
 
-    /// Registers or unregisters a connection with this node, which leads its user's shard in `term`.
-    pub(crate) fn session(&self, shard: ShardId, term: Term, call: &SessionCall) -> Verdict {
+    /// Applies a call to a shard that this node leads in `term`. Returns the response, and the connections that were displaced.
+    pub(crate) fn session(
+        &self,
+        shard: ShardId,
+        term: Term,
+        call: &SessionCall,
+    ) -> (SessionOutcome, Vec<RegisterConnection>) {
         let now = (Instant::now(), (self.shared.clock)());
         match call {
             SessionCall::Register(session) => {
@@ -77,11 +85,21 @@ impl PresencePublisher {
                 if stirs {
                     self.shared.stirred.notify_one();
                 }
-                verdict
+                (SessionOutcome { replaced: verdict.replaced, lease: None }, Vec::from_iter(verdict.displaced))
             }
             SessionCall::Unregister(session) => {
                 lock(&self.shared.table).unregister((shard, term), session, now);
-                Verdict::default()
+                (SessionOutcome::default(), Vec::new())
+            }
+            SessionCall::Lease(update) => {
+                let last_known = lock(&self.shared.last_known);
+                let status = |user: &UserId| last_known.of(user).map(|presence| presence.status);
+                let applied = lock(&self.shared.table).update_lease((shard, term), update, rand::random(), status, now);
+                if !update.opened.is_empty() {
+                    self.shared.stirred.notify_one();
+                }
+                let (lease, displaced) = applied.unzip();
+                (SessionOutcome { replaced: false, lease }, displaced.unwrap_or_default())
             }
         }
     }
@@ -102,7 +120,8 @@ impl PresencePublisher {
                 ask.users.iter().map(known).collect()
             }
             PresenceCall::Shown(shown) => {
-                lock(&self.shared.table).shown((shard, term), shown.users, now);
+                let last_known = lock(&self.shared.last_known);
+                lock(&self.shared.table).shown((shard, term), shown.users, |user| last_known.of(user).cloned(), now);
                 Vec::new()
             }
         };
@@ -153,6 +172,24 @@ async fn work(publisher: Weak<Shared>, mut slots: SlotWatch) {
     }
 }
 
+/// Sends the last known presence of a shard's users to each new replica, which has not received their changes and may become leader.
+async fn brief_new_replicas(publisher: Weak<Shared>, mut record: watch::Receiver<Arc<ClusterState>>) {
+    let mut before = Arc::clone(&record.borrow_and_update());
+    while record.changed().await.is_ok() {
+        let Some(shared) = publisher.upgrade() else { return };
+        let after = Arc::clone(&record.borrow_and_update());
+        for (old, new) in before.shards.iter().zip(&after.shards).filter(|(old, _)| (shared.leads)(old.shard).is_some())
+        {
+            for node in new.replicas.iter().filter(|node| !old.replicas.contains(node)) {
+                let is_of_shard = |of: &&Presence| shared.router.shard_of(Slot::of_user(&of.user)) == new.shard;
+                let people = lock(&shared.last_known).all().filter(is_of_shard).cloned().collect();
+                shared.relay.brief(*node, people);
+            }
+        }
+        before = after;
+    }
+}
+
 impl Shared {
     /// Publishes a change, as far as the user's privacy settings allow.
     fn tell(&self, due: Due, audience: Audience) {
@@ -170,6 +207,7 @@ impl Shared {
     fn keep(&self) {
         let mut table = lock(&self.table);
         table.keep(|shard| (self.leads)(shard));
+        table.expire_leases(|node, process| self.gossip.is_alive(node, process), (Instant::now(), (self.clock)()));
         let (people, connections) = table.counts();
         metrics::gauge!(names::USERS_PRESENT).set(u32::try_from(people).unwrap_or(u32::MAX));
         metrics::gauge!(names::REGISTERED_SESSIONS).set(u32::try_from(connections).unwrap_or(u32::MAX));

@@ -6,11 +6,12 @@
 //! leader may have begun with an empty memory, or was not reached, is to be told whom the node shows.
 
 use super::moved_to;
-use messenger_proto::ephemeral::{Presence, PresenceStatus};
+use messenger_proto::ephemeral::{Presence, PresenceAnswer, PresenceStatus};
 use messenger_proto::ids::{Leadership, ShardId, UserId};
 use messenger_proto::slot::Slot;
 use messenger_proto::split::SlotTable;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 
 /// Users listed at most. One that is not listed may be shown for longer than it should when its leader dies with it.
 const SHOWN_MAX: usize = 65_536;
@@ -22,6 +23,10 @@ struct Shown {
     /// The one whose memory holds all of `users`, if any does for sure.
     known_in: Option<Leadership>,
     users: BTreeSet<UserId>,
+    /// The first user of the next sample.
+    next_sampled: Option<UserId>,
+    /// The users who were offline in the last sample.
+    doubted: BTreeSet<UserId>,
 }
 
 /// The users that are shown, by their shard.
@@ -39,6 +44,7 @@ impl ShownUsers {
             return false;
         }
         shown.latest = told_in;
+        shown.doubted.remove(&of.user);
         if of.status != PresenceStatus::Offline && listened {
             if shown.users.is_empty() {
                 shown.known_in = Some(told_in);
@@ -52,10 +58,18 @@ impl ShownUsers {
         true
     }
 
+    /// Accepts a change from a replaced leader. The current leader may not know the user, so it must be sent the list.
+    pub(crate) fn hear_late(&mut self, shard: ShardId, of: &Presence, listened: bool) {
+        let latest = self.shards.entry(shard).or_default().latest;
+        self.hear(shard, latest, of, listened);
+        self.checked(shard, None);
+    }
+
     /// Lists users under the shards that splits have moved them to. The leaders of those shards must then be sent their lists.
     pub(super) fn regroup(&mut self, slots: &SlotTable) {
         let mut moved = Vec::new();
         for (shard, shown) in &mut self.shards {
+            shown.doubted.retain(|user| moved_to(slots, *shard, user).is_none());
             moved.extend(shown.users.extract_if(.., |user| moved_to(slots, *shard, user).is_some()));
         }
         for user in moved {
@@ -70,6 +84,32 @@ impl ShownUsers {
     /// The shards that users are shown of.
     pub(super) fn shards(&self) -> Vec<ShardId> {
         self.shards.iter().filter(|(_, shown)| !shown.users.is_empty()).map(|(shard, _)| *shard).collect()
+    }
+
+    /// The next `count` users of a shard, in rotation, and those who were offline in the last sample.
+    pub(super) fn sample(&mut self, shard: ShardId, count: usize) -> Vec<UserId> {
+        let Some(shown) = self.shards.get_mut(&shard) else { return Vec::new() };
+        let start = shown.next_sampled.take().map_or(Bound::Unbounded, Bound::Included);
+        let mut users = shown.users.range((start, Bound::Unbounded)).cloned();
+        let sample: BTreeSet<_> = users.by_ref().take(count).chain(shown.doubted.iter().cloned()).collect();
+        shown.next_sampled = users.next();
+        sample.into_iter().collect()
+    }
+
+    /// Removes the users who are offline in two consecutive samples, so the leader has had time to publish that. It removes none if
+    /// the leader must be sent the whole list.
+    pub(super) fn prune(&mut self, shard: ShardId, answer: &PresenceAnswer) {
+        let Some(shown) = self.shards.get_mut(&shard).filter(|it| it.known_in == Some(answer.leadership())) else {
+            return;
+        };
+        let doubted = std::mem::take(&mut shown.doubted);
+        for of in answer.people.iter().filter(|of| of.status == PresenceStatus::Offline) {
+            if doubted.contains(&of.user) {
+                self.count -= usize::from(shown.users.remove(&of.user));
+            } else {
+                shown.doubted.insert(of.user.clone());
+            }
+        }
     }
 
     /// Whom to tell a leader of.
@@ -166,6 +206,21 @@ mod tests {
         users[1..].sort_unstable();
         assert_eq!(names(&shown_users.unknown_in(child, leads(1, 1))), users[1..]);
         assert_eq!(shown_users.count, 3);
+    }
+
+    #[test]
+    fn samples_rotate_and_only_a_leader_that_has_the_list_prunes_it() {
+        let mut shown_users = ShownUsers::default();
+        for user in ["a", "b", "c"] {
+            shown_users.hear(SHARD, leads(1, 1), &presence(user, PresenceStatus::Online), true);
+        }
+        let samples = [(); 3].map(|()| names(&shown_users.sample(SHARD, 2)).concat());
+        assert_eq!(samples, ["ab", "c", "ab"]);
+        for (term, left) in [(2, 3), (1, 3), (1, 2)] {
+            let people = vec![presence("a", PresenceStatus::Offline), presence("b", PresenceStatus::Away)];
+            shown_users.prune(SHARD, &PresenceAnswer { term: Term(term), leader: NodeId(1), people });
+            assert_eq!(shown_users.count, left);
+        }
     }
 
     #[test]

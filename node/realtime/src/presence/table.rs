@@ -10,10 +10,10 @@
 //! is forgotten with the term.
 
 use super::moved_to;
-use crate::registry::{Connections, RENEWAL, Verdict};
+use crate::registry::{Connections, Leases, RENEWAL, Verdict};
 use messenger_proto::ephemeral::{Presence, PresenceStatus};
-use messenger_proto::ids::{DeviceId, Millis, ShardId, Term, UserId};
-use messenger_proto::rpc::RegisterConnection;
+use messenger_proto::ids::{DeviceId, Millis, NodeId, ShardId, Term, UserId};
+use messenger_proto::rpc::{LeaseOutcome, LeaseUpdate, RegisterConnection};
 use messenger_proto::split::SlotTable;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::{Duration, Instant};
@@ -37,11 +37,20 @@ struct Person {
     /// What others were told; `None`: it is not known that they were.
     told: Option<PresenceStatus>,
     told_at: Option<Instant>,
+    /// A node may have missed that the user went offline, so that is published again if no connection appears.
+    must_repeat: bool,
 }
 
 impl Person {
     fn new(now: (Instant, Millis), told: PresenceStatus) -> Self {
-        Self { connections: Connections::default(), seen: now, known: now.0, told: Some(told), told_at: None }
+        Self {
+            connections: Connections::default(),
+            seen: now,
+            known: now.0,
+            told: Some(told),
+            told_at: None,
+            must_repeat: false,
+        }
     }
 
     fn status(&self, now: Instant) -> PresenceStatus {
@@ -63,7 +72,14 @@ impl Person {
     /// Whether others are to be told now.
     fn is_due(&self, now: Instant) -> bool {
         let calm = self.told_at.is_none_or(|told| now.saturating_duration_since(told) >= CALM);
-        calm && self.told != Some(self.status(now))
+        let repeats = self.must_repeat && now.saturating_duration_since(self.seen.0) >= GRACE;
+        calm && (repeats || self.told != Some(self.status(now)))
+    }
+
+    /// Whether the user is connected, and there is nothing to publish or to remove.
+    fn is_steady(&self, now: Instant) -> bool {
+        let alive = self.connections.alive(now).count();
+        alive > 0 && alive == self.connections.len() && self.told == Some(self.status(now))
     }
 }
 
@@ -72,6 +88,7 @@ struct Shard {
     term: Term,
     since: Instant,
     people: HashMap<UserId, Person>,
+    leases: Leases,
     /// Those whom something was heard of since others were last told.
     stirred: BTreeSet<UserId>,
 }
@@ -86,14 +103,15 @@ pub(super) struct Due {
 
 /// The people of the shards that this node leads.
 #[derive(Debug, Default)]
-pub(super) struct PresenceTable {
+pub(crate) struct PresenceTable {
     shards: BTreeMap<ShardId, Shard>,
 }
 
 impl PresenceTable {
     /// The shard's people in this term; those of another one are forgotten.
     fn shard(&mut self, shard: ShardId, term: Term, now: Instant) -> &mut Shard {
-        let fresh = || Shard { term, since: now, people: HashMap::new(), stirred: BTreeSet::new() };
+        let fresh =
+            || Shard { term, since: now, people: HashMap::new(), leases: Leases::default(), stirred: BTreeSet::new() };
         let shard = self.shards.entry(shard).or_insert_with(fresh);
         if shard.term != term {
             *shard = fresh();
@@ -110,53 +128,81 @@ impl PresenceTable {
         last_known: Option<PresenceStatus>,
         at: (Instant, Millis),
     ) -> (Verdict, bool) {
-        let now = at.0;
-        let shard = self.shard(place.0, place.1, now);
-        // Nobody is to be told again because the leader changed: of whom was rumoured or is settled, another one told.
-        let settled = session.settled.then(|| status_of(session));
-        let assumed = last_known.or(settled).filter(|_| shard.is_new(now)).unwrap_or(PresenceStatus::Offline);
-        let person = shard.people.entry(session.user.clone()).or_insert_with(|| Person::new(at, assumed));
-        let verdict = person.connections.register(session, now);
-        if verdict.replaced {
-            return (verdict, false);
+        self.shard(place.0, place.1, at.0).register(session, None, last_known, at)
+    }
+
+    /// Applies a lease update, unless a later one has overtaken it. `grant` is a random number for a new lease. Returns the
+    /// response, and the connections that the update displaced.
+    pub(crate) fn update_lease(
+        &mut self,
+        place: (ShardId, Term),
+        update: &LeaseUpdate,
+        grant: u64,
+        last_known: impl Fn(&UserId) -> Option<PresenceStatus>,
+        at: (Instant, Millis),
+    ) -> Option<(LeaseOutcome, Vec<RegisterConnection>)> {
+        let shard = self.shard(place.0, place.1, at.0);
+        if shard.leases.is_disowned_by(update) {
+            // The response makes the node send all of its connections again.
+            shard.release(&[(update.process, at)].into());
         }
-        person.seen = at;
-        let learning = now.saturating_duration_since(person.known) <= RENEWAL && person.told_at.is_none();
-        if learning && session.settled && person.told != Some(PresenceStatus::Offline) {
-            person.told = Some(person.status(now));
+        if !shard.leases.admit(update, grant, at) {
+            return None;
         }
-        let stirs = person.told != Some(person.status(now));
-        if stirs {
-            shard.stirred.insert(session.user.clone());
+        update.closed.iter().for_each(|session| shard.unregister(session, at));
+        let mut displaced = Vec::new();
+        for session in &update.opened {
+            let (verdict, _) = shard.register(session, Some(update.process), last_known(&session.user), at);
+            if verdict.replaced {
+                shard.leases.replace(update.process, session.connection);
+            }
+            displaced.extend(verdict.displaced);
         }
-        (verdict, stirs)
+        Some((shard.leases.outcome(update.process)?, displaced))
+    }
+
+    /// Renews the leases of living processes, and removes the connections of expired leases.
+    pub(crate) fn expire_leases(&mut self, is_alive: impl Fn(NodeId, u64) -> bool, at: (Instant, Millis)) {
+        for shard in self.shards.values_mut() {
+            let expired = shard.leases.expire(&is_alive, at);
+            if !expired.is_empty() {
+                shard.release(&expired);
+            }
+        }
     }
 
     /// Whether a device has a connection.
-    pub(super) fn is_connected(&self, user: &UserId, device: &DeviceId, now: Instant) -> bool {
+    pub(crate) fn is_connected(&self, user: &UserId, device: &DeviceId, now: Instant) -> bool {
         let mut known = self.shards.values().filter_map(|shard| shard.people.get(user));
         known.any(|person| person.connections.alive(now).any(|connection| connection.device == *device))
     }
 
     /// A connection closed.
     pub(super) fn unregister(&mut self, place: (ShardId, Term), session: &RegisterConnection, at: (Instant, Millis)) {
-        let shard = self.shard(place.0, place.1, at.0);
-        let Some(person) = shard.people.get_mut(&session.user) else { return };
-        if person.connections.unregister(session) {
-            person.seen = at;
-            shard.stirred.insert(session.user.clone());
-        }
+        self.shard(place.0, place.1, at.0).unregister(session, at);
     }
 
-    /// A node shows these users as being there. Of one that this leader does not know, nobody knows better when it went:
-    /// it was there until shortly before.
-    pub(super) fn shown(&mut self, place: (ShardId, Term), users: Vec<UserId>, at: (Instant, Millis)) {
+    /// Notes that a node shows these users as present. An unknown user counts as present until now, unless `last_known` has an
+    /// offline status, which a node misses if it has stopped following the user's threads.
+    pub(super) fn shown(
+        &mut self,
+        place: (ShardId, Term),
+        users: Vec<UserId>,
+        last_known: impl Fn(&UserId) -> Option<Presence>,
+        at: (Instant, Millis),
+    ) {
         let shard = self.shard(place.0, place.1, at.0);
         for user in users {
-            let fresh = || Person::new(at, PresenceStatus::Online);
+            let fresh = || match last_known(&user).filter(|known| known.status == PresenceStatus::Offline) {
+                Some(left) => Person {
+                    must_repeat: true,
+                    ..Person::new((at.0, left.last_seen.unwrap_or(at.1)), PresenceStatus::Offline)
+                },
+                None => Person::new(at, PresenceStatus::Online),
+            };
             let person = shard.people.entry(user.clone()).or_insert_with(fresh);
             // That was lost on the way.
-            if person.told == Some(PresenceStatus::Offline) {
+            if person.told == Some(PresenceStatus::Offline) && !person.must_repeat {
                 person.told = None;
                 shard.stirred.insert(user);
             }
@@ -187,7 +233,8 @@ impl PresenceTable {
         let mut due = Vec::new();
         for (id, shard) in &mut self.shards {
             if all {
-                shard.stirred.extend(shard.people.keys().cloned());
+                let unsteady = shard.people.iter().filter(|(_, person)| !person.is_steady(now));
+                shard.stirred.extend(unsteady.map(|(user, _)| user.clone()));
             }
             while due.len() < max
                 && let Some(user) = shard.stirred.pop_first()
@@ -218,7 +265,7 @@ impl PresenceTable {
     }
 
     /// Forgets the shards that `leads` does not say this node leads in the same term.
-    pub(super) fn keep(&mut self, leads: impl Fn(ShardId) -> Option<Term>) {
+    pub(crate) fn keep(&mut self, leads: impl Fn(ShardId) -> Option<Term>) {
         self.shards.retain(|id, shard| leads(*id) == Some(shard.term));
     }
 
@@ -244,6 +291,54 @@ impl PresenceTable {
 }
 
 impl Shard {
+    fn register(
+        &mut self,
+        session: &RegisterConnection,
+        holder: Option<u64>,
+        last_known: Option<PresenceStatus>,
+        at: (Instant, Millis),
+    ) -> (Verdict, bool) {
+        let now = at.0;
+        // Nobody is to be told again because the leader changed: of whom was rumoured or is settled, another one told.
+        let settled = session.settled.then(|| status_of(session));
+        let assumed = last_known.or(settled).filter(|_| self.is_new(now)).unwrap_or(PresenceStatus::Offline);
+        let person = self.people.entry(session.user.clone()).or_insert_with(|| Person::new(at, assumed));
+        let verdict = person.connections.register(session, holder, now);
+        if let Some((process, displaced)) = verdict.displaced_from.zip(verdict.displaced.as_ref()) {
+            self.leases.replace(process, displaced.connection);
+        }
+        if verdict.replaced {
+            return (verdict, false);
+        }
+        person.seen = at;
+        let learning = now.saturating_duration_since(person.known) <= RENEWAL && person.told_at.is_none();
+        if learning && session.settled && person.told != Some(PresenceStatus::Offline) {
+            person.told = Some(person.status(now));
+        }
+        let stirs = person.told != Some(person.status(now));
+        if stirs {
+            self.stirred.insert(session.user.clone());
+        }
+        (verdict, stirs)
+    }
+
+    fn unregister(&mut self, session: &RegisterConnection, at: (Instant, Millis)) {
+        let Some(person) = self.people.get_mut(&session.user) else { return };
+        if person.connections.unregister(session) {
+            person.seen = at;
+            self.stirred.insert(session.user.clone());
+        }
+    }
+
+    /// Removes the connections of these processes, whose users were last seen at the given times.
+    fn release(&mut self, ended: &BTreeMap<u64, (Instant, Millis)>) {
+        for person in self.people.values_mut() {
+            if let Some(seen) = person.connections.release(|process| ended.get(&process).copied()) {
+                person.seen = person.seen.max(seen);
+            }
+        }
+    }
+
     fn is_new(&self, now: Instant) -> bool {
         now.saturating_duration_since(self.since) < NEW
     }
@@ -254,12 +349,13 @@ impl Shard {
         let due = person.is_due(now).then(|| person.presence(user, now));
         if let Some(presence) = &due {
             person.told = Some(presence.status);
+            person.must_repeat = false;
             person.told_at = Some(now);
         }
         // Whoever went, and of whom others have been told for long enough to know that they were, is nobody to keep.
         let told = person.told_at.is_none_or(|told| now.saturating_duration_since(told) >= GRACE);
         let offline = person.told == Some(PresenceStatus::Offline) && person.status(now) == PresenceStatus::Offline;
-        if person.connections.len() == 0 && offline && told {
+        if person.connections.len() == 0 && offline && told && !person.must_repeat {
             self.people.remove(user);
         }
         due
@@ -426,16 +522,29 @@ mod tests {
     fn one_that_is_shown_somewhere_and_does_not_come_is_told_offline() {
         let mut world = World::new();
         let now = world.now();
-        world.table.shown(HERE, vec![user()], now);
+        world.table.shown(HERE, vec![user()], |_| None, now);
         assert_eq!(world.pass(9_999).told(), []);
         assert_eq!(world.pass(1).told(), [(Offline, Some(0))]);
         let now = world.pass(3_000).now();
-        world.table.shown(HERE, vec![user()], now);
+        world.table.shown(HERE, vec![user()], |_| None, now);
         assert_eq!(world.told(), [(Offline, Some(0))], "that was lost on the way");
         let mut world = World::new();
         let now = world.now();
-        world.table.shown(HERE, vec![user()], now);
+        world.table.shown(HERE, vec![user()], |_| None, now);
         assert_eq!(world.pass(5_000).heartbeat(&session(1, false, true)).pass(9_000).told(), [], "it came");
+    }
+
+    #[test]
+    fn an_outdated_list_of_shown_users_keeps_the_last_seen_time() {
+        let (mut world, left) = (World::new(), Presence { user: user(), status: Offline, last_seen: Some(Millis(5)) });
+        let now = world.pass(60_000).now();
+        for _node in 0..2 {
+            world.table.shown(HERE, vec![user()], |_| Some(left.clone()), now);
+        }
+        assert_eq!(world.table.ask(HERE, &user(), None, now.0), left);
+        assert_eq!(world.pass(9_999).told(), []);
+        assert_eq!(world.pass(1).told(), [(Offline, Some(5))]);
+        assert_eq!((world.pass(10_000).told(), world.table.counts().0), (vec![], 0));
     }
 
     #[test]
@@ -443,7 +552,7 @@ mod tests {
         let mut world = World::new();
         let last_known = |status, last_seen| Some(Presence { user: user(), status, last_seen });
         let now = world.now();
-        world.table.shown(HERE, Vec::new(), now);
+        world.table.shown(HERE, Vec::new(), |_| None, now);
         let now = now.0;
         assert_eq!(world.table.ask(HERE, &user(), last_known(Online, None), now).status, Online);
         let now = world.pass(20_000).now().0;

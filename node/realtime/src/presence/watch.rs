@@ -1,14 +1,17 @@
 //! Presence check: detects leaders that don't know whom this node shows as online.
 //!
-//! Owns: asking, every few seconds, each shard's leader that users are shown of whether it is still the same; another one
-//! is told whom this node shows, and tells everyone of those that don't come back.
+//! Owns: checking that a shard still has the same leader, and sending a new leader the users that this node shows. That leader
+//! publishes those who do not reconnect as offline.
 //! Must not know: sockets; who is shown.
-//! Invariants: one small question per shard and interval, however many users there are; a whole list only after a leader
-//! changed or was not reached, in parts of [`PART`].
+//! Invariants: a check is one small call, however many users there are. The whole list is sent only after a leader changed or was
+//! unreachable, in parts of [`PART`].
 
 use super::shown_users::ShownUsers;
+use crate::ephemeral::routing::is_broadcast;
+use crate::shard_checks::{Cause, ShardChecks, TICK};
 use futures_util::future::join_all;
-use messenger_proto::ephemeral::{PresenceCall, ShownPresence};
+use messenger_base::rpc::gossip::Gossip;
+use messenger_proto::ephemeral::{AskPresence, PresenceCall, ShownPresence};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{Leadership, ShardId, UserId};
 use messenger_router::Router;
@@ -18,24 +21,35 @@ use tokio::time::Instant;
 
 /// Between two questions; with the grace that a new leader gives, users that died with it are told offline in time.
 const INTERVAL: Duration = Duration::from_secs(3);
-/// How long one question may take.
-const DEADLINE: Duration = Duration::from_secs(2);
+/// How long one call may take. It lets the router give up on a silent leader, which takes two seconds, and find its successor.
+const DEADLINE: Duration = Duration::from_secs(3);
 /// Users in one list at most.
 const PART: usize = 1_000;
+/// The users whose status one check verifies. A node that has stopped following a user's threads is not notified when the user leaves.
+const SAMPLE: usize = 64;
 
 /// Watches until the shown users are gone.
-pub(crate) async fn watch(router: Router, shown_users: Weak<Mutex<ShownUsers>>) {
-    let mut tick = tokio::time::interval(INTERVAL);
+pub(crate) async fn watch(router: Router, gossip: Gossip, shown_users: Weak<Mutex<ShownUsers>>) {
+    let (mut tick, mut checks, mut regrouped) =
+        (tokio::time::interval(TICK), ShardChecks::new(INTERVAL), Instant::now());
     tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
-        tick.tick().await;
+        let now = tick.tick().await;
         let Some(shown_users) = shown_users.upgrade() else { return };
-        // An update from a parent can arrive after its split, so this runs each time.
-        if let Some(slots) = router.slot_table() {
+        // An update from a parent can arrive after its split, so this is repeated.
+        if let Some(slots) = router.slot_table().filter(|_| now - regrouped >= INTERVAL) {
             lock(&shown_users).regroup(&slots);
+            regrouped = now;
         }
         let shards = lock(&shown_users).shards();
-        join_all(shards.into_iter().map(|shard| check(&router, &shown_users, shard))).await;
+        let due = checks.take_due(shards, &gossip, now);
+        let results = join_all(due.iter().map(|(shard, cause)| check(&router, &shown_users, *shard, *cause))).await;
+        for ((shard, _), known_in) in due.into_iter().zip(results) {
+            lock(&shown_users).checked(shard, known_in);
+            if known_in.is_none() {
+                checks.retry(shard);
+            }
+        }
     }
 }
 
@@ -44,18 +58,24 @@ fn lock(shown_users: &Arc<Mutex<ShownUsers>>) -> MutexGuard<'_, ShownUsers> {
     shown_users.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-async fn check(router: &Router, shown_users: &Arc<Mutex<ShownUsers>>, shard: ShardId) {
-    let known_in = match ask(router, shard, Vec::new()).await {
-        Ok(leadership) => {
-            let users = lock(shown_users).unknown_in(shard, leadership);
-            tell(router, shard, leadership, users).await
-        }
-        Err(refusal) => {
-            tracing::debug!(%shard, %refusal, "presence query failed");
-            None
-        }
-    };
-    lock(shown_users).checked(shard, known_in);
+/// Returns the leadership that knows all shown users of the shard, or `None` if the check failed.
+async fn check(
+    router: &Router,
+    shown_users: &Arc<Mutex<ShownUsers>>,
+    shard: ShardId,
+    cause: Cause,
+) -> Option<Leadership> {
+    if cause == Cause::Disruption {
+        lock(shown_users).checked(shard, None);
+    }
+    let count = if is_broadcast(router, router.replicas(shard).len()) { 0 } else { SAMPLE };
+    let users = lock(shown_users).sample(shard, count);
+    let call = PresenceCall::Ask(AskPresence { users, published: false });
+    let answer = router.presence(shard, call, Instant::now() + DEADLINE).await;
+    let answer = answer.inspect_err(|refusal| tracing::debug!(%shard, %refusal, "presence query failed")).ok()?;
+    lock(shown_users).prune(shard, &answer);
+    let users = lock(shown_users).unknown_in(shard, answer.leadership());
+    tell(router, shard, answer.leadership(), users).await
 }
 
 /// Tells the leader whom this node shows; the leadership in which it knows all of them.

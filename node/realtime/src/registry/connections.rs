@@ -3,15 +3,14 @@
 //! Owns: the rule that one connection per device stays, the newest, and which connections are alive.
 //! Must not know: tokio, clocks, who is told, what follows from them for the user's presence.
 //! Invariants: the later `opened_at` wins, and of one millisecond the one that registered last; one that was beaten stays
-//! so while its better is known; one that was not renewed for [`LIFETIME`] is gone, so a dead node's connections stand in
-//! nobody's way.
+//! so while its better is known; a connection ends with its lease or, without one, [`LIFETIME`] after its last renewal.
 
 use messenger_proto::ids::{ConnectionId, DeviceId};
 use messenger_proto::rpc::RegisterConnection;
 use std::time::{Duration, Instant};
 
-/// How long a connection is remembered that is not renewed; three times the gateways' interval.
-const LIFETIME: Duration = Duration::from_secs(15);
+/// How long a lease, or a connection without one, lasts after its last renewal.
+pub(super) const LIFETIME: Duration = Duration::from_secs(15);
 
 #[derive(Debug)]
 struct Entry {
@@ -19,11 +18,13 @@ struct Entry {
     /// Those of the same millisecond that it displaced; of each device there are few.
     beaten: Vec<ConnectionId>,
     renewed: Instant,
+    /// The process whose lease keeps it alive.
+    holder: Option<u64>,
 }
 
 impl Entry {
     fn is_alive(&self, now: Instant) -> bool {
-        now.saturating_duration_since(self.renewed) < LIFETIME
+        self.holder.is_some() || now.saturating_duration_since(self.renewed) < LIFETIME
     }
 }
 
@@ -41,6 +42,8 @@ pub(crate) struct Verdict {
     pub replaced: bool,
     /// The connection that has to go in its stead.
     pub displaced: Option<RegisterConnection>,
+    /// The process that holds that connection's lease.
+    pub displaced_from: Option<u64>,
 }
 
 impl Connections {
@@ -57,8 +60,8 @@ impl Connections {
     }
 
     /// A connection opened or is still there.
-    pub(crate) fn register(&mut self, session: &RegisterConnection, now: Instant) -> Verdict {
-        let fresh = || Entry { session: session.clone(), beaten: Vec::new(), renewed: now };
+    pub(crate) fn register(&mut self, session: &RegisterConnection, holder: Option<u64>, now: Instant) -> Verdict {
+        let fresh = || Entry { session: session.clone(), beaten: Vec::new(), renewed: now, holder };
         let known = match self.place(&session.device) {
             Ok(place) => &mut self.devices[place],
             Err(place) => {
@@ -73,11 +76,13 @@ impl Connections {
         let is_known = known.session.connection == session.connection;
         let is_newer = known.session.opened_at <= session.opened_at && !known.beaten.contains(&session.connection);
         if !is_known && !is_newer {
-            return Verdict { replaced: true, displaced: None };
+            return Verdict { replaced: true, ..Verdict::default() };
         }
         known.renewed = now;
         let before = std::mem::replace(&mut known.session, session.clone());
         if is_known {
+            // A delayed renewal from before version 9 must not take a connection out of its lease.
+            known.holder = holder.or(known.holder);
             return Verdict::default();
         }
         if before.opened_at < session.opened_at {
@@ -85,7 +90,11 @@ impl Connections {
         } else {
             known.beaten.push(before.connection);
         }
-        Verdict { replaced: false, displaced: Some(before) }
+        Verdict {
+            replaced: false,
+            displaced: Some(before),
+            displaced_from: std::mem::replace(&mut known.holder, holder),
+        }
     }
 
     /// A connection closed; whether it was there.
@@ -103,6 +112,12 @@ impl Connections {
     /// Drops what was not renewed.
     pub(crate) fn sweep(&mut self, now: Instant) {
         self.devices.retain(|entry| entry.is_alive(now));
+    }
+
+    /// Removes the connections of the processes for which `ended` returns a time, and returns the latest such time.
+    pub(crate) fn release<T: Ord>(&mut self, ended: impl Fn(u64) -> Option<T>) -> Option<T> {
+        let end = |entry: &Entry| entry.holder.and_then(&ended);
+        self.devices.extract_if(.., |entry| end(entry).is_some()).filter_map(|entry| end(&entry)).max()
     }
 
     /// How many are remembered.
@@ -134,7 +149,7 @@ mod tests {
         session: &RegisterConnection,
         now: Instant,
     ) -> (bool, Option<RegisterConnection>) {
-        let verdict = connections.register(session, now);
+        let verdict = connections.register(session, None, now);
         (verdict.replaced, verdict.displaced)
     }
 

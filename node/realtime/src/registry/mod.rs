@@ -2,13 +2,18 @@
 //!
 //! Owns: the rule for a user's connections, how a displaced connection's node is told, and the registration of this node's.
 //! Must not know: sockets; who keeps the connections of the users whose shards this node leads (see [`super::presence`]).
-//! Invariants: nothing here is replicated: a new leader starts empty and learns from the gateways' renewals, so a device
+//! Invariants: nothing here is replicated: a new leader starts empty and nodes register their connections again, so a device
 //! may have two connections for as long as a failover and a renewal take, and no longer.
 
 mod connections;
+mod leases;
+mod ledger;
 mod renew;
+#[cfg(test)]
+mod tests;
 
 pub(super) use self::connections::{Connections, Verdict};
+pub(super) use self::leases::Leases;
 pub use self::renew::{RENEWAL, Registrations, next_connection_id};
 
 use messenger_proto::ids::NodeId;
@@ -18,8 +23,8 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Tries to tell a node of a displaced connection; the connection's own next renewal tells it too.
-const TELL_TRIES: u32 = 3;
+/// The attempts at a notification, with pauses that double. Together they span about 15 s.
+const TELL_TRIES: u32 = 6;
 /// How long one try may take.
 const TELL_DEADLINE: Duration = Duration::from_millis(500);
 
@@ -34,14 +39,24 @@ pub trait NodeCaller: Send + Sync + 'static {
     ) -> Pin<Box<dyn Future<Output = bool> + Send + '_>>;
 }
 
-/// Tells a connection's node that a newer one of its device has its place.
-pub(super) async fn tell(caller: Arc<dyn NodeCaller>, displaced: RegisterConnection) {
-    for _ in 0..TELL_TRIES {
-        let deadline = tokio::time::Instant::now() + TELL_DEADLINE;
-        if caller.call(displaced.node, NodeCall::CloseReplaced(displaced.clone()), deadline).await {
-            return;
+/// Makes a call that is safe to repeat, with retries. Returns whether the node received it.
+pub(super) async fn notify(caller: &dyn NodeCaller, node: NodeId, call: NodeCall) -> bool {
+    for attempt in 0..TELL_TRIES {
+        let deadline = tokio::time::Instant::now() + TELL_DEADLINE * (1 << attempt);
+        if caller.call(node, call.clone(), deadline).await {
+            return true;
         }
-        tokio::time::sleep_until(deadline).await;
+        if attempt + 1 < TELL_TRIES {
+            tokio::time::sleep_until(deadline).await;
+        }
     }
-    tracing::debug!(node = %displaced.node, "failed to reach the node of a displaced connection");
+    false
+}
+
+/// Notifies a connection's node that a newer connection has replaced it. The response to the node's next renewal does so too.
+pub(super) async fn tell(caller: Arc<dyn NodeCaller>, displaced: RegisterConnection) {
+    let node = displaced.node;
+    if !notify(&*caller, node, NodeCall::CloseReplaced(displaced)).await {
+        tracing::debug!(%node, "failed to reach the node of a displaced connection");
+    }
 }

@@ -1,44 +1,33 @@
 //! Registration of this node's connections, and its renewal.
 //!
-//! Owns: which connections are open here, their renewal, and the way from a `CloseReplaced` to a session.
+//! Owns: sending lease updates, and the way from a `CloseReplaced` to a session.
 //! Must not know: frames; how the registry decides.
-//! Invariants: a connection is registered when it opens and every [`RENEWAL`] until it closes, spread over the interval;
-//! calls under way are bounded, one per connection and [`CONCURRENCY`] in all; a shard that does not answer delays nobody
-//! else's until its own take up that many. After a split, the connections of the new shard's users are renewed at once.
+//! Invariants: each shard has up to one update in flight, so an unresponsive shard delays no other. From version 9, an unchanged
+//! connection is sent again only if its leader has lost it. Before that, each connection is renewed every [`RENEWAL`].
 
+use super::ledger::{Batch, Ledger};
 use crate::mailbox::{CloseReason, Mailbox, Owner};
-use messenger_proto::ids::{ConnectionId, DeviceId, UserId};
-use messenger_proto::rpc::{RegisterConnection, SessionCall};
+use crate::shard_checks::{ShardChecks, TICK};
+use futures_util::{FutureExt, StreamExt, stream};
+use messenger_base::rpc::gossip::Gossip;
+use messenger_proto::ids::{ConnectionId, DeviceId, ShardId, UserId};
+use messenger_proto::rpc::{LeaseUpdate, RegisterConnection, SessionCall, SessionOutcome};
 use messenger_proto::slot::Slot;
+use messenger_proto::version::Version;
 use messenger_router::{Router, SlotWatch};
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
-use tokio::sync::Semaphore;
-use tokio::time::Instant;
+use tokio::sync::oneshot;
+use tokio::time::{Instant, timeout};
 
-/// Between two renewals of a connection.
+/// The shortest time between two routine checks of a lease, and the renewal interval of a connection that has no lease.
 pub const RENEWAL: Duration = Duration::from_secs(5);
-/// Between two renewals of a connection out of turn.
-const HASTE: Duration = Duration::from_secs(1);
-/// Parts that the interval is divided into.
-const TURNS: u8 = 20;
-/// Renewals under way at a time. Those of a shard without a leader take their whole time, so there is room for many.
-const CONCURRENCY: usize = 1_024;
+/// The most registrations, and the most removals, that are in flight to one shard before version 9.
+const CONCURRENCY: usize = 256;
 /// How long one call may take.
 const DEADLINE: Duration = Duration::from_secs(2);
-
-struct Open {
-    session: RegisterConnection,
-    mailbox: Weak<Mailbox>,
-    /// When its registration was first answered with its current status.
-    answered: Option<Instant>,
-    /// When it was last renewed out of turn.
-    hastened: Option<Instant>,
-    /// Its renewal is under way.
-    renewing: bool,
-}
 
 /// The open connections of this node; a cheap handle to clone.
 #[derive(Clone)]
@@ -48,7 +37,10 @@ pub struct Registrations {
 
 struct Shared {
     router: Router,
-    open: Mutex<HashMap<ConnectionId, Open>>,
+    gossip: Gossip,
+    /// The shards that have a sending task, with the callers that wait for its next update. Locked before `ledger`.
+    sending: Mutex<HashMap<ShardId, Vec<oneshot::Sender<()>>>>,
+    ledger: Mutex<Ledger>,
     /// Connections that are not registered with any shard.
     attached: Mutex<HashMap<ConnectionId, Weak<Mailbox>>>,
 }
@@ -56,49 +48,46 @@ struct Shared {
 impl Registrations {
     /// Starts renewing; ends when the last handle is gone.
     #[must_use]
-    pub fn start(router: Router) -> Self {
+    pub fn start(router: Router, gossip: Gossip) -> Self {
         let slots = router.watch_slots();
-        let shared = Arc::new(Shared { router, open: Mutex::default(), attached: Mutex::default() });
+        let (sending, ledger, attached) = (Mutex::default(), Mutex::default(), Mutex::default());
+        let shared = Arc::new(Shared { router, gossip, sending, ledger, attached });
         tokio::spawn(renew_all(Arc::downgrade(&shared), slots));
         Self { shared }
     }
 
-    /// Keeps a connection that opened, and renews it until [`Registrations::closing`].
+    /// Keeps a connection registered until [`Registrations::closing`].
     pub fn opened(&self, session: RegisterConnection, mailbox: &Arc<Mailbox>) {
-        let connection = session.connection;
-        let mailbox = Arc::downgrade(mailbox);
-        let open = Open { session, mailbox, answered: None, hastened: None, renewing: false };
-        self.shared.lock().insert(connection, open);
+        // The shard is looked up under the lock, so that a concurrent split regroups this connection too.
+        let mut ledger = self.shared.lock();
+        ledger.open(self.shared.shard_of(&session.user), session, Arc::downgrade(mailbox));
     }
 
     /// Registers a connection that opened for the first time, if it is still open.
     pub async fn register(&self, connection: ConnectionId) {
-        let session = self.shared.lock().get(&connection).map(|open| open.session.clone());
-        if let Some(session) = session {
-            self.shared.register(session).await;
+        let shard = self.shared.lock().shard_of(connection);
+        if let Some(shard) = shard {
+            self.shared.flush(shard).await;
         }
     }
 
-    /// A device says whether somebody looks. Its shard's leader is told at once, unless it was within [`HASTE`]: then it
-    /// is with the next renewal. To be called within a runtime.
+    /// Sets whether a device's user is away. The change is sent at once, or in the next tick if it follows another. Needs a runtime.
     pub fn set_away(&self, connection: ConnectionId, away: bool) {
-        if let Some(session) = self.shared.set_away(connection, away) {
-            let shared = Arc::clone(&self.shared);
-            tokio::spawn(async move { shared.renew(session).await });
+        let shard = self.shared.lock().set_away(connection, away, Instant::now());
+        if let Some(shard) = shard {
+            self.shared.start_sending(shard, None);
         }
     }
 
-    /// A connection is about to close, and no longer renewed.
+    /// Removes a connection that is about to close.
     #[must_use]
     pub fn closing(&self, connection: ConnectionId) -> Option<RegisterConnection> {
-        self.shared.lock().remove(&connection).map(|open| open.session)
+        self.shared.lock().close(connection)
     }
 
     /// A connection closed; returns once its shard's leader knows, or soon after.
     pub async fn closed(&self, session: RegisterConnection) {
-        let slot = Slot::of_user(&session.user);
-        // If it is not reached, the entry runs out there.
-        let _ = self.shared.router.session(slot, SessionCall::Unregister(session), Instant::now() + DEADLINE).await;
+        self.shared.flush(self.shared.shard_of(&session.user)).await;
     }
 
     /// The registry says that a newer connection took this one's place.
@@ -119,7 +108,7 @@ impl Registrations {
     /// The mailboxes of the open connections.
     #[must_use]
     pub fn mailboxes(&self) -> Vec<Arc<Mailbox>> {
-        let mut all: Vec<_> = self.shared.lock().values().filter_map(|open| open.mailbox.upgrade()).collect();
+        let mut all = self.shared.lock().mailboxes();
         all.extend(self.shared.attached().values().filter_map(Weak::upgrade));
         all
     }
@@ -147,68 +136,109 @@ impl Shared {
         self.attached.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn lock(&self) -> MutexGuard<'_, HashMap<ConnectionId, Open>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, Ledger> {
+        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn sending(&self) -> MutexGuard<'_, HashMap<ShardId, Vec<oneshot::Sender<()>>>> {
+        self.sending.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn shard_of(&self, user: &UserId) -> ShardId {
+        self.router.shard_of(Slot::of_user(user))
+    }
+
+    fn has_leases(&self) -> bool {
+        self.router.version() >= Version::NINE
     }
 
     fn close(&self, connection: ConnectionId) {
-        let mailbox = self.lock().get(&connection).and_then(|open| open.mailbox.upgrade());
+        let mailbox = self.lock().mailbox(connection);
         if let Some(mailbox) = mailbox {
             mailbox.close(CloseReason::Replaced);
         }
     }
 
-    async fn register(&self, session: RegisterConnection) {
-        let connection = session.connection;
-        let slot = Slot::of_user(&session.user);
-        match self.router.session(slot, SessionCall::Register(session), Instant::now() + DEADLINE).await {
-            Ok(outcome) if outcome.replaced => self.close(connection),
-            Ok(_) => self.answered(connection),
-            Err(refusal) => tracing::debug!(%refusal, "failed to register a connection; retrying later"),
+    /// Sends a shard's changes, and waits for the end of the attempt. The ledger repeats them after a failure.
+    async fn flush(self: &Arc<Self>, shard: ShardId) {
+        let (waiter, ended) = oneshot::channel();
+        self.start_sending(shard, Some(waiter));
+        let _ = timeout(DEADLINE, ended).await;
+    }
+
+    fn start_sending(self: &Arc<Self>, shard: ShardId, waiter: Option<oneshot::Sender<()>>) {
+        let mut sending = self.sending();
+        if !sending.contains_key(&shard) {
+            tokio::spawn(Arc::clone(self).send_all(shard));
+        }
+        sending.entry(shard).or_default().extend(waiter);
+    }
+
+    /// Sends a shard's updates until none is due. Dropping the waiters wakes them.
+    async fn send_all(self: Arc<Self>, shard: ShardId) {
+        while let Some((batch, waiters)) = self.next_batch(shard) {
+            let retry_at = Instant::now() + TICK / 4;
+            if !self.has_leases() {
+                self.send_singly(batch).await;
+            } else if !self.send_update(shard, batch).await {
+                drop(waiters);
+                // The next tick or change retries. The pause bounds the rate of attempts that fail immediately.
+                tokio::time::sleep_until(retry_at).await;
+                self.sending().remove(&shard);
+                return;
+            }
         }
     }
 
-    fn answered(&self, connection: ConnectionId) {
-        if let Some(open) = self.lock().get_mut(&connection) {
-            let first = *open.answered.get_or_insert_with(Instant::now);
-            open.session.settled = first.elapsed() >= RENEWAL;
+    fn next_batch(&self, shard: ShardId) -> Option<(Batch, Vec<oneshot::Sender<()>>)> {
+        let mut sending = self.sending();
+        let waiters = sending.remove(&shard)?;
+        let batch = self.lock().take(shard, |user| self.shard_of(user))?;
+        sending.insert(shard, Vec::new());
+        Some((batch, waiters))
+    }
+
+    /// Returns whether the leader applied the update.
+    async fn send_update(&self, shard: ShardId, batch: Batch) -> bool {
+        let ((node, process), Batch { sequence, grant, opened, closed }) = (self.gossip.process(), batch.clone());
+        let update = LeaseUpdate { node, process, sequence, opened, closed, grant };
+        // Twice the deadline lets the router give up on a silent leader and find its successor.
+        match self.router.lease(shard, update, Instant::now() + 2 * DEADLINE).await {
+            Ok(outcome) => {
+                self.lock().grant(shard, &batch, outcome.grant, Instant::now());
+                outcome.replaced.into_iter().for_each(|connection| self.close(connection));
+                true
+            }
+            Err(refusal) => {
+                tracing::debug!(%shard, %refusal, "failed to update a lease; retrying later");
+                self.lock().fail(shard, batch);
+                false
+            }
         }
     }
 
-    /// What to register at once.
-    fn set_away(&self, connection: ConnectionId, away: bool) -> Option<RegisterConnection> {
-        let mut open = self.lock();
-        let open = open.get_mut(&connection)?;
-        if std::mem::replace(&mut open.session.away, away) == away {
-            return None;
-        }
-        // A new leader assumes that the status of a settled connection has been published, and would skip this change.
-        (open.session.settled, open.answered) = (false, None);
-        if open.renewing || open.hastened.is_some_and(|hastened| hastened.elapsed() < HASTE) {
-            return None;
-        }
-        open.hastened = Some(Instant::now());
-        open.renewing = true;
-        Some(open.session.clone())
-    }
-
-    /// The connections that are due, except those whose renewal is in flight. They count as in flight from now on.
-    fn take_due(&self, is_due: impl Fn(&RegisterConnection) -> bool) -> Vec<RegisterConnection> {
-        let mut open = self.lock();
-        let due = open.values_mut().filter(|open| !open.renewing && is_due(&open.session));
-        let due = due.map(|open| {
-            open.renewing = true;
-            open.session.clone()
+    /// Makes one call per connection. After a failure, an open connection waits for its renewal, and a closed one expires.
+    async fn send_singly(&self, batch: Batch) {
+        let unregister = stream::iter(batch.closed).for_each_concurrent(CONCURRENCY, |session| async move {
+            self.call(&session, SessionCall::Unregister).await;
         });
-        due.collect()
+        let register = stream::iter(batch.opened).for_each_concurrent(CONCURRENCY, |session| async move {
+            match self.call(&session, SessionCall::Register).await {
+                Some(outcome) if outcome.replaced => self.close(session.connection),
+                Some(_) => self.lock().confirm(&session, Instant::now()),
+                None => {}
+            }
+        });
+        tokio::join!(unregister.boxed(), register.boxed());
     }
 
-    async fn renew(&self, session: RegisterConnection) {
-        let connection = session.connection;
-        self.register(session).await;
-        if let Some(open) = self.lock().get_mut(&connection) {
-            open.renewing = false;
-        }
+    async fn call(
+        &self,
+        session: &RegisterConnection,
+        kind: fn(RegisterConnection) -> SessionCall,
+    ) -> Option<SessionOutcome> {
+        let call = self.router.session(Slot::of_user(&session.user), kind(session.clone()), Instant::now() + DEADLINE);
+        call.await.inspect_err(|refusal| tracing::debug!(%refusal, "failed to update a connection's registration")).ok()
     }
 }
 
@@ -223,148 +253,30 @@ pub fn next_connection_id() -> ConnectionId {
 }
 
 async fn renew_all(shared: Weak<Shared>, mut slots: SlotWatch) {
-    let mut ticks = tokio::time::interval(RENEWAL / u32::from(TURNS));
+    let mut ticks = tokio::time::interval_at(Instant::now() + TICK, TICK);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    let room = Arc::new(Semaphore::new(CONCURRENCY));
-    let mut turn = 0;
+    let (mut checks, mut has_leases) = (ShardChecks::new(RENEWAL), false);
     loop {
-        let known_shards = slots.known_shards();
-        let table = tokio::select! {
-            _ = ticks.tick() => None,
-            table = slots.changed() => Some(table),
+        let tick = tokio::select! {
+            now = ticks.tick() => Some(now),
+            _ = slots.changed() => None,
         };
         let Some(shared) = shared.upgrade() else { return };
-        let due = if let Some(table) = table {
-            shared.take_due(|session| table.shard_of(Slot::of_user(&session.user)).0 >= known_shards)
-        } else {
-            turn = (turn + 1) % TURNS;
-            // An id begins with a number and ends with chance.
-            shared.take_due(|session| session.connection.0[15] % TURNS == turn)
-        };
-        for session in due {
-            let (shared, room) = (Arc::clone(&shared), Arc::clone(&room));
-            tokio::spawn(async move {
-                // Nobody closes the semaphore.
-                let _permit = room.acquire().await;
-                shared.renew(session).await;
-            });
+        if !has_leases && shared.has_leases() {
+            // Every shard needs a lease before its single registrations expire.
+            (checks, has_leases) = (ShardChecks::new(RENEWAL), true);
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use messenger_fixtures::{cluster_state, shard_of};
-    use messenger_proto::ids::{DeviceId, Millis, NodeId, ShardId, UserId};
-    use messenger_proto::rpc::{SessionOutcome, ShardCall, ShardOutcome, ShardRequest};
-    use messenger_router::{CallError, ShardStream, ShardTransport};
-    use tokio::sync::{mpsc, watch};
-
-    /// Nodes that register whoever they are asked to, but for one shard, which has no leader.
-    struct Nodes {
-        registered: mpsc::UnboundedSender<ConnectionId>,
-        leaderless: ShardId,
-    }
-
-    #[async_trait::async_trait]
-    impl ShardTransport for Nodes {
-        fn local(&self) -> NodeId {
-            NodeId(1)
-        }
-        async fn call(
-            &self,
-            _node: NodeId,
-            requests: Vec<ShardRequest>,
-            _deadline: Instant,
-        ) -> Vec<Result<ShardOutcome, CallError>> {
-            for request in &requests {
-                if request.shard == self.leaderless {
-                    return std::future::pending().await;
-                }
-                if let ShardCall::Session(SessionCall::Register(session)) = &request.call {
-                    self.registered.send(session.connection).unwrap();
-                }
+        let due = if let Some(now) = tick {
+            let mut ledger = shared.lock();
+            for (shard, _) in checks.take_due(ledger.shards(), &shared.gossip, now) {
+                ledger.check(shard, has_leases);
             }
-            requests.iter().map(|_| Ok(ShardOutcome::Session(SessionOutcome { replaced: false }))).collect()
+            ledger.due()
+        } else {
+            shared.lock().regroup(|user| shared.shard_of(user))
+        };
+        for shard in due {
+            shared.start_sending(shard, None);
         }
-        async fn open(&self, _node: NodeId, _shard: ShardId) -> Result<ShardStream, CallError> {
-            Err(CallError::NotSent("no streams here".into()))
-        }
-    }
-
-    fn session(user: &str, n: u8) -> RegisterConnection {
-        RegisterConnection {
-            user: UserId::new(user).unwrap(),
-            device: DeviceId::new("d").unwrap(),
-            connection: ConnectionId([n; 16]),
-            node: NodeId(1),
-            opened_at: Millis(1),
-            away: false,
-            settled: false,
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_split_renews_only_the_moved_connections_at_once() {
-        let (registered, mut seen) = mpsc::unbounded_channel();
-        let (cluster, record) = watch::channel(Arc::new(cluster_state()));
-        let registrations = Registrations::start(Router::new(Nodes { registered, leaderless: ShardId(99) }, record));
-        let slot = |user: &str| Slot::of_user(&UserId::new(user).unwrap());
-        let other =
-            ["bob", "carol", "dave", "eve"].into_iter().find(|user| shard_of(slot(user)) != shard_of(slot("alice")));
-        let mailbox = Arc::default();
-        // Their regular turns are more than two seconds away.
-        registrations.opened(session("alice", 10), &mailbox);
-        registrations.opened(session(other.unwrap(), 11), &mailbox);
-        cluster.send_modify(|state| {
-            let state = Arc::make_mut(state);
-            let (parent, child) = (shard_of(slot("alice")), ShardId(state.shards.len() as u32));
-            state.shards.push(state.shards[0].clone());
-            state.splits.push(messenger_proto::split::Split {
-                number: 1,
-                parent,
-                child,
-                at: slot("alice").get().into(),
-            });
-        });
-        tokio::time::sleep(Duration::from_millis(1)).await;
-        assert_eq!(seen.try_recv(), Ok(ConnectionId([10; 16])));
-        assert!(seen.try_recv().is_err());
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_changed_status_is_not_registered_as_settled() {
-        let (registered, _seen) = mpsc::unbounded_channel();
-        let (_cluster, record) = watch::channel(Arc::new(cluster_state()));
-        let registrations = Registrations::start(Router::new(Nodes { registered, leaderless: ShardId(99) }, record));
-        let (mailbox, connection) = (Arc::default(), ConnectionId([1; 16]));
-        registrations.opened(session("alice", 1), &mailbox);
-        tokio::time::sleep(4 * RENEWAL).await;
-        assert!(registrations.shared.lock()[&connection].session.settled);
-        assert!(!registrations.shared.set_away(connection, true).unwrap().settled);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_shard_without_a_leader_delays_no_other_renewal() {
-        let shard = |user: &str| shard_of(Slot::of_user(&UserId::new(user).unwrap()));
-        let other =
-            ["bob", "carol", "dave", "eve", "fay", "gil"].into_iter().find(|user| shard(user) != shard("alice"));
-        let (registered, mut seen) = mpsc::unbounded_channel();
-        let (_cluster, record) = watch::channel(Arc::new(cluster_state()));
-        let router = Router::new(Nodes { registered, leaderless: shard("alice") }, record);
-        let registrations = Registrations::start(router);
-        let mailbox = Arc::default();
-        for n in 0..200 {
-            registrations.opened(session("alice", n), &mailbox);
-        }
-        registrations.opened(session(other.unwrap(), 250), &mailbox);
-        tokio::time::sleep(6 * RENEWAL).await;
-        let mut renewals = 0;
-        while let Ok(connection) = seen.try_recv() {
-            assert_eq!(connection, ConnectionId([250; 16]));
-            renewals += 1;
-        }
-        assert!((5..=7).contains(&renewals), "{renewals}");
     }
 }

@@ -15,7 +15,7 @@ fn user(name: &str) -> UserId {
 }
 
 /// What the gateway does.
-async fn block(cluster: &Cluster, name: &str, other: &str, present: bool) {
+pub(super) async fn block(cluster: &Cluster, name: &str, other: &str, present: bool) {
     let (user, other) = (user(name), user(other));
     let op = Op::SetBlock(SetBlock { user: user.clone(), other: other.clone(), present });
     cluster.command(Slot::of_user(&user), op).await.unwrap();

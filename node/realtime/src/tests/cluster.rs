@@ -1,11 +1,13 @@
 //! Fixture: an in-memory cluster of nodes with real sockets and the real state machine.
 
 use super::device::Device;
-use crate::{NodeCaller, Realtime, RealtimeParts, Tuning};
+use super::peers::{Caller, Peers};
+use crate::{Realtime, RealtimeParts, Tuning};
 use futures_util::StreamExt;
 use messenger_base::auth::{Authenticator, Clock, Grant, Scopes, SigningKey};
 use messenger_base::config::{LimitsConfig, ProxiesConfig, RateLimitsConfig};
 use messenger_base::readiness::Phase;
+use messenger_base::rpc::gossip::Gossip;
 use messenger_fixtures::{MemoryShard, SHARDS, cluster_state, deliver, keys, plain, shard_of};
 use messenger_gateway::Pages;
 use messenger_gateway::middleware::cors::Origins;
@@ -19,8 +21,7 @@ use messenger_proto::meta::{ClusterState, NodeInfo};
 use messenger_proto::model::{ContentType, Message, Thread, ThreadKind};
 use messenger_proto::query::{Answer, MessageQuery, Query, QueryResult, RecipientsQuery};
 use messenger_proto::rpc::{
-    InForce, InterestChange, NodeCall, Reset, RunOutcome, SessionCall, SessionOutcome, ShardCall, ShardOutcome,
-    ShardRequest, StreamItem,
+    InForce, InterestChange, Reset, RunOutcome, SessionCall, ShardCall, ShardOutcome, ShardRequest, StreamItem,
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::split::{Extent, ExtentAnswer, SlotTable, Split};
@@ -32,7 +33,6 @@ use messenger_service::moderation::audit::Audit;
 use messenger_service::threads::AsksConsent;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -88,7 +88,8 @@ pub(super) struct Shared {
     term: AtomicU64,
     /// Users whose connections nobody hears of.
     forgotten: Mutex<BTreeSet<UserId>>,
-    nodes: OnceLock<Vec<Realtime>>,
+    pub(super) nodes: OnceLock<Vec<Realtime>>,
+    pub(super) peers: Arc<Peers>,
     /// Whether queries for what was missed are answered.
     storage: watch::Sender<bool>,
     /// Whether messages are taken.
@@ -193,10 +194,9 @@ impl Shared {
                 let (leader, term) = self.leader();
                 ShardOutcome::Presence(leader.presence(request.shard, term, call))
             }
-            ShardCall::Session(call) => {
-                let (SessionCall::Register(session) | SessionCall::Unregister(session)) = &call;
-                if self.forgotten.lock().unwrap().contains(&session.user) {
-                    return ShardOutcome::Session(SessionOutcome { replaced: false });
+            ShardCall::Session(mut call) => {
+                if let SessionCall::Lease(update) = &mut call {
+                    update.opened.retain(|session| !self.forgotten.lock().unwrap().contains(&session.user));
                 }
                 let (leader, term) = self.leader();
                 ShardOutcome::Session(leader.session(request.shard, term, &call))
@@ -245,8 +245,9 @@ impl ShardTransport for Transport {
         outcomes
     }
 
-    async fn open(&self, _node: NodeId, shard: ShardId) -> Result<ShardStream, CallError> {
-        let (changes, mut wishes) = mpsc::channel(64);
+    async fn open(&self, node: NodeId, shard: ShardId) -> Result<ShardStream, CallError> {
+        let (changes, wishes) = mpsc::channel(64);
+        let mut wishes = self.shared.peers.subscribe(self.node, node, wishes)?;
         let (items, stream) = mpsc::channel(STREAM);
         let id = self.shared.next_id.fetch_add(1, Ordering::SeqCst);
         let subscriber = Subscriber { threads: BTreeSet::new(), users: BTreeSet::new(), items, shard, id };
@@ -262,32 +263,6 @@ impl ShardTransport for Transport {
     }
 }
 
-struct Caller(Arc<Shared>);
-
-impl NodeCaller for Caller {
-    fn call(&self, node: NodeId, call: NodeCall, _: Instant) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
-        Box::pin(async move {
-            let Some(node) = self.0.nodes.get().unwrap().get(node.0 as usize - 1) else { return false };
-            match call {
-                NodeCall::CloseReplaced(session) => node.close_replaced(&session),
-                NodeCall::Ephemeral(items) => node.hear(items),
-                NodeCall::ForgetDevice(device) => node.forget_device(&device),
-                NodeCall::ForgetUser(user) => node.forget_user(&user.user),
-                NodeCall::Status(_)
-                | NodeCall::Relay(_)
-                | NodeCall::Members(_)
-                | NodeCall::Audit(_)
-                | NodeCall::Senders(_)
-                | NodeCall::Rows(_)
-                | NodeCall::Settings(_)
-                | NodeCall::RateUsage(_)
-                | NodeCall::NodeStats(_) => return false,
-            }
-            true
-        })
-    }
-}
-
 /// The cluster under test; its nodes end with it.
 pub(super) struct Cluster {
     pub(super) shared: Arc<Shared>,
@@ -295,7 +270,7 @@ pub(super) struct Cluster {
     pub(super) nodes: Vec<Realtime>,
     pub(super) phase: watch::Sender<Phase>,
     routers: Vec<Router>,
-    record: watch::Sender<Arc<ClusterState>>,
+    pub(super) record: watch::Sender<Arc<ClusterState>>,
     key: SigningKey,
 }
 
@@ -320,6 +295,7 @@ impl Shared {
             term: AtomicU64::new(1),
             forgotten: Mutex::default(),
             nodes: OnceLock::new(),
+            peers: Arc::default(),
             storage: watch::Sender::new(true),
             taking: watch::Sender::new(true),
             stuck: watch::Sender::new(None),
@@ -377,6 +353,8 @@ impl Cluster {
                         ((term - 1) % count == node.0 - 1).then_some(Term(term))
                     })
                 },
+                gossip: Gossip::new(node),
+                streams: shared.peers.streams(node),
                 sockets_max,
                 tuning,
             });

@@ -10,7 +10,7 @@ use messenger_proto::model::{PresenceAudience, Thread};
 use messenger_proto::slot::Slot;
 use serde_json::{Value, json};
 
-async fn types(device: &mut Device, thread: &Thread, stop: bool) {
+pub(super) async fn types(device: &mut Device, thread: &Thread, stop: bool) {
     device.say(&json!({"t": "typing", "thread_id": thread.id.to_string(), "stop": stop})).await;
 }
 
@@ -111,17 +111,17 @@ async fn a_device_that_asked_to_hear_less_is_shown_less() {
 }
 
 /// What a device is told of others' presence, frame by frame.
-async fn presence(device: &mut Device) -> (String, String, bool) {
+pub(super) async fn presence(device: &mut Device) -> (String, String, bool) {
     let frame = device.expect("presence").await;
     let text = |member: &str| frame[member].as_str().unwrap_or_default().to_owned();
     (text("user_id"), text("status"), frame["last_seen"].is_string())
 }
 
-fn shown(user: &str, status: &str) -> (String, String, bool) {
+pub(super) fn shown(user: &str, status: &str) -> (String, String, bool) {
     (user.to_owned(), status.to_owned(), status == "offline")
 }
 
-async fn looks(device: &mut Device, status: &str) {
+pub(super) async fn looks(device: &mut Device, status: &str) {
     device.say(&json!({"t": "presence", "status": status})).await;
 }
 
@@ -195,7 +195,7 @@ async fn a_new_leader_tells_who_went_with_the_old_one_and_nothing_else() {
     drop(carol);
 }
 
-async fn privacy(cluster: &Cluster, name: &str, presence: PresenceAudience) {
+pub(super) async fn privacy(cluster: &Cluster, name: &str, presence: PresenceAudience) {
     let user = UserId::new(name).unwrap();
     let op = Op::SetPrivacy(SetPrivacy { user: user.clone(), presence, search: None });
     cluster.command(Slot::of_user(&user), op).await.unwrap();

@@ -43,6 +43,12 @@ impl Host {
         self.voice(shard).map(|replica| replica.tail().follow(changes))
     }
 
+    /// Whether this node accepts subscriptions to a shard.
+    #[must_use]
+    pub fn accepts_subscribers(&self, shard: ShardId) -> bool {
+        self.voice(shard).is_some()
+    }
+
     /// A shard's replica, if it runs on this node and is current enough to serve subscriptions.
     fn voice(&self, shard: ShardId) -> Option<Replica> {
         self.shard(shard).filter(|replica| replica.votes() && replica.is_level() && !self.inner.stall.is_stuck())

@@ -11,6 +11,8 @@ use messenger_proto::ids::Millis;
 
 /// The most full buckets that a key can owe. With the largest quota, the debt still fits in 64 bits.
 const DEBT_MAX: u32 = 1_000;
+/// Nodes exchange balances in thousandths of a token, which unlike shares do not depend on the window.
+pub(super) const PARTS_PER_TOKEN: u64 = 1_000;
 
 /// So many requests at once, and as many again, evenly, in each window.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +40,13 @@ pub struct Verdict {
     pub full_in_ms: u64,
     /// Until there is one more whole token than remains, in milliseconds; 0 if the bucket is full.
     pub more_in_ms: u64,
+}
+
+impl Bucket {
+    /// The time up to which the refill has been applied.
+    pub(super) fn updated_at(self) -> Millis {
+        self.at
+    }
 }
 
 impl Quota {
@@ -115,6 +124,17 @@ impl Quota {
         let shares = tokens.unsigned_abs().saturating_mul(self.price());
         let debt = if tokens < 0 { bucket.debt.saturating_sub(shares) } else { bucket.debt.saturating_add(shares) };
         Bucket { debt: debt.min(self.capacity() * u64::from(nodes.clamp(1, DEBT_MAX))), ..bucket }
+    }
+
+    /// The thousandths of a token that have not been refilled, rounded up.
+    pub(super) fn used(self, bucket: Bucket, now: Millis) -> u64 {
+        self.settle(bucket, now).debt.div_ceil(self.price() / PARTS_PER_TOKEN)
+    }
+
+    /// Raises the usage of a bucket to `used` thousandths of a token, within the same limit as [`Self::absorb`].
+    pub(super) fn at_least(self, bucket: Bucket, used: u64, nodes: u32, now: Millis) -> Bucket {
+        let debt = self.settle(bucket, now).debt.max(used.saturating_mul(self.price() / PARTS_PER_TOKEN));
+        self.absorb(Bucket { debt, at: now }, 0, nodes, now)
     }
 
     /// Gives back a token that was taken and not used.

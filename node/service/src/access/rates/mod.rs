@@ -94,6 +94,8 @@ struct Rules {
     users: BucketTable,
     devices: BucketTable,
     addresses: BucketTable,
+    /// Identifies these tables to other nodes, so that a restart or a reload can be detected.
+    epoch: std::num::NonZeroU32,
 }
 
 impl Rules {
@@ -123,6 +125,7 @@ impl Rules {
             users: BucketTable::shared(limits.remembered_keys, signals),
             devices: BucketTable::shared(limits.remembered_keys, signals),
             addresses: BucketTable::shared(limits.remembered_keys, signals),
+            epoch: rand::random(),
         };
         rules.policies =
             Class::ALL.map(|class| fields::policy(Scope::ALL.into_iter().filter_map(|scope| rules.rule(class, scope))));
@@ -237,6 +240,7 @@ impl Rates {
     /// Other limits from now on, with full buckets.
     pub fn replace(&self, limits: &RateLimitsConfig, proxies: &ProxiesConfig) {
         self.0.rules.store(Arc::new(Rules::new(limits, proxies, &self.0.signals)));
+        self.0.signals.tables_replaced();
     }
 
     /// Where a request comes from.

@@ -1,11 +1,13 @@
 //! Signals between the requests of a node and the task that reports their usage.
 //!
-//! Owns: the allowance of a key, and how soon the next report is due.
-//! Must not know: keys, buckets or peers' identities.
+//! Owns: the allowance of a key while usage is broadcast, whether keys have owners, and how soon the next report is due.
+//! Must not know: keys or buckets.
 //! Invariants: a request wakes the reporter only when it raises the urgency, which happens up to twice per report.
 
+use super::owners::Placement;
 use crate::access::rates::bucket::Quota;
-use std::sync::atomic::{AtomicU8, AtomicU32, Ordering};
+use arc_swap::ArcSwapOption;
+use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, Ordering};
 use tokio::sync::Notify;
 
 /// How soon usage must be reported.
@@ -15,7 +17,7 @@ pub(super) enum Urgency {
     Idle,
     /// At the end of the reporting interval.
     Routine,
-    /// Now, because a key has used half of its allowance.
+    /// Now, because a key has used half of its allowance, or a request is waiting for its owner.
     Immediate,
 }
 
@@ -24,6 +26,10 @@ pub(super) enum Urgency {
 pub(in crate::access::rates) struct Signals {
     peers: AtomicU32,
     urgency: AtomicU8,
+    /// The serial number of the latest response from an owner.
+    response: AtomicU64,
+    /// `None` while usage is broadcast.
+    pub(super) placement: ArcSwapOption<Placement>,
     /// Wakes the reporter.
     pub(super) raised: Notify,
     /// Wakes paced requests.
@@ -40,6 +46,27 @@ impl Signals {
         self.peers.store(u32::try_from(peers).unwrap_or(u32::MAX), Ordering::Relaxed);
     }
 
+    /// Whether usage is reported to the owner of each key instead of to all peers.
+    pub(in crate::access::rates) fn has_owners(&self) -> bool {
+        self.placement.load().is_some()
+    }
+
+    pub(super) fn latest_response(&self) -> u64 {
+        self.response.load(Ordering::Relaxed)
+    }
+
+    /// Returns the serial number of a new response.
+    pub(in crate::access::rates) fn count_response(&self) -> u64 {
+        self.response.fetch_add(1, Ordering::Relaxed) + 1
+    }
+
+    /// Wakes the requests that wait for an owner, because the reports that they scheduled were discarded with the old tables.
+    pub(in crate::access::rates) fn tables_replaced(&self) {
+        if self.has_owners() {
+            self.confirmed.notify_waiters();
+        }
+    }
+
     /// How many tokens of a key this node may take before its peers have confirmed them; `None` without peers.
     ///
     /// A node that admits a request knows of all usage except its peers' allowances, which together are half of the limit.
@@ -49,8 +76,11 @@ impl Signals {
 
     /// Notes that a key has this many unreported tokens.
     pub(in crate::access::rates) fn note(&self, unreported: i32, allowance: u32) {
-        let is_burst = unreported.unsigned_abs() >= allowance.div_ceil(2);
-        self.raise(if is_burst { Urgency::Immediate } else { Urgency::Routine });
+        self.request_report(unreported.unsigned_abs() >= allowance.div_ceil(2));
+    }
+
+    pub(in crate::access::rates) fn request_report(&self, is_urgent: bool) {
+        self.raise(if is_urgent { Urgency::Immediate } else { Urgency::Routine });
     }
 
     pub(super) fn raise(&self, urgency: Urgency) {

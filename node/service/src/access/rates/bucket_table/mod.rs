@@ -8,8 +8,13 @@
 //! the soonest is forgotten, and starts full: whoever has used much is remembered longest, so a crowd of new keys only
 //! pushes out those that hardly asked for anything.
 
+mod exchange;
+
+pub(super) use exchange::Receipt;
+
 use super::bucket::{Bucket, Quota, Verdict};
 use super::sharing::Signals;
+use exchange::Exchange;
 use messenger_proto::ids::Millis;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -53,6 +58,18 @@ struct Kept {
     in_flight: u32,
     /// Whether this position is in [`Shard::changed`]. A new key that takes the position inherits this.
     listed: bool,
+    exchange: Exchange,
+}
+
+impl Kept {
+    fn unconfirmed(&self) -> u32 {
+        self.in_flight.saturating_add_signed(self.unreported)
+    }
+
+    fn store(&mut self, bucket: Bucket, quota: Quota, now: Millis) {
+        self.bucket = bucket;
+        self.full_at = now.0.saturating_add(quota.look(bucket, now).full_in_ms);
+    }
 }
 
 impl BucketTable {
@@ -84,6 +101,9 @@ impl BucketTable {
         kept.full_at = now.0.saturating_add(verdict.full_in_ms);
         if verdict.granted {
             self.track(&mut shard, place, quota, 1);
+        } else if self.signals.has_owners() {
+            // Only a report brings refunds from other nodes to this copy, and this copy to a new owner.
+            self.schedule(&mut shard, place, false);
         }
         verdict
     }
@@ -91,11 +111,21 @@ impl BucketTable {
     fn track(&self, shard: &mut Shard, place: usize, quota: Quota, tokens: i32) {
         let Some(allowance) = self.signals.allowance(quota) else { return };
         let kept = &mut shard.kept[place];
-        kept.unreported = kept.unreported.saturating_add(tokens);
-        self.signals.note(kept.unreported, allowance);
-        if !std::mem::replace(&mut kept.listed, true) {
-            shard.changed.push(place as u32);
+        if kept.unreported == 0 {
+            kept.exchange.unreported_since = kept.bucket.updated_at();
         }
+        kept.unreported = kept.unreported.saturating_add(tokens);
+        if self.signals.has_owners() {
+            self.schedule_change(shard, place, quota);
+        } else {
+            self.signals.note(kept.unreported, allowance);
+            shard.list(place);
+        }
+    }
+
+    /// The number of nodes whose usage a bucket can contain. A sender counts even if it is not in this node's roster yet.
+    fn nodes(&self) -> u32 {
+        self.signals.peers().max(1).saturating_add(1)
     }
 
     /// Applies another node's usage of a key.
@@ -103,9 +133,7 @@ impl BucketTable {
         let mut shard = self.shard(key);
         let place = shard.find_or_make(key, self.keys_per_shard);
         let kept = &mut shard.kept[place];
-        // The sender is a peer even if this node does not know it yet.
-        kept.bucket = quota.absorb(kept.bucket, tokens, self.signals.peers().max(1).saturating_add(1), now);
-        kept.full_at = now.0.saturating_add(quota.look(kept.bucket, now).full_in_ms);
+        kept.store(quota.absorb(kept.bucket, tokens, self.nodes(), now), quota, now);
     }
 
     /// Moves unreported usage to `changes`, until that has `keys_max` entries. It stays unconfirmed until [`Self::confirm`].
@@ -134,8 +162,7 @@ impl BucketTable {
     /// Whether a key has as many unconfirmed tokens as it may have.
     pub(super) fn has_used_allowance(&self, key: Key, quota: Quota) -> bool {
         let Some(allowance) = self.signals.allowance(quota) else { return false };
-        let unconfirmed = |kept: &Kept| kept.in_flight.saturating_add_signed(kept.unreported);
-        self.shard(key).find(key).is_some_and(|kept| unconfirmed(kept) >= allowance)
+        self.shard(key).find(key).is_some_and(|kept| kept.unconfirmed() >= allowance)
     }
 
     /// What is in a key's bucket.
@@ -148,26 +175,45 @@ impl BucketTable {
     /// Gives a token back.
     pub(super) fn give_back(&self, key: Key, quota: Quota) {
         let mut shard = self.shard(key);
-        let Some(place) = shard.places.get(&key).map(|place| *place as usize) else { return };
+        let Some(place) = shard.position(key) else { return };
         let kept = &mut shard.kept[place];
         kept.bucket = quota.give_back(kept.bucket);
         self.track(&mut shard, place, quota, -1);
     }
 
     #[cfg(test)]
-    fn keys(&self) -> usize {
+    pub(super) fn keys(&self) -> usize {
         self.shards.iter().map(|shard| shard.lock().unwrap().kept.len()).sum()
     }
 }
 
 impl Shard {
+    fn position(&self, key: Key) -> Option<usize> {
+        self.places.get(&key).map(|place| *place as usize)
+    }
+
+    /// Adds a position to [`Self::changed`].
+    fn list(&mut self, place: usize) {
+        if !std::mem::replace(&mut self.kept[place].listed, true) {
+            self.changed.push(place as u32);
+        }
+    }
+
     fn find(&self, key: Key) -> Option<&Kept> {
         self.places.get(&key).and_then(|place| self.kept.get(*place as usize))
     }
 
     /// The position of a key in `kept`.
     fn find_or_make(&mut self, key: Key, keys_max: usize) -> usize {
-        let new = || Kept { key, bucket: Bucket::default(), full_at: 0, unreported: 0, in_flight: 0, listed: false };
+        let new = || Kept {
+            key,
+            bucket: Bucket::default(),
+            full_at: 0,
+            unreported: 0,
+            in_flight: 0,
+            listed: false,
+            exchange: Exchange::default(),
+        };
         let victim = if self.kept.len() < keys_max { None } else { self.victim(key) };
         match (self.places.entry(key), victim) {
             (Entry::Occupied(entry), _) => *entry.get() as usize,

@@ -1,17 +1,20 @@
 //! Simulations of a cluster's rate limits, on a paused clock and with a scripted network.
 
+mod owners;
+
 use super::reporter::{REPORT_INTERVAL, RESPONSE_TIME};
 use super::*;
 use futures_util::future::join_all;
-use futures_util::stream::{self, StreamExt};
+use futures_util::stream;
 use messenger_base::auth::{AuthError, Clock, Holder, KeyMark, Scopes};
 use messenger_base::config::{ClassLimits, ProxiesConfig, RateLimitsConfig};
 use messenger_proto::accounts::ServerRole;
 use messenger_proto::ids::{DeviceId, Millis, NodeId};
-use messenger_proto::rpc::KeyUsage;
+use messenger_proto::version::Version;
 use messenger_proto::wire::Wire;
 use proptest::prelude::*;
 use std::sync::{Arc, Mutex};
+use tokio::sync::mpsc;
 use tokio::time::sleep;
 
 const DAY_S: u32 = 86_400;
@@ -25,16 +28,25 @@ enum Link {
     Failing,
     /// It never responds.
     Silent,
+    /// It applies the report, but the response is lost.
+    Lossy,
+    /// It responds with an empty body, as a node does while it starts.
+    Starting,
 }
 
 struct Network {
     links: Vec<Link>,
     /// The number of keys in each report that was sent.
     reports: Vec<usize>,
+    /// The calls that each node sent or received.
+    calls: Vec<usize>,
+    /// The bytes of those calls and of their responses.
+    bytes: Vec<usize>,
 }
 
 struct Cluster {
     nodes: Vec<Rates>,
+    rosters: Vec<mpsc::UnboundedSender<Roster>>,
     network: Arc<Mutex<Network>>,
 }
 
@@ -58,25 +70,43 @@ fn user(name: &str) -> Identity {
 }
 
 impl Cluster {
+    /// A cluster that broadcasts usage at any size.
     async fn start(size: usize, limits: &RateLimitsConfig, one_way: Duration) -> Self {
+        Self::start_at(Version::EIGHT, size, limits, one_way).await
+    }
+
+    async fn start_at(version: Version, size: usize, limits: &RateLimitsConfig, one_way: Duration) -> Self {
         let started = Instant::now();
         let clock: Clock = Arc::new(move || Millis(1_000_000 + started.elapsed().as_millis() as u64));
         let nodes: Vec<_> =
             (0..size).map(|_| Rates::new(limits, &ProxiesConfig::default(), Arc::clone(&clock))).collect();
-        let network = Arc::new(Mutex::new(Network { links: vec![Link::Healthy; size], reports: Vec::new() }));
+        let (links, calls, bytes) = (vec![Link::Healthy; size], vec![0; size], vec![0; size]);
+        let network = Arc::new(Mutex::new(Network { links, reports: Vec::new(), calls, bytes }));
+        let mut rosters = Vec::new();
         for (this, rates) in nodes.iter().enumerate() {
-            let peers = (0..size).filter(|node| *node != this).map(|node| NodeId(node as u64)).collect();
-            let rosters = stream::iter([Roster { secret: vec![7; 32].into(), peers }]).chain(stream::pending());
+            let (sender, mut receiver) = mpsc::unbounded_channel();
+            rosters.push(sender);
+            let updates = stream::poll_fn(move |context| receiver.poll_recv(context));
             let (nodes, network) = (nodes.clone(), Arc::clone(&network));
-            tokio::spawn(rates.clone().share(rosters, move |node: NodeId, usage: RateUsage| {
-                let mut network = network.lock().unwrap();
-                network.reports.push(usage.keys.len());
-                deliver(nodes[node.0 as usize].clone(), network.links[node.0 as usize], usage, one_way)
+            tokio::spawn(rates.clone().share(updates, move |node: NodeId, usage: RateUsage| {
+                let to = node.0 as usize;
+                deliver(nodes[to].clone(), Arc::clone(&network), [this, to], usage, one_way)
             }));
+        }
+        let cluster = Self { nodes, rosters, network };
+        cluster.announce(0..size, version, size).await;
+        cluster
+    }
+
+    /// Sends `nodes` a roster of the first `size` nodes.
+    async fn announce(&self, nodes: std::ops::Range<usize>, version: Version, size: usize) {
+        for this in nodes {
+            let peers = (0..size).filter(|node| *node != this).map(|node| NodeId(node as u64)).collect();
+            let roster = Roster { secret: vec![7; 32].into(), version, this: NodeId(this as u64), peers };
+            self.rosters[this].send(roster).unwrap();
         }
         // On a paused clock, a sleep ends once every task is idle.
         sleep(Duration::from_millis(1)).await;
-        Self { nodes, network }
     }
 
     async fn send(&self, node: usize, who: &Identity) -> bool {
@@ -99,15 +129,29 @@ impl Cluster {
     }
 }
 
-async fn deliver(to: Rates, link: Link, usage: RateUsage, one_way: Duration) -> bool {
+async fn deliver(
+    to: Rates,
+    network: Arc<Mutex<Network>>,
+    ends: [usize; 2],
+    usage: RateUsage,
+    one_way: Duration,
+) -> Option<RateBalances> {
+    network.lock().unwrap().reports.push(usage.keys.len());
+    let (link, request) = (network.lock().unwrap().links[ends[1]], usage.to_wire());
     sleep(one_way).await;
-    match link {
-        Link::Healthy => to.absorb(&RateUsage::decode_from(usage.to_wire().into()).unwrap()),
-        Link::Failing => {}
+    let balances = match link {
+        Link::Healthy | Link::Lossy => to.absorb(&RateUsage::decode_from(request.clone().into()).unwrap()),
+        Link::Failing | Link::Starting => None,
         Link::Silent => std::future::pending().await,
+    };
+    let response = balances.map_or_else(Vec::new, |balances| balances.to_wire());
+    for node in ends {
+        let mut network = network.lock().unwrap();
+        network.calls[node] += 1;
+        network.bytes[node] += request.len() + response.len();
     }
     sleep(one_way).await;
-    link == Link::Healthy
+    matches!(link, Link::Healthy | Link::Starting).then(|| RateBalances::decode_from(response.into()).unwrap())
 }
 
 async fn settle() {
@@ -282,6 +326,36 @@ fn simulate<T>(run: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap().block_on(run)
 }
 
+fn check_schedule(
+    version: Version,
+    size: usize,
+    limit: u32,
+    one_way_ms: u64,
+    bursts: &[(u64, usize, usize, usize)],
+) -> Result<(), TestCaseError> {
+    const WINDOW_MS: u64 = 10_000;
+    let mut admitted: Vec<u64> = simulate(async {
+        let cluster = &Cluster::start_at(version, size, &per_user(limit, 10), Duration::from_millis(one_way_ms)).await;
+        let (ann, started) = (&user("ann"), Instant::now());
+        let requests = bursts.iter().flat_map(|&(at_ms, first, nodes, each)| {
+            (0..nodes * each).map(move |request| async move {
+                sleep(Duration::from_millis(at_ms)).await;
+                let is_admitted = cluster.send((first + request % nodes) % size, ann).await;
+                is_admitted.then(|| started.elapsed().as_millis() as u64)
+            })
+        });
+        join_all(requests).await.into_iter().flatten().collect()
+    });
+    admitted.sort_unstable();
+    for (first, from) in admitted.iter().enumerate() {
+        for (count, until) in (1_u64..).zip(&admitted[first..]) {
+            let most = u64::from(limit) * (WINDOW_MS * 3 / 2 + until - from) / WINDOW_MS;
+            prop_assert!(count <= most, "{count} in {} ms", until - from);
+        }
+    }
+    Ok(())
+}
+
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 48,
@@ -297,26 +371,10 @@ proptest! {
         // The start in milliseconds, the first node, the number of nodes, and the requests per node.
         bursts in proptest::collection::vec((0_u64..20_000, 0_usize..9, 1_usize..=9, 1_usize..30), 1..25),
     ) {
-        const WINDOW_MS: u64 = 10_000;
-        let mut admitted: Vec<u64> = simulate(async {
-            let cluster = &Cluster::start(size, &per_user(limit, 10), Duration::from_millis(one_way_ms)).await;
-            let (ann, started) = (&user("ann"), Instant::now());
-            let requests = bursts.iter().flat_map(|&(at_ms, first, nodes, each)| {
-                (0..nodes * each).map(move |request| async move {
-                    sleep(Duration::from_millis(at_ms)).await;
-                    let is_admitted = cluster.send((first + request % nodes) % size, ann).await;
-                    is_admitted.then(|| started.elapsed().as_millis() as u64)
-                })
-            });
-            join_all(requests).await.into_iter().flatten().collect()
-        });
-        admitted.sort_unstable();
-        for (first, from) in admitted.iter().enumerate() {
-            for (count, until) in (1_u64..).zip(&admitted[first..]) {
-                let most = u64::from(limit) * (WINDOW_MS * 3 / 2 + until - from) / WINDOW_MS;
-                prop_assert!(count <= most, "{count} in {} ms", until - from);
-            }
-        }
+        check_schedule(Version::EIGHT, size, limit, one_way_ms, &bursts)?;
+        // With owners: a strict limit, and then a limit with leases.
+        check_schedule(Version::NINE, size.max(6), limit, one_way_ms, &bursts)?;
+        check_schedule(Version::NINE, size + 4, limit + 100, one_way_ms, &bursts)?;
     }
 
     #[test]
@@ -327,8 +385,8 @@ proptest! {
             let (cluster, ann) = (Cluster::start(3, &per_user(5, 10), ONE_WAY).await, user("ann"));
             let known = cluster.nodes[0].key(Class::Sends, Scope::User, b"ann", 0).to_be_bytes();
             let keys = keys.into_iter().chain([(known, u32::MAX, 0)]);
-            let keys = keys.map(|(key, taken, returned)| KeyUsage { key, taken, returned }).collect();
-            cluster.nodes[0].absorb(&RateUsage { keys });
+            let keys = keys.map(|(key, taken, returned)| KeyUsage { key, taken, returned, copy: None }).collect();
+            assert_eq!(cluster.nodes[0].absorb(&RateUsage { keys }), None);
             assert!(!cluster.send(0, &ann).await);
             sleep(Duration::from_secs(30)).await;
             assert_eq!(cluster.burst(0..1, 9, &ann).await, 5);

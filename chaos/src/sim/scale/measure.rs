@@ -1,0 +1,105 @@
+//! The course of one simulation of `scale`: start, an idle window, a loaded window, and the optional faults.
+//!
+//! Owns: the cluster's configuration, and when each step begins.
+//! Must not know: what clients send (see [`super::load`]), or how work is counted.
+//! Invariants: no status request runs during a window, because it would add calls to every node.
+
+use super::counters::NodeRecorder;
+use super::load::{Clients, PERIOD};
+use super::{Figures, Setup, outages};
+use crate::links::{Links, Topology, Way};
+use crate::sim::faults::ready;
+use crate::sim::play::settle_metrics;
+use crate::sim::world::{TURN, World};
+use messenger_base::config::{Config, ConfigError, Overrides, RateLimitsConfig};
+use messenger_proto::version::Version;
+use messenger_tests::cluster::{Endpoints, Size};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+
+const SHARDS_PER_NODE: u32 = 2;
+const ZONES: u16 = 3;
+/// The peer port of node 1. The usual layout has too few ports for a large cluster and its proxies.
+const PEER_PORT: u16 = 10_001;
+/// Long enough for delayed acknowledgements to be written, and then for groups to become quiescent.
+const QUIET_AFTER: Duration = Duration::from_secs(12);
+/// How long leaders may take to move into place, in seconds.
+const SETTLE_SECONDS_MAX: u32 = 120;
+/// The meta group starts with every node as a voter, and then shrinks to this many.
+const META_VOTERS_MAX: usize = 5;
+
+/// Runs the simulation in a directory that the launcher has prepared.
+pub(super) fn measure(home: &Path, nodes: u16, setup: Setup) -> io::Result<Figures> {
+    settle_metrics();
+    let recorder = NodeRecorder::default();
+    let _recording = metrics::set_default_local_recorder(&recorder);
+    let (mut world, cluster) = World::new(home, Size { nodes, shards: SHARDS_PER_NODE * u32::from(nodes) }, TURN);
+    for node in world.nodes.values_mut() {
+        (node.load, node.versions.newest) = (configuration, Version(setup.version));
+    }
+    let topology = Topology { peers: PEER_PORT, nodes, proxied: if setup.faults { outages::VICTIM } else { 0 } };
+    let links = Links::on(world.around.runtime(), topology, Way::default());
+    world.page.lay_ways(topology)?;
+
+    let endpoints = Arc::clone(&cluster);
+    let clients = world.live(async move {
+        assert_eq!(settle(&endpoints).await["version"], setup.version, "the requested version is active");
+        let clients = Clients::connect(&endpoints, setup).await;
+        sleep(QUIET_AFTER).await;
+        clients
+    });
+    let length = Duration::from_secs(setup.seconds.into());
+    let idle = recorder.window(&mut world, length)?;
+    let clients = world.live(async move {
+        clients.start();
+        sleep(PERIOD).await;
+        clients
+    });
+    let loaded = recorder.window(&mut world, length)?;
+    let orders = world.orders.clone();
+    Ok(world.live(async move {
+        let frames = clients.verify().await;
+        let longest_wait_ms =
+            if setup.faults { outages::measure(&cluster, &clients, &links, &orders).await } else { BTreeMap::new() };
+        Figures { nodes, idle, loaded, frames, longest_wait_ms }
+    }))
+}
+
+/// Reads a node's file without validation, which allows only nine initial nodes. Joining the others would take far longer.
+fn configuration(file: &Path) -> Result<Config, ConfigError> {
+    let mut config = Config::read(file, &Overrides::default())?;
+    for (peer, index) in config.cluster.nodes.iter_mut().zip(0..) {
+        peer.zone = format!("zone-{}", index % ZONES + 1);
+        peer.peer_addr = SocketAddr::from((Ipv4Addr::LOCALHOST, PEER_PORT + index)).into();
+    }
+    let mut limits = RateLimitsConfig::default();
+    // All simulated clients have the same address, so its usage would grow with the cluster.
+    for class in [&mut limits.sends, &mut limits.writes, &mut limits.reads, &mut limits.threads] {
+        class.per_address = 0;
+    }
+    config.rate_limits = limits;
+    Ok(config)
+}
+
+/// Waits until every node is ready, every leader is in place and the meta group has its final voters. Returns the status.
+pub(super) async fn settle(cluster: &Endpoints) -> Value {
+    let is_in_place = |shard: &Value| shard["leader"] == shard["replicas"][0]["node"];
+    let voters = |replicas: &[Value]| replicas.iter().filter(|replica| replica["role"] != "learner").count();
+    for _ in 0..SETTLE_SECONDS_MAX {
+        sleep(Duration::from_secs(1)).await;
+        ready(cluster).await;
+        let status = cluster.overview(1).await;
+        if status["shards"].as_array().is_some_and(|shards| shards.iter().all(is_in_place))
+            && status["meta"]["replicas"].as_array().is_some_and(|replicas| voters(replicas) <= META_VOTERS_MAX)
+        {
+            return status;
+        }
+    }
+    panic!("the cluster did not settle within {SETTLE_SECONDS_MAX} s: {}", cluster.overview(1).await);
+}

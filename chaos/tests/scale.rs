@@ -1,0 +1,32 @@
+//! Test of the measurement of a node's work, in simulated time.
+
+use messenger_chaos::sim::scale::{Figures, Setup, run};
+use std::path::Path;
+
+/// Version 8 is released, so its calls do not change.
+#[test]
+fn calls_are_counted_by_kind_node_and_window() {
+    crate::use_idle_time();
+    let setup = Setup { users: 2, seconds: 5, version: 8, faults: false, seed: 1 };
+    let figures = run(Path::new(env!("CARGO_BIN_EXE_messenger-chaos")), 4, setup);
+    let Figures { idle, loaded, frames, .. } = figures.expect("the simulation completes");
+    assert_eq!((frames["sent"], frames["presence"]), (16, 8));
+
+    // In 5 s, every node pings its three peers and is pinged by them.
+    let ping = idle.calls["ping"];
+    assert!([ping.mean, ping.busiest].iter().all(|rate| (rate * 5.0 - 6.0).abs() < 0.01), "{ping:?}");
+    for kind in ["raft_append", "shard_command", "stream_event", "node_ephemeral", "node_rate_usage"] {
+        assert!(loaded.bytes.contains_key(kind) && !idle.calls.contains_key(kind), "{kind}: {idle:?} {loaded:?}");
+    }
+    for kind in ["raft_heartbeat", "raft_read_confirmation"] {
+        assert!(loaded.calls.contains_key(kind), "{kind}: {loaded:?}");
+    }
+    assert!(!loaded.calls.contains_key("other"), "{loaded:?}");
+
+    // Each node sends 0.4 messages a second, and three replicas apply each.
+    assert!(loaded.resources["log_entries_applied"].mean >= 1.2, "{loaded:?}");
+    assert!(loaded.resources["timer_wakeups"].mean > idle.resources["timer_wakeups"].mean);
+    assert!((6.0..=12.0).contains(&idle.resources["open_peer_connections"].mean), "{idle:?}");
+    // Sockets also carry framing, and count a byte only on the node that writes it.
+    assert!(loaded.resources["peer_socket_bytes_written"].mean > loaded.bytes["total"].mean / 2.0);
+}

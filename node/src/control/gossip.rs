@@ -1,0 +1,29 @@
+//! Connects gossip to this node's replicas and links.
+//!
+//! Owns: when gossip starts, and how its calls are sent.
+//! Must not know: which nodes are called, or how reports are merged.
+//! Invariants: no call is made before version 9 is active, because an earlier release would reject it as malformed.
+
+use messenger_base::rpc::transport::NodeTransport;
+use messenger_proto::rpc::{GossipExchange, LedShard, NodeCall};
+use messenger_proto::version::Version;
+use messenger_proto::wire::Wire;
+use messenger_raft::group::replica::Replica;
+
+/// Runs gossip from the activation of version 9 until the node stops.
+pub async fn follow(transport: NodeTransport) {
+    let (transport, handler) = (&transport, transport.handler());
+    let mut record = handler.host().record();
+    if record.wait_for(|state| state.version >= Version::NINE).await.is_err() {
+        return;
+    }
+    let observe = || {
+        let members = record.borrow().present().map(|node| node.id).collect();
+        let led = |replica: &Replica| Some(LedShard { shard: replica.group().shard()?, term: replica.leading_term()? });
+        (members, handler.host().replicas().iter().filter_map(led).collect())
+    };
+    let call = |node, request| async move {
+        GossipExchange::decode_from(transport.tell(node, NodeCall::Gossip(request)).await.ok()?).ok()
+    };
+    handler.gossip().run(observe, call).await;
+}
