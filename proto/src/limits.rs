@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-/// Nodes a cluster's record lists at most, removed ones included: their ids are never given again.
+/// The most nodes in a cluster. Before version 9, removed nodes count too.
 pub const NODES_MAX: usize = 1_000;
 /// Bytes of a zone's name at most.
 pub const ZONE_MAX: usize = 64;

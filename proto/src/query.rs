@@ -219,7 +219,10 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// The meta group's state. Answer: [`Answer::ClusterState`].
-    pub struct ClusterStateQuery {}
+    pub struct ClusterStateQuery {
+        /// The digest of the caller's copy, or 0. If it matches, the response may omit the nodes, shards and splits.
+        1 => known_digest: u64,
+    }
 }
 
 /// The outcome of a query.

@@ -74,7 +74,9 @@ pub const VERSIONS: [(Version, &str); 4] = [
   - preservation of edited, deleted and expired messages under a legal hold
   - disabling of webhooks whose endpoint returns 410
   - search for people with the normalization of message search
-  - Idempotent-Replayed only for requests that the client repeated",
+  - Idempotent-Replayed only for requests that the client repeated
+  - less traffic between nodes for typing, presence, rate limits, idle connections and replica moves
+  - no limit on the number of nodes that a cluster replaces",
     ),
 ];
 

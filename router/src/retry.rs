@@ -236,7 +236,7 @@ mod tests {
     }
 
     fn query() -> ShardCall {
-        ShardCall::Query(Query::ClusterState(ClusterStateQuery {}))
+        ShardCall::Query(Query::ClusterState(ClusterStateQuery { known_digest: 0 }))
     }
 
     fn refused(code: ErrorCode) -> AttemptResult {

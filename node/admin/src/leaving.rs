@@ -161,11 +161,11 @@ pub(super) async fn remove(
 pub(super) async fn show(State(context): State<Arc<AdminContext>>, params: RawPathParams) -> Result<Response, Problem> {
     let id = node_of(&params)?;
     let record = context.meta.record(AdminContext::deadline()).await?;
-    let Some(node) = record.node(id) else {
+    let Some(state) = record.state_of(id) else {
         return Err(ApiError::new(ErrorCode::InvalidRequest, "there is no such node").into());
     };
     let heard = Heard::ask(&context, id).await;
-    let removal_blocked_by = match node.state {
+    let removal_blocked_by = match state {
         NodeState::Removed => None,
         NodeState::Active => Some("the node is not draining".to_owned()),
         NodeState::Draining | NodeState::Absent => heard.in_the_way(&record, id),
@@ -173,7 +173,7 @@ pub(super) async fn show(State(context): State<Arc<AdminContext>>, params: RawPa
     let moves = progress::moves(&record, &heard.answers);
     json(&NodeHoldings {
         node_id: id.0,
-        state: standing(node.state),
+        state: standing(state),
         shards: held(&record, id, &heard.observed).len(),
         leads: heard.leads(id),
         moves: moves.into_iter().filter(|row| row.from.contains(&id.0)).collect(),

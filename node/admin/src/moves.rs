@@ -21,7 +21,7 @@ use messenger_base::operator_api::{MoveState, MovesChanged, MovesPlan, PlannedMo
 use messenger_base::rpc::observed::observed;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{NodeId, ShardId};
-use messenger_proto::meta::{ChangeMoves, ClusterState, MetaCommand, NodeState, ReplacePlacement, ShardPlacement};
+use messenger_proto::meta::{ChangeMoves, ClusterState, MetaCommand, NodeState, ShardPlacement};
 use messenger_proto::rpc::{NodeCall, NodeStatus, StatusQuery};
 use messenger_raft::blocking;
 use messenger_router::placement::plan::{self, Observed};
@@ -108,9 +108,7 @@ async fn replace(
     if shards == record.shards {
         return Ok(true);
     }
-    let (based_on, nodes) = (record.epoch, record.nodes.clone());
-    let replace = ReplacePlacement { based_on, nodes, shards, replication: 0 };
-    match context.meta.decide(MetaCommand::Replace(replace), until).await {
+    match context.meta.decide(record.placement_change(shards, 0), until).await {
         Err(refusal) if refusal.code == ErrorCode::Conflict && Instant::now() < until => Ok(false),
         decided => Ok(decided.map(|()| true)?),
     }

@@ -420,10 +420,7 @@ impl Node {
     async fn removed(&self) {
         let this = self.host.node();
         let mut record = self.host.record();
-        let gone = |state: &Arc<ClusterState>| {
-            state.nodes.iter().any(|node| node.id == this && node.state == messenger_proto::meta::NodeState::Removed)
-        };
-        if record.wait_for(gone).await.is_err() {
+        if record.wait_for(|state| state.was_removed(this)).await.is_err() {
             std::future::pending::<()>().await;
         }
     }

@@ -13,7 +13,7 @@ use messenger_base::rpc::meta::MetaClient;
 use messenger_base::rpc::observed::observed;
 use messenger_base::rpc::transport::NodeTransport;
 use messenger_proto::ids::{NodeId, ShardId};
-use messenger_proto::meta::{ClusterState, MetaCommand, NodeState, ReplacePlacement, ShardPlacement};
+use messenger_proto::meta::{ClusterState, MetaCommand, NodeState, ShardPlacement};
 use messenger_proto::rpc::{GroupMembers, MembersQuery, NodeCall, NodeStatus, StatusQuery};
 use messenger_proto::wire::Wire;
 use messenger_raft::blocking;
@@ -187,9 +187,7 @@ impl Moves {
             return true;
         }
         let Some(plan) = plan::next(record, &target, &observed, silent, self.caps.get()) else { return false };
-        let (based_on, nodes) = (record.epoch, record.nodes.clone());
-        let replace = ReplacePlacement { based_on, nodes, shards: plan.shards, replication: plan.replication };
-        self.decide(MetaCommand::Replace(replace)).await;
+        self.decide(record.placement_change(plan.shards, plan.replication)).await;
         false
     }
 

@@ -7,7 +7,7 @@
 use crate::ids::{BackupId, ClusterId, IncarnationId, Millis, NodeId, RunId, ShardId, StoreId};
 use crate::split::Split;
 use crate::version::{Version, Versions};
-use crate::wire::{Field, WireError};
+use crate::wire::{Field, Wire, WireError};
 use bytes::Bytes;
 use prost::encoding::WireType;
 
@@ -15,6 +15,8 @@ use prost::encoding::WireType;
 pub const VERSIONS_FIELD: &str = "versions";
 /// The most shards that a cluster can be created with or split into.
 pub const SHARDS_MAX: u32 = 4_096;
+/// The most removed nodes that the record keeps, from version 9.
+pub const REMOVED_MAX: usize = 100;
 
 crate::wire_code! {
     /// Where a node is in its life.
@@ -189,6 +191,19 @@ crate::wire_enum! {
         202 => ClearSplit(EndSplit),
         /// Switches automatic splitting on or off.
         203 => AutoSplit(ChangeAutoSplit),
+        /// Changes the placement of some shards, if `based_on` is the current epoch. Requires version 9.
+        204 => Place(PlaceShards),
+    }
+}
+
+crate::wire_struct! {
+    /// See [`MetaCommand::Place`].
+    pub struct PlaceShards {
+        1 => based_on: u64,
+        /// Only the shards that change.
+        2 => shards: Vec<ShardPlacement>,
+        /// The new number of replicas per shard, or 0 to keep it.
+        3 => replication: u32,
     }
 }
 
@@ -328,6 +343,38 @@ impl ClusterState {
         self.nodes.iter().find(|node| node.id == id)
     }
 
+    /// A hash of the record. The epoch is not enough to compare two copies: a node that starts on old data can make them diverge.
+    #[must_use]
+    pub fn digest(&self) -> u64 {
+        xxhash_rust::xxh3::xxh3_64(&self.to_wire())
+    }
+
+    /// The state of a node, including a removed one that the record no longer lists.
+    #[must_use]
+    pub fn state_of(&self, id: NodeId) -> Option<NodeState> {
+        self.node(id).map(|node| node.state).or_else(|| {
+            let forgets = self.version >= Version::NINE && self.nodes.len() - self.present().count() >= REMOVED_MAX;
+            (forgets && self.nodes.iter().any(|node| node.id > id)).then_some(NodeState::Removed)
+        })
+    }
+
+    /// Whether a node was removed, even if the record no longer lists it.
+    #[must_use]
+    pub fn was_removed(&self, id: NodeId) -> bool {
+        self.state_of(id) == Some(NodeState::Removed)
+    }
+
+    /// The command that gives this record a new placement of all shards. From version 9, it contains only the differences.
+    #[must_use]
+    pub fn placement_change(&self, mut shards: Vec<ShardPlacement>, replication: u32) -> MetaCommand {
+        let based_on = self.epoch;
+        if self.version < Version::NINE {
+            return MetaCommand::Replace(ReplacePlacement { based_on, nodes: self.nodes.clone(), shards, replication });
+        }
+        shards.retain(|new| self.shards.get(new.shard.0 as usize) != Some(new));
+        MetaCommand::Place(PlaceShards { based_on, shards, replication })
+    }
+
     /// The nodes that were not removed.
     pub fn present(&self) -> impl Iterator<Item = &NodeInfo> {
         self.nodes.iter().filter(|node| node.state != NodeState::Removed)
@@ -358,7 +405,6 @@ impl ClusterState {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::Wire;
 
     #[test]
     fn the_tags_are_pinned() {
@@ -391,6 +437,8 @@ mod tests {
         assert_eq!(absent.to_wire(), [0x08, 4, 0x10, 4]);
         let replace = ReplacePlacement { based_on: 0, nodes: vec![], shards: vec![], replication: 3 };
         assert_eq!(replace.to_wire(), [0xd0, 0x05, 3]);
+        let place = PlaceShards { based_on: 7, shards: vec![], replication: 3 };
+        assert_eq!(MetaCommand::Place(place).to_wire(), [0xe2, 0x0c, 4, 0x08, 7, 0x18, 3]);
         let begin = BeginSplit { parent: ShardId(1), at: 9, automatic: true };
         assert_eq!(MetaCommand::BeginSplit(begin).to_wire(), [0xc2, 0x0c, 6, 0x08, 1, 0x10, 9, 0x18, 1]);
         let end = EndSplit { split: Split { number: 7, parent: ShardId(1), child: ShardId(2), at: 9 } };

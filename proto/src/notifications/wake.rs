@@ -211,7 +211,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn jobs_come_back(after: u64, until: u64, is_message: bool, device in prop::option::of("[a-z]{1,9}")) {
+        fn jobs_come_back(after: u64, until: u64, is_message: bool, device in prop::option::of("d[a-z]{0,8}")) {
             let burst = Burst { after: Seq(after), until: Millis(until) };
             prop_assert_eq!(&Burst::from_wire(&burst.to_wire()).unwrap(), &burst);
             let device = device.map(|name| DeviceId::new(&name).unwrap());

@@ -106,7 +106,8 @@ pub(super) struct MetaHook {
 
 /// The cluster's record as a replica of the meta group has it; `None` before there is one.
 pub(super) fn record(reader: &GroupReader) -> Result<Option<ClusterState>, TableError> {
-    match messenger_machine::meta::answer(&reader.view(), &Query::ClusterState(ClusterStateQuery {}))? {
+    match messenger_machine::meta::answer(&reader.view(), &Query::ClusterState(ClusterStateQuery { known_digest: 0 }))?
+    {
         Ok(Answer::ClusterState(state)) => Ok(Some(state)),
         _ => Ok(None),
     }

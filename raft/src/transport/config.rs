@@ -4,6 +4,7 @@
 //! Must not know: where the values are configured.
 
 use super::tls::PeerTls;
+use messenger_proto::limits::NODES_MAX;
 use messenger_proto::version::Versions;
 use std::time::Duration;
 
@@ -102,7 +103,8 @@ impl Default for TransportConfig {
             connection_window: 32 * 1024 * 1024,
             versions: Versions::SPOKEN,
             tls: None,
-            connections: 1_024,
+            // Each peer opens two, and can replace them before the old ones have closed.
+            connections: 4 * NODES_MAX,
             preface_timeout: Duration::from_secs(5),
         }
     }

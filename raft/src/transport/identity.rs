@@ -156,6 +156,8 @@ pub(crate) struct Met {
     pub(crate) store: StoreId,
     /// The highest version that both speak: what frames between them may hold.
     pub(crate) version: Version,
+    /// Whether this node's copy of the cluster record lists it.
+    pub(crate) is_listed: bool,
 }
 
 impl Identity {
@@ -214,7 +216,7 @@ impl Identity {
         }
         let spoken = versions_of(theirs);
         let version = ours.common(spoken).ok_or(Mismatch::Version { node, theirs: spoken, ours })?;
-        Ok(Met { node, store, version })
+        Ok(Met { node, store, version, is_listed: peers.contains_key(&node) })
     }
 
     /// Reads and checks the hello in a request's metadata.

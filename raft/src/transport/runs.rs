@@ -91,6 +91,8 @@ struct Known {
 struct Inner {
     log: Arc<dyn RunLog>,
     known: Mutex<BTreeMap<NodeId, Known>>,
+    /// The peers that this process has met before they were listed. Each adds a row, so their number is limited.
+    unlisted: AtomicU64,
     /// Held while a peer's new run is noted.
     turn: tokio::sync::Mutex<()>,
 }
@@ -116,7 +118,12 @@ impl Runs {
             (node, Known { store, heard, noted: progress.synced })
         };
         let known = log.peers()?.into_iter().map(known).collect();
-        Ok(Self(Arc::new(Inner { log, known: Mutex::new(known), turn: tokio::sync::Mutex::default() })))
+        Ok(Self(Arc::new(Inner {
+            log,
+            known: Mutex::new(known),
+            unlisted: 0.into(),
+            turn: tokio::sync::Mutex::default(),
+        })))
     }
 
     /// The last batch of this node's log that is on disk.
@@ -200,8 +207,8 @@ impl Runs {
     fn goes_on(&self, peer: &Met, now: &RunProgress, found: &[Bytes]) -> Result<Option<Arc<Heard>>, Mismatch> {
         let known = self.known();
         let Some(last) = known.get(&peer.node) else {
-            // More can only be strangers.
-            return if known.len() < NODES_MAX { Ok(None) } else { Err(Mismatch::Malformed("node id")) };
+            let is_admitted = peer.is_listed || self.0.unlisted.fetch_add(1, Ordering::Relaxed) < NODES_MAX as u64;
+            return if is_admitted { Ok(None) } else { Err(Mismatch::Malformed("node id")) };
         };
         if last.store != peer.store {
             return Ok(None);

@@ -8,7 +8,7 @@
 use messenger_proto::command::{Command, Op, Retention};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{CommandId, NodeId, ShardId};
-use messenger_proto::meta::{CheckIn, ClusterState, MetaCommand, NodeState};
+use messenger_proto::meta::{CheckIn, ClusterState, MetaCommand};
 use messenger_proto::query::{Answer, ClusterStateQuery, Query};
 use messenger_proto::rpc::{Redirect, ShardCall, ShardOutcome, ShardRequest};
 use messenger_proto::wire::Wire;
@@ -82,11 +82,16 @@ impl MetaClient {
     /// # Errors
     /// A refusal when there is none yet, or nobody knew by `deadline`.
     pub async fn record(&self, deadline: Instant) -> Result<ClusterState, Refusal> {
-        let request = request(ShardCall::Query(Query::ClusterState(ClusterStateQuery {})));
+        let local = self.host.record().borrow().clone();
+        let request =
+            request(ShardCall::Query(Query::ClusterState(ClusterStateQuery { known_digest: local.digest() })));
         let asking = async {
             loop {
                 match self.attempt(&request).await {
-                    Some(ShardOutcome::Answer(Answer::ClusterState(state))) => return Ok(state),
+                    Some(ShardOutcome::Answer(Answer::ClusterState(state))) => {
+                        // The leader omits the lists if the local copy is current.
+                        return Ok(if state.nodes.is_empty() { ClusterState::clone(&local) } else { state });
+                    }
                     Some(ShardOutcome::Refused(refusal)) if !refusal.code.retryable() => return Err(refusal),
                     _ => sleep(PAUSE).await,
                 }
@@ -104,8 +109,7 @@ impl MetaClient {
                 continue;
             }
             let record = self.record(Instant::now() + TRY_WITHIN).await;
-            let state = record.ok().and_then(|record| record.node(self.host.node()).map(|node| node.state));
-            if state == Some(NodeState::Removed) {
+            if record.is_ok_and(|record| record.was_removed(self.host.node())) {
                 return "the node was removed".into();
             }
         }

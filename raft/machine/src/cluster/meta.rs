@@ -21,7 +21,7 @@ use messenger_proto::command::{CommandBatch, Done, Op, Reply, ReplyBody};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{LogIndex, ShardId};
 use messenger_proto::meta::{
-    CheckIn, ClusterState, MetaCommand, NodeInfo, NodeState, ReplacePlacement, ShardPlacement,
+    CheckIn, ClusterState, MetaCommand, NodeInfo, NodeState, PlaceShards, ReplacePlacement, ShardPlacement,
 };
 use messenger_proto::query::{Answer, Query, QueryResult};
 use messenger_proto::version::Version;
@@ -44,6 +44,7 @@ pub fn apply(
             Op::Meta(MetaCommand::Bootstrap(state)) => bootstrap(step, state),
             Op::Meta(MetaCommand::CheckIn(check_in)) => self::check_in(step, check_in),
             Op::Meta(MetaCommand::Replace(replace)) => self::replace(step, replace),
+            Op::Meta(MetaCommand::Place(place)) => self::place(step, place),
             Op::Meta(MetaCommand::Join(join)) => nodes::join(step, join),
             Op::Meta(MetaCommand::Change(change)) => nodes::change(step, change),
             Op::Meta(MetaCommand::Moves(moves)) => nodes::moves(step, moves),
@@ -69,7 +70,15 @@ pub fn apply(
 /// [`TableError`] when storage fails or the record is corrupt.
 pub fn answer(tables: &impl Tables, query: &Query) -> Result<QueryResult, TableError> {
     Ok(match query {
-        Query::ClusterState(_) => match rows::get(tables, &ClusterKey)? {
+        Query::ClusterState(query) => match rows::get(tables, &ClusterKey)? {
+            Some(state) if query.known_digest != 0 && query.known_digest == state.digest() => {
+                Ok(Answer::ClusterState(ClusterState {
+                    nodes: Vec::new(),
+                    shards: Vec::new(),
+                    splits: Vec::new(),
+                    ..state
+                }))
+            }
             Some(state) => Ok(Answer::ClusterState(state)),
             None => Err(Refusal::new(ErrorCode::NotFound, "the cluster has not been created yet")),
         },
@@ -125,12 +134,12 @@ fn check_in<T: Tables>(step: &mut Step<'_, T>, op: &CheckIn) -> Result<Reply, St
     let is_elsewhere = |node: &&NodeInfo| node.id != op.node && node.files.is_some_and(differs);
     let elsewhere = state.present().filter(|node| node.state != NodeState::Absent).find(is_elsewhere);
     let elsewhere = elsewhere.and_then(|node| Some((node.id, node.files?)));
+    if state.was_removed(op.node) {
+        return refuse(ErrorCode::Conflict, "the node was removed");
+    }
     let Some(node) = state.nodes.iter_mut().find(|node| node.id == op.node) else {
         return refuse(ErrorCode::NotFound, "the node does not belong to this cluster");
     };
-    if node.state == NodeState::Removed {
-        return refuse(ErrorCode::Conflict, "the node was removed");
-    }
     if node.store.is_some_and(|store| store != op.store) {
         return refuse(ErrorCode::Conflict, "the node is registered with another data directory");
     }
@@ -166,6 +175,17 @@ fn placed(new: &ShardPlacement, old: &ShardPlacement) -> ShardPlacement {
     replicas.sort_unstable();
     let moved = old.moved || new.moved || members != replicas;
     ShardPlacement { first_members: old.first_members.clone(), moved, ..new.clone() }
+}
+
+fn place<T: Tables>(step: &mut Step<'_, T>, op: &PlaceShards) -> Result<Reply, Stop> {
+    let ClusterState { nodes, mut shards, .. } = record(step)?;
+    for new in &op.shards {
+        let Some(old) = shards.get_mut(new.shard.0 as usize) else {
+            return refuse(ErrorCode::InvalidRequest, &format!("there is no shard {}", new.shard));
+        };
+        old.clone_from(new);
+    }
+    replace(step, &ReplacePlacement { based_on: op.based_on, nodes, shards, replication: op.replication })
 }
 
 fn replace<T: Tables>(step: &mut Step<'_, T>, op: &ReplacePlacement) -> Result<Reply, Stop> {

@@ -78,3 +78,13 @@ async fn a_copy_beside_the_original_is_linked_only_once_that_is_gone() {
     assert!(copy.links.wait_connected(NodeId(1), true, soon()).await, "as a node that died and starts again");
     timeout_at(soon(), copy.links.settled(Duration::ZERO)).await.expect("it may take part");
 }
+
+#[tokio::test]
+async fn a_node_that_has_met_a_thousand_removed_nodes_links_with_the_next() {
+    let log = FakeRuns::after(&[], 0);
+    let removed: Vec<_> = (2..1_100).map(|node| (NodeId(node), identity(2).store, run(1, 0))).collect();
+    log.note_peers(&removed, true).unwrap();
+    let (one, next) = (start(&log, 1).await, start(&FakeRuns::after(&[], 0), 1_100).await);
+    next.list(1, &one.addr);
+    assert!(next.links.wait_connected(NodeId(1), true, soon()).await);
+}

@@ -14,7 +14,8 @@ use messenger_proto::command::Reply;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::NodeId;
 use messenger_proto::limits::{ADDRESS_MAX, NODES_MAX, ZONE_MAX};
-use messenger_proto::meta::{ChangeMoves, ChangeNode, ClusterState, JoinNode, NodeInfo, NodeState};
+use messenger_proto::meta::{ChangeMoves, ChangeNode, ClusterState, JoinNode, NodeInfo, NodeState, REMOVED_MAX};
+use messenger_proto::version::Version;
 
 /// Takes a node in, or finds it there.
 pub(super) fn join<T: Tables>(step: &mut Step<'_, T>, op: &JoinNode) -> Result<Reply, Stop> {
@@ -65,10 +66,10 @@ pub(super) fn join<T: Tables>(step: &mut Step<'_, T>, op: &JoinNode) -> Result<R
 /// Has a node drain, or stay after all, or go.
 pub(super) fn change<T: Tables>(step: &mut Step<'_, T>, op: &ChangeNode) -> Result<Reply, Stop> {
     let mut state = record(step)?;
-    let Some(node) = state.node(op.node).cloned() else {
+    let Some(current) = state.state_of(op.node) else {
         return refuse(ErrorCode::InvalidRequest, "there is no such node");
     };
-    match (node.state, op.state) {
+    match (current, op.state) {
         (now, wanted) if now == wanted => return Ok(Reply { replayed: true, ..done() }),
         (NodeState::Removed, _) => return refuse(ErrorCode::Conflict, "the node was permanently removed"),
         (NodeState::Active, NodeState::Removed) => {
@@ -82,7 +83,21 @@ pub(super) fn change<T: Tables>(step: &mut Step<'_, T>, op: &ChangeNode) -> Resu
     for listed in state.nodes.iter_mut().filter(|listed| listed.id == op.node) {
         listed.state = op.state;
     }
+    if op.state == NodeState::Removed && state.version >= Version::NINE {
+        forget_removed(&mut state, op.node);
+    }
     save(step, state)
+}
+
+/// Keeps the node that was just removed, and the removed nodes with the highest ids. The highest id that was ever issued therefore
+/// stays in the record.
+fn forget_removed(state: &mut ClusterState, latest: NodeId) {
+    let is_earlier = |node: &NodeInfo| node.state == NodeState::Removed && node.id != latest;
+    let mut earlier: Vec<NodeId> = state.nodes.iter().filter(|node| is_earlier(node)).map(|node| node.id).collect();
+    earlier.sort_unstable();
+    if let Some(highest_forgotten) = earlier.iter().nth_back(REMOVED_MAX - 1) {
+        state.nodes.retain(|node| !is_earlier(node) || node.id > *highest_forgotten);
+    }
 }
 
 fn may_drain(state: &ClusterState, op: &ChangeNode) -> Result<(), Stop> {
@@ -153,7 +168,8 @@ fn taken<'a>(state: &ClusterState, op: &'a JoinNode) -> Option<(&'a str, NodeId)
 
 /// The id after the highest one ever given.
 fn next_id(state: &ClusterState) -> Result<NodeId, Stop> {
-    if state.nodes.len() >= NODES_MAX {
+    let counted = if state.version >= Version::NINE { state.present().count() } else { state.nodes.len() };
+    if counted >= NODES_MAX {
         return refuse(ErrorCode::Conflict, "the cluster has reached its node limit");
     }
     let highest = state.nodes.iter().map(|node| node.id.0).max().unwrap_or(0);

@@ -1,5 +1,6 @@
 //! Tests of the cluster record.
 
+mod scale;
 mod splits;
 
 use crate::cluster::meta;
@@ -32,7 +33,7 @@ impl Meta {
     }
 
     fn state(&self) -> Result<ClusterState, Refusal> {
-        match meta::answer(&self.0, &Query::ClusterState(ClusterStateQuery {})).unwrap()? {
+        match meta::answer(&self.0, &Query::ClusterState(ClusterStateQuery { known_digest: 0 })).unwrap()? {
             Answer::ClusterState(state) => Ok(state),
             other => panic!("{other:?}"),
         }
@@ -312,7 +313,10 @@ fn shards_and_the_meta_group_keep_to_their_own() {
     assert_eq!(code(meta.op(send(GROUP, "ann", 1))), ErrorCode::Internal);
     let mut shard = Shard::new();
     assert_eq!(shard.refused(Op::Meta(MetaCommand::Bootstrap(cluster(1)))), ErrorCode::Internal);
-    assert_eq!(shard.ask(&Query::ClusterState(ClusterStateQuery {})).unwrap_err().code, ErrorCode::Internal);
+    assert_eq!(
+        shard.ask(&Query::ClusterState(ClusterStateQuery { known_digest: 0 })).unwrap_err().code,
+        ErrorCode::Internal
+    );
 }
 
 #[test]
