@@ -4,7 +4,7 @@
 //! whom its user keeps away.
 //! Must not know: sockets, frames.
 //! Invariants: nobody who hides or keeps the user away is named, and who hides is named nobody; it is tried until it is
-//! known, but after [`WHOLE_TRIES`] without those whose shards do not answer: they are heard of when they change; where one
+//! known, but after [`WHOLE_TRIES`] without those whose shards do not respond, whom [`complete`] adds later; where one
 //! device found no answer, the next ones don't ask in vain (see [`super::silent`]); at most [`GREETINGS`] devices of a node
 //! find out at a time, the others wait; of a user in more threads the [`THREADS_MAX`] that were active last count, and of
 //! those at most [`MEMBERS_MAX`] members, in the order of threads.
@@ -44,6 +44,8 @@ pub(crate) struct Found {
     /// Those who are online or away, among the members of its threads; `None` when the user hides, and so is shown nobody's
     /// presence.
     pub(crate) present: Option<Vec<Presence>>,
+    /// Whether users may be missing because a shard did not respond.
+    pub(crate) is_partial: bool,
 }
 
 /// Finds out whom a user keeps away, and who is there in these threads of its.
@@ -65,6 +67,18 @@ pub(crate) async fn greet(node: Realtime, user: UserId, threads: Vec<ThreadId>) 
         }
         tokio::time::sleep(pause).await;
         (pause, tries) = ((pause * 2).min(PAUSE.1), tries + 1);
+    }
+}
+
+/// Repeats a partial lookup until every shard responds. The devices of a node take turns, so an outage causes at most one failed
+/// lookup per second, and new devices do not wait behind them.
+pub(crate) async fn complete(node: Realtime, user: UserId, threads: Vec<ThreadId>) -> Found {
+    loop {
+        let _turn = node.silent().completions.lock().await;
+        if let Ok(found) = look(&node, &user, &threads, true).await {
+            return found;
+        }
+        tokio::time::sleep(PAUSE.0).await;
     }
 }
 
@@ -106,7 +120,7 @@ async fn look(node: &Realtime, user: &UserId, threads: &[ThreadId], whole: bool)
     let own = node.shard_of_user(user);
     let away = away(node, user).await?;
     if !hidden(node, None, BTreeMap::from([(own, vec![user.clone()])]), true).await?.is_empty() {
-        return Ok(Found { away, present: None });
+        return Ok(Found { away, present: None, is_partial: false });
     }
     let threads = latest(node, user, threads, whole).await?;
     let mut shards: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
@@ -130,7 +144,7 @@ async fn look(node: &Realtime, user: &UserId, threads: &[ThreadId], whole: bool)
             present.push(presence);
         }
     }
-    Ok(Found { away, present: Some(present) })
+    Ok(Found { away, present: Some(present), is_partial: !whole })
 }
 
 async fn away(node: &Realtime, user: &UserId) -> Result<BlocksAnswer, Refusal> {

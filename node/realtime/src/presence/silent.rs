@@ -18,11 +18,15 @@ const SILENCE: Duration = Duration::from_secs(3);
 
 /// Shards that did not answer: since when, and until when nobody asks them.
 #[derive(Debug, Default)]
-pub(crate) struct Silent(Mutex<BTreeMap<ShardId, (Instant, Instant)>>);
+pub(crate) struct Silent {
+    shards: Mutex<BTreeMap<ShardId, (Instant, Instant)>>,
+    /// Held by the one device that repeats a lookup which omitted such shards.
+    pub(super) completions: tokio::sync::Mutex<()>,
+}
 
 impl Silent {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<ShardId, (Instant, Instant)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shards.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Which of some shards to ask: of those that fail, only those whose time has come, and then whoever asks does for all

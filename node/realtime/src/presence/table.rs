@@ -26,6 +26,8 @@ pub const CALM: Duration = Duration::from_secs(2);
 pub const NEW: Duration = Duration::from_secs(20);
 /// Connections of a user that its status follows from; of more the first are as good as all.
 const COUNTED_MAX: usize = 64;
+/// The most users per shard in [`Shard::presumed_offline`]. Beyond it, every user counts as listed.
+const PRESUMED_MAX: usize = 16_384;
 
 #[derive(Debug)]
 struct Person {
@@ -91,6 +93,8 @@ struct Shard {
     leases: Leases,
     /// Those whom something was heard of since others were last told.
     stirred: BTreeSet<UserId>,
+    /// The users whom this leader reported as offline while it was new and knew nothing about them.
+    presumed_offline: BTreeSet<UserId>,
 }
 
 /// A change that others are to be told.
@@ -110,8 +114,14 @@ pub(crate) struct PresenceTable {
 impl PresenceTable {
     /// The shard's people in this term; those of another one are forgotten.
     fn shard(&mut self, shard: ShardId, term: Term, now: Instant) -> &mut Shard {
-        let fresh =
-            || Shard { term, since: now, people: HashMap::new(), leases: Leases::default(), stirred: BTreeSet::new() };
+        let fresh = || Shard {
+            term,
+            since: now,
+            people: HashMap::new(),
+            leases: Leases::default(),
+            stirred: BTreeSet::new(),
+            presumed_offline: BTreeSet::new(),
+        };
         let shard = self.shards.entry(shard).or_insert_with(fresh);
         if shard.term != term {
             *shard = fresh();
@@ -223,6 +233,9 @@ impl PresenceTable {
             return person.presence(user, now);
         }
         let new = shard.is_new(now);
+        if new && last_known.is_none() && shard.presumed_offline.len() < PRESUMED_MAX {
+            shard.presumed_offline.insert(user.clone());
+        }
         let known = last_known.filter(|last_known| new || last_known.status == PresenceStatus::Offline);
         known.unwrap_or_else(|| Presence { user: user.clone(), status: PresenceStatus::Offline, last_seen: None })
     }
@@ -233,6 +246,9 @@ impl PresenceTable {
         let mut due = Vec::new();
         for (id, shard) in &mut self.shards {
             if all {
+                if !shard.is_new(now) {
+                    shard.presumed_offline.clear();
+                }
                 let unsteady = shard.people.iter().filter(|(_, person)| !person.is_steady(now));
                 shard.stirred.extend(unsteady.map(|(user, _)| user.clone()));
             }
@@ -311,6 +327,10 @@ impl Shard {
             return (verdict, false);
         }
         person.seen = at;
+        let was_presumed = self.presumed_offline.len() >= PRESUMED_MAX || self.presumed_offline.contains(&session.user);
+        if was_presumed && person.told_at.is_none() {
+            person.told = Some(PresenceStatus::Offline);
+        }
         let learning = now.saturating_duration_since(person.known) <= RENEWAL && person.told_at.is_none();
         if learning && session.settled && person.told != Some(PresenceStatus::Offline) {
             person.told = Some(person.status(now));
@@ -402,6 +422,21 @@ mod tests {
             table.register((shard, Term(1)), &session(1, false, true), None, (now, Millis(1)));
             table.forget_moved(slots);
             assert_eq!(table.take_due(now + 2 * GRACE, true, 10).len(), reports, "shard {shard}");
+        }
+    }
+
+    #[test]
+    fn a_new_leader_publishes_a_connected_user_only_if_it_has_reported_that_user_as_offline() {
+        for is_queried in [false, true] {
+            let (mut table, now) = (PresenceTable::default(), Instant::now());
+            if is_queried {
+                assert_eq!(table.ask(HERE, &user(), None, now).status, Offline);
+            }
+            let published = [now, now + CALM].map(|now| {
+                table.register(HERE, &session(1, false, true), None, (now, Millis(1)));
+                table.take_due(now, true, 10).pop().map(|due| due.presence.status)
+            });
+            assert_eq!(published, [is_queried.then_some(Online), None]);
         }
     }
 

@@ -273,6 +273,9 @@ impl Connection {
         {
             self.greet(greeting);
         }
+        if let Some(greeting) = self.hints.begin_completion() {
+            self.complete_greeting(greeting);
+        }
         if !self.wire.is_duplex() {
             self.timers.pong(now);
         }
@@ -382,6 +385,7 @@ impl Connection {
             Done::Turn(permit) => self.replay.turn(permit, now),
             Done::Resumed(answered) => self.replay.resumed(&mut self.session, answered, now),
             Done::Greeted(greeting, found) => self.hints.greet(&mut self.session, greeting, found),
+            Done::Completed(greeting, found) => self.hints.complete(&mut self.session, greeting, &found),
             Done::Noted { request_id, outcome: Err(error) } => self.refuse(&request_id, &error),
             Done::Renewed { request_id, number, outcome } => self.renewed(&request_id, number, outcome),
             Done::Sent { thread, bytes, outcomes } => {

@@ -14,7 +14,7 @@ use crate::{Realtime, encode};
 use messenger_proto::ephemeral::{Ephemeral, Typing};
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::limits::TYPING_INTERVAL;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -27,6 +27,7 @@ pub(super) struct Hints {
     typing: Option<Box<Throttle<ThreadId>>>,
     greeting: Greeting,
     greetings: u32,
+    is_completing: bool,
 }
 
 /// Presence of users, by user.
@@ -41,6 +42,8 @@ enum Greeting {
     UnderWay(Held),
     /// It is shown what comes.
     Open,
+    /// The same, but the lookup may have omitted users. Those in the set have been shown, and need no second lookup.
+    Partial(BTreeSet<UserId>),
     /// It is shown nothing: the user hides.
     Closed,
 }
@@ -60,7 +63,18 @@ impl Greeting {
                 held.remove(user);
                 *self = Self::Due(std::mem::take(held));
             }
+            Self::Partial(_) => self.note_shown(user),
             Self::Open | Self::Closed => {}
+        }
+    }
+
+    /// Excludes a user from the completion of a partial lookup, and abandons the completion if there are too many.
+    fn note_shown(&mut self, user: &UserId) {
+        if let Self::Partial(shown) = self
+            && shown.insert(user.clone())
+            && shown.len() > 2 * MEMBERS_MAX
+        {
+            *self = Self::Open;
         }
     }
 }
@@ -82,6 +96,10 @@ impl Hints {
                 return Some(frame);
             }
             (EphemeralKind::Typing(_), _) | (EphemeralKind::Presence, Greeting::Open) => return Some(frame),
+            (EphemeralKind::Presence, Greeting::Partial(_)) => {
+                self.greeting.note_shown(&frame.from);
+                return Some(frame);
+            }
             (EphemeralKind::Presence, Greeting::Due(held) | Greeting::UnderWay(held)) => {
                 if held.len() < MEMBERS_MAX || held.contains_key(&frame.from) {
                     held.insert(frame.from.clone(), frame);
@@ -89,7 +107,9 @@ impl Hints {
             }
             (EphemeralKind::Presence, Greeting::Closed) | (EphemeralKind::Privacy, Greeting::Due(_)) => {}
             (EphemeralKind::Privacy, Greeting::UnderWay(held)) => self.greeting = Greeting::Due(std::mem::take(held)),
-            (EphemeralKind::Privacy, Greeting::Open | Greeting::Closed) => self.greeting = Greeting::default(),
+            (EphemeralKind::Privacy, Greeting::Open | Greeting::Partial(_) | Greeting::Closed) => {
+                self.greeting = Greeting::default()
+            }
         }
         None
     }
@@ -106,12 +126,33 @@ impl Hints {
             self.greeting = Greeting::Closed;
             return;
         };
-        self.greeting = Greeting::Open;
+        let shown = present.iter().map(|presence| &presence.user).chain(held.keys()).cloned();
+        self.greeting = if found.is_partial { Greeting::Partial(shown.collect()) } else { Greeting::Open };
         for presence in present.iter().filter(|presence| !held.contains_key(&presence.user)) {
             session.show(&encode::presence(presence));
         }
         for frame in held.values() {
             session.show(frame);
+        }
+    }
+
+    /// The number of the partial lookup that must be completed now, if any. One completion runs at a time.
+    pub(super) fn begin_completion(&mut self) -> Option<u32> {
+        let is_due = matches!(self.greeting, Greeting::Partial(_)) && !self.is_completing;
+        self.is_completing |= is_due;
+        is_due.then_some(self.greetings)
+    }
+
+    /// Shows the users whom a partial lookup omitted, unless the device has received their presence since.
+    pub(super) fn complete(&mut self, session: &mut Session, greeting: u32, found: &Found) {
+        self.is_completing = false;
+        if let Greeting::Partial(shown) = &self.greeting
+            && greeting == self.greetings
+        {
+            for presence in found.present.iter().flatten().filter(|presence| !shown.contains(&presence.user)) {
+                session.show(&encode::presence(presence));
+            }
+            self.greeting = Greeting::Open;
         }
     }
 
@@ -148,7 +189,7 @@ mod tests {
     }
 
     fn found(present: Option<Vec<Presence>>) -> Found {
-        Found { away: BlocksAnswer { users: Vec::new(), version: 0 }, present }
+        Found { away: BlocksAnswer { users: Vec::new(), version: 0 }, present, is_partial: false }
     }
 
     fn session() -> Session {
@@ -157,6 +198,22 @@ mod tests {
 
     fn shown(session: &mut Session) -> Vec<String> {
         std::iter::from_fn(|| session.next_frame()).map(|frame| encode::text(&frame)).collect()
+    }
+
+    #[test]
+    fn a_partial_lookup_is_completed_once_and_never_overrides_a_change() {
+        let (mut hints, mut session) = (Hints::default(), session());
+        let online =
+            |users: &[&str]| found(Some(users.iter().map(|it| presence(it, PresenceStatus::Online)).collect()));
+        let greeting = hints.begin_greeting().unwrap();
+        hints.greet(&mut session, greeting, Found { is_partial: true, ..online(&["ann"]) });
+        assert_eq!(shown(&mut session).len(), 1);
+        assert_eq!((hints.begin_completion(), hints.begin_completion()), (Some(greeting), None));
+        assert!(hints.take(change("bob", PresenceStatus::Offline)).is_some());
+        hints.complete(&mut session, greeting, &online(&["ann", "bob", "cat"]));
+        let frames = shown(&mut session);
+        assert!(matches!(&frames[..], [frame] if frame.contains("cat")), "{frames:?}");
+        assert_eq!(hints.begin_completion(), None);
     }
 
     #[test]

@@ -50,6 +50,8 @@ pub(super) enum Done {
     Sent { thread: ThreadId, bytes: usize, outcomes: Vec<SendOutcome> },
     /// Who is there was found out for the so manieth time.
     Greeted(u32, Found),
+    /// The partial presence lookup with this number was repeated in full.
+    Completed(u32, Found),
     /// A read or a delivery was noted, or not.
     Noted { request_id: RequestId, outcome: Result<(), ApiError> },
     /// The so manieth fresh token was looked at.

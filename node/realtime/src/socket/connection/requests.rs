@@ -136,10 +136,20 @@ impl Connection {
 
     /// Finds out who is there, behind what the device missed.
     pub(super) fn greet(&mut self, greeting: u32) {
-        let (node, user) = (self.node.clone(), self.identity.user.clone());
+        let lookup = greeting::greet(self.node.clone(), self.identity.user.clone(), self.presence_threads());
+        self.work.push(Box::pin(async move { Done::Greeted(greeting, lookup.await) }));
+    }
+
+    /// Looks up the users whom a partial lookup omitted.
+    pub(super) fn complete_greeting(&mut self, greeting: u32) {
+        let lookup = greeting::complete(self.node.clone(), self.identity.user.clone(), self.presence_threads());
+        self.work.push(Box::pin(async move { Done::Completed(greeting, lookup.await) }));
+    }
+
+    fn presence_threads(&self) -> Vec<ThreadId> {
         let mut threads = self.session.heard_threads();
         threads.retain(|thread| !self.session.is_channel(*thread));
-        self.work.push(Box::pin(async move { Done::Greeted(greeting, greeting::greet(node, user, threads).await) }));
+        threads
     }
 
     pub(super) fn types(&mut self, request_id: &RequestId, thread: ThreadId, stop: bool) {
