@@ -24,7 +24,7 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
 .PHONY: help setup web build run check test test-clients test-sdks test-upgrade lint format wasm generate chaos chaos-long prove release release-pgo deb \
-  scale bench bench-grow screenshots conformance fuzz docs
+  grow scale bench bench-grow screenshots conformance fuzz docs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -95,6 +95,10 @@ chaos-long: setup ## the same for two hours
 prove: setup ## inject known bugs, and check that the fault tests detect each one
 	@cargo build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) prove
+
+grow: setup ## grow a cluster from 3 to 16 processes under load, stop a zone, and check every invariant
+	@cargo build --locked --workspace --bins
+	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) grow
 
 scale: setup ## compare a node's work in simulated clusters of 3, 12 and 48 nodes; options go in ARGS
 	@cargo build --locked --workspace --bin messenger-chaos

@@ -4,6 +4,7 @@
 //! Must not know: what is done to a cluster, or what is right.
 
 mod help;
+mod values;
 
 use self::help::{
     EXIT_STATUS, PROVE_EXAMPLES, REPLAY_EXAMPLES, RUN_EXAMPLES, SHRINK_EXAMPLES, SIM_EXAMPLES, SIM_STATUS,
@@ -13,7 +14,7 @@ use crate::chart;
 use crate::proof;
 use crate::report::{self, Played, Verdict};
 use crate::round::{self, Plan, Planned};
-use crate::scenarios::{SCENARIOS, Scenario, scenario};
+use crate::scenarios::{SCENARIOS, Scenario};
 use crate::shrink::{Chosen, shrink};
 use crate::sim::{self, Story, cost, regions, scale};
 use crate::workload::Seed;
@@ -28,6 +29,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::Duration;
+use values::{duration, mistake, named, seeds};
 
 /// A round is no longer than this, so that each can be played again by itself.
 const ROUND_MAX: Duration = Duration::from_mins(2);
@@ -57,6 +59,17 @@ enum Commands {
     /// Simulate whole clusters on one thread, deterministically for each seed
     #[command(after_help = format!("{SIM_EXAMPLES}\n\n{SIM_STATUS}"))]
     Sim(SimArgs),
+    /// Grow a cluster of real processes under load, stop one of its three zones, and check every invariant
+    Grow {
+        /// Final number of nodes, from 4 to 32
+        #[arg(long, value_name = "N", default_value_t = 16, value_parser = clap::value_parser!(u16).range(4..=32))]
+        nodes: u16,
+        /// Seed of the client workload
+        #[arg(long, value_name = "N", default_value_t = 1)]
+        seed: u64,
+        #[command(flatten)]
+        place: PlaceArgs,
+    },
     /// Simulate one seed in this process
     #[command(hide = true)]
     Simulate {
@@ -64,6 +77,8 @@ enum Commands {
         directory: PathBuf,
         /// Random seed
         seed: u64,
+        /// Initial nodes
+        nodes: u16,
         /// Duration in seconds
         length: u64,
         /// Faults to inject
@@ -119,6 +134,9 @@ struct SimArgs {
     /// Seeds to simulate: a range that excludes its end, or a single seed
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     seeds: Range<u64>,
+    /// Initial nodes, from 3 to 8
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u16).range(3..=8))]
+    nodes: u16,
     /// Fault injection duration per seed, in simulated time
     #[arg(long = "for", value_name = "DURATION", value_parser = duration, default_value = "60s")]
     length: Duration,
@@ -164,6 +182,9 @@ struct ShrinkArgs {
     /// Seed of a failed simulation
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
+    /// Initial nodes of that simulation
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u16).range(3..=8))]
+    nodes: u16,
     /// Fault injection duration of that simulation
     #[arg(long = "for", value_name = "DURATION", value_parser = duration, default_value = "60s")]
     length: Duration,
@@ -190,30 +211,6 @@ struct PlaceArgs {
     report: PathBuf,
 }
 
-fn named(name: &str) -> Result<&'static Scenario, String> {
-    scenario(name).ok_or_else(|| "unknown scenario; `messenger-chaos list` lists the scenarios".into())
-}
-
-fn mistake(name: &str) -> Result<Bug, String> {
-    let names = || Bug::ALL.map(Bug::name).join(", ");
-    Bug::named(name).ok_or_else(|| format!("unknown bug; expected one of {}", names()))
-}
-
-fn duration(text: &str) -> Result<Duration, String> {
-    let read = text.parse::<jiff::SignedDuration>().ok().and_then(|length| Duration::try_from(length).ok());
-    read.filter(|length| length.as_secs() > 0)
-        .ok_or_else(|| "expected a duration of at least one second, such as 90s, 10m or 2h".into())
-}
-
-fn seeds(text: &str) -> Result<Range<u64>, String> {
-    let (first, end) = text.split_once("..").unwrap_or((text, ""));
-    let first: u64 = first.parse().map_err(|_| "expected a range such as 0..100, or a seed such as 17")?;
-    let end = if end.is_empty() { first.checked_add(1) } else { end.parse().ok() };
-    end.filter(|end| *end > first)
-        .map(|end| first..end)
-        .ok_or_else(|| "expected a range such as 0..100, or a seed such as 17".into())
-}
-
 /// Runs the command line of this process.
 #[must_use]
 pub fn main() -> ExitCode {
@@ -221,12 +218,15 @@ pub fn main() -> ExitCode {
         Commands::Run(args) => run(&args),
         Commands::Replay(args) => replay(&args),
         Commands::Shrink(args) => shorten(&args),
+        Commands::Grow { nodes, seed, place } => {
+            place.prepare().map(|_| crate::growth::run(nodes, Seed(seed), &place.report))
+        }
         Commands::Prove(args) => prove(&args),
         Commands::Sim(args) => room(&args.report).and_then(|()| {
-            sim::play_all(args.seeds, args.length, args.only.as_ref(), &args.report).map_err(Into::into)
+            sim::play_all(args.seeds, args.nodes, args.length, args.only.as_ref(), &args.report).map_err(Into::into)
         }),
-        Commands::Simulate { directory, seed, length, only } => {
-            let story = Story { seed: Seed(seed), length: Duration::from_secs(length), only };
+        Commands::Simulate { directory, seed, nodes, length, only } => {
+            let story = Story { seed: Seed(seed), nodes, length: Duration::from_secs(length), only };
             sim::launch::simulate(&directory, story).map(|()| Verdict::Kept).map_err(Into::into)
         }
         Commands::Cost { load, report } => room(&report).and_then(|()| {
@@ -304,7 +304,8 @@ fn replay(args: &ReplayArgs) -> Result<Verdict, Box<dyn Error>> {
 
 fn shorten(args: &ShrinkArgs) -> Result<Verdict, Box<dyn Error>> {
     let Some(file) = &args.file else {
-        let story = Story { seed: Seed(args.seed.unwrap_or_default()), length: args.length, only: None };
+        let story =
+            Story { seed: Seed(args.seed.unwrap_or_default()), nodes: args.nodes, length: args.length, only: None };
         let Some(shortest) = sim::shorten(&story)? else {
             println!("the seed does not fail");
             return Ok(Verdict::Kept);

@@ -139,6 +139,7 @@ fn counts(record: &Record) -> Vec<(&'static str, usize)> {
         ("search results checked", search.searches.iter().map(|search| search.hits.len()).sum()),
         ("channel joins", channel_joins(record)),
         ("channel messages", record.channel.members.sends.iter().filter(|send| send.id().is_some()).count()),
+        ("presence statuses compared", record.presence.compared),
         ("shard splits", record.splits),
         ("shards whose replicas were compared", oracle::replicas::compared(&record.replicas)),
         ("shards whose replicas were compared row by row", oracle::replicas::compared(&record.holdings)),

@@ -12,6 +12,7 @@ pub mod envelopes;
 pub mod expiry;
 pub mod keys;
 pub mod members;
+pub mod presence;
 pub mod receipts;
 pub mod search;
 
@@ -258,6 +259,8 @@ pub struct Record {
     pub search: search::Searches,
     /// Of a channel that users join and leave.
     pub channel: channel::ChannelRecord,
+    /// The final presence in a group with members on every node.
+    pub presence: presence::Presence,
 }
 
 impl Record {

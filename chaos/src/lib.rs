@@ -15,6 +15,7 @@ pub mod cli;
 pub mod conclusion;
 mod damage;
 pub mod faults;
+pub mod growth;
 pub mod history;
 pub mod links;
 pub mod listener;

@@ -24,7 +24,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 /// The load.
-const SHAPE: Shape = Shape { crowd: 16, rest: REST, ..Shape::DEFAULT };
+const SHAPE: Shape = Shape { crowd: 16, rest: REST, presence: true, ..Shape::DEFAULT };
 /// Clients that never rest take all that a machine has, and nodes that start or hand over wait for a processor: then it is that
 /// which is measured.
 const REST: Duration = Duration::from_millis(100);

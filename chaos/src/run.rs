@@ -3,6 +3,7 @@
 //! Owns: setting the stage, starting the actors, and reading every thread from every node in the end.
 //! Must not know: what is right; the oracle judges.
 
+use crate::actors::presence::PresenceActors;
 use crate::actors::reconnects::ReconnectActors;
 use crate::actors::{Actors, Stage};
 use crate::caller::{self, Caller};
@@ -54,6 +55,7 @@ pub async fn record_while(
     let users: Vec<String> = (0..shape.users).map(|n| format!("user-{n}")).collect();
     let scene = Stage::new(cluster, seed, clock, shape);
     let threads: Arc<[Thread]> = stage(&scene, shape, &users).await.into();
+    let presence = if shape.presence { Some(PresenceActors::start(&scene).await) } else { None };
     let cast = Actors::start(&scene, &users, &threads).await;
     let (tell_ends, ends) = watch::channel::<Ends>(None);
     let crowds = ReconnectActors::start(&scene, &users, &threads, shape.crowd, &ends);
@@ -105,6 +107,9 @@ pub async fn record_while(
     }
     for (ear, heard) in crowds.finish().await {
         note(&mut record, &ear, &threads, heard);
+    }
+    if let Some(presence) = presence {
+        record.presence = presence.converge(cluster, &cluster.nodes().collect::<Vec<_>>()).await;
     }
     record
 }

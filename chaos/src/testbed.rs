@@ -62,13 +62,23 @@ pub fn visit<T>(
     logs: &Path,
     act: impl AsyncFnOnce(&Testbed) -> T,
 ) -> Result<T, String> {
+    visit_any(|| Testbed::start(size, environment), |testbed| &testbed.cluster, logs, act)
+}
+
+/// The same as [`visit`], for a cluster that `start` creates.
+pub(crate) fn visit_any<P, T>(
+    start: impl FnOnce() -> P,
+    cluster_of: fn(&P) -> &Cluster,
+    logs: &Path,
+    act: impl AsyncFnOnce(&P) -> T,
+) -> Result<T, String> {
     let visited = catch_unwind(AssertUnwindSafe(|| {
-        let place = Testbed::start(size, environment);
+        let place = start();
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime starts");
         let done = catch_unwind(AssertUnwindSafe(|| runtime.block_on(act(&place))));
         // Ends whoever still acts: they hold the cluster.
         runtime.shutdown_timeout(END_WITHIN);
-        keep_logs(&place.cluster, logs);
+        keep_logs(cluster_of(&place), logs);
         done.map_err(|panic| said_by(panic.as_ref()))
     }));
     visited.unwrap_or_else(|panic| Err(said_by(panic.as_ref())))

@@ -25,12 +25,22 @@ pub struct Shape {
     pub rest: Duration,
     /// Whether the run has server-readable threads, searches and a channel.
     pub readable: bool,
+    /// Whether the run checks presence, which can take half a minute to converge.
+    pub presence: bool,
 }
 
 impl Shape {
     /// That of tests.
-    pub const DEFAULT: Self =
-        Self { threads: 6, users: 6, readers: 2, crowd: 4, least: 150, rest: Duration::ZERO, readable: true };
+    pub const DEFAULT: Self = Self {
+        threads: 6,
+        users: 6,
+        readers: 2,
+        crowd: 4,
+        least: 150,
+        rest: Duration::ZERO,
+        readable: true,
+        presence: false,
+    };
 }
 
 impl Default for Shape {
@@ -141,6 +151,8 @@ pub enum Actor {
     ChannelVisits,
     /// A device that listens to the channel.
     ChannelEar,
+    /// A user whose presence changes.
+    PresenceVisitor,
 }
 
 /// How many rounds of faults: `CHAOS_ROUNDS`, or `default`.

@@ -11,7 +11,7 @@ use std::time::Duration;
 #[test]
 fn a_seed_tells_the_same_story_each_time_and_no_promise_is_broken_in_it() {
     crate::use_idle_time();
-    let story = Story { seed: Seed(2), length: Duration::from_secs(1), only: None };
+    let story = Story { seed: Seed(2), nodes: 3, length: Duration::from_secs(1), only: None };
     let play = || {
         let place = Place::new().expect("there is a place for it");
         let program = Path::new(env!("CARGO_BIN_EXE_messenger-chaos"));

@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 
 const LIGHT: Shape = Shape { rest: Duration::from_millis(200), ..Shape::DEFAULT };
 /// A load that leaves a small machine enough capacity for six unoptimized nodes.
-const LIGHTER: Shape = Shape { threads: 4, users: 3, readers: 1, crowd: 1, least: 50, rest: SECOND, readable: true };
+const LIGHTER: Shape = Shape { threads: 4, users: 3, readers: 1, crowd: 1, least: 50, rest: SECOND, ..Shape::DEFAULT };
 const SECOND: Duration = Duration::from_secs(1);
 const NODES: usize = 6;
 /// The number of shards that a cluster which starts with one node has at that size.

@@ -41,11 +41,15 @@ pub enum Bug {
     DeletedDeviceWrites,
     /// A split leaves every deduplication row in the lower half.
     SplitLosesDedupe,
+    /// The connection leases of a dead node never expire.
+    LeaseNeverExpires,
+    /// A replica does not forward notices to its subscribers.
+    NoticeNotForwarded,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 17] = [
         Self::AckBeforeFsync,
         Self::AckBeforeMajority,
         Self::StaleRead,
@@ -61,6 +65,8 @@ impl Bug {
         Self::SubscriptionSkips,
         Self::DeletedDeviceWrites,
         Self::SplitLosesDedupe,
+        Self::LeaseNeverExpires,
+        Self::NoticeNotForwarded,
     ];
 
     /// Its name.
@@ -82,6 +88,8 @@ impl Bug {
             Self::SubscriptionSkips => "subscription-skips",
             Self::DeletedDeviceWrites => "deleted-device-writes",
             Self::SplitLosesDedupe => "split-loses-dedupe",
+            Self::LeaseNeverExpires => "lease-never-expires",
+            Self::NoticeNotForwarded => "notice-not-forwarded",
         }
     }
 

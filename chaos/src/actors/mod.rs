@@ -12,6 +12,7 @@ pub mod envelopes;
 pub mod expiry;
 pub mod membership;
 pub mod prekeys;
+pub mod presence;
 pub mod receipts;
 pub mod reconnects;
 pub mod search;

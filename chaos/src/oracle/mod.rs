@@ -16,6 +16,7 @@ pub mod keys;
 pub mod members;
 pub mod order;
 mod outcomes;
+pub mod presence;
 pub mod progress;
 pub mod reactions;
 pub mod reads;
@@ -49,7 +50,7 @@ impl fmt::Display for Violation {
 pub type Check = fn(&Record) -> Vec<String>;
 
 /// Every invariant, by name.
-pub const INVARIANTS: [(&str, Check); 22] = [
+pub const INVARIANTS: [(&str, Check); 23] = [
     ("an acknowledged message is stored exactly once, on every node", durable::check),
     ("seq has no gaps, and every node tells the same history", sequence::check),
     ("what ended before another began comes before it", order::check),
@@ -71,6 +72,7 @@ pub const INVARIANTS: [(&str, Check); 22] = [
     ("a message that is to disappear is there until its time, and never after it", expiry::check),
     ("a search returns only what its user may read, and finally finds every message", search::check),
     ("what somebody insists on is accepted", progress::check),
+    (presence::PROMISE, presence::check),
     (waits::PROMISE, waits::check),
 ];
 

@@ -7,6 +7,7 @@
 mod clients;
 mod leaders;
 mod play;
+mod presence;
 mod splits;
 mod storage;
 
@@ -181,6 +182,22 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
         within: MINUTE,
         size: SMALL,
         play: |play| Box::pin(splits::request_is_repeated_after_a_split(play)),
+    },
+    Scene {
+        bug: Bug::LeaseNeverExpires,
+        mistake: "the connections of a dead node never expire",
+        promise: oracle::presence::PROMISE,
+        within: MINUTE,
+        size: SMALL,
+        play: |play| Box::pin(presence::gateway_dies(play)),
+    },
+    Scene {
+        bug: Bug::NoticeNotForwarded,
+        mistake: "a replica does not forward presence to its subscribers",
+        promise: oracle::presence::PROMISE,
+        within: MINUTE,
+        size: Size { nodes: 7, shards: 1 },
+        play: |play| Box::pin(presence::users_connect(play)),
     },
 ];
 

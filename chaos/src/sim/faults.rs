@@ -5,12 +5,13 @@
 //! Invariants: whoever is struck is well again before the end; one fault in three begins while another one lasts; what a fault
 //! is depends on the seed and its number alone, so that others can be left out.
 
+use super::guest;
 use super::node_health::NodeHealth;
 use super::world::{Order, Orders};
 use crate::availability_probe::AvailabilityProbe;
 use crate::faults::{Cut, break_ways, pause};
 use crate::history::{Clock, Span};
-use crate::links::Links;
+use crate::links::{self, Links};
 use crate::shrink::Chosen;
 use crate::workload::{Actor, Seed};
 use http::Method;
@@ -19,6 +20,7 @@ use messenger_tests::http::Http;
 use messenger_tests::wait;
 use rand::RngExt;
 use rand::rngs::StdRng;
+use rand::seq::index::sample;
 use std::time::Duration;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
@@ -27,6 +29,8 @@ use tokio::time::{Instant, sleep};
 const REST: std::ops::Range<u64> = 200..4_000;
 /// How long one lasts, in milliseconds.
 const LASTING: std::ops::Range<u64> = 50..12_000;
+/// The length of a partition into two groups, in milliseconds. The longer ones outlast connection leases.
+const PARTITION: std::ops::Range<u64> = 5_000..30_000;
 /// How long after one it is felt whether threads accept messages, if the next one leaves as much time.
 const FELT: Duration = Duration::from_secs(8);
 /// How often the next one waits until the cluster is whole.
@@ -39,6 +43,8 @@ const SPLIT_EVERY: usize = 3;
 const SPLIT_OFFSET: u64 = 600;
 /// No more shards split once the cluster has this many, so that long simulations stay fast.
 const SHARDS_MAX: usize = 16;
+/// A node joins before every fourth fault, unless the previous guest is still there.
+const GUEST_EVERY: usize = 4;
 const SECOND: i64 = 1_000_000_000;
 
 /// Whoever has things go wrong.
@@ -68,9 +74,9 @@ impl Director {
     /// the times in which most nodes were well, and nothing changed.
     pub async fn strike(&self, length: Duration, probe: &AvailabilityProbe, mut tell: impl FnMut(usize)) -> Vec<Span> {
         let end = Instant::now() + length;
-        let mut health = NodeHealth::none_of(self.endpoints.nodes().count(), self.clock);
+        let mut health = NodeHealth::new(self.clock);
         let mut numbers = self.numbers();
-        let mut split: Option<JoinHandle<()>> = None;
+        let (mut split, mut visit) = (None, None);
         while Instant::now() < end {
             let Some(number) = numbers.next() else { break };
             tell(number);
@@ -80,6 +86,13 @@ impl Director {
             let rest = Duration::from_millis(random.random_range(REST.start * rarity..REST.end * rarity));
             if number.is_multiple_of(SPLIT_EVERY) && split.as_ref().is_none_or(JoinHandle::is_finished) {
                 finish(split.replace(self.split_near(number, rest))).await;
+            }
+            if number % GUEST_EVERY == 1
+                && self.highest() < links::NODES
+                && visit.as_ref().is_none_or(JoinHandle::is_finished)
+            {
+                let next = tokio::spawn(guest::visit(self.endpoints.clone(), self.orders.clone(), self.clock));
+                finish(visit.replace(next)).await;
             }
             sleep(rest.min(FELT)).await;
             probe.rest();
@@ -94,7 +107,26 @@ impl Director {
         self.start(&mut health);
         ready(&self.endpoints).await;
         finish(split).await;
+        finish(visit).await;
         health.calm()
+    }
+
+    /// The highest node number, including guests.
+    fn highest(&self) -> u16 {
+        self.endpoints.size().nodes + self.endpoints.added()
+    }
+
+    /// Separates half of the initial nodes from the others.
+    async fn partition(&self, all: &[u16], health: &mut NodeHealth, random: &mut StdRng) {
+        let group: Vec<u16> = sample(random, all.len(), all.len() / 2).iter().map(|index| all[index]).collect();
+        let others: Vec<u16> = (1..=links::NODES).filter(|other| !group.contains(other)).collect();
+        self.say(&format!("nodes {group:?} are partitioned from the others"));
+        for node in &group {
+            break_ways(&self.links, *node, &others, Cut::Apart, random);
+        }
+        health.strike(group);
+        pause(random, PARTITION).await;
+        self.links.mend();
     }
 
     /// Splits a random shard in the background, shortly before or after the fault that starts in `rest`.
@@ -125,7 +157,7 @@ impl Director {
     async fn blow(&self, health: &mut NodeHealth, random: &mut StdRng) {
         let all: Vec<u16> = self.endpoints.nodes().collect();
         let node = all[random.random_range(0..all.len())];
-        match random.random_range(0..10) {
+        match random.random_range(0..12) {
             0..=3 => self.fail_power(&all, node, health, random).await,
             4 => {
                 self.say(&format!("node {node} stands still"));
@@ -152,9 +184,12 @@ impl Director {
                 health.strike(None);
                 self.links.sever(node, other);
             }
+            10.. => self.partition(&all, health, random).await,
             _ => {
-                let others: Vec<u16> = all.iter().copied().filter(|other| *other != node).collect();
                 let cut = CUTS[random.random_range(0..CUTS.len())];
+                // Cuts include guests, except the one that selects a single peer.
+                let highest = if cut == Cut::OneWay { self.endpoints.size().nodes } else { links::NODES };
+                let others: Vec<u16> = (1..=highest).filter(|other| *other != node).collect();
                 health.strike(Some(node));
                 self.say(&break_ways(&self.links, node, &others, cut, random));
                 pause(random, LASTING).await;
@@ -197,10 +232,10 @@ impl Director {
     }
 }
 
-/// Waits for a split, and passes its failure on.
-async fn finish(split: Option<JoinHandle<()>>) {
-    if let Some(split) = split
-        && let Err(error) = split.await
+/// Waits for a split or a visit, and propagates its panic.
+async fn finish(task: Option<JoinHandle<()>>) {
+    if let Some(task) = task
+        && let Err(error) = task.await
     {
         std::panic::resume_unwind(error.into_panic());
     }

@@ -118,7 +118,7 @@ impl Place {
         command
             .arg("simulate")
             .arg(&directory)
-            .args([story.seed.0.to_string(), story.length.as_secs().to_string()])
+            .args([story.seed.0.to_string(), story.nodes.to_string(), story.length.as_secs().to_string()])
             .args(story.only.as_ref().map(Chosen::to_string));
         let status = self.run(command, &directory, story.seed)?;
         let outcome = match fs::read(directory.join(OUTCOME)) {

@@ -8,6 +8,7 @@
 
 pub mod cost;
 mod faults;
+mod guest;
 pub mod launch;
 mod machine;
 mod node;
@@ -38,6 +39,8 @@ use std::{fmt, fs, io, thread};
 pub struct Story {
     /// What everything follows from.
     pub seed: Seed,
+    /// The number of initial nodes.
+    pub nodes: u16,
     /// How long faults strike, in whole seconds.
     pub length: Duration,
     /// The faults that do, if not all.
@@ -47,7 +50,7 @@ pub struct Story {
 /// As the command that plays it, without the program's name.
 impl fmt::Display for Story {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "sim --seeds {} --for {}s", self.seed.0, self.length.as_secs())?;
+        write!(f, "sim --seeds {} --nodes {} --for {}s", self.seed.0, self.nodes, self.length.as_secs())?;
         self.only.as_ref().map_or(Ok(()), |only| write!(f, " --only {only}"))
     }
 }
@@ -138,12 +141,18 @@ impl Told {
 ///
 /// # Errors
 /// What the system says.
-pub fn play_all(seeds: Range<u64>, length: Duration, only: Option<&Chosen>, report: &Path) -> io::Result<Verdict> {
+pub fn play_all(
+    seeds: Range<u64>,
+    nodes: u16,
+    length: Duration,
+    only: Option<&Chosen>,
+    report: &Path,
+) -> io::Result<Verdict> {
     let (place, program, begun) = (Place::new()?, std::env::current_exe()?, Instant::now());
     let (count, left) = (seeds.end - seeds.start, Mutex::new(seeds));
     let left = || left.lock().unwrap_or_else(PoisonError::into_inner);
     let play_one = |seed| -> io::Result<(Verdict, Lived)> {
-        let story = Story { seed: Seed(seed), length, only: only.cloned() };
+        let story = Story { seed: Seed(seed), nodes, length, only: only.cloned() };
         let told = place.play(&program, &story)?;
         // So that what others say does not come in between.
         let _speech = io::stdout().lock();

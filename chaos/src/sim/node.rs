@@ -8,7 +8,7 @@ use super::machine::Page;
 use super::part::Part;
 use crate::power::cut::{self, Lost};
 use messenger_base::config::{Config, ConfigError, Overrides};
-use messenger_node::boot::{self, BootError};
+use messenger_node::boot::{self, BootError, Join, Joining};
 use messenger_proto::version::Versions;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -34,13 +34,26 @@ pub struct Node {
     pub versions: Versions,
     /// Reads its configuration file.
     pub load: fn(&Path) -> Result<Config, ConfigError>,
+    /// The nodes through which it joins, unless it is an initial node.
+    pub join: Option<Join>,
+    /// The node is being removed, so it is expected to stop.
+    pub is_leaving: bool,
 }
 
 impl Node {
     /// A node that has yet to start, by its configuration.
     pub fn new(file: PathBuf) -> Self {
         let load = |file: &Path| Config::load(file, &Overrides::default());
-        Self { file, running: None, still: false, sync: SYNC, versions: Versions::SPOKEN, load }
+        Self {
+            file,
+            running: None,
+            still: false,
+            sync: SYNC,
+            versions: Versions::SPOKEN,
+            load,
+            join: None,
+            is_leaving: false,
+        }
     }
 
     /// What it runs on, if it does and doesn't stand still.
@@ -73,7 +86,8 @@ impl Node {
         };
         let config = read().unwrap_or_else(|error: ConfigError| panic!("{error}"));
         let part = Part::new(number, page);
-        let life = part.runtime().spawn(boot::run_here(config, Box::new(read), self.versions));
+        let join = self.join.clone().map(|join| -> Joining { Box::new(|| Ok(join)) });
+        let life = part.runtime().spawn(boot::run_here(config, join, Box::new(read), self.versions));
         self.running = Some((part, life));
         self.still = false;
     }

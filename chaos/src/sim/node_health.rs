@@ -9,24 +9,23 @@ use std::collections::BTreeSet;
 /// See the module.
 pub struct NodeHealth {
     clock: Clock,
-    nodes: usize,
     gone: BTreeSet<u16>,
-    struck: Option<u16>,
+    struck: Vec<u16>,
     since: Tick,
     calm: Vec<Span>,
 }
 
 impl NodeHealth {
-    /// None of so many nodes.
+    /// A cluster with no faults.
     #[must_use]
-    pub fn none_of(nodes: usize, clock: Clock) -> Self {
-        Self { clock, nodes, gone: BTreeSet::new(), struck: None, since: clock.now(), calm: Vec::new() }
+    pub fn new(clock: Clock) -> Self {
+        Self { clock, gone: BTreeSet::new(), struck: Vec::new(), since: clock.now(), calm: Vec::new() }
     }
 
-    /// Something is wrong with a node, or no longer with any that is there.
-    pub fn strike(&mut self, node: Option<u16>) {
+    /// Replaces the set of running nodes that have a fault.
+    pub fn strike(&mut self, nodes: impl IntoIterator<Item = u16>) {
         self.turn(self.clock.now());
-        self.struck = node;
+        self.struck = nodes.into_iter().collect();
     }
 
     /// A node is gone.
@@ -57,7 +56,8 @@ impl NodeHealth {
 
     fn turn(&mut self, now: Tick) {
         let ill = self.gone.iter().chain(&self.struck).collect::<BTreeSet<_>>().len();
-        if ill * 2 < self.nodes {
+        // Any two nodes can hold a majority of a shard's three replicas.
+        if ill < 2 {
             self.calm.push(Span { from: self.since, to: now });
         }
         self.since = now;

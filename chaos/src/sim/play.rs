@@ -27,9 +27,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The nodes of the cluster.
-const NODES: u16 = 3;
-/// Its shards: few, so that each has something to do.
+/// The number of shards per three nodes. It is small, so that every shard has load.
 const SHARDS: std::ops::RangeInclusive<u32> = 1..=4;
 /// How long actors rest in the busiest of clusters, in milliseconds; and how often that is doubled in the quietest.
 const REST: (u64, u32) = (200, 4);
@@ -58,9 +56,9 @@ pub fn play(home: &Path, story: Story) -> Value {
     if let Some(bug) = std::env::var(proof::ENV).ok().and_then(|name| Bug::named(&name)) {
         bug_injection::commit(bug);
     }
-    let Story { seed, length, only } = story;
+    let Story { seed, nodes, length, only } = story;
     let mut random = seed.actor(Actor::Director, 0);
-    let size = Size { nodes: NODES, shards: random.random_range(SHARDS) };
+    let size = Size { nodes, shards: random.random_range(SHARDS) * u32::from(nodes) / 3 };
     let [delay, jitter] = [2_000, 5_000].map(|most| Duration::from_micros(random.random_range(0..most)));
     let calm = Way::taking(delay, jitter);
     // Other bugs show in a storm than in a calm, and others yet in a long one.
@@ -80,7 +78,8 @@ pub fn play(home: &Path, story: Story) -> Value {
         let mut struck = File::create(struck).expect("the directory is writable");
         let tell = |number| writeln!(struck, "{number}").expect("the directory is writable");
         // The search index runs on its own threads in real time, which would make two runs of a seed differ.
-        let shape = Shape { threads: 3, users: 4, readers: 1, crowd: 3, least: LEAST, rest, readable: false };
+        let shape =
+            Shape { threads: 3, users: 4, readers: 1, crowd: 3, least: LEAST, rest, readable: false, presence: true };
         let (mut felt, mut calm) = (Vec::new(), Vec::new());
         let strike = async |stage: &Stage, threads: &Arc<[Thread]>| {
             let director =

@@ -8,7 +8,6 @@ mod counters;
 mod load;
 mod measure;
 mod outages;
-mod presence;
 mod tables;
 
 use super::launch::Place;

@@ -6,10 +6,10 @@
 //! Invariants: everybody has lived through a turn before anybody begins the next; what one says in a turn is heard in the next
 //! at the earliest by nodes that ran before, and in the same by those after it.
 
-use super::launch;
 use super::machine::Page;
 use super::node::Node;
 use super::part::Part;
+use super::{guest, launch};
 use messenger_tests::cluster::{Endpoints, Size, operators};
 use messenger_tool::cli::dev::Layout;
 use std::collections::BTreeMap;
@@ -31,6 +31,10 @@ const READABLE: &str = "the machine's page can be read and written";
 pub enum Order {
     /// It starts.
     Start,
+    /// The node is new, and joins through the initial nodes.
+    Join,
+    /// The node is about to be removed.
+    Leave,
     /// It is gone, with what it had not synced.
     Crash,
     /// It stands still, or goes on.
@@ -74,6 +78,7 @@ pub struct World {
     pub turn: Duration,
     /// By how much the clocks of nodes go wrong each second, in nanoseconds, and since when; and by how much they were then.
     pub drifts: BTreeMap<u16, (i64, i64, Duration)>,
+    endpoints: Arc<Endpoints>,
 }
 
 impl World {
@@ -100,6 +105,7 @@ impl World {
             now: Duration::ZERO,
             turn,
             drifts: BTreeMap::new(),
+            endpoints: Arc::clone(&endpoints),
         };
         (world, endpoints)
     }
@@ -145,6 +151,10 @@ impl World {
             messenger_raft::blocking::work_here(sync);
             part.live(self.now, end, None);
             if let Some(why) = node.ended() {
+                if node.is_leaving && why.contains("removed") {
+                    node.crash(&self.synced).expect("a node's files can be changed");
+                    continue;
+                }
                 self.page.turn(0, end, end).expect(READABLE);
                 panic!("node {number} has ended: {why}");
             }
@@ -160,10 +170,14 @@ impl World {
     }
 
     fn carry_out(&mut self, number: u16, order: Order) {
+        if matches!(order, Order::Join) {
+            self.nodes.insert(number, guest::node(&self.endpoints, number));
+        }
         let Some(node) = self.nodes.get_mut(&number) else { return };
         self.page.turn(number, self.now, self.now).expect(READABLE);
         match order {
-            Order::Start => {
+            Order::Leave => node.is_leaving = true,
+            Order::Start | Order::Join => {
                 messenger_raft::blocking::work_here(node.sync);
                 node.start(number, &self.page);
             }

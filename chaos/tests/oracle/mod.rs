@@ -226,3 +226,21 @@ fn a_hole_a_jump_back_or_an_unheard_end_is_caught() {
         heard(record).push(Heard { connection: 2, id: id(7), seq: 8, body: None });
     });
 }
+
+#[test]
+fn a_wrong_presence_is_a_violation_only_for_a_connected_viewer() {
+    let displays = messenger_chaos::history::presence::Displays::default();
+    let violations = || {
+        let mut record = sound();
+        record.presence.wrong = displays.wrong();
+        oracle::judge(&record).into_iter().map(|violation| violation.what).collect::<Vec<_>>()
+    };
+    displays.reconnect("ann", &["bob".into()]);
+    displays.reconnect("bob", &["ann".into()]);
+    displays.show("ann", "bob", true);
+    assert_eq!(violations(), ["bob displays ann as offline, but that user is online"]);
+    displays.disconnect("bob");
+    assert_eq!(violations(), ["ann displays bob as online, but that user is offline"]);
+    displays.show("ann", "bob", false);
+    assert!(violations().is_empty());
+}

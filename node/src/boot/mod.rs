@@ -201,10 +201,15 @@ fn yield_to_others() {
 ///
 /// # Errors
 /// [`BootError`].
-pub async fn run_here(config: Config, reload: Reload, versions: Versions) -> Result<(), BootError> {
+pub async fn run_here(
+    config: Config,
+    join: Option<Joining>,
+    reload: Reload,
+    versions: Versions,
+) -> Result<(), BootError> {
     logging::start(&config.log);
     let threads = Threads { raft: Handle::current(), files: Handle::current() };
-    node::run(config, None, None, reload, (versions, Pages::default()), threads).await
+    node::run(config, join, None, reload, (versions, Pages::default()), threads).await
 }
 
 #[cfg(test)]

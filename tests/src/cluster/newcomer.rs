@@ -3,7 +3,7 @@
 //! Owns: their configurations and how they are started for the first time.
 //! Must not know: how a node joins.
 
-use super::{Cluster, Size};
+use super::{Cluster, Endpoints, Size};
 use std::sync::atomic::Ordering;
 
 impl Cluster {
@@ -46,6 +46,31 @@ impl Cluster {
         cluster
     }
 
+    /// Starts a node that was added, to join through another one; without waiting until it is ready.
+    pub fn start_joining(&self, node: u16, via: u16) {
+        let credential = self.data().join("keys/pod");
+        let credential = credential.to_str().expect("temporary directories are UTF-8");
+        let admin = format!("http://{}", self.admin_addr(via));
+        self.start_node_with(node, &["--join", &admin, "--credential-file", credential]);
+    }
+
+    /// Adds a node, has it join and waits until it is ready.
+    #[must_use]
+    pub fn join(&self, zone: &str, via: u16) -> u16 {
+        let node = self.add(zone);
+        self.start_joining(node, via);
+        self.wait_node_ready(node);
+        node
+    }
+
+    /// What a node has logged so far.
+    #[must_use]
+    pub fn log(&self, node: u16) -> String {
+        std::fs::read_to_string(self.node_directory(node).join("log")).unwrap_or_default()
+    }
+}
+
+impl Endpoints {
     /// Prepares one more node, with a directory and addresses of its own, and says its number. The cluster may give it
     /// another id, if several join at once.
     ///
@@ -77,28 +102,5 @@ impl Cluster {
         config.remove("tls");
         config.remove("limits");
         config.to_string()
-    }
-
-    /// Starts a node that was added, to join through another one; without waiting until it is ready.
-    pub fn start_joining(&self, node: u16, via: u16) {
-        let credential = self.data().join("keys/pod");
-        let credential = credential.to_str().expect("temporary directories are UTF-8");
-        let admin = format!("http://{}", self.admin_addr(via));
-        self.start_node_with(node, &["--join", &admin, "--credential-file", credential]);
-    }
-
-    /// Adds a node, has it join and waits until it is ready.
-    #[must_use]
-    pub fn join(&self, zone: &str, via: u16) -> u16 {
-        let node = self.add(zone);
-        self.start_joining(node, via);
-        self.wait_node_ready(node);
-        node
-    }
-
-    /// What a node has logged so far.
-    #[must_use]
-    pub fn log(&self, node: u16) -> String {
-        std::fs::read_to_string(self.node_directory(node).join("log")).unwrap_or_default()
     }
 }

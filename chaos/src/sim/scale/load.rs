@@ -6,7 +6,7 @@
 //! per node is the same at every size.
 
 use super::Setup;
-use super::presence::Displays;
+use crate::history::presence::Displays;
 use messenger_tests::cluster::Endpoints;
 use messenger_tests::device::{Device, base64};
 use messenger_tests::socket::{Next, Socket};

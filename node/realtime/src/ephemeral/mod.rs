@@ -24,6 +24,7 @@ use self::recent::Retained;
 use self::routing::{Streams, is_broadcast};
 use super::registry::{NodeCaller, notify};
 use messenger_base::metric_names as names;
+use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::ephemeral::{Ephemeral, EphemeralItems, Presence};
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::rpc::{KnownPresence, NodeCall, NoticeCall, Notices, ReplayNotices};
@@ -198,7 +199,7 @@ impl Shared {
     /// Forwards a notice to this node's subscribers, except its publisher.
     fn forward(self: &Arc<Self>, notice: &Notice, publisher: NodeId) {
         let mut retained = lock(&self.retained);
-        if !retained.keep(notice) {
+        if bug_injection::is(Bug::NoticeNotForwarded) || !retained.keep(notice) {
             return;
         }
         for (node, threads) in self.streams.recipients(&self.router, self.node, notice) {

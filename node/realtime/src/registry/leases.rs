@@ -6,6 +6,7 @@
 
 use super::connections::LIFETIME;
 use messenger_base::rpc::gossip::DETECTION;
+use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::ids::{ConnectionId, Millis, NodeId};
 use messenger_proto::rpc::{LeaseOutcome, LeaseUpdate};
 use std::collections::{BTreeMap, BTreeSet};
@@ -79,7 +80,7 @@ impl Leases {
             if lease.is_accepted && is_alive(lease.node, *process) {
                 lease.renewed = lease.renewed.max(known);
             }
-            now.saturating_duration_since(lease.renewed.0) >= LIFETIME
+            now.saturating_duration_since(lease.renewed.0) >= LIFETIME && !bug_injection::is(Bug::LeaseNeverExpires)
         });
         expired.map(|(process, lease)| (process, lease.renewed)).collect()
     }
