@@ -394,8 +394,12 @@ async fn survives_damage(cluster: &Cluster, device: &Device, thread: &str) {
     };
     for keeps_length in [false, true] {
         wait::eventually("the index is complete", is_complete).await;
-        let directories = cluster.nodes().filter_map(|node| fs::read_dir(index_directory(cluster, node)).ok());
-        let files = directories.flatten().flatten().map(|entry| entry.path());
+        // Only files that are open for reading are damaged. A node that is still rebuilding would overwrite the damage to others.
+        let descriptors =
+            cluster.nodes().filter_map(|node| fs::read_dir(format!("/proc/{}/fd", cluster.pid(node)?)).ok());
+        let readers =
+            descriptors.flatten().flatten().filter(|it| it.metadata().is_ok_and(|it| it.permissions().readonly()));
+        let files = readers.filter_map(|descriptor| fs::read_link(descriptor.path()).ok());
         let is_segment = |path: &PathBuf| path.extension().is_some_and(|it| it == "idx" || it == "term");
         let damaged: Vec<PathBuf> = files.filter(is_segment).collect();
         assert!(!damaged.is_empty());

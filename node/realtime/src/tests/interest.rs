@@ -56,6 +56,10 @@ async fn await_call(cluster: &Cluster, matches: impl Fn(NodeId, &NoticeCall) -> 
     tokio::time::timeout(PATIENCE, found).await.unwrap().unwrap();
 }
 
+fn is_of(user: &str, item: &Ephemeral) -> bool {
+    matches!(item, Ephemeral::Presence(change) if change.of.user.as_str() == user)
+}
+
 fn is_away(item: &Ephemeral) -> bool {
     matches!(item, Ephemeral::Presence(change) if change.of.status == PresenceStatus::Away)
 }
@@ -107,22 +111,28 @@ async fn a_change_that_was_lost_with_a_replica_is_replayed_by_another() {
 #[tokio::test]
 async fn a_replay_does_not_reveal_an_old_status_to_a_user_who_was_blocked_since() {
     let (cluster, thread) = start().await;
-    cluster.group("carol", &["bob"]).await;
-    let mut alice = cluster.online(ALICE, "alice", "phone").await;
-    let mut carol = cluster.online(ALICE, "carol", "phone").await;
-    // This change is published two seconds after Alice came online, so her status is old by the time that Bob connects.
+    cluster.group("erin", &["bob"]).await;
+    let publish = async |user: &str| {
+        let device = cluster.online(ALICE, user, "phone").await;
+        await_call(&cluster, |_, call| carries(call, |item| is_of(user, item))).await;
+        device
+    };
+    let (mut alice, _erin) = (publish("alice").await, publish("erin").await);
+    // Carol's second change is published two seconds after her first, so the other statuses are old by the time that Bob connects.
+    // She is not Bob's contact, because a replay may repeat a recent change.
+    cluster.group("carol", &["dave"]).await;
+    let mut carol = publish("carol").await;
     looks(&mut carol, "away").await;
     await_call(&cluster, |_, call| carries(call, is_away)).await;
     // Without a notice, as if the replicas had evicted it.
     cluster.shared.peers.unreachable.lock().unwrap().extend((2..=7).map(NodeId));
     block(&cluster, "alice", "bob", true).await;
     let mut bob = cluster.online(BOB, "bob", "phone").await;
-    assert_eq!(presence(&mut bob).await, shown("carol", "away"));
+    assert_eq!(presence(&mut bob).await, shown("erin", "online"));
     for replica in replicas(&cluster, Slot::of_thread(thread.id)) {
         cluster.nodes[replica.0 as usize - 1].relay().replay(NodeId(BOB as u64));
     }
-    let is_of_alice = |item: &Ephemeral| matches!(item, Ephemeral::Presence(it) if it.of.user.as_str() == "alice");
-    await_call(&cluster, |node, call| node.0 == BOB as u64 && carries(call, is_of_alice)).await;
+    await_call(&cluster, |node, call| node.0 == BOB as u64 && carries(call, |item| is_of("alice", item))).await;
     alice.send(thread.id, "marker").await;
     let (_, before) = bob.until("msg").await;
     assert!(before.iter().all(|frame| frame["t"] != "presence"), "{before:?}");
