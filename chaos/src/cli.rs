@@ -60,6 +60,7 @@ enum Commands {
     #[command(after_help = format!("{SIM_EXAMPLES}\n\n{SIM_STATUS}"))]
     Sim(SimArgs),
     /// Grow a cluster of real processes under load, stop one of its three zones, and check every invariant
+    #[command(after_help = help::GROW_HELP)]
     Grow {
         /// Final number of nodes, from 4 to 32
         #[arg(long, value_name = "N", default_value_t = 16, value_parser = clap::value_parser!(u16).range(4..=32))]

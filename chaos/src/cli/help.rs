@@ -70,3 +70,12 @@ Examples:
 Exit status:
   0  all clusters were measured
   2  invalid command line, no C compiler, too few open files allowed, or a cluster did not start or deliver its load";
+
+pub(super) const GROW_HELP: &str = "\
+Examples:
+  messenger-chaos grow --nodes 16
+
+Exit status:
+  0  all invariants held
+  1  an invariant was violated, or the run aborted
+  2  invalid command line, or the messenger binary is missing";

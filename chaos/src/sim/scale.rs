@@ -48,10 +48,10 @@ pub struct Setup {
     /// Connected users per node; each sends a message every 5 seconds
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = value_parser!(u16).range(2..=200))]
     pub users: u16,
-    /// Length of the idle and the loaded window, in simulated seconds; multiples of 15 cover periodic work evenly
+    /// Length of the idle and the loaded window, from 5 to 120 simulated seconds; multiples of 15 cover periodic work evenly
     #[arg(long, value_name = "N", default_value_t = 15, value_parser = value_parser!(u16).range(5..=120))]
     pub seconds: u16,
-    /// Active cluster version
+    /// Active cluster version, 8 or later
     #[arg(long, value_name = "N", default_value_t = Versions::SPOKEN.newest.0)]
     #[arg(value_parser = value_parser!(u32).range(i64::from(Version::EIGHT.0)..=i64::from(Versions::SPOKEN.newest.0)))]
     pub version: u32,
