@@ -108,7 +108,7 @@ impl Hints {
             (EphemeralKind::Presence, Greeting::Closed) | (EphemeralKind::Privacy, Greeting::Due(_)) => {}
             (EphemeralKind::Privacy, Greeting::UnderWay(held)) => self.greeting = Greeting::Due(std::mem::take(held)),
             (EphemeralKind::Privacy, Greeting::Open | Greeting::Partial(_) | Greeting::Closed) => {
-                self.greeting = Greeting::default()
+                self.greeting = Greeting::default();
             }
         }
         None
