@@ -1,7 +1,7 @@
 //! Presence publisher: publishes the changes to users' presence.
 //!
 //! Owns: the presence table of the shards that this node leads, what it heard from other leaders, and the way from a
-//! change to the relay; and what is told of a user that shows its presence to nobody.
+//! change to the relay; and the status that is published for a user who hides their presence.
 //! Must not know: sockets; what a status follows from (see [`table`]).
 //! Invariants: a change is told by a node that led the user's shard in one term from before the user's threads were read,
 //! with a quorum, until after it: so one that was cut off tells nothing. At most [`PUBLISHING`] changes are under way; the

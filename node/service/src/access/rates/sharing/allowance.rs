@@ -1,4 +1,4 @@
-//! How many tokens a node may take before the key's owner has confirmed them.
+//! Allowances: the tokens that a node may use before the key's owner has confirmed them.
 //!
 //! Owns: which limits are strict, and how half of a limit is divided into base allowances and leases.
 //! Must not know: buckets, or which nodes hold leases.
