@@ -10,6 +10,7 @@
 mod behind;
 mod bootstrap;
 mod bug_injection;
+mod check_in;
 mod drain;
 mod identity;
 mod join;

@@ -6,6 +6,7 @@
 //! shard that has lost its majority keeps the node from serving the others for a while, and not for good.
 
 use super::bootstrap::differs;
+use super::check_in::check_in;
 use super::drain::PARENT_ENV;
 use super::node::Node;
 use super::{BootError, behind};
@@ -61,18 +62,18 @@ impl Node {
         }
         self.readiness.waiting("the node has not checked in with the meta group yet");
         let this = self.host.node();
-        let recorded = self.meta.known_record().await?.node(this).and_then(|node| node.run);
-        if let Some(why) = recorded.and_then(|run| self.runs.lacks(this, run)) {
-            return Err(BootError::Outdated(why));
-        }
-        let (run, found) = (Some(self.runs.own()), recorded.map(|run| run.id));
-        let (store, versions) = (self.identity.store, self.spoken);
+        let (run, store, versions) = (Some(self.runs.own()), self.identity.store, self.spoken);
         let files = match &self.media {
             // In a simulation nothing waits for other threads, as the store does.
             Some(media) if !blocking::is_here() => media.mark().await,
             _ => None,
         };
-        self.meta.check_in(CheckIn { node: this, store, versions, run, found, files }).await?;
+        check_in(
+            || async { Ok(self.meta.known_record().await?.node(this).and_then(|node| node.run)) },
+            |recorded| self.runs.lacks(this, recorded),
+            |found| self.meta.check_in(CheckIn { node: this, store, versions, run, found, files }),
+        )
+        .await?;
         // There are no shards before.
         self.restored("no backup has been restored yet; run `messenger restore`", |state| !state.shards.is_empty())
             .await;
