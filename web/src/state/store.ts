@@ -288,7 +288,13 @@ function take(changes: Change[]): void {
     closeWithdrawn(changes);
   });
   if (of("restored").length > 0) void refresh();
-  for (const { thread } of of("imported")) if (timelines.get(thread)?.peek().ready === true) void loadNewest(thread);
+  for (const { thread } of of("imported")) void showImported(thread);
+}
+
+async function showImported(thread: string): Promise<void> {
+  // A page that is being loaded may predate the import.
+  await loading.get(thread)?.catch(() => undefined);
+  if (timelines.get(thread)?.peek().ready === true) await loadNewest(thread);
 }
 
 function expireTyping(): void {

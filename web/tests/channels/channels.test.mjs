@@ -150,8 +150,16 @@ test("the members of a large channel are paged, searched, promoted and banned", 
   await absent(composer(ben.page));
 });
 
+/** Images load when they come into view. The list returns to its end if a row changes its height in the same frame as the scroll. */
+function scrollUntilLoaded(item, image) {
+  return eventually(`${image} is displayed`, async () => {
+    await item.evaluate((element) => element.scrollIntoView({ block: "center" }));
+    return image.isVisible();
+  });
+}
+
 test("a Slack export that is imported while the page is open appears complete, formatted and read", async () => {
-  const { ann } = await signUpUsers();
+  const ann = await signUp(all, "Ann Berg");
   const { page } = ann;
   await all.cluster.tell("user", "role", ann.username, "admin");
   const asAnn = await programOf(all, ann);
@@ -161,7 +169,6 @@ test("a Slack export that is imported while the page is open appears complete, f
   const { result } = await asAnn("GET", `/v1/tasks/${task.id}`);
   assert.deepEqual([result.guests, result.custom_emoji, result.profile_pictures], [["gus"], 1, 1], JSON.stringify(result));
 
-  await page.keyboard.press("Escape");
   await row(page, /økonomi.*Worth reading/).waitFor();
   await absent(row(page, "økonomi").locator(".count"));
   await absent(row(page, "økonomi").getByRole("img", { name: "You were mentioned" }));
@@ -170,9 +177,7 @@ test("a Slack export that is imported while the page is open appears complete, f
   await root.locator(".mention.me").waitFor();
   assert.deepEqual(await root.locator(".content :is(strong, s)").allInnerTexts(), ["Note", "Monday"]);
   assert.match(await root.innerText(), /🌧.*👨‍💻/su);
-  // Images load when they come into view.
-  await root.scrollIntoViewIfNeeded();
-  await root.getByRole("img", { name: ":shipit:" }).waitFor();
+  await scrollUntilLoaded(root, root.getByRole("img", { name: ":shipit:" }));
   await page.locator(".conversation .avatar img").first().waitFor();
   await page.getByRole("button", { name: "Pinned message" }).waitFor();
 
@@ -183,8 +188,7 @@ test("a Slack export that is imported while the page is open appears complete, f
   await message(page, "Deployed v2").getByText("Deploy", { exact: true }).waitFor();
   await message(page, "4711").getByText("Tickets", { exact: true }).waitFor();
   assert.match(await message(page, "Worth reading").locator("blockquote").innerText(), /Bea Costa.*The chart is ready/s);
-  await message(page, "Worth reading").scrollIntoViewIfNeeded();
-  await message(page, "Worth reading").locator("img").first().waitFor();
+  await scrollUntilLoaded(message(page, "Worth reading"), message(page, "Worth reading").locator("img").first());
 
   await absent(message(page, "works for me"));
   await root.getByRole("button", { name: "1 reply" }).click();
