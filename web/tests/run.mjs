@@ -1,6 +1,7 @@
 // Runs the browser tests: the files that the arguments name, or all of them. TEST_CONCURRENCY sets how many files run at a time.
 
 import { setMaxListeners } from "node:events";
+import { appendFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { basename, join, resolve } from "node:path";
@@ -29,7 +30,16 @@ const ending = new globalThis.AbortController();
 setMaxListeners(0, ending.signal);
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => ending.abort());
 
+/** Adds the cause to the final report of .ci/stages, because a long log may be truncated. */
+function reportFailure({ name, details: { error } }) {
+  process.exitCode = 1;
+  if (!process.env.RUN_DIRECTORY) return;
+  const lines = String(error.cause?.stack ?? error).split("\n");
+  const summary = [name, ...lines.slice(0, 6), ...lines.slice(6).filter((line) => line.includes(".test.mjs"))];
+  appendFileSync(join(process.env.RUN_DIRECTORY, "failures"), summary.map((line) => `  ${line.slice(0, 300)}\n`).join(""));
+}
+
 run({ files, concurrency, timeout: FILE_MS, signal: ending.signal })
-  .on("test:fail", () => (process.exitCode = 1))
+  .on("test:fail", reportFailure)
   .compose(new spec())
   .pipe(process.stdout);

@@ -37,7 +37,7 @@ use std::ops::Deref;
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// How long a cluster may take to serve, from nothing or after a crash.
 const READY_WITHIN: Duration = Duration::from_mins(1);
@@ -317,9 +317,16 @@ impl Cluster {
     }
 
     /// Waits until a node is ready.
+    ///
+    /// # Panics
+    /// On a timeout, with the last line of the node's log.
     pub fn wait_node_ready(&self, node: u16) {
-        let what = format!("node {node} is ready");
-        wait::until(&what, READY_WITHIN, || (self.ready_status(node) == Some(200)).then_some(()));
+        let deadline = Instant::now() + READY_WITHIN;
+        while self.ready_status(node) != Some(200) {
+            let last_line = || self.log(node).lines().last().unwrap_or_default().to_owned();
+            assert!(Instant::now() < deadline, "node {node} is not ready after {READY_WITHIN:?}: {}", last_line());
+            std::thread::sleep(wait::PAUSE);
+        }
     }
 
     /// The status of a node's `/readyz`; `None` when it doesn't answer.
