@@ -10,6 +10,7 @@ use crate::forward::{Router, Shared};
 use crate::metric_names as names;
 use futures_util::future::BoxFuture;
 use messenger_proto::ids::ShardId;
+use messenger_proto::meta::ClusterState;
 use messenger_proto::query::Answer;
 use messenger_proto::rpc::{ShardCall, ShardOutcome};
 use messenger_proto::split::ExtentQuery;
@@ -28,8 +29,9 @@ impl Router {
     pub async fn poll_for_splits(&self, shard: ShardId) {
         let mut record = self.shared.directory.watch();
         loop {
-            let splitting = record.wait_for(|state| state.splitting.is_some_and(|split| split.parent == shard));
-            let Some(split) = splitting.await.ok().and_then(|state| state.splitting) else { break };
+            let own = |state: &ClusterState| state.splits_in_progress().find(|split| split.parent == shard);
+            let splitting = record.wait_for(|state| own(state).is_some());
+            let Some(split) = splitting.await.ok().and_then(|state| own(&state)) else { break };
             let known_shards = self.shard_count();
             if split.child.0 >= known_shards {
                 self.shared.has_split(Destination::shard(shard, known_shards), Instant::now() + POLL_WITHIN).await;

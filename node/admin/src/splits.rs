@@ -16,10 +16,10 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Role;
-use messenger_base::operator_api::{AutoSplitChanged, SplitRow, SplitState, Splits};
+use messenger_base::operator_api::{AutoSplitChanged, SplitRow, SplitState, Splits, SplitsRow};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::NodeId;
-use messenger_proto::meta::{BeginSplit, ChangeAutoSplit, ClusterState, EndSplit, MetaCommand};
+use messenger_proto::meta::{BeginSplit, ChangeAutoSplit, ClusterState, MetaCommand};
 use messenger_proto::rpc::{NodeCall, NodeStatus, StatusQuery};
 use messenger_proto::split::Split;
 use messenger_proto::version::Version;
@@ -47,8 +47,13 @@ pub(super) fn slots(record: &ClusterState) -> Vec<[u16; 2]> {
     table.shards().map(|shard| table.slots_of(shard)).map(|slots| [slots.start, slots.end.saturating_sub(1)]).collect()
 }
 
-/// The split in progress, as the nodes report it.
-pub(super) fn in_progress(split: Split, statuses: &BTreeMap<NodeId, NodeStatus>) -> SplitRow {
+/// The splits in progress, as the nodes report them.
+pub(super) fn summary(record: &ClusterState, statuses: &BTreeMap<NodeId, NodeStatus>) -> SplitsRow {
+    let mut rows = record.splits_in_progress().map(|split| in_progress(split, statuses));
+    SplitsRow { auto_split: record.auto_split, current: rows.next(), concurrent: rows.collect() }
+}
+
+fn in_progress(split: Split, statuses: &BTreeMap<NodeId, NodeStatus>) -> SplitRow {
     if statuses.values().flat_map(|status| &status.replicas).any(|replica| replica.shard == Some(split.child)) {
         return SplitRow::new(split, SplitState::Finishing);
     }
@@ -69,13 +74,13 @@ async fn record_with_splits(context: &AdminContext, deadline: Instant) -> Result
 /// `GET /admin/splits`
 async fn list(State(context): State<Arc<AdminContext>>) -> Result<Response, Problem> {
     let record = context.meta.record(AdminContext::deadline()).await?;
-    let mut current = None;
-    if let Some(split) = record.splitting {
-        let (statuses, _) = context.ask_all::<NodeStatus>(|_| NodeCall::Status(StatusQuery {})).await;
-        current = Some(in_progress(split, &statuses.into_iter().collect()));
+    let mut statuses = BTreeMap::new();
+    if record.splitting.is_some() {
+        statuses.extend(context.ask_all::<NodeStatus>(|_| NodeCall::Status(StatusQuery {})).await.0);
     }
+    let SplitsRow { auto_split, current, concurrent } = summary(&record, &statuses);
     let completed = record.splits.iter().map(|split| SplitRow::new(*split, SplitState::Done)).collect();
-    json(&Splits { auto_split: record.auto_split, current, completed, slots: slots(&record) })
+    json(&Splits { auto_split, current, concurrent, completed, slots: slots(&record) })
 }
 
 /// `POST /admin/shards/{shard_id}/split`
@@ -88,18 +93,28 @@ async fn begin(
     let parent = shard_of(&params)?;
     let mut asked = Asked::of(&uri)?;
     let at: Option<u32> = asked.take("at", "must be a single slot number", |text| text.parse().ok());
+    let is_concurrent = asked.take("concurrent", "must be true or false", |text| text.parse().ok()) == Some(true);
     asked.finish()?;
     let deadline = AdminContext::deadline();
     let record = record_with_splits(&context, deadline).await?;
-    let at = at.or(record.splitting.filter(|split| split.parent == parent).map(|split| split.at));
+    let at = at.or(record.splits_in_progress().find(|split| split.parent == parent).map(|split| split.at));
     // The meta group explains why a shard has no middle.
     let at = at.or_else(|| middle(&record.slot_table()?.slots_of(parent))).unwrap_or(0);
+    // Clients that predate concurrent splits would report one as cancelled, because they follow only the oldest.
+    if let Some(oldest) = record.splitting.filter(|oldest| !is_concurrent && oldest.parent != parent)
+        && !record.splits.iter().any(|split| split.parent == parent && split.at == at)
+        && record.split_blocking(parent).is_none_or(|other| other.parent == parent)
+        && (parent.0 as usize) < record.shards.len()
+    {
+        let advice = "wait for that split to finish, or use --concurrent (concurrent=true in the API)";
+        return Err(conflict(format!("shard {} is splitting; {advice}", oldest.parent)));
+    }
     context.meta.decide(MetaCommand::BeginSplit(BeginSplit { parent, at, automatic: false }), deadline).await?;
     let unknown = |_| ApiError::new(ErrorCode::OutcomeUnknown, "The split began, but its state could not be read.");
     let record = context.meta.record(deadline).await.map_err(unknown)?;
     let split = record.split_at(parent, at);
     let split = split.ok_or_else(|| conflict(format!("the split of shard {parent} was cancelled")))?;
-    json(&SplitRow::new(split, if record.splitting == Some(split) { SplitState::Preparing } else { SplitState::Done }))
+    json(&SplitRow::new(split, if record.splits.contains(&split) { SplitState::Done } else { SplitState::Preparing }))
 }
 
 /// `POST /admin/shards/{shard_id}/split/cancel`
@@ -111,7 +126,7 @@ async fn cancel(
     let shard = shard_of(&params)?;
     let deadline = AdminContext::deadline();
     let record = record_with_splits(&context, deadline).await?;
-    let parent = Parent::of(&context.router, &record).filter(|parent| parent.split.parent == shard);
+    let parent = Parent::all(&context.router, &record).into_iter().find(|parent| parent.split.parent == shard);
     let parent = parent.ok_or_else(|| conflict(format!("shard {shard} is not splitting")))?;
     match parent.abort(deadline).await {
         Err(refusal) if refusal.code == ErrorCode::Conflict => {
@@ -120,7 +135,7 @@ async fn cancel(
         aborted => aborted?,
     }
     // If this fails, the meta group's leader finds the split aborted and removes it.
-    context.meta.decide(MetaCommand::ClearSplit(EndSplit { split: parent.split }), deadline).await?;
+    parent.clear(&context.meta, deadline).await?;
     json(&SplitRow::new(parent.split, SplitState::Cancelled))
 }
 

@@ -9,7 +9,7 @@ use super::splits;
 use futures_util::future::join_all;
 use messenger_base::operator_api::{
     ClusterStatus, MetaRow, MissingSections, MoveRow, MovesRow, NodeRow, NodeStanding, RegionsRow, ReplicaRow, Role,
-    SettingsRow, ShardRow, SplitsRow,
+    SettingsRow, ShardRow,
 };
 use messenger_base::readiness::Readiness;
 use messenger_base::rpc::handler::NodeHandler;
@@ -140,13 +140,12 @@ fn assemble(
     let moves = MovesRow { paused, in_flight, unknown, to_move, waits_for, shards: under_way, not_spread };
     let differing: BTreeSet<u32> = answers.values().flat_map(|status| &status.differing).map(|shard| shard.0).collect();
     let differing = differing.into_iter().collect();
-    let current = record.splitting.map(|split| splits::in_progress(split, answers));
     ClusterStatus {
         version: record.version.0,
         nodes,
         meta,
         moves,
-        splits: SplitsRow { auto_split: record.auto_split, current },
+        splits: splits::summary(record, answers),
         differing,
         settings: SettingsRow::default(),
         regions: RegionsRow::default(),
@@ -289,6 +288,7 @@ mod tests {
             signing_secrets: Vec::new(),
             splits: Vec::new(),
             splitting: None,
+            concurrent_splits: Vec::new(),
             auto_split: false,
         };
         let says = |id: u64, term: u64, leader: u64, role: ReplicaRole| {

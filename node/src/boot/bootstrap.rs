@@ -42,6 +42,7 @@ pub fn first_record(config: &Config, cluster: ClusterId, version: Version) -> Re
         signing_secrets: Vec::new(),
         splits: Vec::new(),
         splitting: None,
+        concurrent_splits: Vec::new(),
         auto_split: config.cluster.shards.is_none() && !config.cluster.restore && version >= Version::EIGHT,
     })
 }
@@ -97,6 +98,7 @@ mod tests {
             signing_secrets: Vec::new(),
             splits: Vec::new(),
             splitting: None,
+            concurrent_splits: Vec::new(),
             auto_split: false,
         };
         let configured = |shards, replication| ClusterConfig {

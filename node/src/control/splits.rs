@@ -1,6 +1,6 @@
 //! The split driver, which runs on the meta group's leader.
 //!
-//! Owns: beginning automatic splits, and taking the split in progress through its steps.
+//! Owns: beginning automatic splits, and taking the splits in progress through their steps.
 //! Must not know: the rules (see [`messenger_router::placement::splits`] and [`auto_split`]), or how rows are divided.
 //! Invariants: each step follows from the cluster record and the parent's extent, so a new leader continues where the last one
 //! stopped, and two drivers at once are harmless; the record changes only after the parent's log has decided.
@@ -14,7 +14,7 @@ use messenger_proto::error::Refusal;
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::{BeginSplit, ClusterState, EndSplit, MetaCommand};
 use messenger_proto::rpc::{NodeCall, NodeStatus, StatusQuery};
-use messenger_proto::split::Split;
+use messenger_proto::split::{SPLITS_MAX, Split};
 use messenger_proto::wire::Wire;
 use messenger_raft::group::host::Host;
 use messenger_raft::setting::Setting;
@@ -25,7 +25,9 @@ use messenger_router::placement::splits::{Step, next_step, preparation};
 use messenger_service::cluster::splits::Parent;
 use metrics::counter;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 /// The time between two checks of a split in progress. It also bounds how late a new meta leader finishes a committed split.
@@ -58,6 +60,14 @@ fn deadline() -> Instant {
     Instant::now() + STEP_WITHIN
 }
 
+async fn change_or_pause(records: &mut watch::Receiver<Arc<ClusterState>>, pause: Duration) {
+    tokio::select! {
+        biased;
+        Ok(()) = records.changed() => {}
+        () = sleep(pause) => {}
+    }
+}
+
 fn present_except(record: &ClusterState, except: &[NodeId]) -> Vec<NodeId> {
     record.present().map(|node| node.id).filter(|node| !except.contains(node)).collect()
 }
@@ -76,47 +86,67 @@ impl Splits {
         Self { host, transport, meta, router, thresholds }
     }
 
-    /// Runs for as long as the node does.
+    /// Runs for as long as the node does. Each position among the splits has a separate loop, so a shard that does not respond
+    /// delays no earlier split.
     pub(crate) async fn drive(&self) {
+        tokio::join!(self.choose(), join_all((0..SPLITS_MAX).map(|position| self.advance(position))));
+    }
+
+    fn leads(&self) -> bool {
+        self.host.group(META_GROUP).is_some_and(|meta| meta.leads())
+    }
+
+    /// Begins automatic splits.
+    async fn choose(&self) {
         let (mut records, started) = (self.host.record(), Instant::now());
-        let (mut policy, mut rests_until, mut warned) = (AutoSplit::default(), started, started);
-        let mut last: Option<Split> = None;
+        let (mut policy, mut rests_until, mut running) = (AutoSplit::default(), started, Vec::new());
         loop {
             let record = records.borrow_and_update().clone();
-            let ended = std::mem::replace(&mut last, record.splitting).filter(|split| record.splitting != Some(*split));
-            if ended.is_some_and(|split| !record.splits.contains(&split)) {
+            let before = std::mem::replace(&mut running, record.splits_in_progress().collect());
+            if before.iter().any(|split| !running.contains(split) && !record.splits.contains(split)) {
                 rests_until = Instant::now() + REST_AFTER_CANCEL;
             } else if !record.auto_split {
                 // Switching automatic splitting off and on again ends the rest.
                 rests_until = started;
             }
-            let leads = self.host.group(META_GROUP).is_some_and(|meta| meta.leads());
-            let pause = match Parent::of(&self.router, &record) {
-                Some(parent) if leads => self.step(&record, &parent).await.unwrap_or_else(|refusal| {
-                    if warned.elapsed() >= WARN_EVERY {
+            let mut pause = SAMPLE_EVERY;
+            if self.leads() && auto_split::is_enabled(&record) && Instant::now() >= rests_until {
+                let statuses = self.statuses(&present_except(&record, &[])).await;
+                if let Some(choice) = policy.choose(&record, &statuses, self.thresholds.get(), started.elapsed())
+                    // A split may have been cancelled meanwhile.
+                    && !records.has_changed().unwrap_or(true)
+                {
+                    self.begin(choice).await;
+                }
+                if auto_split::has_too_few_shards(&record) {
+                    pause = GROW_EVERY;
+                }
+            } else if running.is_empty() {
+                policy = AutoSplit::default();
+            }
+            change_or_pause(&mut records, pause).await;
+        }
+    }
+
+    /// Executes the steps of whichever split is at this position among those in progress.
+    async fn advance(&self, position: usize) {
+        let (mut records, mut warned) = (self.host.record(), Instant::now());
+        let has_split = |record: &Arc<ClusterState>| record.splits_in_progress().count() > position;
+        while let Ok(record) = records.wait_for(has_split).await.map(|record| Arc::clone(&record)) {
+            let mut pause = STEP_EVERY;
+            if self.leads()
+                && let Some(parent) = Parent::all(&self.router, &record).get(position)
+            {
+                match self.step(&record, parent).await {
+                    Ok(next) => pause = next,
+                    Err(refusal) if warned.elapsed() >= WARN_EVERY => {
                         tracing::warn!(shard = %parent.split.parent, %refusal, "a step of a split failed; retrying");
                         warned = Instant::now();
                     }
-                    STEP_EVERY
-                }),
-                Some(_) => STEP_EVERY,
-                None if leads && auto_split::is_enabled(&record) && Instant::now() >= rests_until => {
-                    let statuses = self.statuses(&present_except(&record, &[])).await;
-                    if let Some(choice) = policy.choose(&record, &statuses, self.thresholds.get(), started.elapsed()) {
-                        self.begin(choice).await;
-                    }
-                    if auto_split::has_too_few_shards(&record) { GROW_EVERY } else { SAMPLE_EVERY }
+                    Err(_) => {}
                 }
-                None => {
-                    policy = AutoSplit::default();
-                    SAMPLE_EVERY
-                }
-            };
-            tokio::select! {
-                biased;
-                Ok(()) = records.changed() => {}
-                () = sleep(pause) => {}
             }
+            change_or_pause(&mut records, pause).await;
         }
     }
 
@@ -134,7 +164,8 @@ impl Splits {
         match next_step(split, parent.extent(deadline()).await?) {
             Step::Prepare => parent.prepare(deadline()).await?,
             Step::Commit => {
-                if !self.is_prepared(record, split).await {
+                // Routers identify a slot table by its number of shards, so children must appear in order of id.
+                if record.splitting != Some(split) || !self.is_prepared(record, split).await {
                     return Ok(PROGRESS_EVERY);
                 }
                 // Routers look for the child in the record first, so it is listed without delay.
@@ -142,7 +173,7 @@ impl Splits {
                 self.finish(split).await?;
             }
             Step::Finish => self.finish(split).await?,
-            Step::Clear => self.meta.decide(MetaCommand::ClearSplit(EndSplit { split }), deadline()).await?,
+            Step::Clear => parent.clear(&self.meta, deadline()).await?,
         }
         Ok(STEP_EVERY)
     }

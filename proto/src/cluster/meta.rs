@@ -109,10 +109,12 @@ crate::wire_struct! {
         98 => signing_secrets: Vec<SigningSecret>,
         /// The completed splits, oldest first. They created the last shards. Since version 8.
         99 => splits: Vec<Split>,
-        /// The split in progress. Its child is not in `shards` yet. Since version 8.
+        /// The oldest split in progress. Its child is not in `shards` yet. Since version 8.
         100 => splitting: Option<Split>,
         /// Whether shards split without an operator's command. Since version 8.
         101 => auto_split: bool,
+        /// The splits that began after `splitting`, oldest first. They copy their rows, but commit in turn. Since version 9.
+        102 => concurrent_splits: Vec<Split>,
     }
 }
 
@@ -392,7 +394,7 @@ impl ClusterState {
     /// The split of a shard at a slot, whether it is complete or in progress.
     #[must_use]
     pub fn split_at(&self, parent: ShardId, at: u32) -> Option<Split> {
-        self.splits.iter().chain(&self.splitting).find(|split| split.parent == parent && split.at == at).copied()
+        self.splits.iter().copied().chain(self.splits_in_progress()).find(|it| it.parent == parent && it.at == at)
     }
 
     /// The node that was registered with a data directory.

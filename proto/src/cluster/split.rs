@@ -9,7 +9,11 @@ use crate::error::{ErrorCode, Refusal};
 use crate::ids::ShardId;
 use crate::meta::ClusterState;
 use crate::slot::{SLOT_COUNT, Slot, SlotMap};
+use crate::version::Version;
 use std::ops::Range;
+
+/// The most splits in progress at once.
+pub const SPLITS_MAX: usize = 8;
 
 crate::wire_struct! {
     /// The division of one shard into two. Since version 8.
@@ -152,6 +156,27 @@ impl SlotTable {
 }
 
 impl ClusterState {
+    /// The splits in progress, oldest first. Their children have consecutive ids.
+    pub fn splits_in_progress(&self) -> impl Iterator<Item = Split> {
+        self.splitting.iter().chain(&self.concurrent_splits).copied()
+    }
+
+    /// The number of shards once all splits in progress have finished.
+    #[must_use]
+    pub fn shards_after_splits(&self) -> usize {
+        self.shards.len() + self.splits_in_progress().count()
+    }
+
+    /// A split that must end before `shard` can split. From version 9, shards that have no node in common split concurrently.
+    #[must_use]
+    pub fn split_blocking(&self, shard: ShardId) -> Option<Split> {
+        if self.version < Version::NINE || self.splits_in_progress().count() >= SPLITS_MAX {
+            return self.splitting;
+        }
+        let nodes = |shard: ShardId| self.shards.get(shard.0 as usize).map_or(&[][..], |placed| &placed.replicas);
+        self.splits_in_progress().find(|split| nodes(split.parent).iter().any(|node| nodes(shard).contains(node)))
+    }
+
     /// The slot table, without a split that is still in progress. `None` while the cluster has no shards.
     #[must_use]
     pub fn slot_table(&self) -> Option<SlotTable> {

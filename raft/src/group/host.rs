@@ -187,6 +187,7 @@ pub(super) fn no_record() -> ClusterState {
         signing_secrets: Vec::new(),
         splits: Vec::new(),
         splitting: None,
+        concurrent_splits: Vec::new(),
         auto_split: false,
     }
 }

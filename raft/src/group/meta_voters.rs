@@ -87,6 +87,7 @@ mod tests {
             signing_secrets: Vec::new(),
             splits: Vec::new(),
             splitting: None,
+            concurrent_splits: Vec::new(),
             auto_split: false,
         }
     }

@@ -96,8 +96,9 @@ fn active(record: &ClusterState) -> impl Iterator<Item = NodeId> {
 /// Whether automatic splits may begin now.
 #[must_use]
 pub fn is_enabled(record: &ClusterState) -> bool {
-    let has_capacity = record.shards.len() < SHARDS_MAX as usize;
-    record.auto_split && !record.moves_paused && record.restore.is_none() && record.splitting.is_none() && has_capacity
+    let has_capacity = record.shards_after_splits() < SHARDS_MAX as usize;
+    let has_candidate = record.shards.iter().any(|placed| record.split_blocking(placed.shard).is_none());
+    record.auto_split && !record.moves_paused && record.restore.is_none() && has_candidate && has_capacity
 }
 
 /// Whether the cluster has too few shards once all of its active nodes are ready.
@@ -146,14 +147,15 @@ impl AutoSplit {
                 return None;
             } else if is_size_current && thresholds.bytes > 0 && load.bytes > thresholds.bytes {
                 Reason::Size
-            } else if is_busy && record.shards.len() < nodes * BUSY_SHARDS_PER_NODE {
+            } else if is_busy && record.shards_after_splits() < nodes * BUSY_SHARDS_PER_NODE {
                 Reason::Load
             } else {
                 return None;
             };
             Some((slots.len(), Choice { parent: placed.shard, at, reason }))
         };
-        record.shards.iter().filter_map(candidate).min_by_key(|(width, _)| Reverse(*width)).map(|(_, choice)| choice)
+        let unblocked = record.shards.iter().filter(|placed| record.split_blocking(placed.shard).is_none());
+        unblocked.filter_map(candidate).min_by_key(|(width, _)| Reverse(*width)).map(|(_, choice)| choice)
     }
 
     fn sample(

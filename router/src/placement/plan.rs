@@ -151,7 +151,7 @@ pub fn is_held(record: &ClusterState, placed: &ShardPlacement) -> bool {
 
 /// Whether a shard stays until its split has ended. A stuck split must not prevent the replacement of a node.
 fn waits_for_split(record: &ClusterState, placed: &ShardPlacement) -> bool {
-    let is_splitting = record.splitting.is_some_and(|split| split.parent == placed.shard);
+    let is_splitting = record.splits_in_progress().any(|split| split.parent == placed.shard);
     is_splitting && placed.replicas.iter().all(|id| !goes(record, *id))
 }
 
@@ -329,6 +329,7 @@ mod tests {
             signing_secrets: Vec::new(),
             splits: Vec::new(),
             splitting: None,
+            concurrent_splits: Vec::new(),
             auto_split: false,
         };
         record.replication = replication(&record);

@@ -8,6 +8,7 @@ use messenger_proto::ids::{LogIndex, NodeId, ShardId, Term};
 use messenger_proto::meta::{ClusterState, NodeInfo, NodeState, ShardPlacement};
 use messenger_proto::rpc::{GroupMembers, NodeStatus, ReplicaLoad, ReplicaRole, ReplicaStatus};
 use messenger_proto::split::{Extent, Split};
+use messenger_proto::version::Version;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -231,4 +232,17 @@ fn a_splitting_shard_begins_to_move_only_if_one_of_its_nodes_is_leaving() {
     assert_eq!(moves(&record), [false, true]);
     record.nodes[0].state = NodeState::Draining;
     assert_eq!(moves(&record), [true, true]);
+}
+
+#[test]
+fn from_version_9_a_shard_on_other_nodes_is_chosen_during_a_split() {
+    let mut record = ClusterState { splitting: Some(Split { child: ShardId(24), ..SPLIT }), ..cluster(12) };
+    (0..12).for_each(|_| join(&mut record));
+    let statuses = statuses(&record, |_| ReplicaLoad::default());
+    let choose = |version| {
+        AutoSplit::default().choose(&ClusterState { version, ..record.clone() }, &statuses, LIMITS, Duration::ZERO)
+    };
+    assert_eq!(choose(Version::EIGHT), None);
+    let chosen = &record.shards[choose(Version::NINE).unwrap().parent.0 as usize];
+    assert!(chosen.replicas.iter().all(|node| !record.shards[0].replicas.contains(node)), "{chosen:?}");
 }

@@ -101,3 +101,41 @@ async fn with_automatic_splitting_a_wide_shard_splits_and_then_a_busy_one() {
     assert_eq!(cluster.does(1, &["auto-split", "off"]).trim(), "automatic splitting is off");
     let _went = dialogue.finish(&cluster, &[1]).await;
 }
+
+#[tokio::test]
+async fn shards_on_disjoint_nodes_copy_concurrently_and_finish_in_order() {
+    let cluster = Cluster::start_with(Size { nodes: 6, shards: 2 }, trouble::machines_in);
+    let leader = cluster.settled_leaders()[0];
+    let status =
+        cluster.status_when(leader, "the meta group has a leader", |status| !status["meta"]["leader"].is_null());
+    let replicas = status["shards"][0]["replicas"].as_array().expect("the shard has replicas");
+    let follows = |node: &u16| *node != leader && replicas.iter().any(|replica| replica["node"] == *node);
+    let stalled = cluster.nodes().filter(follows).find(|node| status["meta"]["leader"] != *node);
+    let stalled = stalled.expect("one of two followers leads nothing");
+    let (alice, mut sent) = (cluster.device(leader, &unique("alice"), "phone"), Vec::new());
+    for _ in 0..12 {
+        let thread = alice.one_to_one(&unique("bob")).await;
+        sent.push((text(&alice.send(&thread, "hello").await, "id"), thread));
+    }
+
+    trouble::begin(&cluster, stalled, Trouble::Stalled);
+    let begin_both = || {
+        assert_eq!(json_of(&cluster, leader, &["split", "0", "--no-wait"])["child"], 2);
+        cluster.refuses(leader, &["split", "1"], "--concurrent");
+        assert_eq!(json_of(&cluster, leader, &["split", "1", "--no-wait", "--concurrent"])["child"], 3);
+        let has_copied = |status: &Value| status["splits"]["concurrent"][0]["percent"] == 100;
+        let status = cluster.status_when(leader, "the second shard has copied its rows", has_copied);
+        assert_eq!(status["splits"]["concurrent"][0]["state"], "preparing");
+    };
+    begin_both();
+    assert_eq!(json_of(&cluster, leader, &["split", "0", "--cancel"])["state"], "cancelled");
+    let splits = cluster.splits().await;
+    assert_eq!((&splits["current"], &splits["completed"]), (&Value::Null, &json!([])));
+
+    begin_both();
+    trouble::end(&cluster, stalled);
+    assert_eq!(json_of(&cluster, leader, &["split", "1", "--at", "12288", "--concurrent"])["state"], "done");
+    for (id, thread) in sent {
+        assert_eq!(ids(&alice.history(&thread).await), [id]);
+    }
+}

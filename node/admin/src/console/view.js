@@ -115,7 +115,7 @@ export const moves = ({ cluster: { moves, splits } }) => {
     const way = `Shard ${move.shard}: ${list(move.from)} → ${list(move.to)}`;
     return html("li", {}, html("strong", {}, way), " ", [STEPS[move.step] ?? "moving", ...left].filter(Boolean).join(", "));
   });
-  if (splits.current) rows.unshift(split(splits.current));
+  if (splits.current) rows.unshift(...[splits.current, ...(splits.concurrent ?? [])].map(split));
   const auto = html("p", { class: "quiet" }, `Automatic splitting is ${splits.auto_split ? "on" : "off"}.`);
   const rest = moves.to_move > 0 ? `${count(moves.to_move, "replica")} still to move${moves.paused ? "; moves are paused" : ""}.` : "";
   if (rows.length === 0) return [html("p", { class: "quiet" }, rest || "No replicas need to move."), auto];

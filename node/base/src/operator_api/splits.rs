@@ -54,8 +54,11 @@ pub enum SplitState {
 pub struct SplitsRow {
     /// Whether shards split automatically.
     pub auto_split: bool,
-    /// The split in progress.
+    /// The oldest split in progress.
     pub current: Option<SplitRow>,
+    /// The other splits in progress, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub concurrent: Vec<SplitRow>,
 }
 
 /// The response of `GET /admin/splits`.
@@ -63,8 +66,11 @@ pub struct SplitsRow {
 pub struct Splits {
     /// Whether shards split automatically.
     pub auto_split: bool,
-    /// The split in progress.
+    /// The oldest split in progress.
     pub current: Option<SplitRow>,
+    /// The other splits in progress, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub concurrent: Vec<SplitRow>,
     /// The completed splits, oldest first.
     pub completed: Vec<SplitRow>,
     /// The first and last slot of each shard, in order of shard id.

@@ -1,12 +1,13 @@
 //! The commands of a split, sent to its parent shard.
 //!
-//! Owns: how each step of a split reaches the parent.
-//! Must not know: the order of the steps, or the cluster metadata.
+//! Owns: how each step of a split reaches the parent, and the removal of aborted splits.
+//! Must not know: when a step is due.
 //! Invariants: requests are routed by the parent's first slot, which never changes, so they reach the parent with any slot table;
 //! every command can be repeated.
 
+use messenger_base::rpc::meta::MetaClient;
 use messenger_proto::error::Refusal;
-use messenger_proto::meta::ClusterState;
+use messenger_proto::meta::{ClusterState, EndSplit, MetaCommand};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::slot::Slot;
 use messenger_proto::split::{AbortSplit, CommitSplit, Extent, ExtentQuery, PrepareSplit, Split};
@@ -24,11 +25,27 @@ pub struct Parent<'a> {
 }
 
 impl<'a> Parent<'a> {
-    /// The parent of the split in progress, if there is one.
+    /// The parents of the splits in progress, oldest first.
     #[must_use]
-    pub fn of(router: &'a Router, record: &ClusterState) -> Option<Self> {
-        let split = record.splitting?;
-        Some(Self { router, split, slots: record.slot_table()?.slots_of(split.parent) })
+    pub fn all(router: &'a Router, record: &ClusterState) -> Vec<Self> {
+        let Some(table) = record.splitting.and_then(|_| record.slot_table()) else { return Vec::new() };
+        record.splits_in_progress().map(|split| Self { router, split, slots: table.slots_of(split.parent) }).collect()
+    }
+
+    /// Removes this split, which was aborted, from the record. Later splits are cancelled too, because their children's ids follow its.
+    ///
+    /// # Errors
+    /// The refusal of a later split's shard, or of the meta group.
+    pub async fn clear(&self, meta: &MetaClient, deadline: Instant) -> Result<(), Refusal> {
+        let parents = Self::all(self.router, &meta.record(deadline).await?);
+        let Some(position) = parents.iter().position(|parent| parent.split == self.split) else { return Ok(()) };
+        for parent in parents[position..].iter().rev() {
+            if parent.split != self.split {
+                parent.abort(deadline).await?;
+            }
+            meta.decide(MetaCommand::ClearSplit(EndSplit { split: parent.split }), deadline).await?;
+        }
+        Ok(())
     }
 
     fn slot(&self) -> Slot {

@@ -45,6 +45,7 @@ pub fn record(addresses: &[SocketAddr], replicas: &[u64]) -> ClusterState {
         signing_secrets: vec![],
         splits: Vec::new(),
         splitting: None,
+        concurrent_splits: Vec::new(),
         auto_split: false,
     }
 }

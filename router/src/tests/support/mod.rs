@@ -272,6 +272,7 @@ pub fn state(nodes: u64, shards: &[&[u64]]) -> Arc<ClusterState> {
         signing_secrets: Vec::new(),
         splits: Vec::new(),
         splitting: None,
+        concurrent_splits: Vec::new(),
         auto_split: false,
     })
 }

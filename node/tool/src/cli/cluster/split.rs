@@ -60,8 +60,11 @@ pub(super) struct SplitArgs {
     /// Maximum time to wait, such as 90s, 15m or 2h [default: no limit]
     #[arg(long, value_name = "TIME", conflicts_with = "no_wait", value_parser = token::ttl)]
     timeout: Option<Duration>,
-    /// Cancel the shard's split in progress
-    #[arg(long, conflicts_with_all = ["at", "no_wait", "timeout"])]
+    /// Begin even if shards on other nodes are splitting; splits finish in the order in which they began
+    #[arg(long)]
+    concurrent: bool,
+    /// Cancel the shard's split in progress, and all splits that began after it
+    #[arg(long, conflicts_with_all = ["at", "concurrent", "no_wait", "timeout"])]
     cancel: bool,
     #[command(flatten)]
     change: ChangeArgs,
@@ -99,8 +102,10 @@ pub(super) async fn split(args: &SplitArgs) -> Result<(), CliError> {
         Some(at) => at,
         None => default_slot(&list(&change.admin).await?, *shard),
     };
-    let resume = format!("`messenger cluster split {shard} --at {at}`");
-    let begun = change.admin.ask(&Call::new(Method::POST, format!("/admin/shards/{shard}/split?at={at}"))).await;
+    let (flag, parameter) = if args.concurrent { (" --concurrent", "&concurrent=true") } else { ("", "") };
+    let resume = format!("`messenger cluster split {shard} --at {at}{flag}`");
+    let begun =
+        change.admin.ask(&Call::new(Method::POST, format!("/admin/shards/{shard}/split?at={at}{parameter}"))).await;
     let mut row: SplitRow = begun.map_err(|error| with_advice(error, &resume))?.read()?;
     if !args.no_wait && row.state != SplitState::Done {
         let continues = format!("the split of shard {shard} continues: resume waiting with {resume}");
@@ -136,7 +141,7 @@ async fn list(admin: &AdminArgs) -> Result<Splits, CliError> {
 
 /// The slot of the shard's split in progress, or else its middle. For an unknown shard, the cluster reports the error.
 fn default_slot(splits: &Splits, shard: u32) -> u32 {
-    let current = splits.current.as_ref().filter(|row| row.shard == shard).map(|row| row.at);
+    let current = splits.current.iter().chain(&splits.concurrent).find(|row| row.shard == shard).map(|row| row.at);
     let middle = |[first, last]: &[u16; 2]| u32::from(*first).midpoint(u32::from(*last) + 1);
     current.or_else(|| splits.slots.get(shard as usize).map(middle)).unwrap_or(0)
 }
@@ -147,12 +152,12 @@ async fn until_done(change: &ChangeArgs, begun: &SplitRow, bar: &ProgressBar) ->
     let (mut pause, mut answered, mut printed) = (ASK_FIRST, Instant::now(), Instant::now());
     loop {
         match list(&admin).await {
-            Ok(Splits { current, completed, .. }) => {
+            Ok(Splits { current, concurrent, completed, .. }) => {
                 if let Some(done) = completed.into_iter().find(is_same) {
                     return Ok(done);
                 }
                 let cancelled = || CliError::Failed(format!("the split of shard {} was cancelled", begun.shard));
-                let row = current.filter(is_same).ok_or_else(cancelled)?;
+                let row = current.into_iter().chain(concurrent).find(is_same).ok_or_else(cancelled)?;
                 answered = Instant::now();
                 bar.set_position(row.percent.into());
                 if bar.is_hidden() && change.output == Output::Text && printed.elapsed() >= LINE_EVERY {
@@ -189,8 +194,8 @@ fn row_text(row: &SplitRow) -> String {
 
 /// The line about splits in the cluster status.
 pub(super) fn status_text(splits: &SplitsRow) -> String {
-    let current = splits.current.as_ref().map(|row| format!("; {}", row_text(row)));
-    format!("{}{}", auto_text(splits.auto_split), current.unwrap_or_default())
+    let rows = splits.current.iter().chain(&splits.concurrent).map(row_text);
+    std::iter::once(auto_text(splits.auto_split).to_owned()).chain(rows).collect::<Vec<_>>().join("; ")
 }
 
 #[cfg(test)]
@@ -204,7 +209,8 @@ mod tests {
     #[test]
     fn the_default_slot_is_that_of_the_split_in_progress_or_the_middle() {
         let slots = vec![[0, 8_191], [8_192, 16_383]];
-        let splits = Splits { auto_split: false, current: Some(preparing()), completed: vec![], slots };
+        let splits =
+            Splits { auto_split: false, current: Some(preparing()), concurrent: vec![], completed: vec![], slots };
         assert_eq!([0, 1, 2].map(|shard| default_slot(&splits, shard)), [4_096, 9_000, 0]);
     }
 
@@ -212,7 +218,7 @@ mod tests {
     fn the_status_names_the_nodes_that_a_split_waits_for() {
         assert_eq!(status_text(&SplitsRow::default()), "automatic splitting is off");
         assert_eq!(
-            status_text(&SplitsRow { auto_split: true, current: Some(preparing()) }),
+            status_text(&SplitsRow { auto_split: true, current: Some(preparing()), concurrent: vec![] }),
             "automatic splitting is on; shard 1 is splitting at slot 9000 into new shard 2: 40% copied, waiting for nodes 2, 3"
         );
     }

@@ -2,8 +2,9 @@
 //!
 //! Owns: which split may begin, how the record lists its child, and the switch for automatic splits.
 //! Must not know: when a shard should split, or how far the parent's log has got.
-//! Invariants: one split is in progress at a time; the record always has a valid slot table; no replica ever initializes a child's
-//! group, because it inherits its members from the parent; repeating a command changes nothing.
+//! Invariants: only the oldest split finishes and only the newest is cleared, so shard ids have no gaps; the record always has a
+//! valid slot table; no replica ever initializes a child's group, because it inherits its members from the parent; repeating a
+//! command changes nothing.
 
 use super::{done, record, save};
 use crate::engine::step::{Step, Stop, refuse, refuse_field};
@@ -51,14 +52,18 @@ pub(super) fn begin<T: Tables>(step: &mut Step<'_, T>, op: &BeginSplit) -> Resul
         }
         _ => {}
     }
-    if let Some(other) = state.splitting {
+    if let Some(other) = state.split_blocking(parent) {
         let detail = format!("shard {} is splitting; wait for that split to finish, or cancel it", other.parent);
         return refuse(ErrorCode::Conflict, &detail);
     }
-    let Some(child) = u32::try_from(state.shards.len()).ok().filter(|shards| *shards < SHARDS_MAX) else {
+    let Some(child) = u32::try_from(state.shards_after_splits()).ok().filter(|shards| *shards < SHARDS_MAX) else {
         return refuse(ErrorCode::Conflict, &format!("the cluster has reached its limit of {SHARDS_MAX} shards"));
     };
-    state.splitting = Some(Split { number: state.epoch.saturating_add(1), parent, child: ShardId(child), at });
+    let split = Split { number: state.epoch.saturating_add(1), parent, child: ShardId(child), at };
+    match state.splitting {
+        None => state.splitting = Some(split),
+        Some(_) => state.concurrent_splits.push(split),
+    }
     save(step, state)
 }
 
@@ -76,6 +81,7 @@ pub(super) fn finish<T: Tables>(step: &mut Step<'_, T>, op: &EndSplit) -> Result
     let child = ShardPlacement { shard: op.split.child, replicas, first_members: Vec::new(), moved: true, held: false };
     state.shards.push(child);
     state.splits.push(op.split);
+    state.splitting = (!state.concurrent_splits.is_empty()).then(|| state.concurrent_splits.remove(0));
     save(step, state)
 }
 
@@ -85,10 +91,12 @@ pub(super) fn clear<T: Tables>(step: &mut Step<'_, T>, op: &EndSplit) -> Result<
     if state.splits.contains(&op.split) {
         return refuse(ErrorCode::Conflict, "the split is already complete");
     }
-    if state.splitting != Some(op.split) {
+    if !state.splits_in_progress().any(|split| split == op.split) {
         return Ok(replayed());
     }
-    state.splitting = None;
+    if state.concurrent_splits.pop().or_else(|| state.splitting.take()) != Some(op.split) {
+        return refuse(ErrorCode::Conflict, "a later split must be cancelled first");
+    }
     save(step, state)
 }
 

@@ -78,6 +78,7 @@ fn cluster(id: u8) -> ClusterState {
         signing_secrets: vec![],
         splits: Vec::new(),
         splitting: None,
+        concurrent_splits: Vec::new(),
         auto_split: false,
     }
 }

@@ -103,3 +103,32 @@ fn an_automatic_split_begins_only_while_automatic_splitting_is_on() {
     let state = meta.state().unwrap();
     assert!(!state.auto_split && state.splitting.is_some());
 }
+
+#[test]
+fn splits_on_disjoint_nodes_run_concurrently_and_leave_no_gap_in_the_shard_ids() {
+    // Shard 15 is on the node of shard 0.
+    let shards = (0..16).map(|shard| placement(shard, &[u64::from(shard) % 15 + 1])).collect();
+    let nodes = (1..=15).map(node).collect();
+    let mut meta = bootstrapped(ClusterState { version: Version::NINE, nodes, shards, ..cluster(1) });
+    let halve = |shard| begin(shard, shard * 1_024 + 512);
+    meta.run(halve(0)).unwrap();
+    assert!(meta.run(halve(15)).unwrap_err().detail.contains("shard 0 is splitting"));
+    for shard in 1..8 {
+        assert!(!meta.run(halve(shard)).unwrap().replayed && meta.run(halve(shard)).unwrap().replayed);
+    }
+    assert_eq!(code(meta.run(halve(8))), ErrorCode::Conflict, "eight at a time");
+
+    let splits: Vec<Split> = meta.state().unwrap().splits_in_progress().collect();
+    for out_of_turn in [finish(splits[1]), clear(splits[0]), clear(splits[6])] {
+        assert_eq!(code(meta.run(out_of_turn)), ErrorCode::Conflict);
+    }
+    meta.run(clear(splits[7])).unwrap();
+    meta.run(finish(splits[0])).unwrap();
+    meta.run(halve(15)).unwrap();
+    while let Some(split) = meta.state().unwrap().splitting {
+        meta.run(finish(split)).unwrap();
+    }
+    let state = meta.state().unwrap();
+    assert!(state.shards.iter().map(|placed| placed.shard.0).eq(0..24));
+    assert_eq!(state.slot_table().unwrap().slots_of(ShardId(23)), 15_872..16_384);
+}
