@@ -305,7 +305,7 @@ fn assemble(
     .map_err(|error| BootError::Runtime(error.to_string()))?;
     // It is made once.
     let _ = recorded.set(host.record());
-    tokio::spawn(crate::control::peers::follow(peers, host.record()));
+    tokio::spawn(crate::control::peers::follow(host.node(), peers, host.record()));
     let settings = Arc::new(OwnSettings::new(compared_settings(config)?, config.joins(), host.record()));
     sessions.report(Arc::clone(&settings));
     let handler = NodeHandler::new(host.clone(), links.clone(), Arc::clone(&sessions) as _, readiness.clone(), main);

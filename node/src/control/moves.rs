@@ -103,12 +103,12 @@ impl Moves {
         self.meta.record(Instant::now() + META_WITHIN).await.ok()
     }
 
-    /// Whether a shard's leader says that this node is no member of its group.
+    /// Whether a shard's leader is on one of the shard's intended nodes, and reports that this node is not a member of its group.
     async fn has_no_part(&self, record: &ClusterState, shard: ShardId) -> bool {
         let this = self.host.node();
-        let present = record.nodes.iter().filter(|node| node.state != NodeState::Removed && node.id != this);
+        let Some(placed) = record.shards.get(shard.0 as usize) else { return false };
         let ask = |node: NodeId| async move { self.ask(node, NodeCall::Members(MembersQuery { shard })).await };
-        let answers: Vec<Option<GroupMembers>> = join_all(present.map(|node| ask(node.id))).await;
+        let answers: Vec<Option<GroupMembers>> = join_all(placed.replicas.iter().copied().map(ask)).await;
         let mut answers = answers.into_iter().flatten().peekable();
         answers.peek().is_some()
             && answers.all(|members| !members.voters.contains(&this) && !members.learners.contains(&this))

@@ -7,15 +7,20 @@
 use messenger_base::config::Config;
 use messenger_proto::ids::NodeId;
 use messenger_proto::meta::{ClusterState, NodeState};
+use messenger_proto::version::Version;
 use messenger_raft::transport::{Peer, Peers};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::watch;
+
+/// The largest cluster in which all links stay open. Nearly all of them are in use at that size.
+const FULLY_LINKED_MAX: usize = 6;
 
 /// The nodes the configuration names.
 #[must_use]
 pub fn of_config(config: &Config) -> Peers {
     let peer = |peer: &messenger_base::config::PeerConfig| {
-        (NodeId(peer.id), Peer { addr: peer.peer_addr.to_string(), store: None, run: None })
+        (NodeId(peer.id), Peer { addr: peer.peer_addr.to_string(), store: None, run: None, on_demand: false })
     };
     config.cluster.nodes.iter().map(peer).collect()
 }
@@ -23,15 +28,32 @@ pub fn of_config(config: &Config) -> Peers {
 /// The nodes of a cluster's record.
 pub fn of_record(state: &ClusterState) -> Peers {
     let present = state.nodes.iter().filter(|node| node.state != NodeState::Removed);
-    present.map(|node| (node.id, Peer { addr: node.peer_addr.clone(), store: node.store, run: node.run })).collect()
+    present
+        .map(|node| {
+            (node.id, Peer { addr: node.peer_addr.clone(), store: node.store, run: node.run, on_demand: false })
+        })
+        .collect()
 }
 
-/// Keeps the list as the record says, as long as there is one.
-pub async fn follow(peers: watch::Sender<Arc<Peers>>, mut record: watch::Receiver<Arc<ClusterState>>) {
+/// The same, with links on demand in a large cluster. Links between the replicas of a shard stay open, so that elections are fast.
+fn seen_from(this: NodeId, state: &ClusterState) -> Peers {
+    let mut peers = of_record(state);
+    if state.version >= Version::NINE && peers.len() > FULLY_LINKED_MAX {
+        let shared = state.shards.iter().filter(|placed| placed.replicas.contains(&this));
+        let replicas: BTreeSet<&NodeId> = shared.flat_map(|placed| &placed.replicas).collect();
+        for (node, peer) in &mut peers {
+            peer.on_demand = !replicas.contains(node);
+        }
+    }
+    peers
+}
+
+/// Updates the list whenever the record changes.
+pub async fn follow(this: NodeId, peers: watch::Sender<Arc<Peers>>, mut record: watch::Receiver<Arc<ClusterState>>) {
     loop {
         let state = Arc::clone(&record.borrow_and_update());
         if state.epoch > 0 {
-            peers.send_replace(Arc::new(of_record(&state)));
+            peers.send_replace(Arc::new(seen_from(this, &state)));
         }
         if record.changed().await.is_err() {
             return;

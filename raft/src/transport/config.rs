@@ -26,6 +26,8 @@ pub struct TransportConfig {
     pub keepalive_interval: Duration,
     /// To the answer of a ping; longer than a saturated node may stall.
     pub keepalive_timeout: Duration,
+    /// The interval between two checks of a link that opens on demand. It closes if it was not used in between.
+    pub idle_after: Duration,
     /// The first wait before connecting again; doubles, with jitter.
     pub backoff_min: Duration,
     /// The longest such wait: a peer that is back is found within it.
@@ -82,6 +84,7 @@ impl Default for TransportConfig {
             connect_timeout: Duration::from_secs(3),
             keepalive_interval: Duration::from_secs(2),
             keepalive_timeout: Duration::from_secs(4),
+            idle_after: Duration::from_secs(20),
             backoff_min: Duration::from_millis(20),
             backoff_max: Duration::from_millis(500),
             queued_frames: 8_192,

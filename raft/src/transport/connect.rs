@@ -3,10 +3,11 @@
 //! Owns: dialling, the handshake, opening the lanes, noticing the end, and the wait before the next attempt.
 //! Must not know: what is called.
 //! Invariants: a connection is published only after both ends know each other, and withdrawn before anything else
-//! happens to it; attempts never stop while the peer is listed, and never come faster than the backoff.
+//! happens to it; attempts continue while the peer is listed and needed, and never come faster than the backoff.
 
 use super::batch::{BatchLimits, batches};
 use super::config::{MESSAGE_MAX, TransportConfig};
+use super::demand::{Demand, Link, Slot};
 use super::identity::{Mismatch, Peer, Peers, stamp};
 use super::lane::{LaneSender, Outgoing, Pending, lane};
 use super::method::Lane;
@@ -48,9 +49,6 @@ impl Connection {
         &self.lanes[lane.index()]
     }
 }
-
-/// Where a peer's connection is found while there is one.
-pub(crate) type Slot = watch::Sender<Option<Arc<Connection>>>;
 
 /// Why there is no connection.
 #[derive(Debug, thiserror::Error)]
@@ -97,11 +95,12 @@ pub(crate) struct Shared {
 }
 
 /// The task that keeps one peer's connection.
-pub(crate) struct Keeper {
+pub(super) struct Keeper {
     pub(crate) shared: Arc<Shared>,
     pub(crate) node: NodeId,
     pub(crate) peer: watch::Receiver<Peer>,
     pub(crate) slot: Arc<Slot>,
+    pub(crate) demand: Arc<Demand>,
     pub(crate) tried: watch::Sender<Tried>,
     pub(crate) stop: CancellationToken,
 }
@@ -116,7 +115,9 @@ struct Published<'a> {
 
 impl Drop for Published<'_> {
     fn drop(&mut self) {
-        self.slot.send_replace(None);
+        if self.slot.borrow().is_open() {
+            self.slot.send_replace(Link::Down);
+        }
         self.connection.ended.cancel();
         for lane in &self.connection.lanes {
             lane.close();
@@ -128,7 +129,24 @@ impl Drop for Published<'_> {
 }
 
 impl Keeper {
+    /// Every link connects at first, because the handshake detects whether this node runs on an outdated data directory.
     pub(crate) async fn run(mut self) {
+        let (demand, slot, mut peer) = (self.demand.clone(), self.slot.clone(), self.peer.clone());
+        let idle_after = self.shared.config.idle_after;
+        loop {
+            tokio::select! {
+                () = self.keep_connected() => return,
+                () = demand.close_when_unused(&slot, &mut peer, idle_after) => {}
+            }
+            tokio::select! {
+                () = self.stop.cancelled() => return,
+                () = demand.resumed() => {}
+                _ = peer.wait_for(|peer| !peer.on_demand) => {}
+            }
+        }
+    }
+
+    async fn keep_connected(&mut self) {
         let mut failures = 0_u32;
         let mut said = String::new();
         let mut rival_since = None;
@@ -140,6 +158,7 @@ impl Keeper {
                 () = self.stop.cancelled() => return,
                 result = self.connect_and_serve(&peer) => result.err(),
             };
+            self.slot.send_replace(Link::Down);
             if self.peer.has_changed().is_err() {
                 return;
             }
@@ -163,6 +182,8 @@ impl Keeper {
             return;
         };
         self.tried.send_replace(Tried::Rival);
+        // The attempts must continue until this is resolved.
+        self.demand.begin_use();
         if rival_since.get_or_insert_with(Instant::now).elapsed() > RIVAL_MAX {
             self.shared.supplanted.send_replace(Some(why.clone()));
         }
@@ -247,7 +268,7 @@ impl Keeper {
             self.open_lane(&mut client, third, &found).await?,
         ];
         let connection = Arc::new(Connection { lanes: senders, streams, ended: CancellationToken::new() });
-        self.slot.send_replace(Some(connection.clone()));
+        self.slot.send_replace(Link::Open(connection.clone()));
         self.tried.send_replace(Tried::Yes);
         Ok((Published { slot: &self.slot, connection, pending, heard }, incoming, store))
     }
@@ -415,7 +436,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_peer_that_moved_is_told_from_one_that_is_gone() {
-        let peer = Peer { addr: "here:1".into(), store: Some(StoreId([1; 16])), run: None };
+        let peer = Peer { addr: "here:1".into(), store: Some(StoreId([1; 16])), run: None, on_demand: false };
         let (list, listed) = watch::channel(peer.clone());
         let watching = |connected| moved(listed.clone(), &peer, connected);
         list.send_replace(Peer { store: None, ..peer.clone() });

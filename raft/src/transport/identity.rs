@@ -26,6 +26,8 @@ pub struct Peer {
     pub store: Option<StoreId>,
     /// The run in which it last checked in, as far as that is known.
     pub run: Option<Run>,
+    /// Whether the link to it closes while it is unused.
+    pub on_demand: bool,
 }
 
 /// The nodes to keep links with; this node itself may be among them and is passed over.
@@ -256,7 +258,7 @@ mod tests {
     }
 
     fn check(theirs: &Identity, expected: Option<u64>) -> Result<NodeId, Mismatch> {
-        let registered = Peer { addr: String::new(), store: Some(StoreId([2; 16])), run: None };
+        let registered = Peer { addr: String::new(), store: Some(StoreId([2; 16])), run: None, on_demand: false };
         let peers = Peers::from([(NodeId(2), registered)]);
         identity(1, 1, 1).check(&hello_of(theirs), Versions::FIRST, &peers, expected.map(NodeId)).map(|met| met.node)
     }

@@ -2,23 +2,23 @@
 //!
 //! Owns: which peers are linked, and finding the connection a call goes out on.
 //! Must not know: what is called, or how a connection is kept.
-//! Invariants: exactly the listed peers are linked, one connection each; a call to a peer without one fails at once.
+//! Invariants: exactly the listed peers are linked, one connection each; a call to an unreachable peer fails at once.
 
 use super::config::TransportConfig;
-use super::connect::{Connection, Keeper, Shared, Slot, Tried};
+use super::connect::{Connection, Keeper, Shared, Tried};
+use super::demand::{Demand, InUse, Link, Slot};
 use super::identity::{Peer, Peers, stamp};
 use super::lane::{self, Answer, Call, LinkError, NotQueued};
 use super::method::{Lane, Method};
 use super::runs::Runs;
 use super::subscribe;
 use crate::clock::HybridClock;
-use crate::types::{GroupId, Identity};
+use crate::types::{GroupId, Identity, META_GROUP};
 use arc_swap::ArcSwap;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use futures_util::stream::BoxStream;
 use messenger_proto::ids::{NodeId, ShardId};
-use messenger_proto::rpc::pb::peer_client::PeerClient;
 use messenger_proto::rpc::{InterestChange, StreamItem};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -26,15 +26,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tonic::metadata::MetadataMap;
-use tonic::transport::Channel;
+
+/// How long a call waits for a dormant link to open, in addition to the round trips that this takes.
+const OPEN_WITHIN: Duration = Duration::from_secs(1);
 
 /// A linked peer.
 struct Linked {
     peer: watch::Sender<Peer>,
     slot: Arc<Slot>,
+    demand: Arc<Demand>,
     tried: watch::Sender<Tried>,
     _stop: DropGuard,
 }
@@ -94,8 +97,8 @@ impl Links {
     /// Calls a peer and waits for its answer, at most until `deadline`.
     ///
     /// # Errors
-    /// [`LinkError`], which says whether the call can have had effects. Without a connection, or with the lane at its
-    /// bounds, the call fails at once.
+    /// [`LinkError`], which says whether the call can have had effects. If the peer is unreachable or the lane is
+    /// full, the call fails at once.
     pub async fn call(
         &self,
         node: NodeId,
@@ -105,13 +108,21 @@ impl Links {
         body: Bytes,
         deadline: Instant,
     ) -> Result<Bytes, LinkError> {
-        let connection = self.connection(node)?;
+        let (connection, _in_use) = self.connect(node, deadline).await?;
         let call = Call { method, group, body, deadline };
         let answer = connection.lane(lane).try_submit(call).map_err(|error| match error {
             NotQueued::Full => lane::full(),
             NotQueued::Never(error) => error,
         })?;
         drop(connection);
+        answer.until(deadline).await
+    }
+
+    /// Pings a peer over an open link, without keeping the link open.
+    pub(super) async fn ping(&self, node: NodeId, deadline: Instant) -> Result<Bytes, LinkError> {
+        let link = self.linked(node)?.slot.borrow().clone();
+        let call = Call { method: Method::Ping, group: META_GROUP, body: Bytes::new(), deadline };
+        let answer = open(node, link)?.lane(Lane::Priority).submit(call).await?;
         answer.until(deadline).await
     }
 
@@ -131,14 +142,14 @@ impl Links {
     /// Whether there is a connection to the peer right now.
     #[cfg(test)]
     pub(super) fn is_connected(&self, node: NodeId) -> bool {
-        self.connection(node).is_ok()
+        self.connected().contains(&node)
     }
 
     /// The peers there is a connection to right now.
     #[must_use]
     pub fn connected(&self) -> Vec<NodeId> {
         let linked = self.0.linked.load();
-        linked.iter().filter(|(_, linked)| linked.slot.borrow().is_some()).map(|(node, _)| *node).collect()
+        linked.iter().filter(|(_, linked)| linked.slot.borrow().is_open()).map(|(node, _)| *node).collect()
     }
 
     /// Whether there are peers, and a connection to none of them.
@@ -159,7 +170,7 @@ impl Links {
                     Some(linked) => {
                         let mut slot = linked.slot.subscribe();
                         // Gone only with the peer, and then the list changes.
-                        if slot.wait_for(|connection| connection.is_some() == wanted).await.is_ok() {
+                        if slot.wait_for(|link| link.is_open() == wanted).await.is_ok() {
                             return;
                         }
                     }
@@ -170,7 +181,7 @@ impl Links {
                 let _ = followed.changed().await;
             }
         };
-        tokio::time::timeout_at(deadline, reached).await.is_ok()
+        timeout_at(deadline, reached).await.is_ok()
     }
 
     /// Waits until each listed peer that can be reached `within` this time has said what it knows of this node, and hears it
@@ -228,25 +239,37 @@ impl Links {
 
     /// Queues an append or whatever else may wait for room until its deadline.
     pub(crate) async fn submit(&self, node: NodeId, lane: Lane, call: Call) -> Result<Answer, LinkError> {
-        let connection = self.connection(node)?;
+        let (connection, _in_use) = self.connect(node, call.deadline).await?;
         connection.lane(lane).submit(call).await
     }
 
-    /// Queues it if there is room right now; `Err(None)` when there is none.
+    /// Queues a call without waiting. Returns `Err(None)` if the lane is full or the link is dormant.
     pub(crate) fn try_submit(&self, node: NodeId, lane: Lane, call: Call) -> Result<Answer, Option<LinkError>> {
-        let connection = self.connection(node).map_err(Some)?;
-        connection.lane(lane).try_submit(call).map_err(|error| match error {
+        let linked = self.linked(node)?;
+        linked.demand.begin_use();
+        let link = linked.slot.borrow().clone();
+        if matches!(link, Link::Dormant) {
+            return Err(None);
+        }
+        open(node, link)?.lane(lane).try_submit(call).map_err(|error| match error {
             NotQueued::Full => None,
             NotQueued::Never(error) => Some(error),
         })
     }
 
-    pub(crate) fn client(&self, node: NodeId) -> Result<PeerClient<Channel>, LinkError> {
-        self.connection(node).map(|connection| connection.streams.clone())
-    }
-
-    pub(crate) fn client_and_end(&self, node: NodeId) -> Result<(PeerClient<Channel>, CancellationToken), LinkError> {
-        self.connection(node).map(|connection| (connection.streams.clone(), connection.ended.clone()))
+    /// The connection to a peer. Opens the link if it is dormant.
+    pub(super) async fn connect(&self, node: NodeId, deadline: Instant) -> Result<(Arc<Connection>, InUse), LinkError> {
+        let linked = self.linked(node)?;
+        let in_use = linked.demand.begin_use();
+        let mut link = linked.slot.borrow().clone();
+        if matches!(link, Link::Dormant) {
+            let mut slot = linked.slot.subscribe();
+            let deadline = deadline.min(Instant::now() + OPEN_WITHIN + self.round_trip() * 8);
+            // Boxed, because every call would otherwise reserve memory for it.
+            let _ = Box::pin(timeout_at(deadline, slot.wait_for(|link| !matches!(link, Link::Dormant)))).await;
+            link = slot.borrow().clone();
+        }
+        Ok((open(node, link)?, in_use))
     }
 
     pub(crate) fn stamp(&self, to: NodeId, metadata: &mut MetadataMap) {
@@ -262,13 +285,9 @@ impl Links {
         self.0.sessions.fetch_add(1, Ordering::Relaxed)
     }
 
-    fn connection(&self, node: NodeId) -> Result<Arc<Connection>, LinkError> {
-        let linked = self.0.linked.load();
-        let Some(linked) = linked.get(&node) else {
-            return Err(LinkError::NotSent(format!("node {node} is not a known peer")));
-        };
-        let connection = linked.slot.borrow().clone();
-        connection.ok_or_else(|| LinkError::NotSent(format!("no connection to node {node}")))
+    fn linked(&self, node: NodeId) -> Result<Arc<Linked>, LinkError> {
+        let linked = self.0.linked.load().get(&node).cloned();
+        linked.ok_or_else(|| LinkError::NotSent(format!("node {node} is not a known peer")))
     }
 
     fn follow(&self, peers: &Peers) {
@@ -298,7 +317,7 @@ impl Links {
 
     fn link(&self, node: NodeId, peer: Peer) -> Arc<Linked> {
         let (peer, known) = watch::channel(peer);
-        let slot = Arc::new(watch::channel(None).0);
+        let (slot, demand) = (Arc::new(Slot::new(Link::Down)), Arc::<Demand>::default());
         let stop = self.0.stop.child_token();
         let tried = watch::Sender::new(Tried::NotYet);
         let keeper = Keeper {
@@ -306,10 +325,18 @@ impl Links {
             node,
             peer: known,
             slot: slot.clone(),
+            demand: demand.clone(),
             tried: tried.clone(),
             stop: stop.clone(),
         };
         tokio::spawn(keeper.run());
-        Arc::new(Linked { peer, slot, tried, _stop: stop.drop_guard() })
+        Arc::new(Linked { peer, slot, demand, tried, _stop: stop.drop_guard() })
+    }
+}
+
+fn open(node: NodeId, link: Link) -> Result<Arc<Connection>, LinkError> {
+    match link {
+        Link::Open(connection) => Ok(connection),
+        Link::Dormant | Link::Down => Err(LinkError::NotSent(format!("no connection to node {node}"))),
     }
 }

@@ -18,6 +18,7 @@ mod commits;
 mod config;
 mod confirm;
 mod connect;
+mod demand;
 mod identity;
 mod inbound;
 mod lane;

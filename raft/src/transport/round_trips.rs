@@ -7,11 +7,8 @@
 
 use super::lane::LinkError;
 use super::links::Links;
-use super::method::{Lane, Method};
 use crate::clock::HybridClock;
 use crate::metric_names::{ROUND_TRIP_EXCEEDED, ROUND_TRIP_SECONDS, VOTE_REQUESTS};
-use crate::types::META_GROUP;
-use bytes::Bytes;
 use futures_util::future::join_all;
 use messenger_proto::ids::NodeId;
 use metrics::{counter, gauge};
@@ -100,7 +97,7 @@ fn take_turn(peers: &mut Vec<NodeId>, last: &mut NodeId) -> Vec<NodeId> {
 
 async fn ping(links: &Links, peer: NodeId) -> Option<(NodeId, Duration)> {
     let sent = Instant::now();
-    match links.call(peer, Lane::Priority, Method::Ping, META_GROUP, Bytes::new(), sent + PING_TIMEOUT).await {
+    match links.ping(peer, sent + PING_TIMEOUT).await {
         // An earlier release rejects the method, which takes the same time.
         Ok(_) | Err(LinkError::Refused(_)) => Some((peer, sent.elapsed())),
         Err(_) => None,

@@ -94,7 +94,10 @@ pub(crate) async fn send<S: SnapshotStore>(
 ) -> Result<Vote, SendError> {
     let stall = links.config().snapshot_stall;
     // Before anything is read for it: whoever is gone is tried again and again.
-    let mut client = links.client(to)?;
+    let (mut client, _in_use) = links
+        .connect(to, Instant::now() + stall)
+        .await
+        .map(|(connection, in_use)| (connection.streams.clone(), in_use))?;
     let source = store.source(group, vote.leader_id, data).await?;
     let begun = Instant::now();
     let header = SnapshotHeader { group: group.0, vote: (&vote).into() };

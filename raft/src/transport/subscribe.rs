@@ -33,7 +33,8 @@ pub(crate) async fn open(
     shard: ShardId,
     deadline: Instant,
 ) -> Result<(mpsc::Sender<InterestChange>, BoxStream<'static, StreamItem>), LinkError> {
-    let (mut client, closed) = links.client_and_end(node)?;
+    let (connection, in_use) = links.connect(node, deadline).await?;
+    let (mut client, closed) = (connection.streams.clone(), connection.ended.clone());
     let (changes, wanted) = mpsc::channel::<InterestChange>(CHANGES);
     let first = SubscribeRequest { shard: shard.0, interest: Bytes::new() };
     let rest = ReceiverStream::new(wanted)
@@ -49,7 +50,7 @@ pub(crate) async fn open(
     let items =
         response.into_inner().map_ok(|message| stream::iter(message.items.into_iter().map(decoded))).try_flatten();
     // The first error is the end.
-    let items = items.scan((), |(), item| ready(item.ok())).take_until(closed.cancelled_owned());
+    let items = items.scan(in_use, |_, item| ready(item.ok())).take_until(closed.cancelled_owned());
     Ok((changes, items.boxed()))
 }
 

@@ -29,6 +29,8 @@ const ZONES: u16 = 3;
 const PEER_PORT: u16 = 10_001;
 /// Long enough for delayed acknowledgements to be written, and then for groups to become quiescent.
 const QUIET_AFTER: Duration = Duration::from_secs(12);
+/// Long enough for unused links to close as well, which they do from version 9.
+const LINKS_CLOSED_AFTER: Duration = Duration::from_secs(50);
 /// How long leaders may take to move into place, in seconds.
 const SETTLE_SECONDS_MAX: u32 = 120;
 /// The meta group starts with every node as a voter, and then shrinks to this many.
@@ -51,7 +53,7 @@ pub(super) fn measure(home: &Path, nodes: u16, setup: Setup) -> io::Result<Figur
     let clients = world.live(async move {
         assert_eq!(settle(&endpoints).await["version"], setup.version, "the requested version is active");
         let clients = Clients::connect(&endpoints, setup).await;
-        sleep(QUIET_AFTER).await;
+        sleep(if setup.version >= Version::NINE.0 { LINKS_CLOSED_AFTER } else { QUIET_AFTER }).await;
         clients
     });
     let length = Duration::from_secs(setup.seconds.into());

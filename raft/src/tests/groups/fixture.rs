@@ -115,7 +115,9 @@ impl Node {
         let identity = known.unwrap_or_else(|| store.create_identity(cluster, NodeId(id)).unwrap());
         let peers: Peers = (1..)
             .zip(addresses)
-            .map(|(node, address)| (NodeId(node), Peer { addr: address.to_string(), store: None, run: None }))
+            .map(|(node, address)| {
+                (NodeId(node), Peer { addr: address.to_string(), store: None, run: None, on_demand: false })
+            })
             .collect();
         let (_, peers) = watch::channel(Arc::new(peers));
         let config = TransportConfig::default();

@@ -344,7 +344,7 @@ impl Drop for Node {
 }
 
 pub(super) fn peer(addr: &str) -> Peer {
-    Peer { addr: addr.to_owned(), store: None, run: None }
+    Peer { addr: addr.to_owned(), store: None, run: None, on_demand: false }
 }
 
 impl Node {

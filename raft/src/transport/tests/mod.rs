@@ -3,6 +3,7 @@
 mod appends;
 mod consensus;
 mod copies;
+mod demand;
 pub(super) mod fixture;
 mod links;
 mod memory;

@@ -18,6 +18,7 @@ use messenger_proto::node_settings::NodeSettings;
 use messenger_proto::rpc::{GossipExchange, LedShard};
 use rand::seq::IndexedRandom;
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::Notify;
@@ -35,6 +36,8 @@ const PROBES_MAX: usize = 64;
 const FANOUT: usize = 2;
 /// The shortest time between two such rounds.
 const SPREAD_PAUSE: Duration = Duration::from_millis(200);
+/// The number of healthy nodes that a process calls besides its successor. Each process has a different, stable choice.
+const NEIGHBORS: usize = 5;
 
 /// A node's view of the cluster; cheap to clone.
 #[derive(Debug, Clone)]
@@ -155,10 +158,18 @@ impl Gossip {
         Some(())
     }
 
+    /// Draws from all nodes, and replaces the healthy ones with neighbors, so that a healthy cluster needs few links.
     fn random_nodes(&self, count: usize) -> Vec<NodeId> {
-        let table = self.table();
-        let drawn = table.members().sample(&mut rand::rng(), count + 1);
-        drawn.copied().filter(|node| *node != table.own.version.node).take(count).collect()
+        let (table, random) = (self.table(), &mut rand::rng());
+        let own = table.own.version;
+        let is_healthy = |node: &NodeId| table.report(*node).is_some_and(|it| !it.version.suspected);
+        let mut others: Vec<NodeId> = table.members().iter().copied().filter(|node| *node != own.node).collect();
+        let mut drawn: Vec<NodeId> = others.sample(random, count).copied().filter(|node| !is_healthy(node)).collect();
+        others.retain(is_healthy);
+        others.sort_by_cached_key(|node| BuildHasherDefault::<DefaultHasher>::new().hash_one((own.process, node.0)));
+        others.truncate(NEIGHBORS);
+        drawn.extend(others.sample(random, count - drawn.len()));
+        drawn
     }
 
     fn edit<T>(&self, edit: impl FnOnce(&mut Table) -> T) -> T {
