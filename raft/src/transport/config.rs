@@ -62,7 +62,7 @@ pub struct TransportConfig {
     pub snapshot_pause: Duration,
     /// HTTP/2 window of one lane.
     pub lane_window: u32,
-    /// HTTP/2 window of one subscription: what waits at a slow subscriber.
+    /// The bytes of one subscription that can wait at a slow subscriber.
     pub subscription_window: u32,
     /// HTTP/2 window of a connection: more than its lanes' together, so that none can starve another; subscriptions,
     /// which may be left lying by the hundred, have a connection of their own.

@@ -13,6 +13,7 @@ use super::lane::{LaneSender, Outgoing, Pending, lane};
 use super::method::Lane;
 use super::refusals::lasting;
 use super::runs::{Heard, Runs};
+use super::subscribe::SharedStream;
 use super::tls::Wire;
 use crate::clock::HybridClock;
 use crate::types::Identity;
@@ -21,6 +22,7 @@ use hyper_util::rt::TokioIo;
 use messenger_proto::ids::{Millis, NodeId, StoreId};
 use messenger_proto::rpc::pb;
 use messenger_proto::rpc::pb::peer_client::PeerClient;
+use messenger_proto::version::Version;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -40,6 +42,8 @@ pub(crate) struct Connection {
     /// Snapshots and subscriptions travel on a second connection, made when first needed: what is left lying there
     /// fills its window, and must not keep a heartbeat's answer from fitting into this one's.
     pub(crate) streams: PeerClient<Channel>,
+    /// The stream that all subscriptions share; `None` if the peer does not support version 9.
+    pub(super) events: Option<SharedStream>,
     /// Set when the connection has ended.
     pub(crate) ended: CancellationToken,
 }
@@ -254,9 +258,10 @@ impl Keeper {
             .map_err(|error| dial_error(&error))?;
         let mut client =
             PeerClient::new(channel).max_decoding_message_size(MESSAGE_MAX).max_encoding_message_size(MESSAGE_MAX);
-        let Agreed { store, heard, found } = self.handshake(&mut client).await?;
-        let streams =
-            self.endpoint(&peer.addr, config.subscription_window)?.connect_with_connector_lazy(self.dialer(peer));
+        let Agreed { store, version, heard, found } = self.handshake(&mut client).await?;
+        let events = (version >= Version::NINE).then(SharedStream::default);
+        let window = if events.is_some() { config.lane_window } else { config.subscription_window };
+        let streams = self.endpoint(&peer.addr, window)?.connect_with_connector_lazy(self.dialer(peer));
         let streams =
             PeerClient::new(streams).max_decoding_message_size(MESSAGE_MAX).max_encoding_message_size(MESSAGE_MAX);
 
@@ -267,7 +272,7 @@ impl Keeper {
             self.open_lane(&mut client, second, &found).await?,
             self.open_lane(&mut client, third, &found).await?,
         ];
-        let connection = Arc::new(Connection { lanes: senders, streams, ended: CancellationToken::new() });
+        let connection = Arc::new(Connection { lanes: senders, streams, events, ended: CancellationToken::new() });
         self.slot.send_replace(Link::Open(connection.clone()));
         self.tried.send_replace(Tried::Yes);
         Ok((Published { slot: &self.slot, connection, pending, heard }, incoming, store))
@@ -317,7 +322,7 @@ impl Keeper {
         let heard = shared.runs.meet(&met, &theirs, &told).await?;
         shared.clock.observe(self.node, Millis(theirs.clock_ms), Millis(theirs.wall_ms));
         tracing::debug!(node = %self.node, version = %met.version, "peer handshake completed");
-        Ok(Agreed { store: met.store, heard, found })
+        Ok(Agreed { store: met.store, version: met.version, heard, found })
     }
 
     async fn open_lane(
@@ -373,6 +378,7 @@ impl Shared {
 struct Agreed {
     /// The peer's data directory.
     store: StoreId,
+    version: Version,
     heard: Option<Arc<Heard>>,
     /// The runs of this node that the peer knows.
     found: Vec<Bytes>,

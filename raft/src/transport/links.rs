@@ -280,7 +280,7 @@ impl Links {
         &self.0.shared.config
     }
 
-    /// A number for a stream of appends, unlike any other of this process.
+    /// An id for a stream of appends or a subscription, unique within this process.
     pub(crate) fn new_session(&self) -> u64 {
         self.0.sessions.fetch_add(1, Ordering::Relaxed)
     }

@@ -25,6 +25,7 @@ mod lane;
 mod links;
 mod listen;
 mod method;
+mod multiplex;
 mod network;
 mod pipeline;
 mod port;

@@ -10,6 +10,7 @@ use super::identity::{Met, Mismatch, Peers};
 use super::inbound::{Answers, Inbound};
 use super::links::Links;
 use super::listen::incoming;
+use super::multiplex::Multiplexer;
 use super::port::{Groups, LinkHandler};
 use super::refusals::Refusals;
 use super::runs::{Heard, Runs};
@@ -19,10 +20,11 @@ use super::tls::Caller;
 use super::traffic::Kind;
 use crate::clock::HybridClock;
 use crate::types::Identity;
-use futures_util::stream::BoxStream;
+use futures_util::stream::{self, BoxStream};
 use futures_util::{Stream, StreamExt};
 use messenger_proto::ids::{Millis, NodeId, ShardId};
 use messenger_proto::rpc::pb;
+use std::future::ready;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -170,6 +172,7 @@ impl<G: Groups, H: LinkHandler> PeerServer<G, H> {
 #[tonic::async_trait]
 impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
     type LinkStream = BoxStream<'static, Result<pb::Frames, Status>>;
+    type EventsStream = BoxStream<'static, Result<pb::ChannelFrames, Status>>;
     type SubscribeStream = BoxStream<'static, Result<pb::StreamItems, Status>>;
 
     async fn handshake(&self, request: Request<pb::Hello>) -> Result<Response<pb::Hello>, Status> {
@@ -223,6 +226,19 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
         Ok(Response::new(done))
     }
 
+    async fn events(
+        &self,
+        request: Request<Streaming<pb::ChannelFrames>>,
+    ) -> Result<Response<Self::EventsStream>, Status> {
+        let caller = self.admit(&request)?;
+        let (from, _) = self.meet(caller).await?;
+        let (multiplexer, outgoing) = Multiplexer::new(&self.config);
+        let (outgoing, closed) = self.tie(outgoing.map(Ok));
+        let incoming = subscribe::until_error(request.into_inner()).take_until(closed.cancelled_owned());
+        tokio::spawn(subscribe::serve(multiplexer, incoming, self.handler.clone(), from));
+        Ok(Response::new(outgoing))
+    }
+
     async fn subscribe(
         &self,
         request: Request<Streaming<pb::SubscribeRequest>>,
@@ -237,7 +253,9 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
         let (changes, wanted) = mpsc::channel(subscribe::CHANGES);
         let items = self.handler.subscribe(from, ShardId(first.shard), wanted).map_err(Status::failed_precondition)?;
         let (messages, closed) = self.tie(subscribe::messages(items, &self.config));
-        tokio::spawn(subscribe::take_changes(first.interest, requests, changes, closed));
+        let requests = stream::once(ready(first)).chain(subscribe::until_error(requests));
+        let encoded = requests.map(|request| request.interest).filter(|change| ready(!change.is_empty()));
+        tokio::spawn(closed.run_until_cancelled_owned(subscribe::take_changes(encoded.boxed(), changes)));
         Ok(Response::new(messages))
     }
 }

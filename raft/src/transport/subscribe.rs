@@ -6,25 +6,33 @@
 //! the other hears of it.
 
 use super::config::TransportConfig;
+use super::connect::Connection;
 use super::lane::LinkError;
 use super::links::Links;
+use super::multiplex::Multiplexer;
+use super::port::LinkHandler;
 use super::traffic::Kind;
 use bytes::Bytes;
-use futures_util::future::ready;
+use futures_util::future::{BoxFuture, ready};
 use futures_util::stream::{self, BoxStream};
-use futures_util::{FutureExt, Stream, StreamExt, TryStreamExt};
+use futures_util::{FutureExt, Stream, StreamExt};
 use messenger_proto::ids::{NodeId, ShardId};
-use messenger_proto::rpc::pb::{StreamItems, SubscribeRequest};
+use messenger_proto::rpc::pb::{ChannelFrames, StreamItems, SubscribeRequest};
 use messenger_proto::rpc::{InterestChange, StreamItem};
 use messenger_proto::wire::Wire;
+use std::sync::{Arc, Weak};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
-use tokio_util::sync::CancellationToken;
 use tonic::{Status, Streaming};
 
 /// Changes of interest that wait to be sent or taken.
 pub(crate) const CHANGES: usize = 64;
+
+/// The stream to a peer, while it has subscriptions. The lock is held while the stream opens.
+pub(super) type SharedStream = tokio::sync::Mutex<Weak<Multiplexer>>;
+
+type Encoded = BoxStream<'static, Bytes>;
 
 /// Opens a subscription at another node.
 pub(crate) async fn open(
@@ -34,60 +42,117 @@ pub(crate) async fn open(
     deadline: Instant,
 ) -> Result<(mpsc::Sender<InterestChange>, BoxStream<'static, StreamItem>), LinkError> {
     let (connection, in_use) = links.connect(node, deadline).await?;
-    let (mut client, closed) = (connection.streams.clone(), connection.ended.clone());
     let (changes, wanted) = mpsc::channel::<InterestChange>(CHANGES);
-    let first = SubscribeRequest { shard: shard.0, interest: Bytes::new() };
-    let rest = ReceiverStream::new(wanted)
-        .map(|change| SubscribeRequest { shard: 0, interest: change.to_wire().into() })
-        .inspect(|request| Kind::Interest.outbound().call(&request.interest));
+    let wanted = ReceiverStream::new(wanted).map(|change| Bytes::from(change.to_wire()));
+    let wanted = wanted.inspect(|change| Kind::Interest.outbound().call(change)).boxed();
     Kind::Subscribe.outbound().call(&[]);
-    let mut request = tonic::Request::new(stream::once(async { first }).chain(rest));
-    links.stamp(node, request.metadata_mut());
-    let response = timeout_at(deadline, client.subscribe(request))
-        .await
-        .map_err(|_| LinkError::Lost("deadline exceeded".into()))?
-        .map_err(|status| LinkError::Refused(status.message().into()))?;
-    let items =
-        response.into_inner().map_ok(|message| stream::iter(message.items.into_iter().map(decoded))).try_flatten();
-    // The first error is the end.
-    let items = items.scan(in_use, |_, item| ready(item.ok())).take_until(closed.cancelled_owned());
-    Ok((changes, items.boxed()))
-}
-
-fn decoded(item: Bytes) -> Result<StreamItem, Status> {
-    Kind::of_item(&item).inbound().call(&item);
-    StreamItem::decode_from(item).map_err(|_| {
-        tracing::warn!("malformed stream item; closing the subscription");
-        Status::internal("malformed")
-    })
-}
-
-/// Passes the changes a subscriber asks for to the source of its stream.
-pub(crate) async fn take_changes(
-    first: Bytes,
-    mut requests: Streaming<SubscribeRequest>,
-    changes: mpsc::Sender<InterestChange>,
-    closed: CancellationToken,
-) {
-    let reading = async {
-        let mut interest = first;
-        loop {
-            if !interest.is_empty() {
-                Kind::Interest.inbound().call(&interest);
-                let Ok(change) = InterestChange::decode_from(interest) else { return };
-                if changes.send(change).await.is_err() {
-                    return;
-                }
-            }
-            match requests.message().await {
-                Ok(Some(request)) => interest = request.interest,
-                _ => return,
-            }
-        }
+    let source = Source { links, node, connection: &connection };
+    let opening = match &connection.events {
+        Some(events) => source.open_channel(events, shard, wanted).boxed(),
+        None => source.open_stream(shard, wanted),
     };
-    tokio::select! {
-        () = reading => {}
-        () = closed.cancelled() => {}
+    let opened = timeout_at(deadline, opening).await.map_err(|_| LinkError::Lost("deadline exceeded".into()))?;
+    let items = opened.map_err(LinkError::Refused)?.scan(in_use, |_, item| ready(decoded(item)));
+    Ok((changes, items.take_until(connection.ended.clone().cancelled_owned()).boxed()))
+}
+
+/// The node at which a subscription is being opened.
+struct Source<'a> {
+    links: &'a Links,
+    node: NodeId,
+    connection: &'a Connection,
+}
+
+impl Source<'_> {
+    async fn open_channel(&self, events: &SharedStream, shard: ShardId, wanted: Encoded) -> Result<Encoded, String> {
+        let (writer, reader) = self.multiplexer(events).await?.open(self.links.new_session(), shard.0).await?;
+        tokio::spawn(writer.forward(wanted));
+        Ok(reader.into_stream().boxed())
+    }
+
+    async fn multiplexer(&self, events: &SharedStream) -> Result<Arc<Multiplexer>, String> {
+        let mut shared = events.lock().await;
+        if let Some(existing) = shared.upgrade().filter(|existing| !existing.has_ended()) {
+            return Ok(existing);
+        }
+        let (multiplexer, outgoing) = Multiplexer::new(self.links.config());
+        let response = self.connection.streams.clone().events(self.request(outgoing)).await;
+        let incoming = until_error(response.map_err(|status| status.message().to_owned())?.into_inner());
+        let mut incoming = incoming.take_until(self.connection.ended.clone().cancelled_owned()).boxed();
+        *shared = Arc::downgrade(&multiplexer);
+        let weak = shared.clone();
+        tokio::spawn(async move {
+            while let (message, Some(multiplexer)) = (incoming.next().await, weak.upgrade()) {
+                let Some(message) = message else { return multiplexer.end() };
+                multiplexer.receive(message, |_, _| Err("only the subscriber can open a channel".into()));
+            }
+        });
+        Ok(multiplexer)
+    }
+
+    /// Opens a separate stream, for a node that does not support version 9.
+    fn open_stream(
+        &self,
+        shard: ShardId,
+        wanted: impl Stream<Item = Bytes> + Send + 'static,
+    ) -> BoxFuture<'_, Result<Encoded, String>> {
+        let first = stream::once(ready(SubscribeRequest { shard: shard.0, interest: Bytes::new() }));
+        let requests = first.chain(wanted.map(|interest| SubscribeRequest { shard: 0, interest }));
+        Box::pin(async move {
+            let response = self.connection.streams.clone().subscribe(self.request(requests)).await;
+            let messages = until_error(response.map_err(|status| status.message().to_owned())?.into_inner());
+            Ok(messages.flat_map(|message| stream::iter(message.items)).boxed())
+        })
+    }
+
+    fn request<T>(&self, body: T) -> tonic::Request<T> {
+        let mut request = tonic::Request::new(body);
+        self.links.stamp(self.node, request.metadata_mut());
+        request
+    }
+}
+
+pub(super) fn until_error<T>(messages: Streaming<T>) -> impl Stream<Item = T> {
+    messages.scan((), |(), message| ready(message.ok()))
+}
+
+fn decoded(item: Bytes) -> Option<StreamItem> {
+    Kind::of_item(&item).inbound().call(&item);
+    StreamItem::decode_from(item)
+        .inspect_err(|_| tracing::warn!("malformed stream item; closing the subscription"))
+        .ok()
+}
+
+/// Serves the subscriptions of one node until its stream ends.
+pub(super) async fn serve(
+    multiplexer: Arc<Multiplexer>,
+    incoming: impl Stream<Item = ChannelFrames>,
+    handler: Arc<impl LinkHandler>,
+    from: NodeId,
+) {
+    let accept = |id, shard| {
+        Kind::Subscribe.inbound().call(&[]);
+        let (changes, wanted) = mpsc::channel(CHANGES);
+        let items = handler.subscribe(from, ShardId(shard), wanted)?;
+        let (writer, reader) = multiplexer.accept(id)?;
+        let items = items.map(|item| Bytes::from(item.to_wire()));
+        tokio::spawn(writer.forward(items.inspect(|item| Kind::of_item(item).outbound().call(item)).boxed()));
+        tokio::spawn(take_changes(reader.into_stream().boxed(), changes));
+        Ok(())
+    };
+    let mut incoming = std::pin::pin!(incoming);
+    while let Some(message) = incoming.next().await {
+        multiplexer.receive(message, accept);
+    }
+    multiplexer.end();
+}
+
+/// Passes a subscriber's changes to the source of its stream. If the source has ended, its last items are still sent.
+pub(super) async fn take_changes(mut encoded: Encoded, changes: mpsc::Sender<InterestChange>) {
+    while let Some(change) = encoded.next().await {
+        Kind::Interest.inbound().call(&change);
+        let Ok(change) = InterestChange::decode_from(change) else { return };
+        let _ = changes.send(change).await;
     }
 }
 
