@@ -20,6 +20,7 @@ pub mod session;
 mod shard_checks;
 mod signals;
 mod socket;
+mod ticks;
 
 pub use self::ephemeral::routing::Streams;
 pub use self::registry::NodeCaller;

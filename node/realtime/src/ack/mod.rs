@@ -8,8 +8,9 @@
 
 mod pending;
 
-use self::pending::{Key, PendingAcks};
+use self::pending::{DELIVERY_LINGER, Key, PendingAcks};
 use super::session::Progress;
+use super::ticks::tick_start;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use messenger_base::metric_names as names;
@@ -61,7 +62,9 @@ impl Acks {
 
     /// Notes what a device took.
     pub fn note(&self, user: &UserId, device: &DeviceId, progress: &[Progress], is_channel: impl Fn(ThreadId) -> bool) {
-        let (now, mut sooner) = (Instant::now(), false);
+        // The acknowledgements of one tick are due together. Those for a shard share a log entry, and the link sends the commands for
+        // a node's shards in one message.
+        let (now, mut sooner) = (tick_start(Instant::now(), DELIVERY_LINGER), false);
         let mut shards = self.shared.lock();
         for Progress { thread, delivered, position } in progress {
             let key = Key { thread: *thread, user: user.clone(), device: device.clone() };

@@ -115,7 +115,7 @@ impl Connection {
             wire,
             work: Work::new(),
             sends: Sends::default(),
-            timers: Timers::new(now, expires, node.tuning()),
+            timers: Timers::new(now, expires, node.tuning()).aligned(node.tuning()),
             hints: Hints::default(),
             typists: Typists::default(),
             told: Told::default(),

@@ -7,6 +7,7 @@
 
 use super::Tuning;
 use super::wire::Close;
+use crate::ticks::tick_start;
 use std::time::{Duration, Instant};
 
 /// What is due.
@@ -30,10 +31,17 @@ pub(super) struct Timers {
 
 /// A socket that has more than that to take is busy.
 const BUSY: Duration = Duration::from_secs(1);
+/// The ticks per ping interval. Fewer would save more wake-ups, but a longer burst of pings delays messages.
+const PING_TICKS: u32 = 300;
 
 impl Timers {
     pub(super) fn new(now: Instant, expires: Instant, tuning: &Tuning) -> Self {
         Self { next_ping: now + tuning.ping, last_pong: now, expires, stuck: None, busy: None }
+    }
+
+    /// Moves the pings to the start of their tick, so that one wake-up of the runtime serves many connections.
+    pub(super) fn aligned(self, tuning: &Tuning) -> Self {
+        Self { next_ping: tick_start(self.next_ping, tuning.ping / PING_TICKS), ..self }
     }
 
     pub(super) fn pong(&mut self, now: Instant) {
@@ -70,7 +78,10 @@ impl Timers {
             return Due::Close(Close::NO_PONG);
         }
         if now >= self.next_ping {
-            self.next_ping = now + tuning.ping;
+            // A late ping does not shift the following ones out of their tick.
+            while self.next_ping <= now {
+                self.next_ping += tuning.ping;
+            }
             return Due::Ping;
         }
         Due::Nothing
@@ -106,6 +117,18 @@ mod tests {
         assert_eq!(timers.deadline(&tuning), now + 106 * S);
         assert_eq!(timers.due(now + 105 * S, &tuning), Due::Nothing);
         assert_eq!(timers.due(now + 106 * S, &tuning), Due::Close(Close::NO_PONG));
+    }
+
+    #[test]
+    fn the_pings_of_many_connections_stay_on_few_ticks() {
+        let (now, tuning) = (Instant::now(), tuning());
+        let second_ping = |ms| {
+            let opened = now + Duration::from_millis(ms);
+            let mut timers = Timers::new(opened, now + 1_000 * S, &tuning).aligned(&tuning);
+            assert_eq!(timers.due(opened + 30 * S, &tuning), Due::Ping);
+            timers.deadline(&tuning)
+        };
+        assert_eq!((0..=1_000).map(second_ping).collect::<std::collections::BTreeSet<_>>().len(), 11);
     }
 
     #[test]
