@@ -24,10 +24,10 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
 .PHONY: help setup web build run check test test-clients test-sdks test-upgrade lint format wasm generate chaos chaos-long prove release release-pgo deb \
-  grow scale bench bench-grow screenshots conformance fuzz docs
+  grow scale day build-measure bench bench-grow screenshots conformance fuzz docs
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' Makefile
 
 setup:
 	@.ci/setup
@@ -103,6 +103,13 @@ grow: setup ## grow a cluster from 3 to 16 processes under load, stop a zone, an
 scale: setup ## compare a node's work in simulated clusters of 3, 12 and 48 nodes; options go in ARGS
 	@cargo build --locked --workspace --bin messenger-chaos
 	@$(CHAOS) scale $(ARGS)
+
+build-measure: setup ## build optimized binaries for measurements, without link-time optimization
+	@cargo build --locked --profile measure --workspace --bins
+	@echo "built $(CARGO_TARGET_DIR)/measure/messenger"
+
+day: build-measure ## simulate a day with failures and an upgrade, and report the service levels; options go in ARGS
+	@CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/measure/messenger-chaos" day $(ARGS)
 
 # A release must run on other machines, so it never links the prebuilt RocksDB.
 release release-pgo: export ROCKSDB_COMPILE := 1

@@ -16,7 +16,7 @@ use crate::report::{self, Played, Verdict};
 use crate::round::{self, Plan, Planned};
 use crate::scenarios::{SCENARIOS, Scenario};
 use crate::shrink::{Chosen, shrink};
-use crate::sim::{self, Story, cost, regions, scale};
+use crate::sim::{self, Story, cost, day, regions, scale};
 use crate::workload::Seed;
 use clap::{Args, Parser, Subcommand};
 use messenger_proto::bug_injection::Bug;
@@ -125,6 +125,23 @@ enum Commands {
         nodes: u16,
         #[command(flatten)]
         setup: scale::Setup,
+    },
+    /// Simulate a day with a node failure every hour and a rolling upgrade, and report the service levels
+    #[command(after_help = help::DAY_HELP)]
+    Day {
+        #[command(flatten)]
+        options: day::Options,
+        /// Output format; text prints a Markdown table
+        #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
+        output: messenger_tool::cli::Output,
+    },
+    /// Run the simulation of `day` in this process
+    #[command(hide = true)]
+    SimulateDay {
+        /// Working directory
+        directory: PathBuf,
+        #[command(flatten)]
+        options: day::Options,
     },
     /// List the scenarios
     List,
@@ -245,6 +262,12 @@ pub fn main() -> ExitCode {
         Commands::Scale(options) => scale::report(&options).map(|()| Verdict::Kept),
         Commands::SimulateScale { directory, nodes, setup } => {
             scale::simulate(&directory, nodes, setup).map(|()| Verdict::Kept).map_err(Into::into)
+        }
+        Commands::Day { options, output } => {
+            day::report(options, output).map(|is_whole| if is_whole { Verdict::Kept } else { Verdict::Broken })
+        }
+        Commands::SimulateDay { directory, options } => {
+            day::simulate(&directory, options).map(|()| Verdict::Kept).map_err(Into::into)
         }
         Commands::List => {
             for Scenario { name, about, kinds } in &SCENARIOS {

@@ -1,6 +1,7 @@
 //! Tests of the oracle, and of clusters under injected faults.
 
 mod cut;
+mod day;
 mod detour;
 mod failover;
 mod kill;

@@ -71,6 +71,16 @@ Exit status:
   0  all clusters were measured
   2  invalid command line, no C compiler, too few open files allowed, or a cluster did not start or deliver its load";
 
+pub(super) const DAY_HELP: &str = "\
+Examples:
+  messenger-chaos day
+  messenger-chaos day --nodes 5 --failures 4 --seconds 120 --output json
+
+Exit status:
+  0  every message was accepted and delivered, whether or not in time
+  1  a message was not accepted or not delivered
+  2  invalid command line, no C compiler, or a node did not recover";
+
 pub(super) const GROW_HELP: &str = "\
 Examples:
   messenger-chaos grow --nodes 16

@@ -7,6 +7,7 @@
 //! Must not know: what is right; the same oracle judges as elsewhere.
 
 pub mod cost;
+pub mod day;
 mod faults;
 mod guest;
 pub mod launch;

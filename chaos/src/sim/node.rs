@@ -14,6 +14,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
 /// How long a sync takes on a disk that is well.
@@ -38,6 +39,9 @@ pub struct Node {
     pub join: Option<Join>,
     /// The node is being removed, so it is expected to stop.
     pub is_leaving: bool,
+    /// The node is shutting down, and then starts again.
+    pub is_upgrading: bool,
+    stop: Arc<Notify>,
 }
 
 impl Node {
@@ -53,6 +57,8 @@ impl Node {
             load,
             join: None,
             is_leaving: false,
+            is_upgrading: false,
+            stop: Arc::default(),
         }
     }
 
@@ -87,9 +93,18 @@ impl Node {
         let config = read().unwrap_or_else(|error: ConfigError| panic!("{error}"));
         let part = Part::new(number, page);
         let join = self.join.clone().map(|join| -> Joining { Box::new(|| Ok(join)) });
-        let life = part.runtime().spawn(boot::run_here(config, join, Box::new(read), self.versions));
+        let life = part.runtime().spawn(boot::run_here(config, join, Box::new(read), self.versions, self.stop.clone()));
         self.running = Some((part, life));
         self.still = false;
+    }
+
+    /// Begins a graceful shutdown. The next start supports all versions.
+    pub fn stop_for_upgrade(&mut self) {
+        (self.is_upgrading, self.versions) = (true, Versions::SPOKEN);
+        self.stop.notify_one();
+        if let Some(part) = self.part_mut() {
+            part.rouse();
+        }
     }
 
     /// Why it has ended by itself, if it has.

@@ -35,6 +35,8 @@ pub enum Order {
     Join,
     /// The node is about to be removed.
     Leave,
+    /// The node shuts down gracefully, and starts again with support for all versions.
+    Upgrade,
     /// It is gone, with what it had not synced.
     Crash,
     /// It stands still, or goes on.
@@ -151,7 +153,10 @@ impl World {
             messenger_raft::blocking::work_here(sync);
             part.live(self.now, end, None);
             if let Some(why) = node.ended() {
-                if node.is_leaving && why.contains("removed") {
+                if node.is_upgrading {
+                    self.orders.give(*number, Order::Start);
+                }
+                if std::mem::take(&mut node.is_upgrading) || node.is_leaving && why.contains("removed") {
                     node.crash(&self.synced).expect("a node's files can be changed");
                     continue;
                 }
@@ -176,6 +181,7 @@ impl World {
         let Some(node) = self.nodes.get_mut(&number) else { return };
         self.page.turn(number, self.now, self.now).expect(READABLE);
         match order {
+            Order::Upgrade => node.stop_for_upgrade(),
             Order::Leave => node.is_leaving = true,
             Order::Start | Order::Join => {
                 messenger_raft::blocking::work_here(node.sync);

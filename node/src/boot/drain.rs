@@ -9,9 +9,11 @@ use super::BootError;
 use super::node::Node;
 use super::serving::Serving;
 use crate::control::leaders::Leaders;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::AsyncReadExt;
 use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::sync::Notify;
 use tokio::time::sleep;
 
 /// Set for a node that must not outlive the process holding its standard input.
@@ -25,6 +27,8 @@ pub struct Signals {
     interrupt: Signal,
     /// Whether the end of standard input counts as a signal.
     stdin: bool,
+    /// Replaces the signals for a node that shares its process with others.
+    stop: Arc<Notify>,
 }
 
 impl Signals {
@@ -32,12 +36,13 @@ impl Signals {
     ///
     /// # Errors
     /// [`BootError::Runtime`] when the system refuses.
-    pub fn new(stdin: bool) -> Result<Self, BootError> {
+    pub fn new(stdin: bool, stop: Arc<Notify>) -> Result<Self, BootError> {
         let failed = |error: std::io::Error| BootError::Runtime(format!("cannot listen for signals: {error}"));
         Ok(Self {
             terminate: signal(SignalKind::terminate()).map_err(failed)?,
             interrupt: signal(SignalKind::interrupt()).map_err(failed)?,
             stdin,
+            stop,
         })
     }
 
@@ -47,6 +52,7 @@ impl Signals {
         tokio::select! {
             _ = self.terminate.recv() => {}
             _ = self.interrupt.recv() => {}
+            () = self.stop.notified() => {}
             () = end_of_stdin(), if stdin => self.stdin = false,
         }
     }

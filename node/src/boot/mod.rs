@@ -40,7 +40,9 @@ use messenger_proto::meta::VERSIONS_FIELD;
 use messenger_proto::version::Versions;
 use messenger_raft::group::host::HostError;
 use messenger_raft::store::{Fatal, OpenError};
+use std::sync::Arc;
 use tokio::runtime::Handle;
+use tokio::sync::Notify;
 
 /// Threads of a runtime that wait for the disk, at most: what reads rows, and what takes snapshots in.
 const BLOCKING_THREADS_MAX: usize = 64;
@@ -176,7 +178,8 @@ pub fn run(
     let main = runtime("gateway", cores.saturating_sub(raft_threads).max(1), || ())?;
     let files = runtime("files", cores.div_ceil(2), yield_to_others)?;
     let threads = Threads { raft: raft.handle().clone(), files: files.handle().clone() };
-    let outcome = main.block_on(node::run(config, join, Some(backup), reload, (versions, pages), threads));
+    let outcome =
+        main.block_on(node::run(config, join, Some(backup), reload, (versions, pages), threads, Arc::default()));
     // What still runs belongs to clients that were told to go; it must not hold up the end.
     main.shutdown_background();
     raft.shutdown_background();
@@ -198,7 +201,7 @@ fn yield_to_others() {
 }
 
 /// The same on the runtime that it is called on, for one who has many nodes in a process. Dropped, the node is not stopped: all
-/// of it ends with its runtime.
+/// of it ends with its runtime. Notifying `stop` has the effect of SIGTERM.
 ///
 /// # Errors
 /// [`BootError`].
@@ -207,10 +210,11 @@ pub async fn run_here(
     join: Option<Joining>,
     reload: Reload,
     versions: Versions,
+    stop: Arc<Notify>,
 ) -> Result<(), BootError> {
     logging::start(&config.log);
     let threads = Threads { raft: Handle::current(), files: Handle::current() };
-    node::run(config, join, None, reload, (versions, Pages::default()), threads).await
+    node::run(config, join, None, reload, (versions, Pages::default()), threads, stop).await
 }
 
 #[cfg(test)]

@@ -50,7 +50,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -62,9 +62,10 @@ pub async fn run(
     reload: Reload,
     (versions, pages): (Versions, Pages),
     Threads { raft, files }: Threads,
+    stop: Arc<Notify>,
 ) -> Result<(), BootError> {
     let reloads = Reloads::new(reload)?;
-    let mut signals = Signals::new(std::env::var_os(PARENT_ENV).is_some())?;
+    let mut signals = Signals::new(std::env::var_os(PARENT_ENV).is_some(), stop)?;
     // All that the configuration says and names is checked before anything is made.
     let this = config.this_node()?;
     let believed = Believed::read(&config.auth)?;
