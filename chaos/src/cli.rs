@@ -264,7 +264,7 @@ pub fn main() -> ExitCode {
             scale::simulate(&directory, nodes, setup).map(|()| Verdict::Kept).map_err(Into::into)
         }
         Commands::Day { options, output } => {
-            day::report(options, output).map(|is_whole| if is_whole { Verdict::Kept } else { Verdict::Broken })
+            day::report(options, output).map(|is_complete| if is_complete { Verdict::Kept } else { Verdict::Broken })
         }
         Commands::SimulateDay { directory, options } => {
             day::simulate(&directory, options).map(|()| Verdict::Kept).map_err(Into::into)

@@ -231,6 +231,8 @@ def sockets(run: Run) -> None:
             time.sleep(seconds)
             return (processor_seconds(started.pids) - before) / seconds
 
+        # Groups become quiescent.
+        time.sleep(run.size(10, 0))
         result = {"nodes": nodes, "cores_before": cores(run.size(4, 1)), "bytes_before": resident_bytes(started.pids)}
         began, files_before = time.monotonic(), open_files()
         for at in range(nodes):
@@ -246,8 +248,9 @@ def sockets(run: Run) -> None:
         with contextlib.suppress(BenchError):
             wait("connecting", all_connected, 270)
         result["connected_in_s"] = time.monotonic() - began
-        time.sleep(run.size(8, 1))
-        result |= {"cores": cores(run.size(10, 1)), "bytes": resident_bytes(started.pids), "sockets": min(connected(), each * nodes)}
+        # The work of connecting ends first, and the window covers exactly one ping per socket.
+        time.sleep(run.size(45, 1))
+        result |= {"cores": cores(run.size(30, 1)), "bytes": resident_bytes(started.pids), "sockets": min(connected(), each * nodes)}
         run.results["sockets"] = result
 
 
@@ -290,7 +293,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "split": (split, 300),
     "scale": (scale, 150),
     "planner": (planner, 90),
-    "sockets": (sockets, 340),
+    "sockets": (sockets, 410),
     "logs": (logs, 120),
     "features": (features, 150),
 }

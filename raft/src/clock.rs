@@ -23,6 +23,9 @@ const TRAVEL_MS: i64 = 5_000;
 const SETTLED_MS: u64 = 1_000;
 /// A peer that was not heard of for this long has no say.
 const EXPIRY_MS: u64 = 600_000;
+/// Older samples are ignored while [`RECENT_PEERS_MIN`] peers have newer ones, because dormant links do not report clock steps.
+const RECENT_MS: u64 = 15_000;
+const RECENT_PEERS_MIN: usize = 4;
 
 /// What the two clocks of the machine show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -145,7 +148,10 @@ impl ClockCore {
     /// Milliseconds by which each peer heard of lately is ahead of this node's wall clock.
     pub fn offsets(&self, at: Reading) -> impl Iterator<Item = (NodeId, i64)> {
         let own = signed(at.wall_ms).saturating_sub(signed(at.mono_ms));
-        self.peers.iter().filter(move |(_, distance)| at.mono_ms.saturating_sub(distance.heard) < EXPIRY_MS).map(
+        let is_recent = |distance: &&Distance| at.mono_ms.saturating_sub(distance.heard) < RECENT_MS;
+        let has_enough = self.peers.values().filter(is_recent).nth(RECENT_PEERS_MIN - 1).is_some();
+        let expiry = if has_enough { RECENT_MS } else { EXPIRY_MS };
+        self.peers.iter().filter(move |(_, distance)| at.mono_ms.saturating_sub(distance.heard) < expiry).map(
             move |(peer, distance)| {
                 let transit = self.transit.get(peer).copied().unwrap_or(0);
                 (*peer, distance.best().saturating_add(transit).saturating_sub(own))
@@ -384,6 +390,17 @@ mod tests {
 
     fn at(wall_ms: u64, mono_ms: u64) -> Reading {
         Reading { wall_ms, mono_ms }
+    }
+
+    #[test]
+    fn dormant_peers_do_not_outvote_a_step_of_all_clocks() {
+        let mut core = ClockCore::default();
+        let (before, after) = (Reading { wall_ms: 1_000, mono_ms: 0 }, Reading { wall_ms: 90_000, mono_ms: RECENT_MS });
+        (0..20).for_each(|peer| core.observe(before, NodeId(peer), 0, before.wall_ms));
+        (0..3).for_each(|peer| core.observe(after, NodeId(peer), 0, after.wall_ms));
+        assert!(!core.leads_ok(after));
+        core.observe(after, NodeId(3), 0, after.wall_ms);
+        assert!(core.leads_ok(after));
     }
 
     #[test]

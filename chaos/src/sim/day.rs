@@ -109,7 +109,7 @@ pub fn simulate(directory: &Path, options: Options) -> io::Result<()> {
     fs::write(directory.join(FIGURES), serde_json::to_vec(&figures)?)
 }
 
-/// Fails the nodes in turn, every second time with a hang first, and upgrades the cluster halfway through.
+/// Crashes each node in turn, and upgrades the cluster halfway through. Every other crash follows a hang.
 async fn inject_failures(cluster: &Endpoints, orders: &Orders, options: Options) {
     let (period, start) = (Duration::from_secs(options.seconds.into()), Instant::now());
     for (number, node) in (0..u32::from(options.failures)).zip(cluster.nodes().cycle()) {

@@ -232,8 +232,8 @@ fn held(record: &ClusterState, node: NodeId, observed: &BTreeMap<ShardId, Observ
     let counts =
         |shard| observed.get(&shard).is_some_and(|seen| seen.voters.contains(&node) || seen.learners.contains(&node));
     let placed = record.shards.iter().filter(|placed| placed.replicas.contains(&node) || counts(placed.shard));
-    let unlisted_child = record.splitting.map(|split| split.child).filter(|child| counts(*child));
-    placed.map(|placed| placed.shard).chain(unlisted_child).collect()
+    let unlisted_children = record.splits_in_progress().map(|split| split.child).filter(|child| counts(*child));
+    placed.map(|placed| placed.shard).chain(unlisted_children).collect()
 }
 
 fn why_not(

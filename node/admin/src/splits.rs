@@ -103,7 +103,7 @@ async fn begin(
     // Clients that predate concurrent splits would report one as cancelled, because they follow only the oldest.
     if let Some(oldest) = record.splitting.filter(|oldest| !is_concurrent && oldest.parent != parent)
         && !record.splits.iter().any(|split| split.parent == parent && split.at == at)
-        && record.split_blocking(parent).is_none_or(|other| other.parent == parent)
+        && (record.split_blocking(parent).is_none() || record.split_at(parent, at).is_some())
         && (parent.0 as usize) < record.shards.len()
     {
         let advice = "wait for that split to finish, or use --concurrent (concurrent=true in the API)";
@@ -135,8 +135,11 @@ async fn cancel(
         aborted => aborted?,
     }
     // If this fails, the meta group's leader finds the split aborted and removes it.
-    parent.clear(&context.meta, deadline).await?;
-    json(&SplitRow::new(parent.split, SplitState::Cancelled))
+    match parent.clear(&context.meta, deadline).await {
+        // A conflict means that another split has just begun.
+        Err(refusal) if refusal.code != ErrorCode::Conflict => Err(refusal.into()),
+        _ => json(&SplitRow::new(parent.split, SplitState::Cancelled)),
+    }
 }
 
 /// `POST /admin/splits/auto/on`

@@ -35,7 +35,7 @@ pub fn of_record(state: &ClusterState) -> Peers {
         .collect()
 }
 
-/// The same, with links on demand in a large cluster. Links between the replicas of a shard stay open, so that elections are fast.
+/// Like [`of_record`], but with links on demand in a large cluster. Links between the replicas of a shard stay open, for elections.
 fn seen_from(this: NodeId, state: &ClusterState) -> Peers {
     let mut peers = of_record(state);
     if state.version >= Version::NINE && peers.len() > FULLY_LINKED_MAX {

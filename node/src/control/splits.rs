@@ -163,9 +163,10 @@ impl Splits {
         let split = parent.split;
         match next_step(split, parent.extent(deadline()).await?) {
             Step::Prepare => parent.prepare(deadline()).await?,
+            // Routers identify a slot table by its number of shards, so children must appear in order of id.
+            Step::Commit | Step::Finish if record.splitting != Some(split) => return Ok(PROGRESS_EVERY),
             Step::Commit => {
-                // Routers identify a slot table by its number of shards, so children must appear in order of id.
-                if record.splitting != Some(split) || !self.is_prepared(record, split).await {
+                if !self.is_prepared(record, split).await {
                     return Ok(PROGRESS_EVERY);
                 }
                 // Routers look for the child in the record first, so it is listed without delay.

@@ -26,8 +26,9 @@ pub struct TransportConfig {
     pub keepalive_interval: Duration,
     /// To the answer of a ping; longer than a saturated node may stall.
     pub keepalive_timeout: Duration,
-    /// The interval between two checks of a link that opens on demand. It closes if it was not used in between.
-    pub idle_after: Duration,
+    /// The interval between two checks of a link that opens on demand. It closes if it was not used in between. With `None`,
+    /// all links stay open.
+    pub idle_after: Option<Duration>,
     /// The first wait before connecting again; doubles, with jitter.
     pub backoff_min: Duration,
     /// The longest such wait: a peer that is back is found within it.
@@ -84,7 +85,7 @@ impl Default for TransportConfig {
             connect_timeout: Duration::from_secs(3),
             keepalive_interval: Duration::from_secs(2),
             keepalive_timeout: Duration::from_secs(4),
-            idle_after: Duration::from_secs(20),
+            idle_after: Some(Duration::from_secs(20)),
             backoff_min: Duration::from_millis(20),
             backoff_max: Duration::from_millis(500),
             queued_frames: 8_192,
@@ -124,6 +125,8 @@ impl TransportConfig {
             round_trip,
             // TCP, TLS, the HTTP/2 settings, the handshake and three lanes, one after the other.
             connect_timeout: local.connect_timeout + round_trip * 8,
+            // Between distant regions, opening a link would take longer than the deadline of a vote or a notice.
+            idle_after: local.idle_after.filter(|_| round_trip <= Duration::from_millis(50)),
             preface_timeout: local.preface_timeout + round_trip * 2,
             keepalive_timeout: local.keepalive_timeout + round_trip,
             append_stall: local.append_stall + round_trip,

@@ -133,10 +133,10 @@ impl Drop for Published<'_> {
 }
 
 impl Keeper {
-    /// Every link connects at first, because the handshake detects whether this node runs on an outdated data directory.
+    /// Every link connects once at startup, because the handshake detects whether this node runs on an outdated data directory.
     pub(crate) async fn run(mut self) {
         let (demand, slot, mut peer) = (self.demand.clone(), self.slot.clone(), self.peer.clone());
-        let idle_after = self.shared.config.idle_after;
+        let Some(idle_after) = self.shared.config.idle_after else { return self.keep_connected().await };
         loop {
             tokio::select! {
                 () = self.keep_connected() => return,

@@ -1,4 +1,4 @@
-//! The state of a link, and the demand by which an unused link closes and opens again.
+//! Link state and usage tracking.
 
 use super::connect::Connection;
 use super::identity::Peer;
@@ -51,7 +51,7 @@ impl Demand {
         in_use
     }
 
-    /// Marks the link as dormant and returns, once it opens on demand and was unused for a whole `period`.
+    /// Waits until an on-demand link has been unused for `period`, and marks it as dormant.
     pub(super) async fn close_when_unused(&self, slot: &Slot, peer: &mut watch::Receiver<Peer>, period: Duration) {
         let close = |link: &mut Link| {
             let is_unused = !self.was_used.swap(false, Ordering::SeqCst) && Arc::strong_count(&self.users) == 1;

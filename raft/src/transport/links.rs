@@ -2,7 +2,7 @@
 //!
 //! Owns: which peers are linked, and finding the connection a call goes out on.
 //! Must not know: what is called, or how a connection is kept.
-//! Invariants: exactly the listed peers are linked, one connection each; a call to an unreachable peer fails at once.
+//! Invariants: exactly the listed peers are linked, one connection each; a call on a link that is down fails at once.
 
 use super::config::TransportConfig;
 use super::connect::{Connection, Keeper, Shared, Tried};
@@ -30,8 +30,8 @@ use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tonic::metadata::MetadataMap;
 
-/// How long a call waits for a dormant link to open, in addition to the round trips that this takes.
-const OPEN_WITHIN: Duration = Duration::from_secs(1);
+/// How long a call waits for a dormant link to open, in addition to the round trips that this takes. It allows for one lost SYN.
+const OPEN_WITHIN: Duration = Duration::from_millis(1_200);
 
 /// A linked peer.
 struct Linked {
@@ -97,7 +97,7 @@ impl Links {
     /// Calls a peer and waits for its answer, at most until `deadline`.
     ///
     /// # Errors
-    /// [`LinkError`], which says whether the call can have had effects. If the peer is unreachable or the lane is
+    /// [`LinkError`], which says whether the call can have had effects. If the link is down or the lane is
     /// full, the call fails at once.
     pub async fn call(
         &self,

@@ -16,7 +16,7 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::{mpsc, watch};
 
-/// The most channels of one stream: one per shard, and some that are being replaced.
+/// The maximum number of channels in one stream: one per shard, and some that are being replaced.
 const CHANNELS_MAX: usize = 20_000;
 const ENDED: &str = "the event stream has ended";
 

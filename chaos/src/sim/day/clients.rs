@@ -23,7 +23,7 @@ use tokio::time::{Instant, sleep, timeout};
 const USERS_PER_NODE: u16 = 2;
 /// The mean time between two messages of a user.
 const SEND_EVERY: Duration = Duration::from_secs(6);
-/// A user reads the history beside one message in this many.
+/// A user reads the history with one message in this many.
 const HISTORY_EVERY: u64 = 4;
 /// Longer than a node's deadline for a request, so that its errors are counted.
 const ATTEMPT_MAX: Duration = Duration::from_secs(6);
@@ -176,7 +176,7 @@ impl User {
         while Instant::now() < deadline {
             let (node, device, _) = self.session.borrow().clone();
             if let Ok(Ok(response)) = timeout(ATTEMPT_MAX, attempt(&device)).await {
-                self.count(|figures| responses(figures).add(response.status.is_success()));
+                self.count(|figures| responses(figures).add(!response.status.is_server_error()));
                 if !response.status.is_server_error() {
                     return response.status.is_success();
                 }

@@ -32,7 +32,7 @@ impl<'a> Parent<'a> {
         record.splits_in_progress().map(|split| Self { router, split, slots: table.slots_of(split.parent) }).collect()
     }
 
-    /// Removes this split, which was aborted, from the record. Later splits are cancelled too, because their children's ids follow its.
+    /// Removes this split, which was aborted, from the record. Later splits are cancelled too, because child ids must be consecutive.
     ///
     /// # Errors
     /// The refusal of a later split's shard, or of the meta group.

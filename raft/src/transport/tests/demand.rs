@@ -16,7 +16,7 @@ fn set_on_demand(node: &Node, on_demand: bool) {
 
 async fn dormant_pair() -> (Node, Node) {
     // The round trip gives a busy machine time to open the link.
-    let config = TransportConfig { idle_after: IDLE, ..TransportConfig::for_round_trip(Duration::from_secs(1)) };
+    let config = TransportConfig { idle_after: Some(IDLE), ..TransportConfig::for_round_trip(Duration::from_secs(1)) };
     let (one, two) = pair(config, FakePort::default()).await;
     set_on_demand(&one, true);
     assert!(one.links.wait_connected(TWO, false, soon()).await);
