@@ -128,13 +128,7 @@ enum Commands {
     },
     /// Simulate a day with a node failure every hour and a rolling upgrade, and report the service levels
     #[command(after_help = help::DAY_HELP)]
-    Day {
-        #[command(flatten)]
-        options: day::Options,
-        /// Output format; text prints a Markdown table
-        #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
-        output: messenger_tool::cli::Output,
-    },
+    Day(day::Report),
     /// Run the simulation of `day` in this process
     #[command(hide = true)]
     SimulateDay {
@@ -263,9 +257,7 @@ pub fn main() -> ExitCode {
         Commands::SimulateScale { directory, nodes, setup } => {
             scale::simulate(&directory, nodes, setup).map(|()| Verdict::Kept).map_err(Into::into)
         }
-        Commands::Day { options, output } => {
-            day::report(options, output).map(|is_complete| if is_complete { Verdict::Kept } else { Verdict::Broken })
-        }
+        Commands::Day(report) => report.print(),
         Commands::SimulateDay { directory, options } => {
             day::simulate(&directory, options).map(|()| Verdict::Kept).map_err(Into::into)
         }

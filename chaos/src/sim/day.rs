@@ -11,6 +11,7 @@ use super::faults::ready;
 use super::launch::Place;
 use super::play::settle_metrics;
 use super::world::{Order, Orders, TURN, World};
+use crate::report::Verdict;
 use crate::workload::Seed;
 use clap::{Args, value_parser};
 use clients::Clients;
@@ -59,17 +60,30 @@ pub fn run(program: &Path, Options { nodes, failures, seconds, seed }: Options) 
     Ok(serde_json::from_slice(&Place::measure(program, "simulate-day", &arguments, Seed(seed), FIGURES)?)?)
 }
 
-/// Simulates and prints the figures. Returns whether every message was accepted and delivered.
-///
-/// # Errors
-/// As [`run`].
-pub fn report(options: Options, output: Output) -> Result<bool, Box<dyn Error>> {
-    let figures = run(&std::env::current_exe()?, options)?;
-    match output {
-        Output::Json => println!("{}", serde_json::to_string_pretty(&figures)?),
-        Output::Text => print_table(&figures),
+/// A simulation, and the format of its figures.
+#[derive(Debug, Args)]
+pub struct Report {
+    #[command(flatten)]
+    options: Options,
+    /// Output format; text prints a Markdown table
+    #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
+    output: Output,
+}
+
+impl Report {
+    /// Simulates and prints the figures. The verdict is whether every message was accepted and delivered.
+    ///
+    /// # Errors
+    /// As [`run`].
+    pub fn print(&self) -> Result<Verdict, Box<dyn Error>> {
+        let figures = run(&std::env::current_exe()?, self.options)?;
+        match self.output {
+            Output::Json => println!("{}", serde_json::to_string_pretty(&figures)?),
+            Output::Text => print_table(&figures),
+        }
+        let is_complete = figures.accepted.is_complete() && figures.delivered.is_complete();
+        Ok(if is_complete { Verdict::Kept } else { Verdict::Broken })
     }
-    Ok(figures.accepted.is_complete() && figures.delivered.is_complete())
 }
 
 fn print_table(figures: &Figures) {

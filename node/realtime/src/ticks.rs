@@ -1,4 +1,7 @@
 //! Coarse times, so that timers that are close together fire in one wake-up.
+//!
+//! Owns: the alignment of ticks.
+//! Must not know: what is due.
 
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};

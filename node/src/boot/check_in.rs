@@ -1,4 +1,7 @@
 //! The check-in of a starting node: it replaces its recorded run, after verifying that its data directory contains that run.
+//!
+//! Owns: when a rejected check-in is repeated.
+//! Must not know: how the meta group is reached.
 
 use super::BootError;
 use messenger_proto::error::Refusal;

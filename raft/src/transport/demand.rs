@@ -1,4 +1,7 @@
 //! Link state and usage tracking.
+//!
+//! Owns: when a link becomes dormant, and when it is needed again.
+//! Must not know: how a connection is made.
 
 use super::connect::Connection;
 use super::identity::Peer;

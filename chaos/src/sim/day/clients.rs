@@ -1,5 +1,7 @@
 //! The clients of `day`, and the service levels that they observe.
 //!
+//! Owns: the load, its retries and its counts.
+//! Must not know: when a node fails.
 //! Invariants: messages are due at random times, whatever the cluster's state, and all delays count from that time. Clients have
 //! no load balancer, so they also try nodes that are down or hang.
 
