@@ -141,9 +141,11 @@ impl PresencePublisher {
         self.shared.stirred.notify_one();
     }
 
-    /// Takes note of what a leader told.
+    /// Records a status that any leader has published.
     pub fn hear(&self, presence: Presence) {
+        let (user, status) = (presence.user.clone(), presence.status);
         lock(&self.shared.last_known).hear(presence);
+        lock(&self.shared.table).note_published(&user, status);
     }
 }
 

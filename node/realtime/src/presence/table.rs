@@ -261,6 +261,17 @@ impl PresenceTable {
         due
     }
 
+    /// Corrects the status that a new leader has assumed to be published, if its predecessor's last change arrives late.
+    pub(super) fn note_published(&mut self, user: &UserId, status: PresenceStatus) {
+        let known = self.shards.values_mut().filter_map(|shard| shard.people.get_mut(user));
+        for person in known.filter(|person| person.told_at.is_none()) {
+            // Otherwise a connected user is about to be published anyway.
+            if person.told.is_some_and(|told| told != PresenceStatus::Offline) {
+                person.told = Some(status);
+            }
+        }
+    }
+
     /// Others could not be told after all.
     pub(super) fn untold(&mut self, due: &Due, now: Instant) {
         let Some(shard) = self.shards.get_mut(&due.shard).filter(|shard| shard.term == due.term) else { return };
@@ -438,6 +449,17 @@ mod tests {
             });
             assert_eq!(published, [is_queried.then_some(Online), None]);
         }
+    }
+
+    #[test]
+    fn a_new_leader_corrects_a_late_change_of_its_predecessor() {
+        let (mut table, now) = (PresenceTable::default(), Instant::now());
+        table.register(HERE, &session(1, false, true), Some(Online), (now, Millis(1)));
+        let published = [Online, Offline].map(|late| {
+            table.note_published(&user(), late);
+            table.take_due(now, true, 10).pop().map(|due| due.presence.status)
+        });
+        assert_eq!(published, [None, Some(Online)]);
     }
 
     /// A table and the time that passes for it, in milliseconds since it began.
