@@ -87,7 +87,7 @@ impl Report {
 }
 
 fn print_table(figures: &Figures) {
-    println!("| Simulated | Total | Missed | Share | Objective |\n|---|--:|--:|--:|--:|");
+    println!("| Simulated | Total | Missed | Achieved | Objective |\n|---|--:|--:|--:|--:|");
     for (name, Share { met, total }, objective) in [
         ("Responses to sends without a server error", figures.send_responses, "99.99%"),
         ("Responses to history reads without a server error", figures.history_responses, "99.95%"),

@@ -21,6 +21,7 @@ pub(super) const SPLIT_EXAMPLES: &str = "Examples:
   messenger cluster split 3
   messenger cluster split 3 --at 9216 --timeout 15m --output json
   messenger cluster split 3 --no-wait
+  messenger cluster split 8 --concurrent
   messenger cluster split 3 --cancel
 
 Gives the upper half of the shard's slots to a new shard, while the shard keeps serving. Each replica needs free disk
