@@ -134,10 +134,14 @@ test("a link leads to the address that it displays, and code and links mention n
   }
 });
 
-declare const process: { cpuUsage(): { user: number } };
+declare const process: { cpuUsage(): { user: number; system: number } };
 
 /** Unlike the clock, this does not advance while other processes run. */
-const processorMs = (): number => process.cpuUsage().user / 1000;
+function processorMs(): number {
+  // Only the sum is exact. The kernel estimates the two parts, so either can be zero for a short run.
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
 
 test("hostile input takes bounded time, also at the largest size", () => {
   const time = (text: string): number => {
