@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { CallName, Handlers } from "./calls";
-import { connect, startFailure, type Link, type Running } from "./link";
+import { connect, startFailure, type Link, type Running, type Start } from "./link";
 
 /** Web Locks: one holder at a time, in order. */
 function locks(): Pick<LockManager, "request"> {
@@ -61,4 +61,15 @@ test("the next engine is asked again, but not for what must not happen twice", a
   await refused;
   expect(await blocks).toBeNull();
   expect(second).toEqual(["blocks"]);
+});
+
+test("other tabs receive a sign-out that makes the leading tab close its link", async () => {
+  const start = vi.fn<Start>(() => Promise.resolve(engineOf([], () => Promise.resolve(null))));
+  const leader = connect("signing out", start, () => void leader.close(), ignore);
+  const [greeted, received] = [vi.fn(), vi.fn()];
+  links.push(connect("signing out", () => Promise.reject(new Error("not signed in")), received, greeted));
+  await vi.waitFor(() => expect(greeted).toHaveBeenCalled());
+
+  start.mock.calls[0]?.[0]([{ t: "signed_out", reason: "device_revoked" }]);
+  await vi.waitFor(() => expect(received).toHaveBeenCalledWith([{ t: "signed_out", reason: "device_revoked" }]));
 });

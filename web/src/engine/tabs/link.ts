@@ -134,8 +134,9 @@ export function connect(device: string, start: Start, onChanges: (changes: Chang
   const lead = async (): Promise<void> => {
     if (isClosed) return;
     const engine = await start((changes) => {
-      heard(changes);
+      // The other tabs come first, because this one closes the link as soon as it receives a sign-out.
       post({ t: "changes", changes });
+      heard(changes);
     });
     running = engine;
     post({ t: "started", to: null });
