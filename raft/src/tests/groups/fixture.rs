@@ -252,7 +252,8 @@ pub async fn call(nodes: &[&Node], call: ShardCall) -> ShardOutcome {
                     Ok(outcome) => return outcome,
                 }
             }
-            tokio::task::yield_now().await;
+            // Polling without a pause would take the processor from the election that this waits for.
+            tokio::time::sleep(Duration::from_millis(2)).await;
         }
     };
     timeout(WITHIN, asking).await.expect("a leader answers")

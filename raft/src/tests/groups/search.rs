@@ -5,6 +5,7 @@
 
 use super::fixture::{Node, SHARD, THREAD, WITHIN, addresses, agree, call, create, send, store_messages, user};
 use super::split::{CHILD, call_at, split_alone};
+use crate::group::replica::Replica;
 use crate::group::timing::Timing;
 use messenger_proto::command::{Command, DeleteMessage, EditMessage, Op, ReplyBody, Retention};
 use messenger_proto::error::ErrorCode;
@@ -191,20 +192,24 @@ async fn a_replica_that_installs_a_snapshot_indexes_what_it_missed() {
 
     nodes.push(Node::start(3, directory.path(), &addresses, timing).await);
     agree(&nodes.iter().collect::<Vec<_>>()).await;
-    let takeover = async {
-        while !nodes[2].host.shard(SHARD).unwrap().leads() {
-            for replica in
-                nodes.iter().filter_map(|node| node.host.shard(SHARD)).filter(crate::group::replica::Replica::leads)
-            {
+    // A stalled machine can cause an election at any time, so leadership is returned for as long as the queries run.
+    let keep_leading = async {
+        loop {
+            for replica in nodes[..2].iter().filter_map(|node| node.host.shard(SHARD)).filter(Replica::leads) {
                 replica.transfer(NodeId(3)).await;
             }
             sleep(Duration::from_millis(100)).await;
         }
     };
-    timeout(WITHIN, takeover).await.expect("the returned replica leads");
     let returned = &[&nodes[2]];
-    assert_eq!(found(returned, "report").await, reports);
-    assert_eq!((found(returned, "apple").await, found(returned, "cherry").await), (vec![], vec![edited]));
+    let search = async {
+        assert_eq!(found(returned, "report").await, reports);
+        assert_eq!((found(returned, "apple").await, found(returned, "cherry").await), (vec![], vec![edited]));
+    };
+    tokio::select! {
+        () = search => {}
+        () = keep_leading => {}
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
