@@ -18,6 +18,7 @@ import { problemFrom } from "./problem.js";
 import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions } from "./messages/replies.js";
 import { searchMessages, type SearchMatches, type SearchOptions } from "./messages/search.js";
 import { Seen } from "./realtime/seen.js";
+import { isSendResponse, SendingApi } from "./realtime/sending.js";
 import { Servers } from "./servers.js";
 import { newDeviceId, Session } from "./session.js";
 import { memoryStorage } from "./storage/memory.js";
@@ -48,6 +49,8 @@ export interface MessengerOptions {
    * the kind of a thread that it sees for the first time, so display that kind to the user. Default: `false`.
    */
   readonly allowReadable?: boolean;
+  /** Sends messages over the WebSocket while it is open and caught up. If `false`, all messages are sent over REST. Default: `true`. */
+  readonly sendOverSocket?: boolean;
 }
 
 export interface ThreadOptions {
@@ -79,6 +82,7 @@ export class Messenger {
   readonly files: Files;
 
   readonly #tokens: TokenSource;
+  readonly #sending: SendingApi | undefined;
   readonly #events = new Events();
   readonly #kinds: Kinds;
   readonly #content: Contents;
@@ -96,6 +100,7 @@ export class Messenger {
 
   private constructor(parts: {
     api: Api;
+    sending: SendingApi | undefined;
     tokens: TokenSource;
     session: Session | undefined;
     encryption: Encryption | undefined;
@@ -112,9 +117,10 @@ export class Messenger {
     this.userId = parts.userId;
     this.deviceId = parts.deviceId;
     this.#tokens = parts.tokens;
+    this.#sending = parts.sending;
     this.#kinds = new Kinds({ api, storage, encryption, allowReadable });
     this.#members = new Members(api, parts.userId, encryption, this.#kinds);
-    this.#content = new Contents({ api, storage, encryption, kinds: this.#kinds, members: this.#members, sends: parts.sends });
+    this.#content = new Contents({ api: parts.sending ?? api, storage, encryption, kinds: this.#kinds, members: this.#members, sends: parts.sends });
     this.#deletions = new Deletions({ api, storage, contents: this.#content, events: this.#events });
     this.#upkeep = encryption && new Upkeep(encryption, {
       onReadable: async (taken) => this.#show(await this.#content.converted(taken), () => true),
@@ -185,6 +191,7 @@ export class Messenger {
       throw new MessengerError("Invalid token", { code: "protocol", detail: "the sub and did claims are required" });
     }
     const api = new Api({ servers: place.servers, tokens });
+    const sending = options.sendOverSocket === false ? undefined : new SendingApi({ servers: place.servers, tokens });
     let tell: (news: DeviceNews) => void = () => undefined;
     const sends = new SendFields();
     const encryption = await options.encryption?.({
@@ -192,7 +199,7 @@ export class Messenger {
       deviceId,
       call: (call) => {
         const { method, path, idempotencyKey, body } = sends.call(call);
-        return api.answer({ method, path, key: idempotencyKey, body });
+        return (sending ?? api).answer({ method, path, key: idempotencyKey, body });
       },
       onNews: (news) => {
         tell(news);
@@ -204,7 +211,7 @@ export class Messenger {
       await encryption.close();
       throw new TypeError("allowReadable requires an encryption that implements pinEncryption");
     }
-    const messenger = new Messenger({ api, tokens, session, encryption, storage: place.storage, allowReadable, sends, userId, deviceId });
+    const messenger = new Messenger({ api, sending, tokens, session, encryption, storage: place.storage, allowReadable, sends, userId, deviceId });
     tell = (news) => void messenger.#events.emit("devices", news);
     return messenger;
   }
@@ -225,6 +232,7 @@ export class Messenger {
     this.#live = new Live({
       servers: this.api.servers,
       tokens: this.#tokens,
+      onArrival: (frame, link) => this.#sending?.receive(frame, link),
       onFrame: (frame) => this.#take(frame),
       onState: (state) => {
         this.#hear(state);
@@ -442,6 +450,8 @@ export class Messenger {
 
   /** Takes a frame; it is acknowledged after that. */
   async #take(frame: LiveFrame): Promise<void> {
+    // The response was processed on arrival. It is queued only so that it is acknowledged in order.
+    if (isSendResponse(frame)) return;
     await this.#greeted;
     switch (frame.t) {
       case "msg": {

@@ -43,6 +43,9 @@ export interface ConnectionOptions {
   readonly onFrame: (frame: ServerFrame, length: number) => void;
 }
 
+/** The part of a connection that a request over the socket needs. */
+export type Link = Pick<Connection, "send" | "probe" | "over">;
+
 /** A connection; it is over when {@link over} resolves, and says nothing after that. */
 export class Connection {
   readonly over: Promise<Over>;

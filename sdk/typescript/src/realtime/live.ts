@@ -1,7 +1,7 @@
 /** A device's realtime connection, which survives reconnects. */
 import { openSocket } from "#websocket";
 import { Backoff, requiredPause, USUAL_PAUSE, type Pause } from "../backoff.js";
-import { Connection, type Over } from "./connection.js";
+import { Connection, type Link, type Over } from "./connection.js";
 import { MessengerError } from "../errors.js";
 import type { AuthenticatedFrame, HelloFrame, MsgFrame, PingFrame, ServerFrame } from "../generated/schema.js";
 import { Seen } from "./seen.js";
@@ -58,6 +58,8 @@ export interface LiveOptions {
    * only if it has changed.
    */
   readonly onFrame: (frame: LiveFrame) => void | Promise<void>;
+  /** @internal Observes each frame as it arrives, before it is queued for `onFrame`. Must not throw. */
+  readonly onArrival?: ((frame: ServerFrame, link: Link) => void) | undefined;
   readonly onState?: ((state: LiveState) => void) | undefined;
   /** Replays everything after this message. Use it when the device's storage has lost later messages. */
   readonly lastSeenId?: string | undefined;
@@ -198,6 +200,7 @@ export class Live {
         this.#greet(connection, server, hello);
       },
       onFrame: (frame, length) => {
+        this.#options.onArrival?.(frame, connection);
         this.#queue(connection, frame, length);
       },
     });

@@ -1,7 +1,7 @@
 /** An HTTP proxy that plays the node for one device: it records requests, and can change or answer them. It can also forge realtime frames. */
 import { once } from "node:events";
 import { createServer, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from "node:http";
-import { connect, type AddressInfo } from "node:net";
+import type { AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { relay, type SocketTap } from "./socket-relay.js";
@@ -51,10 +51,11 @@ function cut(cause: unknown): never {
 }
 
 export class NodeProxy {
+  /** Unless `tap` is set, this includes each `send` frame as a POST, so that assertions cover both transports. */
   readonly requests: NodeRequest[] = [];
-  /** While this is undefined, the proxy is honest. */
+  /** Applies only to HTTP requests. While this is undefined, the proxy is honest. */
   intercept: Interceptor | undefined;
-  /** Changes the node's frames on the connections that are opened while it is set. */
+  /** Changes the node's frames. */
   rewrite: ((frame: Record<string, unknown>) => object) | undefined;
   /** Like `rewrite`, with full control over both directions of each connection. */
   tap: (() => SocketTap) | undefined;
@@ -76,9 +77,7 @@ export class NodeProxy {
     this.#target = new URL(target);
     this.#server.on("upgrade", (request, socket, head) => {
       this.#sockets.add(socket);
-      const tap = this.tap?.() ?? (this.rewrite && { fromNode: (frame, link) => { link.toClient(this.rewrite?.(frame) ?? frame); } });
-      if (tap) relay(this.#target, request, socket, head, tap);
-      else this.#tunnel(request, socket);
+      relay(this.#target, request, socket, head, this.tap?.() ?? this.#recordingTap());
     });
   }
 
@@ -123,13 +122,18 @@ export class NodeProxy {
     return response;
   }
 
-  #tunnel({ url = "/", headers }: IncomingMessage, client: Duplex): void {
-    const node = connect(Number(this.#target.port), this.#target.hostname);
-    const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);
-    node.write(`GET ${url} HTTP/1.1\r\n${lines.join("")}\r\n`);
-    for (const [from, to] of [[client, node], [node, client]] as const) {
-      this.#sockets.add(from);
-      from.on("error", () => to.destroy()).pipe(to);
-    }
+  #recordingTap(): SocketTap {
+    return {
+      fromClient: (frame, link) => {
+        if (frame["t"] === "send") {
+          const [path, size] = [`/v1/threads/${String(frame["thread_id"])}/messages`, Buffer.byteLength(JSON.stringify(frame))];
+          this.requests.push({ method: "POST", path, query: new URLSearchParams(), headers: {}, body: frame, size });
+        }
+        link.toNode(frame);
+      },
+      fromNode: (frame, link) => {
+        link.toClient(this.rewrite?.(frame) ?? frame);
+      },
+    };
   }
 }
