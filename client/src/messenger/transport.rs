@@ -43,6 +43,10 @@ fn frame_of(call: &Call, request_id: &str) -> Option<String> {
     (text.len() <= BODY_MAX).then_some(text)
 }
 
+fn is_replayed(frame: &[u8]) -> bool {
+    serde_json::from_slice::<Value>(frame).is_ok_and(|frame| frame["replayed"] == true)
+}
+
 impl Transport {
     pub(super) fn new(inner: &Inner) -> Self {
         let supervision = inner.options.send_over_socket.then(|| Arc::clone(&inner.supervision));
@@ -60,6 +64,8 @@ impl Transport {
 impl Caller for Transport {
     async fn call(&self, call: Call) -> Result<Answer, ClientError> {
         let may_be_committed = match self.try_socket(&call).await {
+            // Only REST distinguishes a replayed key from a `client_seq` that another message has used.
+            Some(Ok(body)) if is_replayed(&body) => true,
             // A `sent` frame has all the fields of the REST response.
             Some(Ok(body)) => return Ok(Answer { status: 202, headers: HeaderMap::new(), body }),
             Some(Err(ClientError::Refused(problem))) if !problem.retryable() && problem.status != 401 => {

@@ -129,3 +129,15 @@ async fn unread_and_unacknowledged_events_do_not_stall_a_send() {
     assert_eq!(send_frames(&cluster).len(), 1);
     assert_eq!(cluster.memory().keys.len(), 1);
 }
+
+#[tokio::test]
+async fn a_replayed_frame_is_confirmed_over_rest() {
+    let cluster = FakeCluster::start(1).await;
+    let alice = Device::new(&cluster, "alice");
+    let client = alice.ready().await;
+    let transport = Transport::new(&client.inner);
+    for _ in 0..2 {
+        soon(transport.call(post("key", "", &json!({"client_seq": 1, "ciphertext": "aGk="})))).await.unwrap();
+    }
+    assert_eq!((send_frames(&cluster).len(), cluster.memory().keys.len()), (2, 3));
+}
