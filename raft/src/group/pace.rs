@@ -8,9 +8,12 @@
 //! Between regions, waiting for the previous batch would add up to a round trip to every command. There, batches leave at even
 //! intervals instead, [`PIPELINED`] per round trip.
 //!
+//! Acknowledgements and read markers are *deferrable*. On a busy shard they share the log entry of the next other command. On a quiet
+//! shard there is little to save, so they leave immediately.
+//!
 //! Owns: the rule.
 //! Must not know: what is batched, how time passes.
-//! Invariants: no command waits longer than [`PATIENCE`] while nothing is under way.
+//! Invariants: while no batch is in flight, a command waits up to [`PATIENCE`], and a deferrable one up to [`DEFER_MAX`].
 
 use std::time::{Duration, Instant};
 
@@ -21,6 +24,12 @@ const IN_FLIGHT: usize = 3;
 const WORTH_A_BATCH: usize = 64 * 1024;
 /// How long commands may wait for others once the batch before them was answered.
 const PATIENCE: Duration = Duration::from_millis(2);
+/// The maximum delay of deferrable commands, measured from the previous batch.
+const DEFER_MAX: Duration = Duration::from_millis(50);
+/// Deferrable commands may form one batch per this interval without waiting.
+const PROMPT_EVERY: Duration = Duration::from_secs(1);
+/// The burst limit for such batches.
+const PROMPT_BURST: u32 = 16;
 
 /// Batches per round trip between regions.
 const PIPELINED: u32 = 4;
@@ -28,7 +37,9 @@ const PIPELINED: u32 = 4;
 /// What the next batch would be.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Gathering {
+    /// The commands that are not deferrable.
     pub(crate) commands: usize,
+    pub(crate) deferrable: usize,
     pub(crate) bytes: usize,
 }
 
@@ -53,8 +64,10 @@ pub(crate) struct Pace {
     expected: Option<(usize, Instant)>,
     /// The interval between two batches in flight; zero within one data center, where they wait for each other.
     spacing: Duration,
-    /// When the next batch may follow those in flight; `None` within one data center.
-    next_at: Option<Instant>,
+    /// When the last batch left.
+    left_at: Option<Instant>,
+    /// When all of [`PROMPT_BURST`] is available again.
+    refilled_at: Option<Instant>,
 }
 
 impl Pace {
@@ -63,24 +76,29 @@ impl Pace {
         Self { spacing: round_trip / PIPELINED, ..Self::default() }
     }
 
-    /// Records when the last batch left.
-    pub(crate) fn left_at(&mut self, now: Instant) {
-        self.next_at = (!self.spacing.is_zero()).then(|| now + self.spacing);
+    /// Whether a batch of deferrable commands may leave without waiting.
+    fn is_quiet(&self, now: Instant) -> bool {
+        self.refilled_at.is_none_or(|at| at <= now + PROMPT_EVERY * (PROMPT_BURST - 1))
     }
 
     /// The advice for a small batch behind others. The limit keeps a group without a majority from filling its log.
     fn behind_others(&self, now: Instant) -> Advice {
-        match self.next_at.filter(|_| self.in_flight <= PIPELINED as usize) {
+        let may_follow = !self.spacing.is_zero() && self.in_flight <= PIPELINED as usize;
+        match self.left_at.filter(|_| may_follow).map(|at| at + self.spacing) {
             Some(at) if now < at => Advice::WaitUntil(at),
             Some(_) => Advice::Go,
             None => Advice::Wait,
         }
     }
 
-    /// A batch of so many commands has left.
-    pub(crate) fn left(&mut self, commands: usize) {
+    /// Records a batch that has left. `commands` excludes the deferrable ones.
+    pub(crate) fn left(&mut self, commands: usize, now: Instant) {
         self.in_flight += 1;
         self.left += commands;
+        self.left_at = Some(now);
+        if commands == 0 && self.is_quiet(now) {
+            self.refilled_at = Some(self.refilled_at.map_or(now, |at| at.max(now)) + PROMPT_EVERY);
+        }
     }
 
     /// A batch was answered, while so many commands wait.
@@ -93,8 +111,14 @@ impl Pace {
     }
 
     pub(crate) fn advise(&self, next: Gathering, now: Instant) -> Advice {
+        if next.commands + next.deferrable == 0 {
+            return Advice::Wait;
+        }
+        let may_defer = next.commands == 0 && next.bytes < WORTH_A_BATCH && !self.is_quiet(now);
+        if let Some(until) = self.left_at.map(|at| at + DEFER_MAX).filter(|until| may_defer && now < *until) {
+            return Advice::WaitUntil(until);
+        }
         match (self.in_flight, self.expected) {
-            _ if next.commands == 0 => Advice::Wait,
             (0, Some((expected, until))) if next.bytes < WORTH_A_BATCH && next.commands < expected && now < until => {
                 Advice::WaitUntil(until)
             }
@@ -110,7 +134,27 @@ mod tests {
     use super::*;
 
     fn of(commands: usize, bytes: usize) -> Gathering {
-        Gathering { commands, bytes }
+        Gathering { commands, deferrable: 0, bytes }
+    }
+
+    #[test]
+    fn receipts_wait_for_the_next_command_only_on_a_busy_shard() {
+        let (mut pace, now) = (Pace::default(), Instant::now());
+        let receipt = Gathering { commands: 0, deferrable: 1, bytes: 1 };
+        for _ in 0..PROMPT_BURST {
+            assert_eq!(pace.advise(receipt, now), Advice::Go);
+            pace.left(0, now);
+            pace.answered(0, now);
+        }
+        assert_eq!(pace.advise(receipt, now), Advice::WaitUntil(now + DEFER_MAX));
+        assert_eq!(pace.advise(Gathering { commands: 1, ..receipt }, now), Advice::Go);
+        assert_eq!(pace.advise(Gathering { bytes: WORTH_A_BATCH, ..receipt }, now), Advice::Go);
+        assert_eq!(pace.advise(receipt, now + DEFER_MAX), Advice::Go);
+
+        let later = now + PROMPT_EVERY;
+        pace.left(1, later);
+        pace.answered(0, later);
+        assert_eq!(pace.advise(receipt, later + PATIENCE), Advice::Go);
     }
 
     #[test]
@@ -118,7 +162,7 @@ mod tests {
         let (mut pace, now) = (Pace::default(), Instant::now());
         assert_eq!(pace.advise(of(0, 0), now), Advice::Wait);
         assert_eq!(pace.advise(of(1, 1), now), Advice::Go);
-        pace.left(9);
+        pace.left(9, now);
         pace.answered(0, now);
         assert_eq!(pace.advise(of(1, 1), now + PATIENCE), Advice::Go);
     }
@@ -128,7 +172,7 @@ mod tests {
         let (mut pace, now) = (Pace::default(), Instant::now());
         for _ in 0..3 {
             assert_eq!(pace.advise(of(1, 1), now), Advice::Go);
-            pace.left(1);
+            pace.left(1, now);
             pace.answered(0, now);
         }
     }
@@ -136,7 +180,7 @@ mod tests {
     #[test]
     fn those_answered_are_waited_for_with_those_behind_them() {
         let (mut pace, now) = (Pace::default(), Instant::now());
-        pace.left(4);
+        pace.left(4, now);
         pace.answered(3, now);
         assert_eq!(pace.advise(of(3, 1), now), Advice::WaitUntil(now + PATIENCE));
         assert_eq!(pace.advise(of(6, 1), now), Advice::WaitUntil(now + PATIENCE));
@@ -148,11 +192,11 @@ mod tests {
     #[test]
     fn behind_a_batch_under_way_only_a_large_one_leaves() {
         let (mut pace, now) = (Pace::default(), Instant::now());
-        pace.left(1);
+        pace.left(1, now);
         assert_eq!(pace.advise(of(100, WORTH_A_BATCH - 1), now), Advice::Wait);
         assert_eq!(pace.advise(of(1, WORTH_A_BATCH), now), Advice::Go);
-        pace.left(1);
-        pace.left(1);
+        pace.left(1, now);
+        pace.left(1, now);
         assert_eq!(pace.advise(of(1, WORTH_A_BATCH), now), Advice::Wait, "enough are under way");
         pace.answered(1, now);
         assert_eq!(pace.advise(of(1, 1), now), Advice::Wait);
@@ -163,17 +207,15 @@ mod tests {
         let spacing = Duration::from_millis(40);
         let (mut pace, mut now) = (Pace::for_round_trip(spacing * PIPELINED), Instant::now());
         for _ in 0..PIPELINED {
-            pace.left(1);
-            pace.left_at(now);
+            pace.left(1, now);
             assert_eq!(pace.advise(of(1, 1), now), Advice::WaitUntil(now + spacing));
             now += spacing;
             assert_eq!(pace.advise(of(1, 1), now), Advice::Go);
         }
-        pace.left(1);
+        pace.left(1, now);
         assert_eq!(pace.advise(of(1, 1), now), Advice::Wait);
         let mut local = Pace::for_round_trip(Duration::ZERO);
-        local.left(1);
-        local.left_at(now);
+        local.left(1, now);
         assert_eq!(local.advise(of(1, 1), now + spacing), Advice::Wait);
     }
 }

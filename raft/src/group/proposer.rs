@@ -20,7 +20,7 @@ use crate::trace;
 use crate::types::{BatchBytes, TypeConfig};
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use messenger_proto::bug_injection::{self, Bug};
-use messenger_proto::command::{Command, CommandResult, Op, TracedCommand};
+use messenger_proto::command::{Command, CommandResult, Op, Retention, TracedCommand};
 use messenger_proto::ids::{Millis, NodeId};
 use messenger_proto::limits::PACK_MAX;
 use messenger_proto::trace::SpanName;
@@ -101,6 +101,7 @@ struct Waiting {
     span: Option<SpanName>,
     /// How many of its commands send a message.
     sends: usize,
+    is_deferrable: bool,
     queued: Instant,
 }
 
@@ -182,7 +183,8 @@ impl Proposer {
         let span = proposing.as_ref().map(trace::name_of);
         let place = commands.first().and_then(Place::of);
         let sends = commands.iter().filter(|command| matches!(command.op, Op::SendMessage(_))).count();
-        let waiting = Waiting { encoded, place, caller, admitted, span, sends, queued: Instant::now() };
+        let is_deferrable = commands.iter().all(is_deferrable);
+        let waiting = Waiting { encoded, place, caller, admitted, span, sends, is_deferrable, queued: Instant::now() };
         match self.queue.try_send(waiting) {
             Ok(()) => {}
             Err(mpsc::error::TrySendError::Full(_)) => return Ok(Proposed::Overloaded),
@@ -192,12 +194,18 @@ impl Proposer {
     }
 }
 
+/// Whether a command can wait for another one. A read marker from REST has a retention, and is not deferred.
+fn is_deferrable(command: &Command) -> bool {
+    command.retention == Retention::None && matches!(command.op, Op::Acknowledge(_) | Op::MarkRead(_))
+}
+
 type InFlight = std::pin::Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// Commands that will be one batch, those of one caller together.
 #[derive(Default)]
 struct Gathered {
     commands: Vec<Waiting>,
+    deferrable: usize,
     bytes: usize,
 }
 
@@ -206,14 +214,16 @@ impl Gathered {
     fn push(&mut self, waiting: Waiting) {
         if !waiting.caller.has_left() {
             self.bytes += waiting.encoded.len();
+            self.deferrable += usize::from(waiting.is_deferrable);
             self.commands.push(waiting);
         }
     }
 
     /// Lets go of those whose callers have given up meanwhile: what they take is missing elsewhere.
     fn tidy(&mut self) {
-        self.commands.retain(|waiting| !waiting.caller.has_left());
-        self.bytes = self.commands.iter().map(|waiting| waiting.encoded.len()).sum();
+        for waiting in std::mem::take(self).commands {
+            self.push(waiting);
+        }
     }
 
     fn is_full(&self) -> bool {
@@ -221,7 +231,7 @@ impl Gathered {
     }
 
     fn size(&self) -> Gathering {
-        Gathering { commands: self.commands.len(), bytes: self.bytes }
+        Gathering { commands: self.commands.len() - self.deferrable, deferrable: self.deferrable, bytes: self.bytes }
     }
 
     /// Records how long the sends have waited, and returns their number.
@@ -278,10 +288,9 @@ impl<S: openraft::storage::RaftStateMachine<TypeConfig>> Worker<S> {
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut waits = false;
         loop {
+            let mut is_answered = false;
             tokio::select! {
-                Some(()) = self.in_flight.next() => {
-                    self.pace.answered(gathered.commands.len() + self.waiting.len(), Instant::now());
-                }
+                Some(()) = self.in_flight.next() => is_answered = true,
                 () = &mut patience, if waits => {}
                 // A group without a majority answers nobody, and must not take up the room of all others.
                 _ = look.tick(), if !gathered.commands.is_empty() => gathered.tidy(),
@@ -296,6 +305,9 @@ impl<S: openraft::storage::RaftStateMachine<TypeConfig>> Worker<S> {
                 && let Ok(next) = self.waiting.try_recv()
             {
                 gathered.push(next);
+            }
+            if is_answered {
+                self.pace.answered(gathered.size().commands, Instant::now());
             }
             let advice = self.pace.advise(gathered.size(), Instant::now());
             waits = false;
@@ -334,18 +346,16 @@ impl<S: openraft::storage::RaftStateMachine<TypeConfig>> Worker<S> {
             return gathered.settle(|| Ok(not_leader(None, this)));
         };
         let proposed = Instant::now();
-        let sends = gathered.end_queue_phase(proposed);
+        let (sends, size) = (gathered.end_queue_phase(proposed), gathered.size());
         let (batch, callers, admitted) = gathered.batch(stamp, self.format.in_force());
         if callers.is_empty() {
             return;
         }
         self.quiescence.wake();
         let (responder, done) = ProgressResponder::complete_only();
-        let waiting = callers.len();
         match self.raft.client_write_ff(BatchBytes(batch.into()), Some(responder)).await {
             Ok(()) => {
-                self.pace.left(waiting);
-                self.pace.left_at(proposed);
+                self.pace.left(size.commands, proposed);
                 self.in_flight.push(Box::pin(finish(done, callers, admitted, this, (sends, proposed))));
             }
             Err(fatal) => settle(callers, || Err(Lost(fatal.to_string()))),
@@ -390,6 +400,7 @@ mod tests {
             Waiting {
                 encoded: vec![7; bytes],
                 place: None,
+                is_deferrable: false,
                 caller: Caller::One(answer),
                 admitted: admission.admit(bytes as u32).unwrap(),
                 span: None,
