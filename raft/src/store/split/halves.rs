@@ -40,6 +40,10 @@ impl Target {
     }
 }
 
+fn side_at(key: &[u8], value: &[u8], at: u32) -> Result<Side, StoreError> {
+    side_of(key, value, at).map_err(|error| StoreError::Corrupt(error.to_string()))
+}
+
 /// See the module.
 pub(super) struct Halves {
     store: Arc<Inner>,
@@ -83,7 +87,7 @@ impl Halves {
     }
 
     pub(super) fn side_of(&self, key: &[u8], value: &[u8]) -> Result<Side, StoreError> {
-        side_of(key, value, self.at).map_err(|error| StoreError::Corrupt(error.to_string()))
+        side_at(key, value, self.at)
     }
 
     /// Copies about one file's worth of rows, starting at the key `from`. Calls `pause` between bursts, and stops early if that returns
@@ -137,23 +141,27 @@ impl Halves {
         Ok(next)
     }
 
-    /// Makes the halves agree with the current values of these keys.
+    /// Makes the halves agree with the current values of these keys. At a low priority, this would not keep up with a busy shard.
     pub(super) fn update(&self, changed: &[Vec<u8>]) -> Result<(), StoreError> {
-        let (engine, mut batch) = (self.engine(), WriteBatch::default());
-        let state = engine.family(keys::STATE);
-        for key in changed {
-            let value = engine.get(keys::STATE, &[&self.source, key.as_slice()].concat())?;
-            let side = value.as_ref().map(|value| self.side_of(key, value)).transpose()?;
-            for target in [self.lower, self.upper] {
-                let full = [&target.prefix(), key.as_slice()].concat();
-                match (&value, side) {
-                    (Some(value), Some(side)) if target.takes(side) => batch.put_cf(state, full, value),
-                    _ => batch.delete_cf(state, full),
+        let (store, changed) = (Arc::clone(&self.store), changed.to_vec());
+        let (source, at, targets) = (self.source, self.at, [self.lower, self.upper]);
+        at_normal_priority(move || {
+            let (engine, mut batch) = (&store.engine, WriteBatch::default());
+            let state = engine.family(keys::STATE);
+            for key in &changed {
+                let value = engine.get(keys::STATE, &[&source, key.as_slice()].concat())?;
+                // A row never changes sides, but the side of a deleted row is unknown.
+                let side = value.as_ref().map_or(Ok(Side::Both), |value| side_at(key, value, at))?;
+                for target in targets.iter().filter(|target| target.takes(side)) {
+                    let full = [&target.prefix(), key.as_slice()].concat();
+                    match &value {
+                        Some(value) => batch.put_cf(state, full, value),
+                        None => batch.delete_cf(state, full),
+                    }
                 }
             }
-        }
-        let store = Arc::clone(&self.store);
-        at_normal_priority(move || store.engine.write(batch))
+            engine.write(batch)
+        })
     }
 
     /// The approximate percentage of the rows that lie before a key. Always below 100.
