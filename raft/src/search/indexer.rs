@@ -48,10 +48,14 @@ impl Search {
     /// Keeps the index current until the task is aborted.
     pub(crate) async fn follow(self, store: Store, erase_every: Setting<Duration>) {
         let (mut index, mut retry, mut failed_at) = (None, RETRY_MIN, None::<Instant>);
+        let mut is_bulk = false;
         loop {
             let mut indexer = Indexer { search: self.clone(), store: store.clone(), index: index.take() };
             let erase_after = erase_every.get();
-            let outcome = blocking::run(move || (indexer.round(erase_after), indexer.index)).await;
+            let round = move || (indexer.round(erase_after), indexer.index);
+            // Work that takes more than one round is a rebuild or an import, which must not delay sends.
+            let outcome = if is_bulk { blocking::run_patiently(round) } else { blocking::run(round) }.await;
+            is_bulk = matches!(outcome, Ok((Ok(true), _)));
             let (why, broken) = match outcome {
                 Ok((Ok(has_more), open)) => {
                     index = open;
@@ -127,7 +131,9 @@ impl Indexer {
             self.index()?;
         }
         let mut budget = search.0.options.round_bytes();
-        let tasks = search.state().backlog.tasks(budget / ROW_COST);
+        // The apply path needs the same lock.
+        let shared = search.clone();
+        let tasks = blocking::at_normal_priority(move || shared.state().backlog.tasks(budget / ROW_COST));
         let (mut progress, mut has_more) = (Vec::new(), false);
         for (left, (shard, task)) in (1..=tasks.len()).rev().zip(tasks) {
             let share = (budget / left).max(1);
@@ -155,14 +161,15 @@ impl Indexer {
     #[expect(clippy::cast_precision_loss, reason = "far below 2^52")]
     fn publish(&self, progress: Vec<(ShardId, Progress)>) -> bool {
         let (has_worked, options) = (!progress.is_empty(), &self.search.0.options);
-        let mut state = self.search.state();
-        for (shard, progress) in progress {
-            state.backlog.settle(shard, progress);
-        }
+        let (search, snapshot) = (self.search.clone(), self.index.as_ref().map(Index::snapshot));
+        let (previous, threads, scans) = blocking::at_normal_priority(move || {
+            let mut state = search.state();
+            for (shard, progress) in progress {
+                state.backlog.settle(shard, progress);
+            }
+            (std::mem::replace(&mut state.snapshot, snapshot), state.backlog.threads(), state.backlog.scans())
+        });
         // Dropping a snapshot can close files, which the apply path must not wait for.
-        let previous = std::mem::replace(&mut state.snapshot, self.index.as_ref().map(Index::snapshot));
-        let (threads, scans) = (state.backlog.threads(), state.backlog.scans());
-        drop(state);
         drop(previous);
         self.search.0.rounds.send_replace(());
         if let Some(index) = &self.index {

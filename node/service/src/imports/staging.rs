@@ -14,6 +14,7 @@ use futures_util::StreamExt;
 use messenger_archive::{Error, Export, Limits};
 use messenger_proto::asset::{AssetId, KeptAsset};
 use messenger_proto::error::ErrorCode;
+use messenger_raft::blocking;
 use std::fs::File;
 use std::io;
 use std::path::Path;
@@ -83,7 +84,7 @@ pub(super) async fn read(
     let name = kept.asset.about.name.clone().unwrap_or_else(|| "import.jsonl".to_owned());
     let stop = StopOnDrop(Arc::default());
     let flag = Arc::clone(&stop.0);
-    let mut reading = spawn_blocking(move || Export::read((&name, file), scratch, limits, &flag));
+    let mut reading = blocking::run_patiently(move || Export::read((&name, file), scratch, limits, &flag));
     loop {
         match timeout(CHECK_EVERY, &mut reading).await {
             Ok(Ok(read)) => return read.map_err(halt),
