@@ -21,6 +21,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
+import bench_counts
 import bench_tables
 from bench_servers import (
     BenchError,
@@ -67,6 +68,10 @@ class Run:
             shutil.rmtree(directory, ignore_errors=True)
             # Otherwise the next measurement would wait for this one's writes.
             os.sync()
+
+    def baseline_cluster(self) -> contextlib.AbstractContextManager[Cluster]:
+        shards = ["--shards", str(self.options.baseline_shards)] if self.options.baseline_shards else []
+        return self.cluster(3, *shards, binary=self.options.baseline)
 
     def reports(self, *arguments: object) -> Iterator[Any]:
         """Runs `messenger bench`, and yields each report when it is printed."""
@@ -120,10 +125,15 @@ def pairs(run: Run) -> None:
         chat_on_cluster(run, "pairs", "Messenger", started, *PAIRS_ONLY)
 
 
+def over_socket(run: Run) -> None:
+    with run.cluster(3) as started:
+        chat_on_cluster(run, "over-socket", "Messenger with senders on sockets", started, *PAIRS_ONLY, "--transport", "socket")
+
+
 def baseline(run: Run) -> None:
     if run.options.baseline:
-        with run.cluster(3, "--shards", str(run.options.baseline_shards), binary=run.options.baseline) as started:
-            chat_on_cluster(run, "baseline", f"`{pathlib.Path(run.options.baseline).name}`", started, *PAIRS_ONLY)
+        with run.baseline_cluster() as started:
+            chat_on_cluster(run, "baseline", "Baseline", started, *PAIRS_ONLY)
 
 
 def xmpp(run: Run) -> None:
@@ -138,9 +148,46 @@ def xmpp(run: Run) -> None:
 
 
 def mixed(run: Run) -> None:
+    groups = ["--groups", str(run.size(100, 2))]
     with run.cluster(3) as started:
-        groups = ["--groups", str(run.size(100, 2))]
         chat_on_cluster(run, "mixed", "Messenger with groups and read markers", started, *groups)
+    run.results.pop("baseline-mixed", None)
+    if run.options.baseline:
+        with run.baseline_cluster() as started:
+            chat_on_cluster(run, "baseline-mixed", "Baseline with groups and read markers", started, *groups)
+
+
+def cores(started: Cluster, seconds: int) -> float:
+    before = processor_seconds(started.pids)
+    time.sleep(seconds)
+    return (processor_seconds(started.pids) - before) / seconds
+
+
+def cost_on_cluster(run: Run, started: Cluster) -> Any:
+    def measure(seconds: int, *load: object) -> Any:
+        """The first round is timed, and the second is counted."""
+        window = ["--warmup", run.seconds(2), "--seconds", run.seconds(seconds), "--rounds", 2]
+        reports = run.reports("chat", *started.target(), *pids(started.pids), *PAIRS_ONLY, *load, *window)
+        timed = next(reports)
+        with bench_counts.per_message(started) as counts:
+            next(reports)
+        return {**timed, "counts": counts}
+
+    # Groups become quiescent.
+    time.sleep(run.size(7, 0))
+    return {
+        "idle_cores": cores(started, run.size(3, 1)),
+        "light": measure(8, "--pairs", run.size(600, 6), "--rate", run.size(300, 6), "--connections", run.size(96, 6)),
+        "saturated": measure(4, "--pairs", run.size(2000, 20), "--senders", run.size(256, 4)),
+    }
+
+
+def cost(run: Run) -> None:
+    with run.cluster(3) as started:
+        run.results["cost"] = {"current": cost_on_cluster(run, started)}
+    if run.options.baseline:
+        with run.baseline_cluster() as started:
+            run.results["cost"]["baseline"] = cost_on_cluster(run, started)
 
 
 def channel(run: Run) -> None:
@@ -161,12 +208,22 @@ def fill(run: Run, started: Cluster, messages: int) -> int:
     return stored
 
 
+def storage(run: Run) -> None:
+    with run.cluster(3, "--shards", "1") as started:
+        started.operate("auto-split", "off")
+        stored = fill(run, started, run.size(100_000, 100))
+        loaded = sum(path.stat().st_size for path in (started.directory / "node-1").rglob("*.sst") if path.exists())
+        # A split rewrites all rows into sorted files, as a full compaction does.
+        started.operate("split", str(started.shards()[0]["id"]))
+        # A node measures its shards every five seconds.
+        time.sleep(7)
+        run.results["stored"] = {"messages": stored, "bytes": loaded, "compacted": sum(of["bytes"] for of in started.shards()) / stored}
+
+
 def split(run: Run) -> None:
     with run.cluster(3, "--shards", "1") as started:
         started.operate("auto-split", "off")
         stored = fill(run, started, run.size(1_000_000, 100))
-        files = [path for path in (started.directory / "node-1").rglob("*.sst") if path.exists()]
-        run.results["stored"] = {"messages": stored, "bytes": sum(path.stat().st_size for path in files)}
         rate, at_rest = run.size(1000, 10), run.size(4, 1)
         rest: list[Any] = []
         during: list[Any] = []
@@ -226,14 +283,9 @@ def sockets(run: Run) -> None:
             """Counts file descriptors, because listing this many sockets in /proc/net/tcp is slow."""
             return max(0, open_files() - files_before)
 
-        def cores(seconds: int) -> float:
-            before = processor_seconds(started.pids)
-            time.sleep(seconds)
-            return (processor_seconds(started.pids) - before) / seconds
-
         # Groups become quiescent.
         time.sleep(run.size(10, 0))
-        result = {"nodes": nodes, "cores_before": cores(run.size(4, 1)), "bytes_before": resident_bytes(started.pids)}
+        result = {"nodes": nodes, "cores_before": cores(started, run.size(4, 1)), "bytes_before": resident_bytes(started.pids)}
         began, files_before = time.monotonic(), open_files()
         for at in range(nodes):
             target = ["--server", f"http://127.0.0.1:{started.port + at}", "--data", str(started.directory)]
@@ -250,7 +302,7 @@ def sockets(run: Run) -> None:
         result["connected_in_s"] = time.monotonic() - began
         # The work of connecting ends first, and the window covers exactly one ping per socket.
         time.sleep(run.size(45, 1))
-        result |= {"cores": cores(run.size(30, 1)), "bytes": resident_bytes(started.pids), "sockets": min(connected(), each * nodes)}
+        result |= {"cores": cores(started, run.size(30, 1)), "bytes": resident_bytes(started.pids), "sockets": min(connected(), each * nodes)}
         run.results["sockets"] = result
 
 
@@ -288,8 +340,11 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "pairs": (pairs, 120),
     "baseline": (baseline, 120),
     "ejabberd": (xmpp, 180),
-    "mixed": (mixed, 120),
+    "over-socket": (over_socket, 120),
+    "mixed": (mixed, 240),
+    "cost": (cost, 180),
     "channel": (channel, 300),
+    "storage": (storage, 180),
     "split": (split, 300),
     "scale": (scale, 150),
     "planner": (planner, 90),
@@ -309,7 +364,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("binary", type=program, help="the messenger binary")
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PARTS), help="default: all")
     parser.add_argument("--baseline", type=program, help="an earlier binary to compare with")
-    parser.add_argument("--baseline-shards", type=int, default=64, help="its default number of shards (64)")
+    parser.add_argument("--baseline-shards", type=int, help="its number of shards (default: its own default)")
     parser.add_argument("--sql-pool", type=int, default=32, help="ejabberd's database connections (32)")
     parser.add_argument("--port", type=int, default=17401, help="the first of about 300 local ports (17401)")
     parser.add_argument("--directory", default="/var/tmp", help="where to keep data during the run (/var/tmp)")

@@ -51,7 +51,7 @@ def problems(reports: Sequence[Any]) -> str:
 
 
 def systems(results: Any) -> list[Any]:
-    return [results[key] for key in ("pairs", "baseline", "ejabberd", "mixed") if key in results]
+    return [results[key] for key in ("pairs", "baseline", "ejabberd", "over-socket", "mixed", "baseline-mixed") if key in results]
 
 
 def closed_loop(results: Any) -> str:
@@ -87,16 +87,45 @@ def scale_ratio(results: Any) -> float:
     return float(cost[9] / cost[3])
 
 
+def light_cost(of: Any) -> float:
+    """Microseconds per message at a low rate, without what the idle cluster uses."""
+    return float(of["light"]["server_cpu_us"] - 1e6 * of["idle_cores"] / of["light"]["delivered_per_s"])
+
+
+def light_load(results: Any) -> str:
+    rows = [
+        [name.capitalize(), micros(light_cost(of)), f"{of['idle_cores']:.2f}", *(ms(of["light"][key]["p95_ms"]) for key in ("send", "delivery"))]
+        for name, of in results["cost"].items()
+    ]
+    return table(["Build", "CPU per message, without idle", "Idle cores", "Send p95", "Delivery p95"], rows)
+
+
+def counts(results: Any) -> str:
+    names = {"entries": "Log entries", "syncs": "Syncs", "rows_written": "Rows written", "row_reads": "Database reads"}
+    names |= {"peer_calls": "Peer calls", "system_calls": "System calls", "wake_ups": "Thread wake-ups"}
+    columns = {f"{name.capitalize()}, {load}": of[load]["counts"] for load in ("light", "saturated") for name, of in results["cost"].items()}
+    rows = [[name, *(f"{of[key]:.2f}" if key in of else "not counted" for of in columns.values())] for key, name in names.items()]
+    return table(["Per message", *columns], rows)
+
+
 def targets(results: Any) -> str:
-    def against(other: str) -> float:
-        return float(results["pairs"]["closed"]["delivered_per_s"] / results[other]["closed"]["delivered_per_s"])
+    def against(other: str, own: str = "pairs") -> float:
+        return float(results[own]["closed"]["delivered_per_s"] / results[other]["closed"]["delivered_per_s"])
+
+    def light(figure: Callable[[Any], float]) -> float:
+        return figure(results["cost"]["current"]) / figure(results["cost"]["baseline"])
 
     def splitting(summary: Callable[[list[float]], float]) -> float:
         return p99(results["split"]["during"], "send", summary) / p99(results["split"]["rest"], "send", summary)
 
     ratios: list[tuple[str, str, float, Callable[[], float]]] = [
-        ("Messages per second, against the baseline", "at least", 3, lambda: against("baseline")),
-        ("Messages per second, against ejabberd", "at least", 5, lambda: against("ejabberd")),
+        ("1:1 messages per second, against the baseline", "at least", 2, lambda: against("baseline")),
+        ("With groups and read markers, against the baseline", "at least", 2.5, lambda: against("baseline-mixed", "mixed")),
+        ("1:1 messages per second, against ejabberd", "at least", 5.5, lambda: against("ejabberd")),
+        ("CPU time per message under light load, against the baseline", "at most", 0.5, lambda: light(light_cost)),
+        ("Delivery p95 under light load, against the baseline", "at most", 1, lambda: light(lambda of: of["light"]["delivery"]["p95_ms"])),
+        ("Send p99 with a healthy and a dead webhook, against none", "at most", 1.5, lambda: results["webhooks"]["p99_ratio"]),
+        ("Stored size of a message after compaction, against 400 bytes", "at most", 1, lambda: results["stored"]["compacted"] / 400),
         ("CPU time per message, 9 nodes against 3", "at most", 1.3, lambda: scale_ratio(results)),
         ("Send p99 during a split, against at rest: median window", "at most", 2, lambda: splitting(statistics.median)),
         ("Send p99 during a split, against at rest: worst window", "at most", 2, lambda: splitting(max)),
@@ -178,8 +207,9 @@ def sockets(results: Any) -> str:
 
 def stored(results: Any) -> str:
     of = results["stored"]
-    head = ["Messages of 256 bytes", "Database files of one replica", "Per message"]
-    return table(head, [[of["messages"], size(of["bytes"]), f"{of['bytes'] / of['messages']:,.0f} bytes"]], 0)
+    head = ["Messages of 256 bytes", "Database files of one replica", "Per message", "After compaction"]
+    each = [f"{figure:,.0f} bytes" for figure in (of["bytes"] / of["messages"], of["compacted"])]
+    return table(head, [[of["messages"], size(of["bytes"]), *each]], 0)
 
 
 def logs(results: Any) -> str:
@@ -242,7 +272,8 @@ def sizing(results: Any) -> str:
 def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
-    for make in (targets, closed_loop, open_loop, channel, split, scale, sockets, stored, planner, logs, features, search, sizing):
+    chat = (targets, closed_loop, open_loop, light_load, counts)
+    for make in (*chat, channel, split, scale, sockets, stored, planner, logs, features, search, sizing):
         name = make.__name__.replace("_", " ")
         try:
             if text := make(results):

@@ -15,6 +15,10 @@ pub const BATCH_BYTES: &str = "messenger_store_batch_bytes";
 pub const APPLY_ENTRIES: &str = "messenger_store_apply_entries";
 /// Time from reading a batch of entries to its rows being written.
 pub const APPLY_SECONDS: &str = "messenger_store_apply_seconds";
+/// Rows that applied commands have put or deleted.
+pub const ROWS_WRITTEN: &str = "messenger_store_rows_written_total";
+/// Lookups and scans by applied commands that the row cache could not answer.
+pub const ROW_READS: &str = "messenger_store_row_reads_total";
 /// The duration of each phase of a send. Label: [`PHASE`].
 pub const SEND_PHASE_SECONDS: &str = "messenger_send_phase_seconds";
 /// See [`crate::send_phase::SendPhase`].
@@ -80,6 +84,8 @@ pub fn describe() {
     describe_histogram!(BATCH_TASKS, Unit::Count, "Tasks from all groups per log writer batch");
     describe_histogram!(BATCH_BYTES, Unit::Bytes, "Bytes per log writer batch");
     describe_histogram!(APPLY_ENTRIES, Unit::Count, "Entries applied in one batch");
+    describe_counter!(ROWS_WRITTEN, Unit::Count, "Rows that applied commands have put or deleted");
+    describe_counter!(ROW_READS, Unit::Count, "Lookups and scans by applied commands that missed the row cache");
     describe_histogram!(SEND_PHASE_SECONDS, Unit::Seconds, "Duration of each phase of a send");
     describe_counter!(SNAPSHOT_BYTES, Unit::Bytes, "Bytes of snapshots sent to other nodes");
     describe_histogram!(SNAPSHOT_SECONDS, Unit::Seconds, "Time from sending a snapshot until it is installed");

@@ -69,16 +69,23 @@ impl Counted {
     pub(super) async fn next(&mut self) -> Result<tokio_tungstenite::tungstenite::Utf8Bytes, CloseReason> {
         loop {
             let text = self.socket.next_text().await?;
-            self.frames += 1;
-            if self.frames - self.acked >= ACK_EVERY {
-                self.ack().await?;
-            }
-            if kind(&text) == "ping" {
-                self.socket.send(&ClientFrame::Pong).await?;
-            } else {
+            if self.count(&text).await? {
                 return Ok(text);
             }
         }
+    }
+
+    /// Counts a frame that was read from the socket, and answers it if it is a ping. Returns `false` for a ping.
+    pub(super) async fn count(&mut self, text: &str) -> Result<bool, CloseReason> {
+        self.frames += 1;
+        if self.frames - self.acked >= ACK_EVERY {
+            self.ack().await?;
+        }
+        let is_ping = kind(text) == "ping";
+        if is_ping {
+            self.socket.send(&ClientFrame::Pong).await?;
+        }
+        Ok(!is_ping)
     }
 
     /// Acknowledges all that was read.

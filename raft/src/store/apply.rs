@@ -196,6 +196,7 @@ impl StateMachine {
         let writes = overlay.into_writes();
         let mut batch = WriteBatch::with_capacity_bytes(bytes_of(&writes));
         rows.write(&writes, &mut batch);
+        metrics::rows(rows.reads.get(), writes.len());
         if !bug_injection::is(Bug::AppliedApart) {
             batch.put_cf(state, keys::standing(group, Standing::Applied), codec::encode_applied(&applied));
         }

@@ -3,7 +3,9 @@
 //! Owns: what is recorded of a batch.
 //! Must not know: who reads it.
 
-use crate::metric_names::{APPLY_ENTRIES, APPLY_SECONDS, BATCH_BYTES, BATCH_TASKS, SYNC_SECONDS};
+use crate::metric_names::{
+    APPLY_ENTRIES, APPLY_SECONDS, BATCH_BYTES, BATCH_TASKS, ROW_READS, ROWS_WRITTEN, SYNC_SECONDS,
+};
 use crate::send_phase::SendPhase;
 use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
 use std::time::Duration;
@@ -25,4 +27,9 @@ pub(super) fn applied(entries: usize, events: &[Event], took: Duration) {
     SendPhase::Apply.record_many(took, events.iter().filter(is_message).count());
     metrics::histogram!(APPLY_ENTRIES).record(entries as f64);
     metrics::histogram!(APPLY_SECONDS).record(took);
+}
+
+pub(super) fn rows(reads: u64, written: usize) {
+    metrics::counter!(ROW_READS).increment(reads);
+    metrics::counter!(ROWS_WRITTEN).increment(written as u64);
 }

@@ -17,6 +17,7 @@ use bytes::Bytes;
 use messenger_machine::tables::{Direction, TableError, Tables, Visit, Writes};
 use messenger_proto::ids::LogIndex;
 use rocksdb::{DB, DBPinnableSlice, DBRawIterator, SnapshotWithThreadMode, WriteBatch};
+use std::cell::Cell;
 use std::sync::Arc;
 use xxhash_rust::xxh3::Xxh3;
 
@@ -56,11 +57,13 @@ pub struct GroupRows<'a> {
     hot: &'a HotRows,
     generation: Generation,
     prefix: [u8; STATE_PREFIX],
+    /// The lookups and scans that reached the database.
+    pub(super) reads: Cell<u64>,
 }
 
 impl<'a> GroupRows<'a> {
     pub(super) fn new(engine: &'a Engine, hot: &'a HotRows, group: GroupId, generation: Generation) -> Self {
-        Self { engine, hot, generation, prefix: keys::state_prefix(group, generation) }
+        Self { engine, hot, generation, prefix: keys::state_prefix(group, generation), reads: Cell::new(0) }
     }
 
     /// The database key of a row.
@@ -103,6 +106,7 @@ struct Uncached<'a>(&'a GroupRows<'a>);
 impl Tables for Uncached<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
         let engine = self.0.engine;
+        self.0.reads.update(|reads| reads + 1);
         owned(engine.db().get_pinned_cf(engine.family(keys::STATE), self.0.key(key)))
     }
 
@@ -110,6 +114,7 @@ impl Tables for Uncached<'_> {
         if from >= to {
             return Ok(());
         }
+        self.0.reads.update(|reads| reads + 1);
         walk(self.0.engine.iterate(keys::STATE, self.0.key(from), self.0.key(to)), direction, visit)
     }
 }

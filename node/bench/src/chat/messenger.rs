@@ -1,11 +1,12 @@
 //! The chat benchmark's users on a Messenger cluster.
 //!
-//! Owns: creating their threads, sending over REST with an idempotency key, and the receivers' sockets.
+//! Owns: creating their threads, sending with an idempotency key, and the receivers' sockets.
 //! Must not know: when messages are sent.
 //! Invariants: it uses only the released API, so that it also measures earlier releases. A receiver acknowledges each message
 //! immediately.
 
 use super::ledger::Ledger;
+use super::socket_sender::SocketSender;
 use super::traffic::{LIMIT, Message, System};
 use super::workload::number_of;
 use crate::fleet::{FleetError, device, run_name, user};
@@ -18,6 +19,7 @@ use http::header::AUTHORIZATION;
 use http::{HeaderName, HeaderValue, Method};
 use messenger_client::{Call, CloseReason, Connection, NewThread, Problem, ServerUrl, Servers, fresh_key};
 use messenger_devkey::{DevKey, Grant};
+use messenger_proto::ids::ThreadId;
 use serde::Deserialize;
 use std::borrow::Cow;
 use std::convert::Infallible;
@@ -37,10 +39,14 @@ pub struct MessengerTarget {
     pub key: DevKey,
     /// Whether receivers also mark each message as read.
     pub read: bool,
+    /// Whether senders are online and send over their sockets, instead of over REST.
+    pub over_socket: bool,
 }
 
-/// The path of a thread's messages, and the credential of its sender.
+/// A thread and its sender.
 struct Destination {
+    id: ThreadId,
+    sender: usize,
     path: String,
     authorization: HeaderValue,
 }
@@ -48,11 +54,13 @@ struct Destination {
 pub(super) struct Cluster {
     servers: Servers,
     threads: Vec<Destination>,
+    /// Empty if senders use REST.
+    senders: Vec<SocketSender>,
     _receivers: JoinSet<()>,
 }
 
 pub(super) async fn set_up(target: &MessengerTarget, ledger: &Rc<Ledger>) -> Result<Cluster, FleetError> {
-    let (MessengerTarget { servers, key, read }, workload, run) = (target, ledger.workload, &run_name());
+    let (MessengerTarget { servers, key, read, over_socket }, workload, run) = (target, ledger.workload, &run_name());
     let create = |thread: usize| async move {
         let sender = user(run, "s", workload.sender(thread));
         let receivers: Vec<_> = workload.receivers(thread).map(|number| user(run, "r", number)).collect();
@@ -63,7 +71,12 @@ pub(super) async fn set_up(target: &MessengerTarget, ledger: &Rc<Ledger>) -> Res
         };
         let id = rest_of(servers, key, sender.clone()).create_thread(&new, &fresh_key()).await?.id;
         let authorization = authorization(&key.mint(&Grant::full(sender, device(0)))?);
-        Ok::<_, FleetError>(Destination { path: format!("/v1/threads/{id}/messages"), authorization })
+        Ok::<_, FleetError>(Destination {
+            id,
+            sender: workload.sender(thread),
+            path: format!("/v1/threads/{id}/messages"),
+            authorization,
+        })
     };
     let threads = stream::iter(0..workload.threads()).map(create).buffered(WIDTH).try_collect().await?;
     let online = |number: usize| async move {
@@ -78,7 +91,11 @@ pub(super) async fn set_up(target: &MessengerTarget, ledger: &Rc<Ledger>) -> Res
             ledger.error("receiver_lost");
         });
     }
-    Ok(Cluster { servers: servers.clone(), threads, _receivers: receivers })
+    // A sender uses the same node as the receiver about as often as over REST.
+    let sender = |number: usize| connect(servers.at(rand::random::<u16>().into()), key, user(run, "s", number));
+    let senders = stream::iter(0..if *over_socket { workload.pairs } else { 0 }).map(sender).buffered(WIDTH);
+    let senders = senders.map_ok(SocketSender::start).try_collect().await?;
+    Ok(Cluster { servers: servers.clone(), threads, senders, _receivers: receivers })
 }
 
 #[derive(Deserialize)]
@@ -115,6 +132,9 @@ impl System for Cluster {
 
     async fn send(&self, (server, kept): &mut Self::Connection, message: &Message) -> Result<(), Failure> {
         let (Message { number, body, .. }, thread) = (message, &self.threads[message.thread]);
+        if let Some(socket) = self.senders.get(thread.sender) {
+            return socket.send(thread.id, message).await;
+        }
         // A key is scoped to its user, and every run has new users.
         let mut call = Call::new(Method::POST, thread.path.clone())
             .header(HeaderName::from_static("idempotency-key"), HeaderValue::from(*number))

@@ -6,6 +6,7 @@
 
 mod ledger;
 mod messenger;
+mod socket_sender;
 mod traffic;
 mod workload;
 mod xmpp;

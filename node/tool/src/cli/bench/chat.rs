@@ -3,7 +3,7 @@
 //! Owns: their arguments, and printing each measurement as soon as it ends.
 //! Must not know: how load is generated.
 
-use super::{Window, clients, print_json, ready};
+use super::{Transport, Window, clients, print_json, ready};
 use crate::bench::{
     self, Chat, ChatEvent, ChatMode, ChatObserver, ChatReport, ChatTarget, DELIVERY_P95_MS, GROUP_SIZE_MAX,
     MessengerTarget, PAYLOAD_MIN, SEND_P95_MS, Workload, XmppTarget,
@@ -18,7 +18,7 @@ use serde_json::json;
 use std::time::Duration;
 
 const CHAT_EXAMPLES: &str = "\
-Each pair has a sender, who uses REST, and a receiver, who is online over a WebSocket. Every message goes to a random thread.
+Each pair has a sender, and a receiver who is online over a WebSocket. Every message goes to a random thread.
 In an open loop, latency is measured from the time at which a send was scheduled. The command exits with an error if an
 accepted message is not delivered.
 
@@ -26,6 +26,7 @@ Examples:
   messenger bench chat --pids 1234,1235,1236
   messenger bench chat --mode open --output json
   messenger bench chat --groups 0 --no-read
+  messenger bench chat --transport socket
   messenger bench chat --rate 1000 --rounds 6 --seconds 5s";
 
 const XMPP_EXAMPLES: &str = "\
@@ -99,6 +100,9 @@ pub struct ChatArgs {
     /// Only acknowledge messages; do not mark them as read
     #[arg(long)]
     no_read: bool,
+    /// How messages are sent; with socket, senders are online and also receive receipts
+    #[arg(long, value_enum, default_value = "rest")]
+    transport: Transport,
     #[command(flatten)]
     load: LoadArgs,
     #[command(flatten)]
@@ -123,11 +127,12 @@ pub struct XmppArgs {
 
 /// Runs `bench chat`.
 pub(super) async fn chat(args: ChatArgs) -> Result<(), CliError> {
-    let ChatArgs { groups, group_size, group_percent, no_read, load, server, data } = args;
+    let ChatArgs { groups, group_size, group_percent, no_read, transport, load, server, data } = args;
     let servers = server.servers(&data)?;
     ready(&servers, load.window.wait).await?;
-    let target = MessengerTarget { servers, key: DevKey::load(&data.data)?, read: !no_read };
-    bench::raise_file_limit(load.pairs + load.senders.max(load.connections))?;
+    let over_socket = transport == Transport::Socket;
+    let target = MessengerTarget { servers, key: DevKey::load(&data.data)?, read: !no_read, over_socket };
+    bench::raise_file_limit(load.pairs + if over_socket { load.pairs } else { load.senders.max(load.connections) })?;
     let workload = Workload { pairs: load.pairs, groups, group_size, group_percent, payload: load.payload };
     run(ChatTarget::Messenger(target), workload, load).await
 }
