@@ -307,6 +307,7 @@ impl Host {
         let Around { group, reader, tail, outbox, jobs } = around;
         let parts = &self.inner.parts;
         let mut log = parts.store.log(group)?;
+        let leader_commit = log.leader_commit();
         let rejoin_guard = RejoinGuard(parts.store.forgotten(group)?);
         let may_campaign =
             rejoin_guard.is_lifted(reader.view().applied()?) && self.troubles().fitness() == Fitness::Fit;
@@ -329,7 +330,7 @@ impl Host {
         let _on_raft_threads = parts.runtime.enter();
         let liveness = LeaderLiveness::begin().with_timing(parts.timing);
         let quiescence = Quiescence::new(raft.clone(), liveness.clone(), agreements, parts.timing);
-        let port = Port::new(raft.clone(), rejoin_guard, liveness.clone(), quiescence.clone());
+        let port = Port::new(raft.clone(), rejoin_guard, liveness.clone(), quiescence.clone(), leader_commit);
         parts.registry.insert(group, port);
         let replica = Replica::start(Parts {
             group,

@@ -8,7 +8,7 @@ use super::leader_liveness::LeaderLiveness;
 use super::proposer::Raft;
 use super::quiescence::Quiescence;
 use super::rejoin_guard::RejoinGuard;
-use crate::store::StateMachine;
+use crate::store::{LeaderCommit, StateMachine};
 use crate::transport::{Append, AppendResult, RaftPort};
 use crate::types::{SnapshotMeta, TypeConfig, Vote};
 use futures_util::stream::BoxStream;
@@ -28,6 +28,7 @@ pub struct Port {
     rejoin_guard: RejoinGuard,
     liveness: LeaderLiveness,
     quiescence: Quiescence,
+    leader_commit: LeaderCommit,
 }
 
 impl Port {
@@ -36,8 +37,9 @@ impl Port {
         rejoin_guard: RejoinGuard,
         liveness: LeaderLiveness,
         quiescence: Quiescence,
+        leader_commit: LeaderCommit,
     ) -> Self {
-        Self { raft, rejoin_guard, liveness, quiescence }
+        Self { raft, rejoin_guard, liveness, quiescence, leader_commit }
     }
 
     pub(super) fn quiescence(&self) -> &Quiescence {
@@ -81,7 +83,13 @@ impl RaftPort for Port {
                 liveness.note();
             }
         };
-        let input = input.inspect(move |append| quiescence.appended(append));
+        let (leader_commit, mut is_first) = (self.leader_commit.clone(), true);
+        let input = input.inspect(move |append| {
+            quiescence.appended(append);
+            // The first append can be a probe, whose sync the leader waits for.
+            leader_commit.set(append.leader_commit.filter(|_| !is_first));
+            is_first = false;
+        });
         RaftPort::append_stream(&self.raft, input).inspect(taken).boxed()
     }
 

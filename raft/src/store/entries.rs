@@ -45,6 +45,8 @@ pub(crate) struct GroupLog {
     pub(crate) forgotten: Option<LogId>,
     pub(crate) committed: Option<LogId>,
     committed_written: Option<LogId>,
+    /// See [`super::LeaderCommit`].
+    pub(crate) leader_commit: Option<LogId>,
     pub(crate) purged: Option<LogId>,
     /// The write by which the database learns of that.
     purged_by: Submission,

@@ -155,7 +155,7 @@ impl Group {
         let spans = trace::of_entries("append", self.id, entries.iter());
         self.submit(writer, permit, |log, submission| {
             log.append(&entries, submission)?;
-            Ok(Some(Task::Append { entries, done, spans }))
+            Ok(Some(Task::Append { entries, is_committed: log.last <= log.leader_commit, done, spans }))
         })
     }
 

@@ -31,7 +31,21 @@ pub struct LogStore {
     pub(super) group: Arc<Group>,
 }
 
+/// Passes the leader's commit position to a log before the entries arrive. It affects only how soon they are synced.
+#[derive(Clone)]
+pub(crate) struct LeaderCommit(Arc<Group>);
+
+impl LeaderCommit {
+    pub(crate) fn set(&self, position: Option<LogId>) {
+        self.0.log().leader_commit = position;
+    }
+}
+
 impl LogStore {
+    pub(crate) fn leader_commit(&self) -> LeaderCommit {
+        LeaderCommit(Arc::clone(&self.group))
+    }
+
     /// The entries of `range` that the log has, from the first on until `limit` bytes are reached.
     async fn read(&self, range: Range<u64>, limit: usize) -> Result<Vec<Entry>, StoreError> {
         for _ in 0..READ_ATTEMPTS {

@@ -37,6 +37,7 @@ pub(crate) use error::tells_of_corruption;
 pub use error::{Fatal, OpenError, StoreError};
 pub use format::Format;
 pub use lock::{Holder, holder};
+pub(crate) use log::LeaderCommit;
 pub use log::LogStore;
 pub use options::{Moment, Observer, StoreOptions};
 pub use pressure::Pressure;

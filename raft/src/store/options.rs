@@ -14,6 +14,7 @@ use rocksdb::{
 use std::fmt;
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 const KIB: usize = 1024;
 const MIB: usize = 1024 * KIB;
@@ -93,6 +94,8 @@ pub struct StoreOptions {
     pub queue_bytes: usize,
     /// Bytes the log writer writes at once.
     pub batch_bytes: usize,
+    /// How long entries that are already committed wait for a sync that they can share.
+    pub sync_delay: Duration,
     /// Bytes of recent entries, of all groups, kept at hand for replication and apply.
     pub log_cache_bytes: usize,
     /// Bytes of entries read at once for a follower, unless a single entry is larger.
@@ -128,6 +131,7 @@ impl Default for StoreOptions {
             wal_bytes: 64 * MIB as u64,
             queue_bytes: 32 * MIB,
             batch_bytes: 4 * MIB,
+            sync_delay: Duration::from_millis(25),
             log_cache_bytes: 32 * MIB,
             read_bytes: 128 * KIB,
             apply_bytes: 16 * KIB,

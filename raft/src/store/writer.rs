@@ -5,6 +5,9 @@
 //! Invariants: a group's tasks reach the write-ahead log in the order they were submitted; nothing is answered before
 //! the sync that covers it; after a failed write or sync nothing is written or synced again, and every task fails; the
 //! queue is bounded by bytes, small tasks included.
+//!
+//! No send waits for entries that a majority already has on disk. They are written immediately, so that they can be applied, but
+//! share the next sync of any group.
 
 use super::codec::{self, AppliedRow};
 use super::engine::Engine;
@@ -28,18 +31,20 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::mpsc;
 use std::thread::JoinHandle;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot};
 
 /// Bytes that a task without entries counts for.
 const SMALL_TASK: usize = 256;
+/// This many tasks are synced without waiting longer.
+const DEFERRED_TASKS_MAX: usize = 8;
 
 pub(crate) type Done = oneshot::Sender<Result<(), StoreError>>;
 
 /// What the writer can be asked to write.
 pub(crate) enum Task {
     /// Entries that follow the log, and the spans that end with this.
-    Append { entries: Vec<Entry>, done: IoFlushed, spans: Vec<BoxedSpan> },
+    Append { entries: Vec<Entry>, is_committed: bool, done: IoFlushed, spans: Vec<BoxedSpan> },
     /// A vote.
     Vote { vote: Vote, done: Done },
     /// The log ends where `gone` begins.
@@ -68,6 +73,10 @@ impl Task {
             | Self::Destroy { .. } => true,
             Self::Truncate { .. } | Self::Purge { .. } => false,
         }
+    }
+
+    fn is_urgent(&self) -> bool {
+        self.waits_for_disk() && !matches!(self, Self::Append { is_committed: true, .. })
     }
 
     fn finish(self, group: &Group, result: Result<(), StoreError>) {
@@ -124,6 +133,8 @@ impl LogWriter {
             mark,
             tasks,
             write_timer: Arc::clone(&write_timer),
+            written: Vec::new(),
+            sync_at: None,
             cached: VecDeque::new(),
             cached_bytes: 0,
             buffer: Vec::new(),
@@ -194,6 +205,10 @@ struct Worker {
     mark: SyncedMark,
     tasks: mpsc::Receiver<Queued>,
     write_timer: Arc<WriteTimer>,
+    /// Tasks that are written and not yet answered, oldest first.
+    written: Vec<Queued>,
+    /// When their deferred sync is due.
+    sync_at: Option<Instant>,
     /// Written entries that are still in memory, oldest first.
     cached: VecDeque<(Arc<Group>, u64, Submission, usize)>,
     cached_bytes: usize,
@@ -203,35 +218,74 @@ struct Worker {
 impl Worker {
     fn run(mut self) {
         let _sentinel = Sentinel(Arc::clone(&self.engine));
-        while let Ok(first) = self.tasks.recv() {
-            let tasks = self.gather(first);
-            self.write_timer.begin();
-            let result = self.write(&tasks).and_then(|()| self.sync(&tasks));
-            self.finish(tasks, &result);
+        loop {
+            let first = match self.until_sync() {
+                Some(wait) => self.tasks.recv_timeout(wait).ok(),
+                None => self.tasks.recv().ok(),
+            };
+            if first.is_none() && self.written.is_empty() {
+                return;
+            }
+            if let Some(written) = self.begin(first) {
+                self.finish(written);
+            }
         }
     }
 
     /// The same where a sync lasts as long as it is said to.
     async fn take_turns(mut self, wake: Arc<Notify>) {
         loop {
-            let first = match self.tasks.try_recv() {
-                Ok(first) => first,
-                Err(mpsc::TryRecvError::Empty) => {
-                    wake.notified().await;
-                    continue;
+            let first = match (self.tasks.try_recv(), self.until_sync()) {
+                (Ok(first), _) => Some(first),
+                (Err(mpsc::TryRecvError::Empty), wait) => {
+                    if tokio::time::timeout(wait.unwrap_or(Duration::MAX), wake.notified()).await.is_ok() {
+                        continue;
+                    }
+                    None
                 }
-                Err(mpsc::TryRecvError::Disconnected) => return,
+                (Err(mpsc::TryRecvError::Disconnected), Some(_)) => None,
+                (Err(mpsc::TryRecvError::Disconnected), None) => return,
             };
-            let tasks = self.gather(first);
-            self.write_timer.begin();
-            let written = self.write(&tasks);
-            tokio::time::sleep(blocking::sync_here().unwrap_or_default()).await;
-            let result = written.and_then(|()| self.sync(&tasks));
-            self.finish(tasks, &result);
+            if let Some(written) = self.begin(first) {
+                tokio::time::sleep(blocking::sync_here().unwrap_or_default()).await;
+                self.finish(written);
+            }
         }
     }
 
-    fn finish(&mut self, tasks: Vec<Queued>, result: &Result<(), StoreError>) {
+    fn until_sync(&self) -> Option<Duration> {
+        self.sync_at.map(|at| at.saturating_duration_since(Instant::now()))
+    }
+
+    /// Writes a batch that starts with `first`, which is `None` when a deferred sync is due. Returns `None` if the sync can wait.
+    fn begin(&mut self, first: Option<Queued>) -> Option<Result<(), StoreError>> {
+        self.write_timer.begin();
+        let Some(first) = first else { return Some(Ok(())) };
+        let tasks = self.gather(first);
+        let result = self.write(&tasks);
+        self.written.extend(tasks);
+        let may_defer = result.is_ok()
+            && self.written.len() < DEFERRED_TASKS_MAX
+            && self.written.iter().any(|queued| queued.task.waits_for_disk())
+            && !self.written.iter().any(|queued| queued.task.is_urgent())
+            && !self.engine.owes_a_sync();
+        if !may_defer {
+            return Some(result);
+        }
+        // Other writers request a sync only if the queue is empty.
+        for Queued { permit, .. } in &mut self.written {
+            drop(permit.0.split(permit.0.num_permits()));
+        }
+        self.sync_at.get_or_insert(Instant::now() + self.engine.options.sync_delay);
+        self.write_timer.end();
+        None
+    }
+
+    /// Syncs the written tasks, and answers them.
+    fn finish(&mut self, written: Result<(), StoreError>) {
+        let tasks = std::mem::take(&mut self.written);
+        let result = &written.and_then(|()| self.sync(&tasks));
+        self.sync_at = None;
         self.write_timer.end();
         for Queued { group, submission, task, permit } in tasks {
             if let (Ok(()), Task::Append { entries, .. }) = (result, &task) {

@@ -16,6 +16,7 @@ use std::io;
 use std::pin::pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
+use std::time::Duration;
 
 const GROUP: GroupId = GroupId(1);
 
@@ -78,6 +79,35 @@ async fn groups_that_write_together_share_a_sync() {
     }
     // The first task was taken alone; the rest waited together.
     assert!(disk.syncs.load(Ordering::SeqCst) - before <= 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_committed_entry_is_acknowledged_with_the_next_sync_of_any_group() {
+    let (disk, directory) = (Arc::new(Disk::default()), scratch());
+    let store = open_on(&disk, &directory, &StoreOptions { sync_delay: Duration::from_hours(1), ..options() });
+    let (mut log, before) = (store.log(GROUP).unwrap(), disk.syncs.load(Ordering::SeqCst));
+    log.leader_commit().set(Some(at(1, 0)));
+    let (flushed, mut done) = TypeConfig::oneshot();
+    log.append([blank(1, 0)], IOFlushed::signal(flushed)).await.unwrap();
+    while store.pressure().queued_bytes > 0 {
+        tokio::task::yield_now().await;
+    }
+    assert!(poll!(&mut done).is_pending());
+
+    store.log(GroupId(2)).unwrap().blocking_append([blank(1, 0)]).await.unwrap();
+    done.await.unwrap().unwrap();
+    assert_eq!(disk.syncs.load(Ordering::SeqCst), before + 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_deferred_sync_needs_no_other_write_and_reports_its_failure() {
+    let (disk, directory) = (Arc::new(Disk::default()), scratch());
+    let store = open_on(&disk, &directory, &options());
+    let mut log = store.log(GROUP).unwrap();
+    disk.fails.store(disk.syncs.load(Ordering::SeqCst) + 2, Ordering::SeqCst);
+    log.leader_commit().set(Some(at(1, 1)));
+    log.blocking_append([blank(1, 0)]).await.unwrap();
+    assert!(log.blocking_append([blank(1, 1)]).await.is_err());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -6,6 +6,7 @@
 //! what was behind is refused, since the sender starts anew; a newer session replaces an older one.
 
 use super::codec::{Append, encode_append_result};
+use super::commits::is_committed;
 use super::inbound::Answers;
 use super::port::RaftPort;
 use super::traffic::{Kind, Meter};
@@ -34,7 +35,8 @@ struct Session {
 
 struct Feed {
     appends: mpsc::Sender<Append>,
-    tickets: mpsc::Sender<Ticket>,
+    /// Each ticket has a flag that is true if its entries were already committed.
+    tickets: mpsc::Sender<(Ticket, bool)>,
 }
 
 impl Feed {
@@ -42,7 +44,7 @@ impl Feed {
         match (self.tickets.try_reserve(), self.appends.try_reserve()) {
             (Ok(ticket_slot), Ok(append_slot)) => {
                 // The ticket goes first: an answer may come as soon as the append is taken.
-                ticket_slot.send(ticket);
+                ticket_slot.send((ticket, is_committed(&append)));
                 append_slot.send(append);
                 Ok(())
             }
@@ -104,7 +106,7 @@ impl<P: RaftPort> Sessions<P> {
 async fn drive<P: RaftPort>(
     port: P,
     input: mpsc::Receiver<Append>,
-    mut unanswered: mpsc::Receiver<Ticket>,
+    mut unanswered: mpsc::Receiver<(Ticket, bool)>,
     answers: Answers,
     meter: Meter,
     replaced: CancellationToken,
@@ -114,14 +116,17 @@ async fn drive<P: RaftPort>(
     let _end = ended.clone().drop_guard();
     let mut results = port.append_stream(ReceiverStream::new(input).take_until(ended.cancelled_owned()));
     let mut failure = "the append session has ended".to_owned();
+    // The first append of a session can be a probe, for whose response the leader waits.
+    let mut is_first = true;
     while let Some(Some(result)) = replaced.run_until_cancelled(results.next()).await {
-        let Some((call, permit)) = unanswered.recv().await else { return };
+        let Some(((call, permit), was_committed)) = unanswered.recv().await else { return };
         match result {
             Ok(result) => {
                 let rejected = result.is_err();
                 let body = encode_append_result(&result);
                 meter.response(&body);
-                answers.send(call, Ok(body)).await;
+                answers.enqueue(call, Ok(body), was_committed && !rejected && !is_first).await;
+                is_first = false;
                 drop(permit);
                 if rejected {
                     break;
@@ -136,7 +141,7 @@ async fn drive<P: RaftPort>(
     }
     drop(results);
     unanswered.close();
-    while let Some((call, _permit)) = unanswered.recv().await {
+    while let Some(((call, _permit), _)) = unanswered.recv().await {
         answers.send(call, Err(failure.clone().into())).await;
     }
 }

@@ -1,6 +1,6 @@
 //! Batching of queued frames into messages.
 //!
-//! Owns: draining a queue into messages of many frames, without lingering for more.
+//! Owns: draining a queue into messages of many frames. Only deferrable frames wait for others.
 //! Must not know: whether the frames are calls or answers.
 //! Invariants: frames keep their order; a message is bounded by count and bytes, but for a single larger frame.
 
@@ -9,13 +9,23 @@ use super::runs::Runs;
 use crate::clock::HybridClock;
 use futures_util::{Stream, stream};
 use messenger_proto::rpc::pb::{Frame, Frames};
+use std::time::Duration;
 use tokio::sync::mpsc;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
+
+/// How long deferrable frames wait for another frame.
+const DEFER_MAX: Duration = Duration::from_millis(25);
+/// This many deferrable frames are sent without waiting longer.
+const DEFERRED_FRAMES_MAX: usize = 8;
 
 /// A frame that waits, with what must be given back when it goes.
 pub(crate) trait Queued: Send + 'static {
     /// Its bytes, about.
     fn cost(&self) -> usize;
+    /// Whether no request waits for it, so that it can travel with a later frame.
+    fn is_deferrable(&self) -> bool {
+        false
+    }
     /// The frame, or `None` when it need not be sent any more.
     fn into_frame(self, now: Instant) -> Option<Frame>;
 }
@@ -42,8 +52,7 @@ pub(crate) fn batches<T: Queued>(
 ) -> impl Stream<Item = Frames> + Send + 'static {
     stream::unfold((queue, clock, runs), move |(mut queue, clock, runs)| async move {
         loop {
-            let first = queue.recv().await?;
-            let frames = drain(first, &mut queue, limits);
+            let frames = next_frames(&mut queue, limits).await?;
             if !frames.is_empty() {
                 let (clock_ms, wall_ms, synced) = (clock.now().0, clock.wall().0, runs.synced());
                 return Some((Frames { clock_ms, wall_ms, synced, frames }, (queue, clock, runs)));
@@ -52,19 +61,27 @@ pub(crate) fn batches<T: Queued>(
     })
 }
 
-fn drain<T: Queued>(first: T, queue: &mut mpsc::Receiver<T>, limits: BatchLimits) -> Vec<Frame> {
+/// The frames of the next message; `None` when the queue has ended.
+async fn next_frames<T: Queued>(queue: &mut mpsc::Receiver<T>, limits: BatchLimits) -> Option<Vec<Frame>> {
+    let mut next = Some(queue.recv().await?);
     let now = Instant::now();
-    let mut bytes = first.cost();
-    let mut frames: Vec<Frame> = first.into_frame(now).into_iter().collect();
-    while frames.len() < limits.frames && bytes < limits.bytes {
-        let Ok(next) = queue.try_recv() else { break };
-        let cost = next.cost();
-        if let Some(frame) = next.into_frame(now) {
+    let (mut frames, mut bytes, mut may_wait) = (Vec::new(), 0, true);
+    while let Some(item) = next {
+        let cost = item.cost();
+        may_wait &= item.is_deferrable();
+        if let Some(frame) = item.into_frame(now) {
             bytes += cost;
             frames.push(frame);
         }
+        next = if frames.len() >= limits.frames || bytes >= limits.bytes {
+            None
+        } else if may_wait && frames.len() < DEFERRED_FRAMES_MAX {
+            timeout_at(now + DEFER_MAX, queue.recv()).await.ok().flatten()
+        } else {
+            queue.try_recv().ok()
+        };
     }
-    frames
+    Some(frames)
 }
 
 #[cfg(test)]
@@ -78,6 +95,9 @@ mod tests {
     impl Queued for Item {
         fn cost(&self) -> usize {
             self.1
+        }
+        fn is_deferrable(&self) -> bool {
+            self.1 == 0
         }
         fn into_frame(self, _: Instant) -> Option<Frame> {
             self.2.then(|| Frame { call: self.0, ..Frame::default() })
@@ -110,5 +130,18 @@ mod tests {
         let items = vec![Item(0, 1, false), Item(1, 1, true), Item(2, 500, false), Item(3, 1, true)];
         assert_eq!(messages(items).await, [[1, 3]]);
         assert!(messages(vec![Item(0, 1, false)]).await.is_empty());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn deferrable_frames_wait_for_another_frame_within_bounds() {
+        let (sender, mut queue) = mpsc::channel(100);
+        let cases =
+            [(vec![0, 0], DEFER_MAX), (vec![0, 1, 0], Duration::ZERO), (vec![0; DEFERRED_FRAMES_MAX], Duration::ZERO)];
+        for (costs, wait) in cases {
+            assert!(costs.iter().all(|cost| sender.try_send(Item(0, *cost, true)).is_ok()));
+            let began = Instant::now();
+            let frames = next_frames(&mut queue, BatchLimits { frames: 100, bytes: 100 }).await.unwrap();
+            assert_eq!((frames.len(), began.elapsed()), (costs.len(), wait));
+        }
     }
 }

@@ -55,6 +55,8 @@ pub struct TransportConfig {
     pub append_bytes: usize,
     /// How long news of a commit waits at most for entries that it can travel with.
     pub commit_delay: Duration,
+    /// How long entries wait for their commit before they are sent to a follower that the majority has not needed lately.
+    pub trail_delay: Duration,
     /// Without any answer for this long, appends under way are given up and sent again.
     pub append_stall: Duration,
     /// Without progress for this long, a snapshot under way is given up.
@@ -99,6 +101,7 @@ impl Default for TransportConfig {
             append_window_bytes: 4 * 1024 * 1024,
             append_bytes: 2 * 1024 * 1024,
             commit_delay: Duration::from_millis(2),
+            trail_delay: Duration::from_millis(10),
             append_stall: Duration::from_secs(5),
             snapshot_stall: Duration::from_secs(30),
             snapshot_pause: Duration::from_secs(10),

@@ -42,12 +42,17 @@ const WORK_MAX: Duration = Duration::from_mins(1);
 #[derive(Debug)]
 pub(crate) struct Answer {
     frame: Frame,
+    is_deferrable: bool,
     _bytes: OwnedSemaphorePermit,
 }
 
 impl Queued for Answer {
     fn cost(&self) -> usize {
         self.frame.body.len() + FRAME_OVERHEAD
+    }
+
+    fn is_deferrable(&self) -> bool {
+        self.is_deferrable
     }
 
     fn into_frame(self, _: Instant) -> Option<Frame> {
@@ -78,6 +83,11 @@ impl Answers {
 
     /// Queues an answer, waiting for room; in vain once the lane is gone.
     pub(crate) async fn send(&self, call: u64, result: Result<Bytes, Failed>) {
+        self.enqueue(call, result, false).await;
+    }
+
+    /// Like [`Self::send`], for a response that may be [deferrable](Queued::is_deferrable).
+    pub(crate) async fn enqueue(&self, call: u64, result: Result<Bytes, Failed>, is_deferrable: bool) {
         let frame = match result {
             Ok(body) if body.len() > FRAME_MAX => refusal("the response is too large"),
             Ok(body) => Frame { body, ..Frame::default() },
@@ -91,7 +101,7 @@ impl Answers {
         // At most FRAME_MAX and a little.
         let Ok(bytes) = self.bytes.clone().acquire_many_owned(cost as u32).await else { return };
         // The lane may be gone, and the caller with it.
-        let _ = self.queue.send(Answer { frame, _bytes: bytes }).await;
+        let _ = self.queue.send(Answer { frame, is_deferrable, _bytes: bytes }).await;
     }
 }
 

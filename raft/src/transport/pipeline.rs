@@ -60,7 +60,7 @@ pub(crate) struct Pipeline<S, F> {
 impl<S: Stream<Item = Append> + Unpin, F: Fn() -> Option<LogIndex> + Unpin> Pipeline<S, F> {
     pub(crate) fn new(links: Links, node: NodeId, group: GroupId, input: S, lets_go: F) -> Self {
         let session = links.new_session();
-        let input = Commits::new(input, links.config().commit_delay);
+        let input = Commits::new(input, links.config());
         let patience = Box::pin(tokio::time::sleep(links.config().append_stall));
         Self {
             lets_go,
@@ -163,11 +163,12 @@ impl<S: Stream<Item = Append> + Unpin, F: Fn() -> Option<LogIndex> + Unpin> Pipe
                 self.be_patient();
                 let result = answer
                     .and_then(|body| decode_append_result(body).map_err(|error| LinkError::Lost(error.to_string())));
-                if let Ok(Ok(Some(matched))) = &result
-                    && (self.lets_go)().is_some_and(|upto| matched.index < upto.0)
-                {
-                    // As long as it is sent one entry after the other, the log keeps all that it lacks.
-                    self.failed.get_or_insert(PipelineError::LeftBehind);
+                if let Ok(Ok(Some(matched))) = &result {
+                    self.input.acknowledged(*matched);
+                    if (self.lets_go)().is_some_and(|upto| matched.index < upto.0) {
+                        // While a follower receives entries, the log keeps all those that it lacks.
+                        self.failed.get_or_insert(PipelineError::LeftBehind);
+                    }
                 }
                 Poll::Ready(Some(result.map_err(PipelineError::Link)))
             }

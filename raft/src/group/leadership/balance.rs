@@ -8,8 +8,9 @@
 use messenger_proto::ids::NodeId;
 use std::collections::BTreeSet;
 
-/// A follower that lacks more entries than this is not handed leadership just because it should have it.
-const LAG_MAX: u64 = 8;
+/// A follower that lacks more entries than this is not made leader for balance alone. A healthy follower can have up to 16
+/// unacknowledged appends, because it defers syncs and responses.
+const LAG_MAX: u64 = 24;
 /// As much may one lack that takes over from a node that must not lead.
 const YIELDING_LAG_MAX: u64 = 64;
 /// A follower that was silent longer is not handed leadership.
