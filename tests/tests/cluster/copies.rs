@@ -58,6 +58,8 @@ async fn a_node_on_an_old_copy_is_refused_and_no_message_is_lost() {
     cluster.wait_gone(2);
     let copy = copy_of(&cluster, 2);
     cluster.restart(2);
+    // Node 3 stores the new run of node 2 during their handshake, and needs it to reject the copy.
+    cluster.status_when(3, "node 3 reaches node 2", |status| state_of(status, 2) == "active");
     cluster.kill(3);
     for (thread, sent) in &mut threads {
         sent.extend(send(&alice, thread, 9).await);

@@ -25,15 +25,15 @@ fn leads(cluster: &Cluster, node: u16) -> usize {
 }
 
 /// The trouble is told in the log once, as a metric, by `/readyz` and by `cluster status`.
-fn is_told(cluster: &Cluster, line: &str, metric: &str, reason: &str, status: &str) {
-    wait::until(line, wait::PATIENCE, || cluster.log(ILL).contains(line).then_some(()));
+fn is_told(cluster: &Cluster, offset: usize, line: &str, metric: &str, reason: &str, status: &str) {
+    wait::until(line, wait::PATIENCE, || cluster.log(ILL)[offset..].contains(line).then_some(()));
     wait::until(metric, wait::PATIENCE, || {
         cluster.told(ILL, "/metrics").contains(&format!("{metric} 1\n")).then_some(())
     });
     let ready = cluster.told(ILL, "/readyz");
     assert!(ready.starts_with("HTTP/1.1 200") && ready.contains(reason), "{ready}");
     assert_eq!(cluster.status(1)["nodes"][usize::from(ILL) - 1][status], Value::Bool(true));
-    assert_eq!(cluster.log(ILL).matches(line).count(), 1, "it is said once");
+    assert_eq!(cluster.log(ILL)[offset..].matches(line).count(), 1, "it is logged once");
 }
 
 /// A message to each of some threads through a node, and what a device of the other hears there.
@@ -67,14 +67,16 @@ async fn a_node_in_trouble_leads_nothing_and_its_clients_notice_nothing() {
     ];
     for (trouble, line, metric, reason, status) in cases {
         println!("{trouble:?}");
-        let own = leads(&cluster, ILL);
+        let own = cluster.settled_leaders().into_iter().filter(|leader| *leader == ILL).count();
         assert!(own > 0, "it has something to lose");
         let steady = Dialogue::start(&cluster, &[1, ILL, 3]).await;
         let through_it = Dialogue::start(&cluster, &[ILL]).await;
+        // A busy machine can cause a real disk stall before the injected one.
+        let offset = cluster.log(ILL).rfind("the disk has recovered").unwrap_or(0);
         trouble::begin(&cluster, ILL, trouble);
         wait::until("others lead", wait::PATIENCE, || (leads(&cluster, ILL) == 0).then_some(()));
         if !line.is_empty() {
-            is_told(&cluster, line, metric, reason, status);
+            is_told(&cluster, offset, line, metric, reason, status);
         }
         all_goes_on_through(&cluster, ILL).await;
         trouble::end(&cluster, ILL);

@@ -56,7 +56,8 @@ fn counted(cluster: &Cluster, metric: &str) -> f64 {
 async fn jobs_that_wait_run_although_every_node_was_killed_meanwhile() {
     let cluster = Cluster::start(Size { nodes: 3, shards: SHARDS });
     assert!(done(&jobs(&cluster, &["check"])).starts_with("4 shards ran a job within"));
-    add_for_later(&cluster, 2).await;
+    // These jobs must still be waiting when the nodes are killed, even after an election.
+    add_for_later(&cluster, 8).await;
     add_for_later(&cluster, 3_600).await;
     assert_eq!(waiting(&cluster), 8);
 

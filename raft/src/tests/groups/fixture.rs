@@ -196,6 +196,11 @@ pub async fn addresses() -> Vec<SocketAddr> {
     free
 }
 
+/// Timing with which a stall of one second neither expires a lease nor starts an election.
+pub fn stall_tolerant() -> Timing {
+    Timing { election_min: Duration::from_millis(1_500), election_max: Duration::from_secs(2), ..Timing::default() }
+}
+
 pub fn user(name: &str) -> UserId {
     UserId::new(name).unwrap()
 }

@@ -98,7 +98,7 @@ impl Ledger {
 
 async fn start(id: u64, directory: &Path, addresses: &[SocketAddr], jobs: Kinds) -> Node {
     // Little of the log is kept, so that who comes new has its rows by snapshot.
-    let timing = Timing { snapshot_every: 10, keep_entries: 2, ..Timing::default() };
+    let timing = Timing { snapshot_every: 10, keep_entries: 2, ..super::fixture::stall_tolerant() };
     let node = Node::start_with(id, directory, addresses, timing, World { jobs, ..World::default() }).await;
     node.store.format().admit(Version::SEVEN).unwrap();
     node

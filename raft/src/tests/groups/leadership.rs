@@ -28,7 +28,7 @@ async fn three(directory: &std::path::Path) -> Vec<Node> {
 async fn three_at(directory: &std::path::Path, addresses: &[std::net::SocketAddr]) -> Vec<Node> {
     let mut nodes = Vec::new();
     for id in 1..=3 {
-        nodes.push(Node::start(id, directory, addresses, Timing::default()).await);
+        nodes.push(Node::start(id, directory, addresses, super::fixture::stall_tolerant()).await);
     }
     nodes
 }

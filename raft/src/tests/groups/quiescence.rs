@@ -12,7 +12,7 @@ use std::path::Path;
 use tokio::time::{Duration, Instant, sleep};
 
 fn timing() -> Timing {
-    Timing { quiet_after: Duration::from_secs(1), ..Timing::default() }
+    Timing { quiet_after: Duration::from_secs(1), ..super::fixture::stall_tolerant() }
 }
 
 async fn three(directory: &Path, addresses: &[SocketAddr]) -> Vec<Node> {
