@@ -199,14 +199,14 @@ impl Replica {
                 }
             };
             tokio::select! {
-                biased;
-                // A value or the sender's end: both mean stop, and come before the core is told.
-                _ = stopped.changed() => {}
-                () = follow => {
-                    let state = raft.metrics().borrow_watched().running_state.clone();
-                    let why = state.err().map_or_else(|| "it panicked".to_owned(), |fatal| fatal.to_string());
-                    store.fail(&format!("running group {group}"), &why);
-                }
+                _ = stopped.changed() => return,
+                () = follow => {}
+            }
+            // A stop is requested before the core ends, but both can happen between the polls of the two branches.
+            if matches!(stopped.has_changed(), Ok(false)) {
+                let state = raft.metrics().borrow_watched().running_state.clone();
+                let why = state.err().map_or_else(|| "it panicked".to_owned(), |fatal| fatal.to_string());
+                store.fail(&format!("running group {group}"), &why);
             }
         }
     }
