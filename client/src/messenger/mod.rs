@@ -53,7 +53,6 @@ mod session;
 mod tests;
 mod threads;
 mod transfers;
-mod transport;
 mod upkeep;
 mod users;
 

@@ -6,7 +6,6 @@
 mod connection;
 mod events;
 mod outbox;
-mod transport;
 
 use super::*;
 use crate::testing::{FakeCluster, Fault, THREAD, Who, minted};

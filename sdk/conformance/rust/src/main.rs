@@ -59,9 +59,7 @@ impl Location {
     fn options(self) -> Result<Options> {
         let mut options = Options::from_urls(&self.servers, self.store)?;
         options.allow_readable = true;
-        if let Some(value) = std::env::var_os("CONFORMANCE_SEND_OVER_SOCKET") {
-            options.send_over_socket = value != "0";
-        }
+        options.send_over_socket = std::env::var_os("CONFORMANCE_SEND_OVER_SOCKET").is_some();
         Ok(options)
     }
 }
