@@ -6,14 +6,17 @@
 //! Invariants: while the user's queue is full the socket is not read, and while too many sends wait for their answers no
 //! more are taken; a silent connection is given up.
 
+mod attempts;
 mod supervision;
 mod tokens;
 
 use crate::backoff::Backoff;
+use crate::error::ClientError;
 use crate::frames::{ClientFrame, Hello, Incoming, ServerFrame};
 use crate::live::{AckMode, EndReason, Item, LiveConfig, LiveEvent, Taken};
 use crate::outbox::{Outbox, Reply, Unsent};
 use crate::socket::{CloseReason, FrameDetail, Socket, SocketItem};
+use attempts::Attempts;
 use messenger_proto::ids::{MessageId, ThreadId};
 use std::sync::Arc;
 use std::time::Duration;
@@ -87,6 +90,7 @@ struct Connected {
     renew_at: Option<Instant>,
     token: Arc<str>,
     probe: Probe,
+    attempts: Attempts,
 }
 
 impl Task {
@@ -184,6 +188,7 @@ impl Task {
             renew_at: self.renewal_of(&token),
             token,
             probe: Probe::default(),
+            attempts: Attempts::new(),
         })
     }
 
@@ -220,6 +225,10 @@ impl Task {
                         connected.silent_at = Instant::now() + connected.silence;
                         connected.probe.heard(self.supervision.as_deref());
                         greeted |= matches!(incoming.frame, ServerFrame::Hello(_));
+                        if let Some(supervision) = &self.supervision {
+                            // While the queue is full, the socket is not read, so a response would be delayed.
+                            connected.attempts.set_accepting(&supervision.socket, greeted && events.capacity() > 0);
+                        }
                         if let Err(reason) = self.frame(connected, incoming, detail).await {
                             return reason.into();
                         }
@@ -233,6 +242,11 @@ impl Task {
                     Some(command) => self.take(command),
                     None => return Over::Closed,
                 },
+                Some(frame) = connected.attempts.next_frame() => {
+                    if let Err(reason) = connected.socket.send_text(frame).await {
+                        return reason.into();
+                    }
+                }
                 () = self.closing.notified() => {
                     while let Ok(command) = self.commands.try_recv() {
                         self.take(command);
@@ -329,6 +343,14 @@ impl Task {
             ServerFrame::Hello(hello) => self.hello(connected, hello),
             // A fresh token was taken.
             ServerFrame::Other(kind) if kind == "authenticated" => {}
+            ServerFrame::Sent { request_id, .. } if connected.attempts.contains(&request_id) => {
+                connected.attempts.finish(&request_id, Ok(detail.sent));
+            }
+            ServerFrame::Error { request_id: Some(request_id), problem }
+                if connected.attempts.contains(&request_id) =>
+            {
+                connected.attempts.finish(&request_id, Err(ClientError::Refused(problem)));
+            }
             ServerFrame::Sent { request_id, sent } => self.outbox.sent(&request_id, *sent),
             ServerFrame::Error { request_id: Some(request_id), problem } => {
                 let pause = self.config.pause;

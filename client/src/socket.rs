@@ -90,6 +90,8 @@ pub(crate) struct FrameDetail {
     pub(crate) readable: Option<Readable>,
     /// The whole frame, if its kind is unknown.
     pub(crate) json: Option<Box<serde_json::Value>>,
+    /// The text of a `sent` frame. It is empty for other kinds.
+    pub(crate) sent: Bytes,
 }
 
 /// Parses a frame again for its plain text, unless it has a ciphertext.
@@ -166,7 +168,9 @@ impl Socket {
                     let readable = readable_of(&incoming.frame, &text);
                     let is_unknown = matches!(incoming.frame, ServerFrame::Other(_));
                     let json = is_unknown.then(|| serde_json::from_str(&text).ok()).flatten();
-                    (SocketItem::Frame(incoming), FrameDetail { readable, json })
+                    let is_sent = matches!(incoming.frame, ServerFrame::Sent { .. });
+                    let sent = if is_sent { Bytes::from(text) } else { Bytes::new() };
+                    (SocketItem::Frame(incoming), FrameDetail { readable, json, sent })
                 }
                 Err(e) => (SocketItem::Closed(CloseReason::broken(e.to_string())), FrameDetail::default()),
             },

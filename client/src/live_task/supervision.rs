@@ -4,6 +4,7 @@
 //! Must not know: what a probe consists of.
 //! Invariants: any frame answers a probe, and only one probe is outstanding.
 
+use super::attempts::OpenSocket;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::Notify;
@@ -14,6 +15,7 @@ const EXPECTED_WITHIN: Duration = Duration::from_secs(2);
 
 /// The settings and signals of a supervised connection.
 pub(crate) struct Supervision {
+    pub(crate) socket: OpenSocket,
     heartbeat: Duration,
     probe: Duration,
     is_away: AtomicBool,
@@ -32,7 +34,8 @@ impl Supervision {
     /// A connection is probed after `heartbeat` of silence, and abandoned if it stays silent for `probe`.
     pub(crate) fn new(heartbeat: Duration, probe: Duration) -> Self {
         let (woken, expecting, presence_changed) = (Notify::new(), Notify::new(), Notify::new());
-        Self { heartbeat, probe, is_away: AtomicBool::new(false), woken, expecting, presence_changed }
+        let socket = OpenSocket::default();
+        Self { socket, heartbeat, probe, is_away: AtomicBool::new(false), woken, expecting, presence_changed }
     }
 
     /// Reconnects immediately, or probes the connection.

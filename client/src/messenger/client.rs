@@ -173,10 +173,6 @@ impl Inner {
             }
         })
     }
-
-    pub(super) fn socket_sender(&self) -> Option<LiveSender> {
-        self.connection.get().filter(|_| self.options.send_over_socket).map(|(sender, _)| sender.clone())
-    }
 }
 
 impl Messenger {

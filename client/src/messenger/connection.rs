@@ -113,7 +113,7 @@ impl Inner {
     async fn frame(
         self: &Arc<Self>,
         frame: ServerFrame,
-        FrameDetail { readable, json }: FrameDetail,
+        FrameDetail { readable, json, .. }: FrameDetail,
         gaps: &mut ReadGaps,
     ) -> Result<()> {
         match frame {

@@ -53,6 +53,7 @@ mod session;
 mod tests;
 mod threads;
 mod transfers;
+mod transport;
 mod upkeep;
 mod users;
 

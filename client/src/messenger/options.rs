@@ -83,7 +83,8 @@ pub struct Options {
     /// Whether connecting sends the messages that earlier runs queued. Otherwise a thread's messages are sent once another one is
     /// queued or [`send_waiting`](super::Messenger::send_waiting) is called. Default: `true`.
     pub send_stored: bool,
-    /// Sends messages that are encrypted per device over the realtime connection instead of REST. Default: `false`.
+    /// Sends messages over the realtime connection while it is open. A message falls back to REST if the connection closes or does not
+    /// respond within [`Timeouts::attempt`]. With `false`, all messages use REST. Default: `true`.
     pub send_over_socket: bool,
     /// Enables [`Event::Activity`](super::Event::Activity). Default: `false`.
     pub reports_activity: bool,
@@ -102,7 +103,7 @@ impl Options {
             trust: None,
             timeouts: Timeouts::default(),
             send_stored: true,
-            send_over_socket: false,
+            send_over_socket: true,
             reports_activity: false,
         }
     }

@@ -6,9 +6,10 @@
 //! only when it is committed, rejected or discarded, and the store shows that first.
 
 use super::message::content_of;
+use super::transport::Transport;
 use super::{Error, ErrorKind, Event, Inner, Message, QueuedMessage, Result};
 use crate::e2e::{E2eError, SealError, StoredSend};
-use crate::{Answer, Backoff, Call, Caller, ClientError, EndReason, Rest};
+use crate::{Answer, Backoff, Call, Caller, ClientError, EndReason};
 use http::Method;
 use messenger_proto::ids::{ClientSeq, ThreadId};
 use serde_json::{Map, Value};
@@ -137,13 +138,13 @@ impl AuthFailures {
 /// the same body.
 #[derive(Clone)]
 struct WithFields {
-    rest: Rest,
+    transport: Transport,
     number: ClientSeq,
     fields: Map<String, Value>,
 }
 
 impl WithFields {
-    fn new(rest: Rest, send: &StoredSend) -> Self {
+    fn new(transport: Transport, send: &StoredSend) -> Self {
         let (_, _, extras) = content_of(send);
         let mut fields = Map::new();
         if let Some(root) = extras.root_id {
@@ -161,7 +162,7 @@ impl WithFields {
         if let Ok(metadata) = serde_json::from_str(&send.details.metadata) {
             fields.insert("metadata".into(), metadata);
         }
-        Self { rest, number: send.number, fields }
+        Self { transport, number: send.number, fields }
     }
 }
 
@@ -175,7 +176,7 @@ impl Caller for WithFields {
             body.extend(self.fields.clone());
             call.body = Value::Object(body).to_string().into();
         }
-        self.rest.call(call).await
+        self.transport.call(call).await
     }
 }
 
@@ -237,12 +238,12 @@ impl Inner {
             self.upkeep.keys_attempted().await;
         }
         let _permit = self.outbox.in_flight.acquire().await;
-        let caller = WithFields::new(self.rest.clone(), &send);
+        let caller = WithFields::new(Transport::new(self), &send);
         let (e2e, members) = (self.e2e.with_caller(caller.clone()), self.members.of(send.thread));
-        let outcome = match self.socket_sender().filter(|_| caller.fields.is_empty()) {
-            _ if send.is_readable => e2e.deliver_readable(number).await,
-            Some(sender) => e2e.deliver(&sender, send.thread, number, members).await,
-            None => e2e.deliver(&caller, send.thread, number, members).await,
+        let outcome = if send.is_readable {
+            e2e.deliver_readable(number).await
+        } else {
+            e2e.deliver(&caller, send.thread, number, members).await
         };
         match outcome {
             Ok(Some(message)) if send.is_readable && message.edited_at.is_some() => {

@@ -5,6 +5,7 @@
 //! Invariants: a job never runs twice at once, and a request during a run causes another. Resends are requested only after this
 //! device's keys are published and the replay is complete.
 
+use super::transport::Transport;
 use super::{Activity, DeviceEvent, Error, ErrorKind, Event, Inner, Messenger, Result, Task, unblocked};
 use crate::{Backoff, Call, Problem};
 use http::Method;
@@ -206,10 +207,8 @@ impl Inner {
         for (sender, arrival) in fetched? {
             self.take_arrival(sender, arrival)?;
         }
-        match self.socket_sender() {
-            Some(sender) => self.e2e.recover(&sender).await?,
-            None => self.e2e.recover(&self.rest).await?,
-        }
+        let transport = Transport::new(self);
+        self.e2e.with_caller(transport.clone()).recover(&transport).await?;
         Ok(self.key_store.next_request()?.map(|wait| wait.max(REQUEST_PAUSE)))
     }
 

@@ -123,7 +123,6 @@ pub(super) async fn converse(config: ChatConfig, console: impl FnOnce(&str) -> C
     // The view labels unencrypted messages in an encrypted conversation.
     options.allow_unencrypted = true;
     options.send_stored = false;
-    options.send_over_socket = true;
     options.reports_activity = true;
     let messenger = Messenger::open(options, config.token.clone(), config.user.clone(), config.device.clone()).await?;
     let talk = async {

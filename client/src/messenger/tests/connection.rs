@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 /// Forwards to the cluster. Each value on the returned channel silences the connections that exist, without closing them.
-async fn proxy(cluster: &FakeCluster, tasks: &mut JoinSet<()>) -> (Servers, watch::Sender<()>) {
+pub(super) async fn proxy(cluster: &FakeCluster, tasks: &mut JoinSet<()>) -> (Servers, watch::Sender<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let servers = Servers::new(vec![listener.local_addr().unwrap().to_string().parse().unwrap()]).unwrap();
     let (target, silence) = (cluster.servers().at(0).authority().to_owned(), watch::Sender::new(()));

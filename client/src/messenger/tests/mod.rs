@@ -6,6 +6,7 @@
 mod connection;
 mod events;
 mod outbox;
+mod transport;
 
 use super::*;
 use crate::testing::{FakeCluster, Fault, THREAD, Who, minted};

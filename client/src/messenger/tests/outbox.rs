@@ -7,7 +7,7 @@ use super::*;
 use crate::readable::Encryption;
 
 /// A cluster in which Bob has a device, and Alice's device.
-async fn pair() -> (FakeCluster, Device, Device) {
+pub(super) async fn pair() -> (FakeCluster, Device, Device) {
     let cluster = FakeCluster::start(1).await;
     let (alice, bob) = (Device::new(&cluster, "alice"), Device::new(&cluster, "bob"));
     bob.ready().await.close().await;

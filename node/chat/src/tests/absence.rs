@@ -49,6 +49,7 @@ async fn all_that_came_meanwhile_is_read_in_whatever_order() {
     place.connected(1).await;
     let bob = (UserId::new("bob").unwrap(), DeviceId::new("phone").unwrap());
     let (texts, sealed) = written(&place, &bob).await;
+    place.uses_socket("alice").await;
     place.cluster.fault(Fault::LoseAnswer);
     for _ in 0..1_000 {
         place.cluster.fault(Fault::Refuse(503, "unavailable"));

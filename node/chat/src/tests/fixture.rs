@@ -54,6 +54,12 @@ impl Place {
         self.cluster.until(|memory| (memory.devices.len() == devices).then_some(())).await;
     }
 
+    /// Waits until a user's client has acknowledged a frame, after which it sends messages over its socket.
+    pub(super) async fn uses_socket(&self, user: &str) {
+        let is_ack = |frame: &serde_json::Value| frame["t"] == "client_ack" && frame["from"] == user;
+        self.cluster.until(|memory| memory.frames.iter().any(is_ack).then_some(())).await;
+    }
+
     pub(super) async fn connected(&self, times: usize) {
         self.cluster.until(|memory| (memory.resumes.len() >= times).then_some(())).await;
     }

@@ -245,6 +245,7 @@ async fn a_device_whose_keys_are_gone_has_new_ones_once_it_connects_again() {
     let (mut alice, mut bob) = place.both().await;
     alice.types("one").await;
     bob.sees("alice: one").await;
+    place.uses_socket("alice").await;
     let hers = ("alice".to_owned(), "phone".to_owned());
     let before = place.cluster.memory().devices.remove(&hers).unwrap();
     place.cluster.fault(Fault::LoseAnswer);
@@ -355,6 +356,7 @@ async fn messages_are_shown_in_the_order_of_the_thread() {
     let (mut alice, _bob) = place.both().await;
     place.connected(2).await;
     alice.sees("end-to-end").await;
+    place.uses_socket("alice").await;
     place.cluster.fault(Fault::Overtake);
     alice.types("second").await;
     let first = alice.sees(": ").await;
@@ -367,6 +369,7 @@ async fn leaving_reads_on_until_what_was_sent_is_answered() {
     let place = Place::new(1).await;
     let (mut alice, _bob) = place.both().await;
     place.connected(2).await;
+    place.uses_socket("alice").await;
     // More than waits anywhere between the socket and the screen.
     place.cluster.fault(Fault::Crowd(300));
     alice.types("last words").await;

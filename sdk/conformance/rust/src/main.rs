@@ -59,7 +59,9 @@ impl Location {
     fn options(self) -> Result<Options> {
         let mut options = Options::from_urls(&self.servers, self.store)?;
         options.allow_readable = true;
-        options.send_over_socket = std::env::var_os("CONFORMANCE_SEND_OVER_SOCKET").is_some();
+        if let Some(value) = std::env::var_os("CONFORMANCE_SEND_OVER_SOCKET") {
+            options.send_over_socket = value != "0";
+        }
         Ok(options)
     }
 }
