@@ -7,8 +7,9 @@
 # BASE_PORT=17601
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+source .ci/lib
 
-target=${CARGO_TARGET_DIR:-target}
+target=$CARGO_TARGET_DIR
 mkdir -p "$target/pgo"
 dir=$(cd "$target/pgo" && pwd)
 port=${BASE_PORT:-17601}
@@ -37,7 +38,7 @@ done
 exec "\$rustc" "\$@" "$2"
 EOF
   chmod +x "$wrapper"
-  RUSTC_WORKSPACE_WRAPPER=$wrapper cargo build --locked --release --workspace --bin messenger
+  RUSTC_WORKSPACE_WRAPPER=$wrapper .ci/release-cargo build --locked --release --workspace --bin messenger
 }
 
 rm -rf "${dir:?}/counts" "$dir/data"
