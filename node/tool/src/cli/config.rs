@@ -108,24 +108,41 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
     found.iter().map(|line| line.replace('\n', " ")).collect()
 }
 
+/// The configured storage locations, each with its configuration key.
+pub(super) fn stores(config: &Config) -> Vec<(&'static str, &str)> {
+    let media = config.media.as_ref().map(|media| ("media.place", media.place.as_str()));
+    let backup = config.backup.as_ref().map(|backup| ("backup.place", backup.place.as_str()));
+    media.into_iter().chain(backup).collect()
+}
+
+/// Tests a storage location, and describes the result.
+pub(super) async fn test_store(key: &str, place: &str) -> Result<String, CliError> {
+    store_check::check(place).await.map_err(|error| CliError::Config(format!("{key}: {error}")))?;
+    Ok(format!("{key}: {place} is writable"))
+}
+
+/// Signs in to the mail server, if one is configured, and describes the result.
+pub(super) async fn test_mail(config: &Config) -> Result<Option<String>, CliError> {
+    let Some(mail) = &config.mail else { return Ok(None) };
+    let Some(host) = &mail.host else { return Ok(None) };
+    let server = format!("{host} port {}", mail.port());
+    match Post::read(mail).map_err(CliError::Config)?.check_connection().await {
+        Ok(()) => Ok(Some(format!("mail.host: connected to {server}"))),
+        Err(error) => Err(CliError::Config(format!("mail.host: cannot use {server}: {error}"))),
+    }
+}
+
 /// Tests the services that a valid configuration names. Prints a line for each that works, and adds the others to `found`.
 async fn test_connections(config: &Config, found: &mut Vec<String>) -> Result<(), CliError> {
-    let media = config.media.as_ref().map(|media| ("media.place", &media.place));
-    let backup = config.backup.as_ref().map(|backup| ("backup.place", &backup.place));
-    for (key, place) in media.into_iter().chain(backup) {
-        match store_check::check(place).await {
-            Ok(()) => outln!("{key}: {place} is writable"),
-            Err(error) => found.push(format!("{key}: {error}")),
-        }
+    let mut record = |outcome: Result<String, CliError>| match outcome {
+        Ok(line) => outln!("{line}"),
+        Err(error) => found.push(error.to_string()),
+    };
+    for (key, place) in stores(config) {
+        record(test_store(key, place).await);
     }
-    if let Some(mail) = &config.mail
-        && let Some(host) = &mail.host
-    {
-        let server = format!("{host} port {}", mail.port());
-        match Post::read(mail).map_err(CliError::Config)?.check_connection().await {
-            Ok(()) => outln!("mail.host: connected to {server}"),
-            Err(error) => found.push(format!("mail.host: cannot use {server}: {error}")),
-        }
+    if let Some(outcome) = test_mail(config).await.transpose() {
+        record(outcome);
     }
     Ok(())
 }

@@ -10,6 +10,8 @@ mod cluster;
 mod host;
 mod logs;
 
+pub(super) use host::is_node_process;
+
 use super::operators::AdminArgs;
 use super::{CliError, DataArgs};
 use archive::Bundle;

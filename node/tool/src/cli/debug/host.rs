@@ -149,16 +149,18 @@ fn system() -> String {
     text
 }
 
-/// Processes of this machine that are nodes: `messenger serve`.
+/// Whether a process is running `messenger serve`.
+pub(in crate::cli) fn is_node_process(pid: u32) -> bool {
+    let arguments = read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
+    let mut arguments = arguments.split(|byte| *byte == 0);
+    arguments.next().is_some_and(|program| program.ends_with(b"messenger")) && arguments.next() == Some(b"serve")
+}
+
+/// The node processes on this machine.
 fn node_processes() -> Vec<u32> {
     let all = read_dir("/proc").into_iter().flatten().flatten();
     let ids = all.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
-    let is_node = |pid: &u32| {
-        let arguments = read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-        let mut arguments = arguments.split(|byte| *byte == 0);
-        arguments.next().is_some_and(|program| program.ends_with(b"messenger")) && arguments.next() == Some(b"serve")
-    };
-    let mut nodes: Vec<u32> = ids.filter(is_node).take(NODES_MAX).collect();
+    let mut nodes: Vec<u32> = ids.filter(|pid| is_node_process(*pid)).take(NODES_MAX).collect();
     nodes.sort_unstable();
     nodes
 }

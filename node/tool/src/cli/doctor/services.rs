@@ -1,0 +1,112 @@
+//! Checks of the configuration, storage, mail server and backups.
+//!
+//! Owns: the fixes for the results of `config check --connect`, and the verdict on the age of the last backup.
+//! Must not know: how those services are tested.
+
+use super::node::LocalNode;
+use super::report::{Finding, period};
+use super::{DAY_SECONDS, now_seconds};
+use crate::cli::config::{problems, stores, test_mail, test_store};
+use futures_util::future::join_all;
+use messenger_base::files;
+use messenger_service::cluster::backup::{BackupStore, BackupStoreError, begun_at};
+use std::path::Path;
+
+/// The age below which a backup is never reported as overdue, because the next one may still be running.
+const BACKUP_GRACE_SECONDS: u64 = 3_600;
+
+pub(super) fn configuration(node: &LocalNode) -> Vec<Finding> {
+    let path = node.args.config.display();
+    let mut found = problems(&node.config);
+    // The file may have been loaded as root, but the node's user must be able to read it too.
+    found.extend(files::text(&node.args.config).err().map(|error| error.to_string()));
+    if found.is_empty() {
+        return vec![Finding::ok(format!("{path} is valid"))];
+    }
+    let fix = format!("Correct {path}, and make it and the files that it references readable by the node's user.");
+    found.into_iter().map(|problem| Finding::failed(problem, fix.as_str())).collect()
+}
+
+fn storage_fix(place: &str) -> String {
+    if place.contains("://") {
+        "Create the bucket, and set AWS_* credentials that can read, write, list and delete its objects in node.env or \
+         the container's environment. Then restart the node."
+            .into()
+    } else {
+        format!(
+            "Make the directory writable by the node's user: `install -d -o messenger -g messenger -m 700 {place}`."
+        )
+    }
+}
+
+pub(super) async fn storage(node: &LocalNode) -> Vec<Finding> {
+    let tests = stores(&node.config).into_iter().map(|(key, place)| async move {
+        match test_store(key, place).await {
+            Ok(detail) => Finding::ok(detail),
+            Err(error) => Finding::failed(error.to_string(), storage_fix(place)),
+        }
+    });
+    let findings = join_all(tests).await;
+    if findings.is_empty() { vec![Finding::unused("neither [media] nor [backup] is configured")] } else { findings }
+}
+
+pub(super) async fn mail(node: &LocalNode) -> Vec<Finding> {
+    vec![match test_mail(&node.config).await {
+        Ok(Some(detail)) => Finding::ok(detail),
+        Ok(None) => Finding::unused("no mail server is configured"),
+        Err(error) => Finding::failed(
+            error.to_string(),
+            "Correct host, port, tls and the credentials under [mail], and allow outbound connections to that port.",
+        ),
+    }]
+}
+
+pub(super) async fn backup(node: &LocalNode) -> Vec<Finding> {
+    let configured = node.config.backup.as_ref();
+    let Some(place) = node.args.backups.as_ref().or(configured.map(|backup| &backup.place)) else {
+        return vec![Finding::warning(
+            "no backups are configured",
+            "Add a [backup] section (see docs/operating/restore.md). If another job creates them, pass --backups.",
+        )];
+    };
+    let every_seconds = configured.map_or(0, |backup| u64::from(backup.every_seconds));
+    vec![match backup_age_seconds(place).await {
+        Ok(age) => backup_verdict(place, age, every_seconds),
+        Err(error) => Finding::skipped(format!("cannot list the backups: {error}"), storage_fix(place)),
+    }]
+}
+
+async fn backup_age_seconds(place: &str) -> Result<Option<u64>, BackupStoreError> {
+    if !place.contains("://") && matches!(Path::new(place).try_exists(), Ok(false)) {
+        return Ok(None);
+    }
+    let newest = BackupStore::open(place)?.backups().await?.pop();
+    Ok(newest.map(|backup| now_seconds().saturating_sub(begun_at(backup).0 / 1_000)))
+}
+
+fn backup_verdict(place: &str, age_seconds: Option<u64>, every_seconds: u64) -> Finding {
+    let (interval, log) =
+        if every_seconds == 0 { (DAY_SECONDS, "the backup job's log") } else { (every_seconds, "the nodes' logs") };
+    let fix = format!("Run `messenger backup create {place}` as the node's user, and look for backup errors in {log}.");
+    let Some(age) = age_seconds else { return Finding::failed(format!("{place} contains no backup"), fix) };
+    let detail = format!("the last backup in {place} is {} old", period(age));
+    if age > (2 * interval).max(BACKUP_GRACE_SECONDS) {
+        Finding::failed(format!("{detail}; one is expected every {}", period(interval)), fix)
+    } else {
+        Finding::ok(detail)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::report::Status;
+    use super::*;
+
+    #[test]
+    fn a_backup_is_overdue_after_two_intervals() {
+        for (every, oldest) in [(7_200, 14_400), (0, 2 * DAY_SECONDS), (60, BACKUP_GRACE_SECONDS)] {
+            let statuses = [Some(oldest), Some(oldest + 1), None].map(|age| backup_verdict("b", age, every).status);
+            assert_eq!(statuses, [Status::Ok, Status::Failed, Status::Failed], "{every}");
+        }
+    }
+}
