@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::Write;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
@@ -198,40 +198,39 @@ pub(crate) fn of_pod(container: &Value, pod: &str) -> Vec<(String, String)> {
         .collect()
 }
 
-/// Gives a pod the files that a container mounts from the secret with certificates, as Kubernetes does; `here` says where what it
-/// names lies.
-pub(crate) fn mount_certificates(container: &Value, secret: &Path, pod: &str, here: impl Fn(&str) -> String) {
-    for mount in container["volumeMounts"].as_array().into_iter().flatten().filter(|mount| mount["name"] == "tls") {
-        let from = mount["subPathExpr"].as_str().or(mount["subPath"].as_str()).expect("it is one file");
-        let to = here(mount["mountPath"].as_str().expect("it has a place"));
-        fs::copy(secret.join(from.replace("$(POD_NAME)", pod)), &to).unwrap_or_else(|error| panic!("{to}: {error}"));
+/// The resources of the Helm chart with every option enabled, or `None` if the test is skipped.
+pub(crate) fn rendered_chart() -> Option<Vec<Value>> {
+    let rendered = Command::new("helm")
+        .args(["template", "messenger", ".", "--values", "ci/all-values.yaml", "--kube-version", "1.34.0"])
+        .current_dir(workspace::root().join("deploy/helm/messenger"))
+        .output();
+    let Ok(output) = rendered else {
+        missing::skip("helm is not installed (run .ci/helm-tools)");
+        return None;
+    };
+    assert!(output.status.success(), "{output:?}");
+    Some(yaml::documents(&String::from_utf8_lossy(&output.stdout)))
+}
+
+/// Writes the files that cert-manager would issue for the chart's `Certificate`. The wildcard is expanded to four node ids.
+pub(crate) fn issue(directory: &str, certificate: &Value, cluster: &str) {
+    let names = strings(&certificate["spec"]["dnsNames"]);
+    let expanded: BTreeSet<String> =
+        names.iter().flat_map(|name| ["node-2", "node-3", "node-4"].map(|node| name.replace('*', node))).collect();
+    let hosts = expanded.into_iter().collect::<Vec<_>>().join(",");
+    let authority = messenger(&[], &["cert", "ca", "--dir", directory]);
+    let leaf =
+        messenger(&[], &["cert", "node", "--dir", directory, "--cluster", cluster, "--node", "1", "--host", &hosts]);
+    assert!(authority.status.success() && leaf.status.success(), "{authority:?} {leaf:?}");
+    let directory = Path::new(directory);
+    for (from, to) in [("ca.pem", "ca.crt"), ("node-1.pem", "tls.crt"), ("node-1.key", "tls.key")] {
+        fs::rename(directory.join(from), directory.join(to)).expect("it is writable");
     }
 }
 
-/// Has the script make certificates for pods with these nodes; a `kubectl` that only copies them stands in for the other one.
-pub(crate) fn issue(directory: &Path, secret: &Path, cluster: &str, nodes: std::ops::RangeInclusive<i64>) {
-    let programs = directory.join("bin");
-    fs::create_dir_all(&programs).expect("it is writable");
-    fs::create_dir_all(secret).expect("it is writable");
-    let kubectl = programs.join("kubectl");
-    let copy = "case $file in --from-file=*) file=${file#*=}; cp \"${file#*=}\" \"$SECRET/${file%%=*}\";; esac";
-    fs::write(&kubectl, format!("#!/bin/sh\nfor file; do {copy}; done\n")).expect("it is writable");
-    fs::set_permissions(&kubectl, fs::Permissions::from_mode(0o755)).expect("it is ours");
-    symlink(binary::messenger(), programs.join("messenger")).expect("it is writable");
-    let made = Command::new(workspace::root().join("deploy/kubernetes/certificates.sh"))
-        .arg(directory.join("authority"))
-        .arg(cluster)
-        .args(nodes.map(|node| node.to_string()))
-        .env("PATH", format!("{}:{}", programs.display(), std::env::var("PATH").expect("it is set")))
-        .env("SECRET", secret)
-        .output()
-        .expect("the script starts");
-    assert!(made.status.success(), "{made:?}");
-}
-
 #[test]
-fn the_kubernetes_manifest_makes_nodes_of_pods() {
-    let documents = yaml::documents(&shipped("deploy/kubernetes/messenger.yaml"));
+fn the_chart_configures_each_pod_as_a_node() {
+    let Some(documents) = rendered_chart() else { return };
     let one = |kind: &str| {
         let found: Vec<&Value> = documents.iter().filter(|document| document["kind"] == kind).collect();
         assert_eq!(found.len(), 1, "{kind}");
@@ -271,15 +270,12 @@ fn the_kubernetes_manifest_makes_nodes_of_pods() {
         (&set["spec"]["serviceName"], &true.into())
     );
     let shared: toml::Table = files["node.toml"].as_str().expect("it is text").parse().expect("it is TOML");
-    // A proxy can claim any address for its clients. Which pods or networks are proxies the manifest can't know: a range such as
+    // A proxy can claim any address for its clients. The chart cannot know which pods are proxies: a range such as
     // 10.0.0.0/8 would be every pod.
     assert_eq!(shared.get("proxies"), None);
-    let (secret, mounted) = (directory.path().join("secret"), here("/etc/messenger-tls"));
-    issue(directory.path(), &secret, shared["cluster"]["id"].as_str().expect("it is text"), 1..=replicas + 1);
-    fs::create_dir_all(mounted).expect("it is writable");
+    issue(&here("/etc/messenger-tls"), one("Certificate"), shared["cluster"]["id"].as_str().expect("it is text"));
     for index in 0..=replicas {
         let name = format!("messenger-{index}");
-        mount_certificates(container, &secret, &name, here);
         let environment = of_pod(container, &name);
         let table = in_force(&settings.join("node.toml"), &environment);
         let host = format!("messenger-{index}.{}:", headless["metadata"]["name"].as_str().expect("a name"));
@@ -298,12 +294,14 @@ fn the_kubernetes_manifest_makes_nodes_of_pods() {
 
 #[test]
 fn the_backup_job_is_what_the_binary_takes() {
-    let job = yaml::documents(&shipped("deploy/kubernetes/backup.yaml")).remove(0);
+    let Some(documents) = rendered_chart() else { return };
+    let job = documents.iter().find(|document| document["kind"] == "CronJob").expect("it is there");
     let pod = &job["spec"]["jobTemplate"]["spec"]["template"];
     assert_eq!(pod["metadata"]["labels"]["messenger-operator"], "true", "the network policy asks for it");
-    let container = &pod["spec"]["containers"][0];
-    takes(&strings(&container["args"]));
-    are_known(of_pod(container, "x").iter().map(|(name, _)| name.as_str()));
+    for container in [&pod["spec"]["initContainers"][0], &pod["spec"]["containers"][0]] {
+        takes(&strings(&container["args"]));
+        are_known(of_pod(container, "x").iter().map(|(name, _)| name.as_str()));
+    }
 }
 
 /// The names of metrics in a text.

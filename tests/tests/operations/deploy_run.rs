@@ -2,7 +2,7 @@
 //!
 //! Host names become loopback addresses, absolute paths move below a temporary directory, and there are fewer shards.
 
-use crate::operations::deploy::{first_start, issue, mount_certificates, of_pod, of_service, shipped, strings};
+use crate::operations::deploy::{first_start, issue, of_pod, of_service, rendered_chart, shipped, strings};
 use messenger_client::ServerUrl;
 use messenger_tests::cluster::ports;
 use messenger_tests::servers::{S3, Server};
@@ -62,13 +62,10 @@ impl Hosts {
     }
 
     fn start(&mut self, host: u16, environment: &[(String, String)]) {
-        self.start_from(Path::new(&self.here("/etc/messenger/node.toml")), host, environment);
-    }
-
-    fn start_from(&mut self, config: &Path, host: u16, environment: &[(String, String)]) {
+        let config = PathBuf::from(self.here("/etc/messenger/node.toml"));
         let (ip, data) = (format!("127.0.0.{host}"), self.here(&format!("/var/lib/data-{host}")));
         let own = variables(&[("MESSENGER_HOST", &ip), ("MESSENGER_LISTEN_IP", &ip), ("MESSENGER_DATA", &data)]);
-        self.nodes.start(config, &[environment, &own].concat());
+        self.nodes.start(&config, &[environment, &own].concat());
     }
 
     async fn serve_a_new_user(&self, invitation: Option<&str>) {
@@ -121,20 +118,24 @@ async fn a_user_signs_up_and_sends_a_photo_with_the_debian_configuration() {
 #[tokio::test]
 async fn a_user_signs_up_and_sends_a_photo_with_the_kubernetes_configuration() {
     let Some(store) = Server::start_python(S3, &json!({"bucket": "files"})) else { return };
-    let documents = yaml::documents(&shipped("deploy/kubernetes/messenger.yaml"));
+    let Some(documents) = rendered_chart() else { return };
     let kind = |kind: &str| documents.iter().find(|document| document["kind"] == kind).expect("it is there");
     let file = |name: &str| kind("ConfigMap")["data"][name].as_str().expect("it is text");
     let container = &kind("StatefulSet")["spec"]["template"]["spec"]["containers"][0];
 
     let mut hosts = Hosts::new();
-    let root = hosts.root.path().to_owned();
-    let config = hosts.configure(&file("node.toml").replace("BUCKET", "files"));
+    let config = hosts.configure(file("node.toml"));
     hosts.write("/etc/messenger/keys.json", file("keys.json"));
     hosts.write("/etc/messenger-keys/hs256", "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=");
     hosts.write("/etc/messenger-keys/encryption-key", "ZmVkY2JhOTg3NjU0MzIxMGZlZGNiYTk4NzY1NDMyMTA=");
     let operators = hosts.here("/etc/messenger-keys/operators.json");
     let credential = messenger(&[], &["credential", "dana", "--role", "full", "--file", &operators]).stdout;
-    issue(&root, &root.join("secret"), config["cluster"]["id"].as_str().expect("it is text"), 1..=3);
+    hosts.write("/etc/messenger-keys/operator", &String::from_utf8_lossy(&credential));
+    issue(
+        &hosts.here("/etc/messenger-tls"),
+        kind("Certificate"),
+        config["cluster"]["id"].as_str().expect("it is text"),
+    );
     let endpoint = format!("http://127.0.0.1:{}", store.port);
     let bucket = [
         ("AWS_ENDPOINT", &*endpoint),
@@ -142,23 +143,16 @@ async fn a_user_signs_up_and_sends_a_photo_with_the_kubernetes_configuration() {
         ("AWS_SECRET_ACCESS_KEY", "secret"),
         ("AWS_REGION", "us-east-1"),
     ];
-    let shared = fs::read_to_string(root.join("messenger/node.toml")).expect("it was written");
     for host in 1..=3 {
-        // Each pod sees its own certificate at the same path.
         let pod = format!("messenger-{}", host - 1);
-        let in_pod = |text: &str| below(&root, text).replace("messenger-tls", &pod);
-        fs::create_dir(root.join(&pod)).expect("it is writable");
-        mount_certificates(container, &root.join("secret"), &pod, in_pod);
-        let own = root.join(&pod).join("node.toml");
-        fs::write(&own, shared.replace("messenger-tls", &pod)).expect("it is writable");
         let environment: Variables =
-            of_pod(container, &pod).into_iter().map(|(name, value)| (name, in_pod(&value))).collect();
-        hosts.start_from(&own, host, &[environment, variables(&bucket)].concat());
+            of_pod(container, &pod).into_iter().map(|(name, value)| (name, hosts.here(&value))).collect();
+        hosts.start(host, &[environment, variables(&bucket)].concat());
     }
     hosts.nodes.wait_ready();
     let operator = variables(&[
         ("MESSENGER_ADMIN", &format!("https://localhost:{}", hosts.base + ports::ADMIN_OFFSET)),
-        ("MESSENGER_CA", &hosts.here("/etc/secret/ca.pem")),
+        ("MESSENGER_CA", &hosts.here("/etc/messenger-tls/ca.crt")),
         ("MESSENGER_CREDENTIAL", &String::from_utf8_lossy(&credential)),
     ]);
     hosts.serve_a_new_user(Some(&invitation(&operator))).await;
@@ -168,9 +162,10 @@ async fn a_user_signs_up_and_sends_a_photo_with_the_kubernetes_configuration() {
 fn the_nodes_do_not_import_the_secret_of_the_backup_job() {
     let imported =
         |pod: &Value| pod["spec"]["containers"][0]["envFrom"].as_array().cloned().expect("it imports a Secret");
-    let documents = yaml::documents(&shipped("deploy/kubernetes/messenger.yaml"));
+    let Some(documents) = rendered_chart() else { return };
     let set = documents.iter().find(|document| document["kind"] == "StatefulSet").expect("it is there");
-    let job = &yaml::documents(&shipped("deploy/kubernetes/backup.yaml"))[0]["spec"]["jobTemplate"];
+    let job =
+        &documents.iter().find(|document| document["kind"] == "CronJob").expect("it is there")["spec"]["jobTemplate"];
     for own in imported(&set["spec"]["template"]) {
         let name = &own["secretRef"]["name"];
         assert!(imported(&job["spec"]["template"]).iter().all(|other| other["secretRef"]["name"] != *name), "{name}");

@@ -1,6 +1,7 @@
 //! Tests of rolling updates in Kubernetes: the cluster keeps its majority.
 
-use messenger_tests::{workspace, yaml};
+use crate::operations::deploy::rendered_chart;
+use messenger_tests::workspace;
 use serde_json::{Value, json};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -20,9 +21,8 @@ use std::process::Command;
 ///   budget does not always allow that (`AlwaysAllow`): a node that takes no requests still votes.
 /// - A node without a majority is not ready, and alive: restarting it would help nobody.
 #[test]
-fn the_manifest_leaves_no_pod_without_a_majority() {
-    let path = workspace::root().join("deploy/kubernetes/messenger.yaml");
-    let documents = yaml::documents(&fs::read_to_string(path).expect("it is there"));
+fn the_chart_leaves_no_pod_without_a_majority() {
+    let Some(documents) = rendered_chart() else { return };
     let [set, budget] = ["StatefulSet", "PodDisruptionBudget"]
         .map(|kind| documents.iter().find(|document| document["kind"] == kind).expect("it is there"));
     let spec = &set["spec"];
@@ -45,6 +45,7 @@ const KUBECTL: &str = r#"#!/bin/sh
 cd "$PODS" || exit 1
 case "$*" in
     *generation*|*observedGeneration*) echo 2 ;;
+    *spec.replicas*) echo 3 ;;
     *updateRevision*) echo new ;;
     *metadata.namespace*) echo chat ;;
     "get pods"*) grep -l old messenger-* | sed 's/$/ /' ;;

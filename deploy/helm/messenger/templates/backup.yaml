@@ -1,0 +1,46 @@
+{{- define "messenger.backupContainer" -}}
+{{ include "messenger.container" . }}
+{{- with .Values.backup.existingSecret }}
+envFrom:
+  - secretRef: { name: {{ quote . }} }
+{{- end }}
+resources: {{ toJson .Values.backup.resources }}
+volumeMounts:
+  {{- include "messenger.secretMounts" . | nindent 2 }}
+{{- end }}
+
+{{- $backup := .Values.backup }}
+{{- if $backup.place }}
+apiVersion: batch/v1
+kind: CronJob
+{{ include "messenger.metadata" (list . "-backup") }}
+spec:
+  schedule: {{ quote $backup.schedule }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      activeDeadlineSeconds: {{ int $backup.timeoutSeconds }}
+      template:
+        metadata:
+          labels: { app: {{ .Release.Name }}-backup, messenger-operator: "true" }
+        spec:
+          restartPolicy: Never
+          {{- with $backup.serviceAccountName }}
+          serviceAccountName: {{ quote . }}
+          {{- end }}
+          {{- include "messenger.pod" . | nindent 10 }}
+          {{- /* Old backups are deleted only after the new one has succeeded. */}}
+          {{ empty $backup.keep | ternary "containers" "initContainers" }}:
+            - name: backup
+              args: [backup, create, --files, {{ quote $backup.place }}]
+              {{- include "messenger.backupContainer" . | nindent 14 }}
+          {{- if $backup.keep }}
+          containers:
+            - name: prune
+              args: [backup, prune, --keep, "{{ int $backup.keep }}", {{ quote $backup.place }}]
+              {{- include "messenger.backupContainer" . | nindent 14 }}
+          {{- end }}
+          volumes:
+            {{- include "messenger.jobVolumes" . | nindent 12 }}
+{{- end }}

@@ -1,0 +1,147 @@
+{{- $name := .Release.Name -}}
+apiVersion: v1
+kind: ServiceAccount
+{{ include "messenger.metadata" (list . "") }}
+  annotations: {{ toJson .Values.serviceAccount.annotations }}
+automountServiceAccountToken: false
+---
+apiVersion: v1
+kind: ConfigMap
+{{ include "messenger.metadata" (list . "-config") }}
+data:
+  # The scaling hook of the next upgrade or rollback reads this.
+  replicas: {{ quote .Values.replicas }}
+  {{- include "messenger.files" . | nindent 2 }}
+---
+# Allows one eviction at a time: a shard with three replicas stays available with two. A pod that is not ready can be evicted only
+# while all other pods are ready.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+{{ include "messenger.metadata" (list . "") }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app: {{ $name }} }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+{{ include "messenger.metadata" (list . "") }}
+  annotations:
+    messenger/replicas: {{ quote .Values.replicas }}
+spec:
+  serviceName: {{ $name }}
+  replicas: {{ .Values.replicas }}
+  # A node becomes ready only when a majority is running, so OrderedReady would wait forever for the first pod.
+  podManagementPolicy: Parallel
+  updateStrategy:
+    type: {{ .Values.updateStrategy }}
+  minReadySeconds: 10
+  persistentVolumeClaimRetentionPolicy:
+    whenDeleted: Retain
+    whenScaled: Retain
+  selector:
+    matchLabels: { app: {{ $name }} }
+  template:
+    metadata:
+      labels:
+        app: {{ $name }}
+        {{- include "messenger.labels" . | nindent 8 }}
+      annotations:
+        {{- merge (dict "checksum/config" (include "messenger.files" . | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
+    spec:
+      serviceAccountName: {{ $name }}
+      {{- include "messenger.pod" . | nindent 6 }}
+      # A drain takes up to about 20 s.
+      terminationGracePeriodSeconds: 60
+      {{- $selector := dict "matchLabels" (dict "app" $name) }}
+      {{- $machine := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector | toJson }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq .Values.spread.machines "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {{ $machine }}
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - { weight: 100, podAffinityTerm: {{ $machine }} }
+          {{- end }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: {{ eq .Values.spread.zones "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          labelSelector: {{ toJson $selector }}
+      containers:
+        - name: messenger
+          command: [bash, /etc/messenger/start.sh]
+          args: [serve, --config, /etc/messenger/node.toml, --credential-file, /etc/messenger-keys/join]
+          {{- include "messenger.container" . | nindent 10 }}
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - { name: MESSENGER_HOST, value: "$(POD_NAME).{{ $name }}" }
+            - { name: MESSENGER_LISTEN_IP, value: {{ quote .Values.listenIp }} }
+            - { name: MESSENGER_HEALTH, value: "https://$(POD_NAME).{{ $name }}:7601" }
+            # The image sets this variable, which would override the file.
+            - { name: MESSENGER_LOG_FORMAT, value: {{ (.Values.config.log).format | default "json" | quote }} }
+            # These two apply to pods that are not listed in cluster.nodes.
+            - { name: MESSENGER_ZONE, value: "$(POD_NAME)" }
+            - { name: MESSENGER_JOIN, value: {{ include "messenger.adminUrls" . | quote }} }
+            {{- with .Values.bucket.region }}
+            - { name: AWS_REGION, value: {{ quote . }} }
+            {{- end }}
+            {{- with .Values.bucket.endpoint }}
+            - { name: AWS_ENDPOINT, value: {{ quote . }} }
+            {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- with .Values.bucket.existingSecret }}
+          envFrom:
+            - secretRef: { name: {{ quote . }} }
+          {{- end }}
+          ports:
+            - { name: client, containerPort: 7401 }
+            - { name: peer, containerPort: 7501 }
+            - { name: admin, containerPort: 7601 }
+          startupProbe:
+            httpGet: { path: /livez, port: admin, scheme: HTTPS }
+            periodSeconds: 5
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: { path: /livez, port: admin, scheme: HTTPS }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: client }
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 1
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/messenger }
+            - { name: config, mountPath: /etc/messenger, readOnly: true }
+            {{- include "messenger.secretMounts" . | nindent 12 }}
+            {{- range $index, $secret := .Values.extraSecrets }}
+            - { name: extra-{{ $index }}, mountPath: /etc/messenger-secrets/{{ $secret }}, readOnly: true }
+            {{- end }}
+      volumes:
+        - name: config
+          configMap: { name: {{ $name }}-config }
+        - name: keys
+          secret: { secretName: {{ include "messenger.keysSecret" . }}, defaultMode: 0440 }
+        - name: tls
+          secret: { secretName: {{ include "messenger.tlsSecret" . }}, defaultMode: 0440 }
+        {{- range $index, $secret := .Values.extraSecrets }}
+        - name: extra-{{ $index }}
+          secret: { secretName: {{ quote $secret }}, defaultMode: 0440 }
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+        labels: { app: {{ $name }} }
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: { storage: {{ .Values.storage.size }} }

@@ -1,0 +1,135 @@
+# See docs/operating/kubernetes.md. Resources are named after the release, which is written as NAME below.
+
+# Required: the host name at which users open Messenger. Passkeys stop working if it changes.
+host: ""
+
+# S3-compatible storage for photos and files.
+bucket:
+  name: "" # required
+  prefix: files
+  region: ""
+  endpoint: "" # for a service other than Amazon S3
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Omit it if the service account has an IAM role.
+  existingSecret: ""
+
+image:
+  repository: "" # required
+  tag: "" # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: [] # names of Secrets
+
+# The number of nodes, from 3 to 64. If you lower it, a hook first drains and removes the surplus nodes.
+replicas: 3
+scaling:
+  # The time limit of that hook. Pass a matching --timeout to Helm.
+  timeoutSeconds: 3600
+  # Reject `kubectl scale` and other changes that bypass the hook. This takes effect on Kubernetes 1.30 or newer, and requires
+  # permission to create a ValidatingAdmissionPolicy, which is cluster-scoped.
+  admissionPolicy: true
+
+# OnDelete: run rollout.sh after an upgrade. RollingUpdate: Kubernetes replaces the pods, but it can stop a healthy pod while
+# another is down, which makes shards unavailable until one of them returns.
+updateStrategy: OnDelete
+
+# 32 hexadecimal digits that never change. Generated unless you provide the keys.
+clusterId: ""
+# Which of the pods 0, 1 and 2 have lost their original volume and must join as new nodes.
+replacedPods: []
+
+keys:
+  # A Secret with hs256, encryption-key, operators.json, operator, join and prometheus. Default: generate NAME-keys.
+  existingSecret: ""
+
+# The certificate of the peer and admin ports. Default: generate NAME-ca and NAME-peer-tls.
+peerTls:
+  existingSecret: "" # a Secret with ca.crt, tls.crt and tls.key
+  issuerRef: {} # a cert-manager issuer of a private CA: name, and optionally kind and group
+
+# Sections of node.toml, merged over the chart's settings. See docs/operating/configuration.md.
+config:
+  accounts:
+    registration: invitation
+  log:
+    format: json
+
+# The contents of keys.json. See docs/apps/tokens.md.
+tokens:
+  issuer: messenger
+  audience: messenger
+  keys:
+    - { kid: "2026-01", algorithm: HS256, secret_file: /etc/messenger-keys/hs256 }
+  encryption_keys:
+    - { secret_file: /etc/messenger-keys/encryption-key }
+
+# Additional Secrets that `config` refers to. Each is mounted at /etc/messenger-secrets/SECRET.
+extraSecrets: []
+extraEnv: []
+# Use "::" if pods have IPv6 addresses.
+listenIp: 0.0.0.0
+
+ingress:
+  enabled: true
+  className: ""
+  tlsSecret: "" # the certificate for `host`; default: NAME-ingress-tls
+  # Stream uploads of any size, which the nodes limit themselves, and keep WebSockets open.
+  annotations:
+    nginx.ingress.kubernetes.io/proxy-body-size: "0"
+    nginx.ingress.kubernetes.io/proxy-request-buffering: "off"
+    nginx.ingress.kubernetes.io/proxy-buffering: "off"
+    nginx.ingress.kubernetes.io/proxy-read-timeout: "3600"
+    nginx.ingress.kubernetes.io/proxy-send-timeout: "3600"
+
+httpRoute:
+  # The HTTPS listeners of Gateways. If set, the chart creates an HTTPRoute.
+  parentRefs: []
+
+networkPolicy:
+  enabled: true
+  # NetworkPolicy peers that can reach the client port. Default: all.
+  clientFrom: []
+  # Peers that can reach the admin port, besides the nodes and the pods labelled messenger-operator: "true".
+  adminFrom: []
+
+# A ServiceMonitor and a PrometheusRule for the Prometheus Operator.
+monitoring:
+  enabled: false
+  labels: {} # the labels by which your Prometheus selects them
+  interval: 15s
+
+backup:
+  place: "" # s3://BUCKET/PREFIX; if set, the chart creates a CronJob
+  schedule: "0 3 * * *"
+  keep: 0 # the number of backups to keep; 0 keeps all
+  timeoutSeconds: 43200
+  # A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and optionally AWS_ENDPOINT. The nodes do not receive it.
+  existingSecret: ""
+  serviceAccountName: "" # an existing service account with an IAM role
+  resources:
+    requests: { cpu: 250m, memory: 256Mi }
+
+# Kubernetes does not allow these to change after the installation.
+storage:
+  size: 50Gi
+  className: ""
+
+resources:
+  requests: { cpu: "1", memory: 2Gi }
+  limits: { memory: 4Gi }
+
+# Each is `required` or `preferred`: one pod per machine, and the same number of pods per zone.
+spread:
+  machines: required
+  zones: preferred
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+serviceAccount:
+  annotations: {}
