@@ -67,6 +67,7 @@ fn row(listed: ListedAccount) -> AccountRow {
         username: profile.username.map(|name| name.text),
         display_name: profile.display_name.map(|name| name.text),
         role: account.role().as_str().to_owned(),
+        can_sign_in: Some(account.password.is_some() || !account.identities.is_empty()),
         email: account.email,
         email_verified: account.email_verified,
         created_at: Rfc3339(account.created_at),

@@ -21,7 +21,7 @@ fn contents(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 }
 
 /// The variables that a shell has after it reads a file.
-fn sourced(file: &Path) -> Variables {
+pub(super) fn sourced(file: &Path) -> Variables {
     let shell = Command::new("sh").args(["-c", "set -a; . \"$0\"; env"]).arg(file).env_clear().output();
     let all = String::from_utf8(shell.expect("there is a shell").stdout).expect("it is UTF-8");
     let pairs = all.lines().filter_map(|line| line.split_once('='));
@@ -30,7 +30,7 @@ fn sourced(file: &Path) -> Variables {
 }
 
 /// Copies a node's directory to its own place, as to `/etc/messenger` on its host, and starts the node.
-fn install(nodes: &mut Nodes, dir: &Path, id: u16) {
+pub(super) fn install(nodes: &mut Nodes, dir: &Path, id: u16) {
     let etc = dir.with_file_name(format!("host-{id}"));
     files::copy(&dir.join(format!("node-{id}")), &etc);
     let here = |(name, value): (String, String)| (name, value.replace("/etc/messenger", etc.to_str().expect("UTF-8")));
@@ -98,6 +98,9 @@ fn init_names_what_is_wrong_and_writes_nothing() {
         (&["a.example", "--mail-host", "b.example", "--mail-from", "Chat"], "mail.from"),
         (&["a.example", "--add", "--shards", "4"], "cannot be used with"),
         (&["a.example", "--add"], "cluster"),
+        (&["a.example", "--agree-tos"], "require --acme"),
+        (&["a.example", "--acme", "b.example"], "--agree-tos"),
+        (&["a.example", "--acme", "a.example", "--agree-tos"], "public name"),
     ] {
         let refused = init(&root.path().join("cluster"), arguments);
         assert!(!refused.status.success() && printed(&refused).contains(cause), "{arguments:?}: {}", printed(&refused));

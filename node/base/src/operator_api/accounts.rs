@@ -34,6 +34,9 @@ pub struct AccountRow {
     pub created_at: Rfc3339,
     /// Whether an operator or a moderator keeps it out.
     pub suspended: bool,
+    /// Whether the account has a password or a linked sign-in provider. Releases before 0.3.0 omit it.
+    #[serde(default)]
+    pub can_sign_in: Option<bool>,
 }
 
 /// An account to be made.

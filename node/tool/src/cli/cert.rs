@@ -29,7 +29,7 @@ to the CA certificate. Running the command again for the same node replaces the 
 them.";
 
 /// The certificate authorities to trust for HTTPS.
-#[derive(Debug, Clone, Args)]
+#[derive(Debug, Clone, Default, Args)]
 pub struct TrustArgs {
     /// For HTTPS, trust the CA certificates in this PEM file instead of the system's
     #[arg(long = "ca", value_name = "FILE", env = "MESSENGER_CA")]

@@ -4,7 +4,7 @@
 //! Must not know: what the copied sections mean.
 //! Invariants: the new node has every section of the existing one, and never its private key.
 
-use super::create::{CA_CERT, CA_KEY, JOIN_SECRET};
+use super::create::{CA_CERT, CA_KEY, JOIN_SECRET, SETUP_MARKER, require_own_address};
 use super::host::{Host, name_of};
 use super::staging::Staging;
 use super::template::{self, Node};
@@ -16,6 +16,7 @@ use messenger_base::tls::Authority;
 use messenger_base::{auth, files};
 use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::net::IpAddr;
 use std::path::{Component, Path, PathBuf};
 use toml::{Table, Value};
 
@@ -34,6 +35,8 @@ pub(super) struct Added {
     pub(super) id: u64,
     /// Referenced files that are outside the existing node's directory.
     pub(super) not_copied: Vec<PathBuf>,
+    /// The file storage, if it is a directory that the new host must mount.
+    pub(super) shared_directory: Option<String>,
 }
 
 fn invalid(error: impl Display) -> CliError {
@@ -43,7 +46,11 @@ fn invalid(error: impl Display) -> CliError {
 /// Writes `node-N` in the directory of a cluster.
 pub(super) fn add(dir: &Path, host: &Host, id: Option<u64>, options: &NodeOptions) -> Result<Added, CliError> {
     let dir = dir.canonicalize().map_err(|error| CliError::Usage(format!("{}: {error}", dir.display())))?;
-    let existing = node_directories(&dir);
+    let mut existing = node_directories(&dir);
+    // After `messenger setup`, the parent directory has the current settings of node 1.
+    if let Some(live) = dir.parent().filter(|live| dir.join(SETUP_MARKER).exists() && live.join("node.toml").exists()) {
+        existing.entry(1).and_modify(|path| live.clone_into(path));
+    }
     let Some(((_, source), (highest, _))) = existing.first_key_value().zip(existing.last_key_value()) else {
         return Err(CliError::Usage(format!(
             "{} has no node-N directory: pass the --dir of `messenger init`",
@@ -55,10 +62,18 @@ pub(super) fn add(dir: &Path, host: &Host, id: Option<u64>, options: &NodeOption
         return Err(CliError::Usage(format!("{} already exists, and node ids are never reused", taken.display())));
     }
     let config = Config::read(&source.join("node.toml"), &Overrides::default()).map_err(invalid)?;
+    let (mut host, mut options) = (host.clone(), options.clone());
+    if let Some(acme) = &config.tls.acme {
+        require_own_address(&host, &acme.names)?;
+        // All nodes serve the same public name, so they need the same port and address families.
+        host = host.or_client_port(config.this_node().map_err(invalid)?.client_addr.port());
+        options.listen_ip = options.listen_ip.or(config.node.listen_ip.filter(IpAddr::is_unspecified));
+    }
+    let (host, options) = (&host, &options);
     let members = members(&existing, host)?;
     let shares_host = members.iter().any(|member| name_of(&member.peer_addr) == host.name());
     let zone = options.zones.first().cloned().unwrap_or_else(|| format!("zone-{id}"));
-    let node = Node { id, host, zone, shares_host };
+    let node = Node { id, host, zone, shares_host, uses_acme: config.tls.acme.is_some() };
 
     let staging = Staging::begin(&dir.join(format!("node-{id}")))?;
     let [ca, ca_key] = [CA_CERT, CA_KEY].map(|name| files::text(&dir.join(name)).map_err(invalid));
@@ -75,7 +90,8 @@ pub(super) fn add(dir: &Path, host: &Host, id: Option<u64>, options: &NodeOption
         template::validate(&staging, Path::new("node.toml"))?;
     }
     staging.publish()?;
-    Ok(Added { id, not_copied })
+    let shared_directory = config.media.map(|media| media.place).filter(|place| !shares_host && !place.contains("://"));
+    Ok(Added { id, not_copied, shared_directory })
 }
 
 /// The nodes that have a directory, none of which may have the new node's address.
@@ -107,6 +123,9 @@ fn joining_config(source: &Path, node: &Node<'_>, options: &NodeOptions) -> Resu
     let old_key = config.get("tls").and_then(|tls| tls.get("peer")?.get("key")).cloned();
     let listeners = config.get_mut("tls").and_then(Value::as_table_mut).into_iter().flatten();
     for listener in listeners.filter_map(|(_, listener)| listener.as_table_mut()) {
+        if node.shares_host {
+            listener.remove("redirect_port");
+        }
         if listener.get("key") == old_key.as_ref() {
             listener.insert("cert".into(), template::CERT.into());
             listener.insert("key".into(), template::KEY.into());

@@ -9,8 +9,10 @@
 //! | `ca/` | the CA, in the layout that `messenger cert node --dir` expects |
 //! | `operator.secret`, `prometheus.secret`, `join.secret` | credentials with the roles `full`, `watch` and `join` |
 //! | `operator.env` | shell variables for operator commands |
+//! | `setup` | a marker that `messenger setup` created the directory, inside the configuration directory of node 1 |
 //! | `node-N/` | everything that node N needs in `/etc/messenger` |
 
+use super::acme::{ACME_CA, AcmeSettings};
 use super::host::Host;
 use super::staging::Staging;
 use super::template::{self, Node};
@@ -19,18 +21,21 @@ use crate::cli::CliError;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use messenger_base::auth::{Role, add_operator};
+use messenger_base::config::Address;
 use messenger_base::files::{self, FileError};
 use messenger_base::tls::{Authority, Validity};
 use messenger_proto::ids::{ClusterId, UserId};
 use std::fmt::{Display, Write};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 /// The directory that the Debian package creates for files, and that the systemd unit may write to.
-pub(super) const DEFAULT_MEDIA: &str = "/var/lib/messenger-media";
-pub(super) const CA_CERT: &str = "ca/ca.pem";
+pub(crate) const DEFAULT_MEDIA: &str = "/var/lib/messenger-media";
+pub(crate) const CA_CERT: &str = "ca/ca.pem";
 pub(super) const CA_KEY: &str = "ca/ca.key";
 pub(super) const JOIN_SECRET: &str = "join.secret";
-const CA_VALIDITY: Validity = Validity { days: 3_650 };
+pub(crate) const SETUP_MARKER: &str = "setup";
+pub(super) const CA_VALIDITY: Validity = Validity { days: 3_650 };
 /// A cluster starts with up to this many nodes.
 const INITIAL_NODES_MAX: usize = 9;
 const OPERATORS: [(&str, Role); 3] = [("operator", Role::Full), ("prometheus", Role::Watch), ("join", Role::Join)];
@@ -52,11 +57,16 @@ pub(super) fn create(
     hosts: &[Host],
     node: &NodeOptions,
     options: &ClusterOptions,
+    acme: Option<&AcmeSettings>,
 ) -> Result<String, CliError> {
     let dir = vacant(dir)?;
-    let nodes = nodes(hosts, node)?;
+    for host in hosts {
+        require_own_address(host, acme.map_or(&[][..], |acme| &acme.names[..]))?;
+    }
+    let nodes = nodes(hosts, node, acme.is_some())?;
     let media = media(hosts, options.media.as_deref())?;
     let mut shared = supplied_files(options)?;
+    shared.extend(acme.and_then(|acme| acme.roots.clone()).map(|roots| (ACME_CA, roots)));
 
     let staging = Staging::begin(&dir)?;
     let cluster = ClusterId(rand::random());
@@ -65,6 +75,9 @@ pub(super) fn create(
     staging.write(CA_KEY, &ca.key)?;
     let authority = Authority::from_pem(&ca.certificate, &ca.key).map_err(failed)?;
     staging.write("operator.env", operator_env(&dir, hosts, options))?;
+    if options.local_ip.is_some() {
+        staging.write(SETUP_MARKER, "Created by `messenger setup`. Node 1 runs from the parent directory.\n")?;
+    }
     shared.extend([
         (template::CA, ca.certificate),
         ("keys.json", KEYS.into()),
@@ -77,7 +90,8 @@ pub(super) fn create(
         let issued = this.certificate(&authority, cluster, &node.names)?;
         let config = template::identity(this, &nodes, cluster, node)
             + &template::shared(options, &media)
-            + &template::passkeys(hosts, node);
+            + &template::passkeys(hosts, acme.map_or(&node.names, |acme| &acme.names))
+            + &acme.map(AcmeSettings::section).unwrap_or_default();
         let own = [("node.toml", config), (template::CERT, issued.certificate), (template::KEY, issued.key)];
         for (name, contents) in shared.iter().chain(&own) {
             staging.write(folder.join(name), contents)?;
@@ -86,6 +100,17 @@ pub(super) fn create(
     }
     staging.publish()?;
     Ok(media)
+}
+
+/// Rejects a public name as a node's address. A node keeps its address permanently, and the name will resolve to other nodes too.
+pub(super) fn require_own_address(host: &Host, public_names: &[String]) -> Result<(), CliError> {
+    if public_names.contains(&host.name()) {
+        return Err(CliError::Usage(format!(
+            "{} is the public name of the whole cluster: identify the node by its IP address or a separate host name",
+            host.name()
+        )));
+    }
+    Ok(())
 }
 
 /// The absolute path of a directory that is missing or empty.
@@ -107,7 +132,7 @@ fn vacant(dir: &Path) -> Result<PathBuf, CliError> {
     Ok(dir)
 }
 
-fn nodes<'a>(hosts: &'a [Host], options: &NodeOptions) -> Result<Vec<Node<'a>>, CliError> {
+fn nodes<'a>(hosts: &'a [Host], options: &NodeOptions, uses_acme: bool) -> Result<Vec<Node<'a>>, CliError> {
     if hosts.len() > INITIAL_NODES_MAX {
         return Err(CliError::Usage(format!(
             "a cluster starts with up to {INITIAL_NODES_MAX} nodes: add the others with --add"
@@ -115,13 +140,13 @@ fn nodes<'a>(hosts: &'a [Host], options: &NodeOptions) -> Result<Vec<Node<'a>>, 
     }
     let mut nodes = Vec::new();
     for (id, (index, host)) in (1..).zip(hosts.iter().enumerate()) {
-        if hosts[..index].contains(host) {
+        if hosts[..index].iter().any(|other| other.client == host.client) {
             let advice = "to run several nodes on one host, give each a port, such as HOST:7401 HOST:7402";
             return Err(CliError::Usage(format!("{} is listed twice: {advice}", host.name())));
         }
         let zone = options.zones.get(index).cloned().unwrap_or_else(|| format!("zone-{id}"));
         let shares_host = hosts.iter().filter(|other| other.name() == host.name()).count() > 1;
-        nodes.push(Node { id, host, zone, shares_host });
+        nodes.push(Node { id, host, zone, shares_host, uses_acme });
     }
     Ok(nodes)
 }
@@ -194,15 +219,20 @@ fn operators(staging: &Staging) -> Result<String, CliError> {
 }
 
 fn operator_env(dir: &Path, hosts: &[Host], options: &ClusterOptions) -> String {
-    let urls = |url: fn(&Host) -> String| hosts.iter().map(url).collect::<Vec<_>>().join(",");
+    let url = |address: Address| {
+        let local = options.local_ip.map(|ip| SocketAddr::new(ip, address.port()));
+        format!("https://{}", local.map_or(address, Address::from))
+    };
+    let urls = |address: fn(&Host) -> Address| hosts.iter().map(address).map(url).collect::<Vec<_>>().join(",");
     let mut variables = vec![
-        ("MESSENGER_ADMIN", urls(|host| format!("https://{}", host.admin))),
+        ("MESSENGER_ADMIN", urls(|host| host.admin.clone())),
         ("MESSENGER_CA", dir.join(CA_CERT).display().to_string()),
         ("MESSENGER_CREDENTIAL_FILE", dir.join("operator.secret").display().to_string()),
     ];
-    // `MESSENGER_CA` replaces the system's CAs, so it would reject another certificate on the client port.
+    // `MESSENGER_CA` replaces the system's CAs, so it would reject another certificate on the client port. An ACME
+    // certificate is served only for the public names, which are never the address of a node.
     if options.client_cert.is_none() {
-        variables.push(("MESSENGER_SERVER", urls(Host::client_url)));
+        variables.push(("MESSENGER_SERVER", urls(|host| host.client.clone())));
     }
     let lines: Vec<String> =
         variables.iter().map(|(name, value)| format!("export {name}='{}'\n", value.replace('\'', r"'\''"))).collect();

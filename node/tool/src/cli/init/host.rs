@@ -13,10 +13,12 @@ const PORT_STEP: u16 = 100;
 
 /// The addresses of one node.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Host {
-    pub(super) client: Address,
-    pub(super) peer: Address,
-    pub(super) admin: Address,
+pub(crate) struct Host {
+    pub(crate) client: Address,
+    pub(crate) peer: Address,
+    pub(crate) admin: Address,
+    /// Whether the port was specified.
+    has_port: bool,
 }
 
 impl FromStr for Host {
@@ -37,7 +39,7 @@ impl FromStr for Host {
             return Err("the port must be 1 to 65335, because the admin port is 200 higher");
         }
         let above = |steps: u16| Address::of(&name_of(&client), client.port() + steps * PORT_STEP).map_err(|_| FORM);
-        Ok(Self { peer: above(1)?, admin: above(2)?, client })
+        Ok(Self { peer: above(1)?, admin: above(2)?, client, has_port: Address::of(bare, DEFAULT_PORT).is_err() })
     }
 }
 
@@ -48,6 +50,12 @@ pub(super) fn name_of(address: &Address) -> String {
 }
 
 impl Host {
+    /// Uses `port` for clients unless a port was specified. The peer and admin ports are unchanged.
+    pub(crate) fn or_client_port(&self, port: u16) -> Self {
+        let client = Address::of(&self.name(), port).ok().filter(|_| !self.has_port);
+        Self { client: client.unwrap_or_else(|| self.client.clone()), ..self.clone() }
+    }
+
     pub(super) fn name(&self) -> String {
         name_of(&self.client)
     }
@@ -85,11 +93,20 @@ mod tests {
         }
     }
 
+    #[test]
+    fn another_default_applies_only_to_an_omitted_client_port() {
+        for (text, ports) in [("10.0.0.1", (443, 7501)), ("10.0.0.1:7401", (7401, 7501))] {
+            let host = text.parse::<Host>().unwrap().or_client_port(443);
+            assert_eq!((host.client.port(), host.peer.port()), ports);
+        }
+    }
+
     proptest! {
         #[test]
         fn an_accepted_host_parses_again_from_its_client_address(text in "\\PC{0,20}|[a-f0-9.:\\[\\]-]{0,24}(:[0-9]{1,5})?") {
             if let Ok(host) = text.parse::<Host>() {
-                prop_assert_eq!(host.client.to_string().parse::<Host>(), Ok(host));
+                let expected = Host { has_port: true, ..host };
+                prop_assert_eq!(expected.client.to_string().parse::<Host>(), Ok(expected));
             }
         }
     }

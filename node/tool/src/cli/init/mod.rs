@@ -4,28 +4,35 @@
 //! Must not know: how a node runs; it contacts no host.
 //! Invariants: an existing file is never changed; no secret is printed.
 
+pub(super) mod acme;
 mod add;
 mod create;
 mod host;
 mod staging;
 mod template;
 
+pub(super) use create::{CA_CERT, DEFAULT_MEDIA, SETUP_MARKER};
+pub(super) use host::Host;
+pub(super) use staging::STAGING_PREFIX;
+
 use super::CliError;
+use acme::{AcmeOptions, AcmeSettings, HTTPS_PORT};
 use clap::Args;
-use host::Host;
 use messenger_base::config::{MailTls, Registration};
 use serde::de::DeserializeOwned;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
 /// The directory from which the systemd unit reads a node's files.
-const INSTALL_DIR: &str = "/etc/messenger";
+pub(super) const INSTALL_DIR: &str = "/etc/messenger";
+pub(super) const DEFAULT_DATA: &str = "/var/lib/messenger";
 
 const EXAMPLES: &str = "Examples:
   messenger init --dir cluster chat.example.org
   messenger init --dir cluster 10.0.0.1 10.0.0.2 10.0.0.3 --media s3://chat-files/prod --env-file aws.env
   messenger init --dir cluster a.example b.example c.example --media /var/lib/messenger-media \\
       --mail-host smtp.example.org --mail-from 'Chat <chat@example.org>' --mail-user chat --mail-password-file smtp
+  messenger init --dir cluster 10.0.0.1 --acme chat.example.org --agree-tos
   messenger init --dir cluster --add 10.0.0.4
 
 Writes DIR/node-N for each host: copy its contents to /etc/messenger on that host. The cluster has accounts, file
@@ -33,14 +40,15 @@ storage, and TLS on all ports. DIR also holds the CA and the operators' credenti
 for adding nodes and renewing certificates. Existing files are never changed.
 
 --add copies the settings of the lowest-numbered node in DIR. If you have changed them on the servers, copy that
-node's /etc/messenger back to DIR first. --name, --data-dir and --listen-ip are not copied: pass them again.";
+node's /etc/messenger back to DIR first. --name, --data-dir and --listen-ip are not copied: pass them again.
+After `messenger setup`, DIR is /etc/messenger/cluster, and --add copies the current settings of that server.";
 
 /// Write the configuration, secrets and certificates for a new cluster, or for a node that joins it
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct InitArgs {
     /// Host name or IP address of each node. With a port, that is the client port, the peer port is 100 higher and
-    /// the admin port 200 higher [default port: 7401]
+    /// the admin port 200 higher [default ports: 7401 (443 with ACME), 7501 and 7601]
     #[arg(value_name = "HOST[:PORT]", required = true, value_delimiter = ',')]
     hosts: Vec<Host>,
     /// Output directory; for a new cluster, it must be missing or empty
@@ -57,10 +65,12 @@ pub struct InitArgs {
     node: NodeOptions,
     #[command(flatten)]
     cluster: ClusterOptions,
+    #[command(flatten)]
+    acme: AcmeOptions,
 }
 
 /// The options that apply to both initial and added nodes.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 struct NodeOptions {
     /// Zone (failure domain) of each host, comma-separated [default: a separate zone for each node]
     #[arg(long = "zone", value_name = "ZONE", value_delimiter = ',')]
@@ -69,15 +79,15 @@ struct NodeOptions {
     #[arg(long = "name", value_name = "HOST", value_delimiter = ',')]
     names: Vec<String>,
     /// Data directory on the hosts. Nodes that share a host get a subdirectory each
-    #[arg(long, value_name = "DIR", default_value = "/var/lib/messenger")]
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA)]
     data_dir: PathBuf,
-    /// IP address to listen on [default: the host's IP address, or 0.0.0.0 for a host name]
+    /// IP address to listen on [default: the host's IP address, or all addresses for a host name and with ACME]
     #[arg(long, value_name = "IP")]
     listen_ip: Option<IpAddr>,
 }
 
 /// The options that apply to a new cluster only.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 struct ClusterOptions {
     #[arg(
         long,
@@ -95,6 +105,12 @@ struct ClusterOptions {
     /// Number of shards; turns automatic splitting off [default: two per node, split automatically as the cluster grows]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=4096))]
     shards: Option<u32>,
+    /// Public DNS name for which the cluster obtains and renews a certificate by ACME; repeatable
+    #[arg(long = "acme", value_name = "NAME", value_delimiter = ',', value_parser = acme::public_name, conflicts_with = "client_cert")]
+    acme_names: Vec<String>,
+    /// Set by `messenger setup`, whose operator commands run on the node's host: the address that they connect to.
+    #[arg(skip)]
+    local_ip: Option<IpAddr>,
     /// Certificate chain (PEM) that browsers trust, for the client port [default: one issued by the cluster's CA]
     #[arg(long, value_name = "FILE", requires = "client_key")]
     client_cert: Option<PathBuf>,
@@ -135,7 +151,9 @@ pub fn run(args: &InitArgs) -> Result<(), CliError> {
     if zones != 0 && zones != args.hosts.len() {
         return Err(CliError::Usage(format!("--zone lists {zones} zones for {} hosts", args.hosts.len())));
     }
-    let dir = args.dir.display();
+    if args.cluster.acme_names.is_empty() && args.acme != AcmeOptions::default() {
+        return Err(CliError::Usage("the ACME options require --acme NAME, and apply only to a new cluster".into()));
+    }
     if args.add {
         let [host] = &args.hosts[..] else {
             return Err(CliError::Usage(
@@ -147,20 +165,37 @@ pub fn run(args: &InitArgs) -> Result<(), CliError> {
         for file in added.not_copied {
             outln!("\nThe configuration also references {}: install it on the new host.", file.display());
         }
+        if let Some(place) = added.shared_directory {
+            outln!("\nFiles are stored in {place}: mount the same file system there, or move the files to a bucket.");
+        }
         outln!("\nThe node joins the cluster when it starts. `messenger cluster status` shows replicas moving to it.");
         return Ok(());
     }
-    let media = create::create(&args.dir, &args.hosts, &args.node, &args.cluster)?;
+    new_cluster(args)
+}
+
+fn new_cluster(args: &InitArgs) -> Result<(), CliError> {
+    let dir = args.dir.display();
+    let (mut hosts, mut acme) = (args.hosts.clone(), None);
+    let mut page = hosts.first().map(Host::client_url).unwrap_or_default();
+    if !args.cluster.acme_names.is_empty() {
+        hosts = hosts.iter().map(|host| host.or_client_port(HTTPS_PORT)).collect();
+        let port = hosts.first().map_or(HTTPS_PORT, |host| host.client.port());
+        let settings = args.acme.apply(AcmeSettings::new(args.cluster.acme_names.clone(), port))?;
+        args.acme.agree(&settings.directory)?;
+        page = settings.url(port);
+        acme = Some(settings);
+    }
+    let media = create::create(&args.dir, &hosts, &args.node, &args.cluster, acme.as_ref())?;
     let nodes: Vec<(u64, &Host)> = (1..).zip(&args.hosts).collect();
     outln!("Wrote {dir}. Keep it private: it contains the CA key and the operators' credentials.\n");
     outln!("{}\n", installation(&args.dir, &nodes));
     if media.contains("://") && args.cluster.env_file.is_none() {
         outln!("Unless the hosts have an IAM role for {media}, add its AWS_* credentials to each node.env first.\n");
-    } else if !media.contains("://") && media != create::DEFAULT_MEDIA {
+    } else if !media.contains("://") && media != DEFAULT_MEDIA {
         outln!("The node must be able to write to {media}: with systemd, add it to the unit's ReadWritePaths=.\n");
     }
     outln!("Then, on this machine:\n  . {dir}/operator.env\n  messenger cluster status");
-    let page = args.hosts.first().map(Host::client_url).unwrap_or_default();
     match args.cluster.registration.unwrap_or_default() {
         Registration::Open => outln!("\nUsers sign up at {page}."),
         Registration::Invitation => outln!("  messenger user invite\n\nUsers sign up with an invitation at {page}."),
@@ -170,10 +205,32 @@ pub fn run(args: &InitArgs) -> Result<(), CliError> {
         "\nCreate the first admin, who can then invite people in the web client:\n  \
          messenger user create admin --role admin --url {page}\n"
     );
-    if args.cluster.client_cert.is_none() {
+    if args.cluster.client_cert.is_none() && acme.is_none() {
         outln!("Browsers must trust {dir}/ca/ca.pem, unless you set another certificate under [tls.client].");
     }
     Ok(())
+}
+
+/// The address at which a node that listens on `listen_ip` is reachable from its own host, even behind NAT.
+pub(super) fn local_ip(listen_ip: IpAddr) -> IpAddr {
+    if listen_ip.is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { listen_ip }
+}
+
+/// Writes the directory of a cluster whose only node runs on this host, for `messenger setup`.
+pub(super) fn create_local(
+    dir: &Path,
+    host: &Host,
+    listen_ip: IpAddr,
+    data: &Path,
+    media: &Path,
+    acme: &AcmeSettings,
+) -> Result<(), CliError> {
+    let local = local_ip(listen_ip);
+    let names = if host.client.ip() == Some(local) { Vec::new() } else { vec![local.to_string()] };
+    let node = NodeOptions { zones: Vec::new(), names, data_dir: data.to_owned(), listen_ip: Some(listen_ip) };
+    let media = Some(media.to_string_lossy().into_owned());
+    let options = ClusterOptions { media, local_ip: Some(local), ..ClusterOptions::default() };
+    create::create(dir, std::slice::from_ref(host), &node, &options, Some(acme)).map(drop)
 }
 
 /// How to install and start these nodes.

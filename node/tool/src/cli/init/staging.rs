@@ -10,6 +10,9 @@ use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
+/// The start of a temporary directory's name.
+pub(crate) const STAGING_PREFIX: &str = ".messenger-init-";
+
 /// A directory under construction. It is deleted unless it is published.
 pub(super) struct Staging {
     temporary: PathBuf,
@@ -27,7 +30,7 @@ fn create_private(directory: &Path) -> Result<(), CliError> {
 impl Staging {
     /// Begins a directory next to `destination`, which is an absolute path.
     pub(super) fn begin(destination: &Path) -> Result<Self, CliError> {
-        let temporary = destination.with_file_name(format!(".messenger-init-{:016x}", rand::random::<u64>()));
+        let temporary = destination.with_file_name(format!("{STAGING_PREFIX}{:016x}", rand::random::<u64>()));
         create_private(&temporary)?;
         Ok(Self { temporary, destination: destination.to_owned() })
     }

@@ -3,6 +3,7 @@
 //! Owns: the text of `node.toml`, the node's certificate, and the validation of the result.
 //! Must not know: the layout of the output directory.
 
+use super::create::CA_VALIDITY;
 use super::host::Host;
 use super::staging::Staging;
 use super::{ClusterOptions, NodeOptions};
@@ -12,6 +13,7 @@ use messenger_base::tls::{Authority, Issued, NodeNames, Validity};
 use messenger_proto::ids::{ClusterId, NodeId};
 use serde::Serialize;
 use std::fmt::Write;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::Path;
 use toml::{Table, Value};
 
@@ -29,6 +31,7 @@ pub(super) struct Node<'a> {
     pub(super) host: &'a Host,
     pub(super) zone: String,
     pub(super) shares_host: bool,
+    pub(super) uses_acme: bool,
 }
 
 impl Node<'_> {
@@ -40,7 +43,11 @@ impl Node<'_> {
         }
         let mut table = Table::new();
         table.insert("data_dir".into(), data.to_string_lossy().into_owned().into());
-        if let Some(ip) = options.listen_ip.or(self.host.listen_ip()) {
+        // The CA connects to the public address, which may be on another interface than the node's address.
+        let public = self.host.client.ip().filter(|ip| self.uses_acme && !ip.is_loopback());
+        let all = public
+            .map(|ip| if ip.is_ipv4() { IpAddr::V4(Ipv4Addr::UNSPECIFIED) } else { IpAddr::V6(Ipv6Addr::UNSPECIFIED) });
+        if let Some(ip) = options.listen_ip.or(self.host.listen_ip()).or(all) {
             table.insert("listen_ip".into(), ip.to_string().into());
         }
         table
@@ -48,7 +55,7 @@ impl Node<'_> {
 
     /// The node's zone and addresses.
     pub(super) fn location(&self) -> Table {
-        let Host { client, peer, admin } = self.host;
+        let Host { client, peer, admin, .. } = self.host;
         let addresses = [("client_addr", client), ("peer_addr", peer), ("admin_addr", admin)];
         let addresses = addresses.map(|(key, address)| (key.to_owned(), address.to_string().into()));
         addresses.into_iter().chain([("zone".to_owned(), self.zone.clone().into())]).collect()
@@ -57,13 +64,15 @@ impl Node<'_> {
     /// Issues the node's certificate.
     pub(super) fn certificate(&self, ca: &Authority, cluster: ClusterId, names: &[String]) -> Result<Issued, CliError> {
         let hosts = std::iter::once(self.host.name()).chain(names.iter().cloned()).collect();
-        let issued = ca.issue(&NodeNames { cluster, node: NodeId(self.id), hosts }, NODE_VALIDITY);
+        // Operators who chose automatic certificates do not expect to renew the internal ones every year.
+        let validity = if self.uses_acme { CA_VALIDITY } else { NODE_VALIDITY };
+        let issued = ca.issue(&NodeNames { cluster, node: NodeId(self.id), hosts }, validity);
         issued.map_err(|error| CliError::Usage(format!("cannot issue a certificate: {error}")))
     }
 }
 
 /// A `key = value` line; empty without a value.
-fn line(key: &str, value: Option<impl Serialize>) -> String {
+pub(super) fn line(key: &str, value: Option<impl Serialize>) -> String {
     let value = value.and_then(|value| Value::try_from(value).ok());
     value.map(|value| format!("{key} = {value}\n")).unwrap_or_default()
 }
@@ -116,10 +125,10 @@ pub(super) fn shared(options: &ClusterOptions, media: &str) -> String {
     )
 }
 
-/// The section that enables passkeys, if users reach the cluster at one name: the first `--name`, or that of the only host.
-pub(super) fn passkeys(hosts: &[Host], options: &NodeOptions) -> String {
+/// The section that enables passkeys, if users reach the cluster at one name: the first of `names`, or that of the only host.
+pub(super) fn passkeys(hosts: &[Host], names: &[String]) -> String {
     let only_host = hosts.first().map(Host::name).filter(|name| hosts.iter().all(|host| host.name() == *name));
-    let name = options.names.first().cloned().or(only_host).filter(|name| messenger_base::config::is_rp_id(name));
+    let name = names.first().cloned().or(only_host).filter(|name| messenger_base::config::is_rp_id(name));
     let about = "# Passkeys work only on this domain, and stop working if it changes. See docs/apps/two-factor.md.";
     name.map(|name| format!("\n[accounts.two_factor]\n{about}\n{}", line("rp_id", Some(name)))).unwrap_or_default()
 }

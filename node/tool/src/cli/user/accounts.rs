@@ -57,7 +57,7 @@ pub(crate) const DELETE_EXAMPLES: &str = "Examples:
 Deletion cannot be undone. The user's messages are kept, without the user's name, unless --erase-messages is given.";
 
 /// Accounts asked for at a time.
-const PAGE: u32 = 200;
+pub(crate) const PAGE: u32 = 200;
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
@@ -151,12 +151,17 @@ pub(crate) struct DeleteArgs {
     admin: AdminArgs,
 }
 
-fn post(path: String, body: &serde_json::Value) -> Call {
+/// The link at which a user sets a password in the web client.
+pub(crate) fn password_link(url: &str, code: &str, username: &str) -> String {
+    format!("{}/#code={code}&for={}", url.trim_end_matches('/'), encoded(username))
+}
+
+pub(crate) fn post(path: String, body: &serde_json::Value) -> Call {
     Call::new(Method::POST, path).body(body.to_string())
 }
 
 /// A path that names an account.
-fn path_of(account: &str, what: &str) -> String {
+pub(crate) fn path_of(account: &str, what: &str) -> String {
     format!("/admin/accounts/{}/{what}", encoded(account))
 }
 
@@ -217,7 +222,7 @@ pub(crate) async fn create(args: &CreateArgs) -> Result<(), CliError> {
         return Ok(());
     }
     if let Some(url) = url {
-        outln!("{}/#code={}&for={}", url.to_string().trim_end_matches('/'), made.code, encoded(username));
+        outln!("{}", password_link(&url.to_string(), &made.code, username));
         eprintln!(
             "created {username} with user id {}; open the link within one hour to set the password",
             made.user_id
