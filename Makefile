@@ -111,12 +111,9 @@ build-measure: setup ## build optimized binaries for measurements, without link-
 day: build-measure ## simulate a day with failures and an upgrade, and report the service levels; options go in ARGS
 	@CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/measure/messenger-chaos" day $(ARGS)
 
-# A release must run on other machines, so it never links the prebuilt RocksDB.
-release release-pgo: export ROCKSDB_COMPILE := 1
-
-release: web ## build the optimized binary, with RocksDB compiled from source and linked statically
+release: web ## build the optimized binary, with RocksDB and libstdc++ linked statically
 	@.ci/setup release
-	@cargo build --locked --release --workspace --bin messenger
+	@.ci/release-cargo build --locked --release --workspace --bin messenger
 	@echo "built $(OPTIMISED)"
 
 release-pgo: web ## the same with profile-guided optimization: about 10 % faster, and built twice

@@ -33,3 +33,4 @@ pub mod workspace;
 pub mod yaml;
 
 pub use messenger_missing as missing;
+pub use servers::pebble;

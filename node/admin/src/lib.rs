@@ -16,6 +16,7 @@ mod audit;
 mod auth;
 mod backup;
 mod by_shard;
+mod certificate;
 mod comparison;
 mod console;
 mod files;

@@ -8,8 +8,8 @@ use super::auth::{admit, recognise};
 use super::console::OverviewCache;
 use super::recorded::record;
 use super::{
-    AdminContext, AdminState, accounts, api_keys, apps, audit, backup, console, files, jobs, leaving, moves, nodes,
-    people, reports, restore, rows, senders, splits, users, webhooks,
+    AdminContext, AdminState, accounts, api_keys, apps, audit, backup, certificate, console, files, jobs, leaving,
+    moves, nodes, people, reports, restore, rows, senders, splits, users, webhooks,
 };
 use axum::Router;
 use axum::extract::FromRef;
@@ -54,7 +54,7 @@ impl FromRef<Shared> for Arc<OverviewCache> {
 }
 
 /// Every feature's routes.
-const FEATURES: [&[Route]; 20] = [
+const FEATURES: [&[Route]; 21] = [
     super::ROUTES,
     console::ROUTES,
     audit::ROUTES,
@@ -75,6 +75,7 @@ const FEATURES: [&[Route]; 20] = [
     backup::ROUTES,
     files::ROUTES,
     restore::ROUTES,
+    certificate::ROUTES,
 ];
 
 /// The routes that take a credential.

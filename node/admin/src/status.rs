@@ -289,6 +289,7 @@ mod tests {
             splits: Vec::new(),
             splitting: None,
             concurrent_splits: Vec::new(),
+            acme: None,
             auto_split: false,
         };
         let says = |id: u64, term: u64, leader: u64, role: ReplicaRole| {

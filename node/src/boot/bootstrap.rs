@@ -43,6 +43,7 @@ pub fn first_record(config: &Config, cluster: ClusterId, version: Version) -> Re
         splits: Vec::new(),
         splitting: None,
         concurrent_splits: Vec::new(),
+        acme: None,
         auto_split: config.cluster.shards.is_none() && !config.cluster.restore && version >= Version::EIGHT,
     })
 }
@@ -99,6 +100,7 @@ mod tests {
             splits: Vec::new(),
             splitting: None,
             concurrent_splits: Vec::new(),
+            acme: None,
             auto_split: false,
         };
         let configured = |shards, replication| ClusterConfig {

@@ -15,6 +15,8 @@ pub struct Listeners {
     pub peer: TcpListener,
     /// For operators.
     pub admin: TcpListener,
+    /// For redirects from HTTP to HTTPS.
+    pub redirect: Option<TcpListener>,
 }
 
 /// Binds one of them.

@@ -12,7 +12,7 @@ use super::limits::Limits;
 use super::listeners::{Listeners, bind};
 use super::reload::{Believed, Reload, Reloads, compared_settings};
 use super::secured::{self, Secured};
-use super::{BootError, serving, systemd};
+use super::{BootError, acme, serving, systemd};
 use crate::control::backups::{Backups, MakeBackup};
 use crate::control::leaders::Leaders;
 use crate::control::moves::Moves;
@@ -85,6 +85,10 @@ pub async fn run(
         client: bind(&config, &this.client_addr).await?,
         peer: bind(&config, &this.peer_addr).await?,
         admin: bind(&config, &this.admin_addr).await?,
+        redirect: match config.tls.acme.as_ref().and_then(|acme| acme.redirect_port) {
+            Some(port) => Some(bind(&config, &this.client_addr.with_port(port)).await?),
+            None => None,
+        },
     };
     let limits = Limits::new(&config.limits);
     let options = StoreOptions { versions, ..limits.store_options(&config.limits) };
@@ -188,10 +192,11 @@ async fn live(
     let wire = TransportConfig { tls, versions: data.store.format().spoken(), ..wire };
     let node =
         assemble(config, checked.limits, (checked.senders, checked.media), &raft, data, wire.clone(), &readiness)?;
-    let Listeners { client, peer, admin } = listeners;
+    let Listeners { client, peer, admin, redirect } = listeners;
     node.serve_peers(&raft, peer, wire);
     let serving = serving::start(config, checked.believed, &node, secured, (client, admin), checked.pages)?;
     let measuring = gauges::follow(node.host.clone(), Arc::clone(&node.sessions), readiness.clone());
+    let _acme = acme::start(config, &node, serving.in_force().secured.client.clone(), redirect)?;
     let _measured = AbortOnDropHandle::new(tokio::spawn(measuring));
     let _led = AbortOnDropHandle::new(tokio::spawn(led::follow(node.host.clone(), node.links.clone(), readiness)));
     let _pinged = AbortOnDropHandle::new(raft.spawn(measure_round_trips(node.links.clone(), node.clock.clone())));

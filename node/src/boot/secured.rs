@@ -12,6 +12,7 @@ use messenger_base::tls::{Fresh, ListenerTls, TlsFileError, credentials, good_un
 use messenger_proto::ids::StoreId;
 use messenger_raft::transport::PeerTls;
 use messenger_raft::types::Identity;
+use messenger_service::cluster::acme::AcmeClient;
 use std::path::PathBuf;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -28,6 +29,7 @@ pub fn tls_problem(config: &Config) -> Option<String> {
 /// Reads them all, to be sure that a node can before it makes anything.
 pub(super) fn check(config: &Config) -> Result<(), BootError> {
     let secured = Secured::read(&config.tls)?;
+    config.tls.acme.as_ref().map(AcmeClient::new).transpose().map_err(BootError::Config)?;
     if !config.joins() {
         let identity = Identity { cluster: config.cluster_id()?, node: config.node_id(), store: StoreId([0; 16]) };
         secured.with_peers(&config.tls, identity)?;

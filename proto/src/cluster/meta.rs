@@ -115,6 +115,18 @@ crate::wire_struct! {
         101 => auto_split: bool,
         /// The splits that began after `splitting`, oldest first. They copy their rows, but commit in turn. Since version 9.
         102 => concurrent_splits: Vec<Split>,
+        /// The ACME account and certificate that all nodes share. Backups omit them. Since version 9.
+        103 => acme: Option<Box<AcmeRevision>>,
+    }
+}
+
+crate::wire_struct! {
+    /// One revision of the cluster's ACME account and certificate.
+    pub struct AcmeRevision {
+        /// Counts from 1.
+        1 => number: u64,
+        /// Up to 64 KiB, which the meta group does not interpret.
+        2 => state: SecretBytes,
     }
 }
 
@@ -195,6 +207,8 @@ crate::wire_enum! {
         203 => AutoSplit(ChangeAutoSplit),
         /// Changes the placement of some shards, if `based_on` is the current epoch. Requires version 9.
         204 => Place(PlaceShards),
+        /// Replaces the ACME state, if this is its next revision. Requires version 9.
+        205 => StoreAcme(AcmeRevision),
     }
 }
 

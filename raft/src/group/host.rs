@@ -188,6 +188,7 @@ pub(super) fn no_record() -> ClusterState {
         splits: Vec::new(),
         splitting: None,
         concurrent_splits: Vec::new(),
+        acme: None,
         auto_split: false,
     }
 }

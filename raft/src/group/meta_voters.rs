@@ -88,6 +88,7 @@ mod tests {
             splits: Vec::new(),
             splitting: None,
             concurrent_splits: Vec::new(),
+            acme: None,
             auto_split: false,
         }
     }

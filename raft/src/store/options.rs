@@ -213,6 +213,8 @@ impl StoreOptions {
         table.set_pin_l0_filter_and_index_blocks_in_cache(true);
         table.set_format_version(6);
         let mut options = Options::default();
+        // The default depends on how RocksDB was built, and every build must be able to read the files.
+        options.set_compression_type(DBCompressionType::Lz4);
         // Slow down late: what waits is bounded before it gets here.
         options.set_level_zero_slowdown_writes_trigger(24);
         options.set_level_zero_stop_writes_trigger(40);

@@ -330,6 +330,7 @@ mod tests {
             splits: Vec::new(),
             splitting: None,
             concurrent_splits: Vec::new(),
+            acme: None,
             auto_split: false,
         };
         record.replication = replication(&record);

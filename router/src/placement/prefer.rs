@@ -131,6 +131,7 @@ mod tests {
             splits: Vec::new(),
             splitting: None,
             concurrent_splits: Vec::new(),
+            acme: None,
             auto_split: false,
         }
     }

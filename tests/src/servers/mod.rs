@@ -6,6 +6,7 @@
 
 mod oauth2;
 mod oidc;
+pub mod pebble;
 mod receiver;
 
 pub use oauth2::OAuth2Providers;

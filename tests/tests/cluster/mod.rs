@@ -1,5 +1,6 @@
 //! Tests of the cluster: its record, splits, backups and restores.
 
+pub(crate) mod acme;
 pub(crate) mod backup;
 pub(crate) mod backup_files;
 pub(crate) mod copies;

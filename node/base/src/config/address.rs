@@ -52,6 +52,12 @@ impl Address {
         self.port
     }
 
+    /// Another port of the same host.
+    #[must_use]
+    pub fn with_port(&self, port: u16) -> Self {
+        Self { host: self.host.clone(), port }
+    }
+
     /// The IP address, unless it is a name.
     #[must_use]
     pub fn ip(&self) -> Option<IpAddr> {

@@ -29,7 +29,7 @@ fn flatten(prefix: &str, table: Table, into: &mut BTreeMap<String, Value>) {
 #[must_use]
 pub fn is_reloadable(name: &str) -> bool {
     let section = name.split('.').next().unwrap_or(name);
-    (AT_ONCE.contains(&section) && !AT_START.contains(&name))
+    (AT_ONCE.contains(&section) && !AT_START.contains(&name) && !name.starts_with("tls.acme."))
         || ["media.forbidden", "cluster.leader_zones"].contains(&name)
 }
 

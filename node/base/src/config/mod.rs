@@ -6,6 +6,7 @@
 //! are unique, R is odd; it is of a node that its cluster starts with, or of one that joins, and nothing between.
 
 mod accounts;
+mod acme;
 mod address;
 mod audit;
 mod auth;
@@ -34,6 +35,7 @@ mod web;
 mod webhooks;
 
 pub use accounts::{AccountsConfig, Registration};
+pub use acme::AcmeConfig;
 pub use address::{Address, NotAnAddress};
 pub use audit::AuditConfig;
 pub use auth::AuthConfig;

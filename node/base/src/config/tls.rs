@@ -3,7 +3,7 @@
 //! Owns: where certificates and keys lie, for each listener.
 //! Must not know: what is in them.
 
-use super::{ConfigError, check::within};
+use super::{AcmeConfig, ConfigError, check::within};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -14,6 +14,9 @@ pub struct TlsConfig {
     /// For clients.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client: Option<ClientTls>,
+    /// An automatic certificate for clients, which takes precedence over `client` for its names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub acme: Option<AcmeConfig>,
     /// For operators.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub admin: Option<CertifiedFiles>,
@@ -87,10 +90,19 @@ impl TlsConfig {
         let peer = self.peer.iter_mut().flat_map(|it| {
             [("tls.peer.ca", &mut it.ca), ("tls.peer.cert", &mut it.cert), ("tls.peer.key", &mut it.key)]
         });
-        client.chain(admin).chain(peer)
+        let acme = self.acme.iter_mut().filter_map(|it| Some(("tls.acme.ca", it.ca.as_mut()?)));
+        client.chain(acme).chain(admin).chain(peer)
     }
 
     pub(super) fn check(&self) -> Result<(), ConfigError> {
+        if let Some(acme) = &self.acme {
+            acme.check()?;
+            if self.client.is_none() {
+                let problem =
+                    "requires [tls.client], whose certificate is served for other names; see `messenger cert --help`";
+                return Err(ConfigError::invalid("tls.acme", problem));
+            }
+        }
         let hsts = self.client.as_ref().map_or(0, |client| client.hsts_seconds);
         within("tls.client.hsts_seconds", hsts.into(), 0..=TWO_YEARS)
     }

@@ -10,6 +10,7 @@ mod api_keys;
 mod apps;
 mod audit;
 mod backup;
+pub mod certificate;
 mod files;
 mod jobs;
 mod moves;

@@ -27,7 +27,7 @@ pub const LEADER_ZONES: &str = "cluster.leader_zones";
 /// The name under which a node reports its encryption keys.
 pub const ENCRYPTION_KEYS: &str = "auth.keys.encryption_keys";
 /// The sections and keys that are compared, except for those in [`LOCAL`].
-const COMPARED: [&str; 14] = [
+const COMPARED: [&str; 17] = [
     "accounts",
     "media",
     "mail",
@@ -42,6 +42,9 @@ const COMPARED: [&str; 14] = [
     "cluster.round_trip_ms",
     LEADER_ZONES,
     "send_hook",
+    "tls.acme.names",
+    "tls.acme.directory",
+    "tls.acme.email",
 ];
 /// Keys that may differ between nodes. The cluster metadata identifies the file storage independently of its path.
 const LOCAL: [&str; 4] = ["accounts.hashes", "media.place", "mail.directory", "backup.operator"];

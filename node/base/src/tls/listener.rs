@@ -4,22 +4,26 @@
 //! Must not know: who connects, what is served.
 //! Invariants: a connection that is not agreed on within its time is given up; of plain HTTP nothing is carried out.
 
-use super::pem::{self, Certified, TlsFileError};
+use super::managed::{ACME_ALPN, ManagedCertificates};
+use super::pem::{self, TlsFileError};
 use crate::config::CertifiedFiles;
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
+use rustls::crypto::ring::default_provider;
+use rustls::server::Acceptor;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use std::io::{self, ErrorKind};
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, copy, sink};
 use tokio::net::TcpStream;
+use tokio::sync::watch;
 use tokio::time::timeout;
-use tokio_rustls::TlsAcceptor;
+use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
 
 /// What is agreed on within TLS (RFC 7301).
-const ALPN: [&[u8]; 2] = [b"h2", b"http/1.1"];
+pub(super) const ALPN: [&[u8]; 2] = [b"h2", b"http/1.1"];
 /// How long agreeing may take.
 const HANDSHAKE_WITHIN: Duration = Duration::from_secs(10);
 
@@ -31,7 +35,10 @@ const UNREAD_WITHIN: Duration = Duration::from_secs(1);
 
 /// TLS of a listener; clones share what is replaced.
 #[derive(Clone)]
-pub struct ListenerTls(Arc<ArcSwap<ServerConfig>>);
+pub struct ListenerTls {
+    configured: Arc<ArcSwap<ServerConfig>>,
+    managed: watch::Sender<ManagedCertificates>,
+}
 
 impl std::fmt::Debug for ListenerTls {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -48,29 +55,52 @@ impl Fresh {
     /// # Errors
     /// [`TlsFileError`].
     pub fn read(files: &CertifiedFiles) -> Result<Self, TlsFileError> {
-        Ok(Self(Arc::new(config(&files.cert, pem::certified(files)?)?)))
+        let (chain, key) = pem::certified(files)?;
+        let config = CertifiedKey::from_der(chain, key, &default_provider()).and_then(|key| server_config(key, &ALPN));
+        config.map(Self).map_err(|error| TlsFileError::Unusable { path: files.cert.clone(), reason: error.to_string() })
     }
 }
 
-fn config(path: &Path, (chain, key): Certified) -> Result<ServerConfig, TlsFileError> {
-    let unusable = |error: rustls::Error| TlsFileError::Unusable { path: path.to_owned(), reason: error.to_string() };
-    let builder = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-    let builder = builder.with_safe_default_protocol_versions().map_err(unusable)?.with_no_client_auth();
-    let mut config = builder.with_single_cert(chain, key).map_err(unusable)?;
-    config.alpn_protocols = ALPN.map(<[u8]>::to_vec).to_vec();
-    Ok(config)
+pub(super) fn server_config(key: CertifiedKey, protocols: &[&[u8]]) -> Result<Arc<ServerConfig>, rustls::Error> {
+    let builder = ServerConfig::builder_with_provider(Arc::new(default_provider()));
+    let builder = builder.with_safe_default_protocol_versions()?.with_no_client_auth();
+    let mut config = builder.with_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
+    config.alpn_protocols = protocols.iter().map(|protocol| protocol.to_vec()).collect();
+    Ok(Arc::new(config))
 }
 
 impl ListenerTls {
     /// Shows this from now on.
     #[must_use]
     pub fn new(fresh: &Fresh) -> Self {
-        Self(Arc::new(ArcSwap::new(Arc::clone(&fresh.0))))
+        Self { configured: Arc::new(ArcSwap::new(Arc::clone(&fresh.0))), managed: watch::Sender::default() }
     }
 
     /// Shows something else from now on; connections that are open stay.
     pub fn replace(&self, fresh: &Fresh) {
-        self.0.store(Arc::clone(&fresh.0));
+        self.configured.store(Arc::clone(&fresh.0));
+    }
+
+    /// Replaces the certificates that are selected by server name. Open connections are not affected.
+    pub fn replace_managed(&self, managed: ManagedCertificates) {
+        self.managed.send_replace(managed);
+    }
+
+    async fn handshake(&self, stream: TcpStream) -> io::Result<TlsStream<TcpStream>> {
+        let start = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
+        let hello = start.client_hello();
+        let name = hello.server_name().unwrap_or_default().trim_end_matches('.');
+        if !hello.alpn().is_some_and(|offered| offered.eq([ACME_ALPN])) {
+            let managed = self.managed.borrow().certificates.get(name).cloned();
+            return start.into_stream(managed.unwrap_or_else(|| self.configured.load_full())).await;
+        }
+        // The certificate authority can connect before replication has delivered the challenge. The handshake timeout ends the wait.
+        let mut managed = self.managed.subscribe();
+        let challenge =
+            managed.wait_for(|it| it.challenges.contains_key(name)).await.map(|it| Arc::clone(&it.challenges[name]));
+        start.into_stream(challenge.map_err(io::Error::other)?).await?.shutdown().await?;
+        // A validation ends with the handshake.
+        Err(ErrorKind::UnexpectedEof.into())
     }
 
     /// Agrees with who has connected.
@@ -83,7 +113,7 @@ impl ListenerTls {
                 refuse(&mut stream).await?;
                 return Err(io::Error::new(ErrorKind::InvalidData, "plain HTTP request on an HTTPS port"));
             }
-            TlsAcceptor::from(self.0.load_full()).accept(stream).await
+            Box::pin(self.handshake(stream)).await
         };
         timeout(HANDSHAKE_WITHIN, agreed).await.map_err(|_| io::Error::from(ErrorKind::TimedOut))?.map(Box::new)
     }

@@ -7,10 +7,12 @@
 
 mod issue;
 mod listener;
+mod managed;
 mod pem;
 
 pub use issue::{Authority, IssueError, Issued, NodeNames, Validity};
 pub use listener::{Fresh, ListenerTls};
+pub use managed::{ManagedCertificates, ManagedError};
 pub use pem::{TlsFileError, credentials, good_until};
 
 #[cfg(test)]

@@ -87,8 +87,10 @@ pub fn credentials(files: &PeerTlsFiles) -> Result<Credentials, TlsFileError> {
 /// # Errors
 /// [`TlsFileError`].
 pub fn good_until(path: &Path) -> Result<i64, TlsFileError> {
-    let chain = certificates(path)?;
-    let first = chain.first().and_then(|first| x509_parser::parse_x509_certificate(first).ok());
-    let (_, parsed) = first.ok_or_else(|| TlsFileError::malformed(path, "contains no valid certificate"))?;
-    Ok(parsed.validity().not_after.timestamp())
+    expiry(&certificates(path)?).ok_or_else(|| TlsFileError::malformed(path, "contains no valid certificate"))
+}
+
+pub(super) fn expiry(chain: &[CertificateDer<'_>]) -> Option<i64> {
+    let (_, parsed) = x509_parser::parse_x509_certificate(chain.first()?).ok()?;
+    Some(parsed.validity().not_after.timestamp())
 }

@@ -3,5 +3,6 @@
 //! Owns: only the list of these modules.
 //! Must not know: HTTP, JSON or frames.
 
+pub mod acme;
 pub mod backup;
 pub mod splits;

@@ -25,6 +25,7 @@ pub mod config;
 pub mod credential;
 pub mod debug;
 pub mod dev;
+pub mod doctor;
 pub mod exit;
 pub mod files;
 pub mod health;
@@ -40,6 +41,7 @@ pub mod operators;
 pub mod reports;
 pub mod secrets;
 pub mod serve;
+pub mod setup;
 pub mod shell;
 pub mod token;
 pub mod user;
@@ -75,9 +77,11 @@ struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     Dev(dev::DevArgs),
+    Setup(setup::SetupArgs),
     Init(init::InitArgs),
     Serve(serve::ServeArgs),
     Config(config::ConfigArgs),
+    Doctor(doctor::DoctorArgs),
     Health(health::HealthArgs),
     Token(token::TokenArgs),
     Credential(credential::MakeArgs),
@@ -194,7 +198,7 @@ fn explained(command: clap::Command) -> clap::Command {
 
 /// Warns of variables that have no effect. A node does so in its log.
 fn warn_of(unknown: &[UnknownVariable], command: &Command) {
-    let is_of_nodes = matches!(command, Command::Config(_));
+    let is_of_nodes = matches!(command, Command::Config(_) | Command::Doctor(_));
     if !matches!(command, Command::Serve(_)) {
         // Whoever runs other commands may have variables of their own that begin alike.
         for variable in unknown.iter().filter(|variable| is_of_nodes || variable.nearest.is_some()) {
@@ -217,6 +221,8 @@ fn run(command: Command) -> Result<(), CliError> {
         Command::Credential(args) => credential::run(&args),
         Command::Secrets(args) => secrets::run(&args),
         Command::Health(args) => block_on(health::run(args)),
+        Command::Doctor(args) => block_on(doctor::run(args)),
+        Command::Setup(args) => block_on(setup::run(args)),
         Command::Cert(args) => cert::run(&args),
         Command::Dev(args) => block_on(dev::run(args)),
         Command::Login(args) => block_on(login::run(args)),

@@ -5,6 +5,7 @@
 //! Invariants: the record is made once; its epoch grows by one with every change; a command that finds its change
 //! already made succeeds, so that a retry whose first answer was lost is no error.
 
+mod acme;
 mod nodes;
 mod restore;
 mod signing;
@@ -56,6 +57,7 @@ pub fn apply(
             Op::Meta(MetaCommand::FinishSplit(end)) => splits::finish(step, end),
             Op::Meta(MetaCommand::ClearSplit(end)) => splits::clear(step, end),
             Op::Meta(MetaCommand::AutoSplit(change)) => splits::switch(step, change),
+            Op::Meta(MetaCommand::StoreAcme(revision)) => acme::store(step, revision),
             _ => refuse(ErrorCode::Internal, "the meta group does not store threads"),
         });
         let fail = |TableError(error)| TableError(format!("applying meta log entry {index}: {error}"));
@@ -76,6 +78,7 @@ pub fn answer(tables: &impl Tables, query: &Query) -> Result<QueryResult, TableE
                     nodes: Vec::new(),
                     shards: Vec::new(),
                     splits: Vec::new(),
+                    acme: None,
                     ..state
                 }))
             }

@@ -46,6 +46,7 @@ pub fn record(addresses: &[SocketAddr], replicas: &[u64]) -> ClusterState {
         splits: Vec::new(),
         splitting: None,
         concurrent_splits: Vec::new(),
+        acme: None,
         auto_split: false,
     }
 }

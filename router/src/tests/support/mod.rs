@@ -273,6 +273,7 @@ pub fn state(nodes: u64, shards: &[&[u64]]) -> Arc<ClusterState> {
         splits: Vec::new(),
         splitting: None,
         concurrent_splits: Vec::new(),
+        acme: None,
         auto_split: false,
     })
 }

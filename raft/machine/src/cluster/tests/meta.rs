@@ -1,5 +1,6 @@
 //! Tests of the cluster record.
 
+mod acme;
 mod scale;
 mod splits;
 
@@ -79,6 +80,7 @@ fn cluster(id: u8) -> ClusterState {
         splits: Vec::new(),
         splitting: None,
         concurrent_splits: Vec::new(),
+        acme: None,
         auto_split: false,
     }
 }

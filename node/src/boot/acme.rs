@@ -1,0 +1,70 @@
+//! Startup of the tasks that `[tls.acme]` configures.
+//!
+//! Owns: those tasks, and the listener that redirects plain HTTP to HTTPS.
+//! Must not know: the ACME protocol.
+//! Invariants: a redirect leads only to a configured name.
+
+use super::BootError;
+use super::node::Node;
+use axum::response::Redirect;
+use http::uri::PathAndQuery;
+use http::{HeaderMap, Uri, header};
+use messenger_base::config::Config;
+use messenger_base::tls::ListenerTls;
+use messenger_gateway::Room;
+use messenger_gateway::server::{ServeLimits, serve};
+use messenger_service::cluster::acme::{AcmeClient, serve_stored};
+use std::future::{pending, ready};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+const REDIRECT_CONNECTIONS: usize = 256;
+const REDIRECT_HEAD_TIME: Duration = Duration::from_secs(5);
+
+/// The tasks run until the returned set is dropped.
+pub(super) fn start(
+    config: &Config,
+    node: &Node,
+    tls: Option<ListenerTls>,
+    redirect: Option<TcpListener>,
+) -> Result<JoinSet<()>, BootError> {
+    let mut tasks = JoinSet::new();
+    let (Some(acme), Some(tls)) = (&config.tls.acme, tls) else { return Ok(tasks) };
+    let (client, clock) = (AcmeClient::new(acme).map_err(BootError::Config)?, node.clock.clone());
+    tasks.spawn(serve_stored(node.host.record(), tls));
+    tasks.spawn(client.keep_current(node.host.clone(), node.meta.clone(), Arc::new(move || clock.agreed())));
+    if let Some(listener) = redirect {
+        let names = acme.names.clone();
+        let respond = move |uri: Uri, headers: HeaderMap| ready(Redirect::permanent(&location(&names, &uri, &headers)));
+        let limits = ServeLimits::new(Room::new(REDIRECT_CONNECTIONS));
+        let limits = ServeLimits { listener: "redirect", head_time: REDIRECT_HEAD_TIME, ..limits };
+        tasks.spawn(serve(listener, None, axum::Router::new().fallback(respond), limits, pending()));
+    }
+    Ok(tasks)
+}
+
+/// The location has no port, because a certificate authority validates names on port 443.
+fn location(names: &[String], uri: &Uri, headers: &HeaderMap) -> String {
+    let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()?.split(':').next()).unwrap_or_default();
+    let name = names.iter().find(|name| name.eq_ignore_ascii_case(host)).or(names.first()).map_or("", String::as_str);
+    let path = uri.path_and_query().map(PathAndQuery::as_str).filter(|path| path.starts_with('/')).unwrap_or("/");
+    format!("https://{name}{path}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_redirect_leads_only_to_a_configured_name() {
+        let names = ["a.example".to_owned(), "b.example".to_owned()];
+        let of = |host: &str, target: &str| {
+            location(&names, &target.parse().unwrap(), &HeaderMap::from_iter([(header::HOST, host.parse().unwrap())]))
+        };
+        assert_eq!(of("B.example:80", "/x?y=1"), "https://b.example/x?y=1");
+        assert_eq!(of("other.example", "//other.example"), "https://a.example//other.example");
+        assert_eq!(of("a.example", "*"), "https://a.example/");
+    }
+}
