@@ -1,4 +1,4 @@
-//! Tests of the Debian package.
+//! Tests of the Debian package's contents. `.ci/dist` tests its installation and upgrade.
 
 use messenger_tests::cluster::binary;
 use messenger_tests::missing;
@@ -43,12 +43,11 @@ fn the_debian_package_has_all_that_a_node_needs_and_keeps_its_data() {
         control.contains(&format!("Version: {}-1\n", version.split_whitespace().nth(1).expect("a version"))),
         "{control}"
     );
-    assert!(control.contains("libc6 (>= ") && control.contains("adduser"), "{control}");
+    assert!(control.contains("libc6 (>= ") && control.contains("adduser, ca-certificates"), "{control}");
     let root = path("root");
     ask(&["--raw-extract", package, &root]);
     let read =
         |name: &str| fs::read_to_string(format!("{root}/{name}")).unwrap_or_else(|error| panic!("{name}: {error}"));
-    assert_eq!(read("DEBIAN/conffiles"), "/etc/messenger/node.env\n/etc/messenger/node.toml\n");
     let unit = read("usr/lib/systemd/system/messenger.service");
     assert!(unit.contains("ExecStart=/usr/bin/messenger serve --config /etc/messenger/node.toml\n"), "{unit}");
     assert!(!unit.contains("/usr/local"), "{unit}");
@@ -58,6 +57,7 @@ fn the_debian_package_has_all_that_a_node_needs_and_keeps_its_data() {
         "usr/share/zsh/vendor-completions/_messenger",
         "usr/share/fish/vendor_completions.d/messenger.fish",
         "usr/share/doc/messenger/copyright",
+        "usr/share/doc/messenger/THIRD-PARTY-LICENSES.txt",
         "usr/share/doc/messenger/docs/operating/install.md",
         "usr/share/doc/messenger/examples/rules.yml",
     ] {
@@ -80,8 +80,9 @@ fn the_debian_package_has_all_that_a_node_needs_and_keeps_its_data() {
     assert!(said.contains(&path("data")) && Path::new(&path("data/messages")).exists(), "{said}");
     assert!(!Path::new(&path("etc")).exists(), "what is empty goes");
 
-    // The configuration that comes with it lacks what nobody else can know, and says so.
+    // The template lacks only the cluster id and the keys, and the check reports both.
     let config = format!("{root}/etc/messenger/node.toml");
+    fs::write(&config, read("usr/share/messenger/node.toml")).expect("it is writable");
     let check = || messenger(&["config", "check", "--config", &config]);
     let said = String::from_utf8(check().stderr).expect("it is UTF-8");
     assert!(said.contains("cluster.id: ") && said.contains("auth.keys: ") && said.lines().count() == 3, "{said}");
@@ -92,7 +93,7 @@ fn the_debian_package_has_all_that_a_node_needs_and_keeps_its_data() {
     fs::write(format!("{root}/etc/messenger/keys.json"), keys).expect("it is writable");
     assert!(check().status.success(), "{:?}", check());
     let help = String::from_utf8(messenger(&["serve", "--help"]).stdout).expect("it is UTF-8");
-    let variables = read("etc/messenger/node.env");
+    let variables = read("usr/share/messenger/node.env");
     let variables = variables.lines().filter_map(|line| line.strip_prefix("#MESSENGER_")?.split_once('='));
     let names: Vec<&str> = variables.map(|(name, _)| name).collect();
     assert!(

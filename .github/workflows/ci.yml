@@ -1,0 +1,40 @@
+name: CI
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+  workflow_call:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    # The scripts install Debian packages as root, and some tests create namespaces and mount file systems.
+    container:
+      image: python:3.11-bookworm
+      options: --init --privileged --shm-size 2g
+    env:
+      # The checkout belongs to the runner's user.
+      GIT_CONFIG_COUNT: 1
+      GIT_CONFIG_KEY_0: safe.directory
+      GIT_CONFIG_VALUE_0: "*"
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # Compatibility tests read previous releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/toolchains
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - run: make ci

@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# Installs the tools that the named parts of a release need. System packages are installed only with apt-get, as root.
+# Usage: tools.sh PART...; see build.sh for the parts. Python tools go into ~/.cache/messenger/dist.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+source .ci/lib
+
+parts=" $* "
+wants() { [[ $parts =~ \ ($1)\  ]]; }
+
+missing=()
+have readelf || missing+=(binutils)
+python3 -c 'import ensurepip, pip' 2>/dev/null || missing+=(python3-venv python3-pip)
+! wants deb || have dpkg-shlibdeps || missing+=(dpkg-dev)
+! wants rpm || have rpmbuild || missing+=(rpm)
+! wants maven || have jar || missing+=(default-jdk-headless)
+! wants maven || have mvn || missing+=(maven)
+if [ ${#missing[@]} -gt 0 ]; then
+  if ! have apt-get || [ "$(id -u)" -ne 0 ]; then
+    echo "error: install these packages, or your system's equivalents: ${missing[*]}" >&2
+    exit 1
+  fi
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+fi
+
+! wants 'archive|deb|rpm|image|sbom' || .ci/npm web
+! wants 'npm|sbom' || .ci/npm sdk/typescript
+! wants chart || .ci/helm-tools
+
+if wants 'python|sbom'; then
+  venv=$HOME/.cache/messenger/dist
+  wanted=("$(grep -o 'maturin==[0-9.]*' sdk/python/pyproject.toml)" wheel==0.48.0 cyclonedx-python-lib==11.14.0 jsonschema==4.26.0)
+  mkdir -p "${venv%/*}"
+  # Clones share the directory.
+  exec 9>"$venv.lock"
+  flock --wait 900 9
+  if [ "$(cat "$venv/wanted" 2>/dev/null)" != "${wanted[*]}" ] || ! "$venv/bin/python" -c '' 2>/dev/null; then
+    python3 -m venv --clear "$venv"
+    "$venv/bin/pip" install --quiet --disable-pip-version-check "${wanted[@]}"
+    echo "${wanted[*]}" >"$venv/wanted"
+  fi
+fi
