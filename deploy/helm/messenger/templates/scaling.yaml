@@ -63,7 +63,7 @@ spec:
     # Helm changes the annotation together with the count. A Scale object has no annotations.
     - expression: >-
         object.spec.?replicas.orValue(0) in
-        [0, oldObject.spec.?replicas.orValue(0), int(object.metadata.?annotations[?'messenger/replicas'].orValue('{{ .Values.replicas }}'))]
+        [0, int(oldObject.spec.?replicas.orValue(0)), int(object.metadata.?annotations[?'messenger/replicas'].orValue('{{ .Values.replicas }}'))]
       message: change the Helm value `replicas` instead, so that nodes are drained before their pods are deleted
 ---
 apiVersion: admissionregistration.k8s.io/v1
