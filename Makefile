@@ -24,7 +24,7 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
 .PHONY: help setup web build run check test test-clients test-sdks test-upgrade lint format wasm generate chaos chaos-long prove release release-pgo deb \
-  grow scale day build-measure bench bench-grow screenshots conformance fuzz docs
+  grow scale day build-measure bench bench-grow screenshots conformance fuzz docs ci version dist publish test-dist test-image test-install test-helm
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' Makefile
@@ -122,6 +122,26 @@ release-pgo: web ## the same with profile-guided optimization: about 10 % faster
 
 deb: $(if $(BINARY),,release) ## build a Debian package (BINARY=path: from an existing binary)
 	@deploy/debian/build.sh "$(or $(BINARY),$(OPTIMISED))" "$(CARGO_TARGET_DIR)/debian"
+
+ci: ## run everything that continuous integration checks
+	@.ci/run
+
+version: ## print the version, and check that all packages have it (TAG=v1.2.3: check that tag too)
+	@deploy/dist/version.sh "$${TAG:-}"
+
+dist: $(if $(BINARY),,release) ## build all release files (BINARY=path: from an existing binary); see docs/internals/releasing.md
+	@deploy/dist/build.sh $(if $(filter 1,$(DEBUG)),--debug) $(if $(filter built,$(SDKS)),--built-sdks) \
+	  "$(or $(BINARY),$(OPTIMISED))" "$(or $(DIST),$(CARGO_TARGET_DIR)/dist)" $(PARTS)
+
+publish: ## publish a GitHub release (TAG=v1.2.3, FROM=the dist directories of both architectures)
+	@deploy/dist/publish.sh "$${TAG:-}" $(FROM)
+
+test-helm: $(if $(BINARY),,build) ## test the Helm chart against a real Kubernetes API server (BINARY=path, PREVIOUS=path: existing binaries)
+	@deploy/helm/tests/run "$(or $(BINARY),$(MESSENGER))" "$(or $(PREVIOUS),$$(.ci/previous))"
+
+test-dist: build ## build the release files from the unoptimized binary, and install them
+	@.ci/sdks build
+	@MESSENGER_BIN="$(MESSENGER)" .ci/dist
 
 bench: $(if $(BINARY),,release) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md
 	@exec node/scripts/bench.py "$(or $(BINARY),$(OPTIMISED))" $(if $(BASELINE),--baseline "$(BASELINE)") \

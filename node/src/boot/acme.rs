@@ -13,7 +13,9 @@ use messenger_base::config::Config;
 use messenger_base::tls::ListenerTls;
 use messenger_gateway::Room;
 use messenger_gateway::server::{ServeLimits, serve};
-use messenger_service::cluster::acme::{AcmeClient, serve_stored};
+use messenger_raft::group::host::stored_record;
+use messenger_raft::store::Store;
+use messenger_service::cluster::acme::{AcmeClient, activate_stored, serve_stored};
 use std::future::{pending, ready};
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,6 +24,16 @@ use tokio::task::JoinSet;
 
 const REDIRECT_CONNECTIONS: usize = 256;
 const REDIRECT_HEAD_TIME: Duration = Duration::from_secs(5);
+
+/// Activates the certificate in the data directory, so that clients receive it before the meta group has started.
+pub(super) fn load(config: &Config, store: &Store, tls: Option<&ListenerTls>) {
+    // The meta group reports an unreadable record when it starts.
+    if let Some(tls) = tls.filter(|_| config.tls.acme.is_some())
+        && let Ok(Some(record)) = stored_record(store)
+    {
+        activate_stored(&record, tls);
+    }
+}
 
 /// The tasks run until the returned set is dropped.
 pub(super) fn start(

@@ -187,6 +187,7 @@ async fn live(
     signals: &mut Signals,
 ) -> Result<(), BootError> {
     let secured = checked.secured.with_peers(&config.tls, data.identity)?;
+    acme::load(config, &data.store, secured.client.as_ref());
     let tls = secured.peer.clone();
     let wire = TransportConfig::for_round_trip(config.cluster.round_trip());
     let wire = TransportConfig { tls, versions: data.store.format().spoken(), ..wire };

@@ -96,6 +96,16 @@ async fn nodes_share_one_account_and_renew_their_certificate_without_a_restart()
     next_certificate(&cluster, &[other, 3], &first).await;
     assert_eq!(pebble.accounts(), 1);
 
+    let replace_account = format!("{renew}?new_account=true");
+    wait::eventually("a request for a new account", || async {
+        cluster.admin_request(3, Method::POST, &replace_account).await.filter(|answer| answer.status == 200)
+    })
+    .await;
+    wait::until("a new account", wait::PATIENCE, || (pebble.accounts() >= 2).then_some(()));
+    wait::until("the deactivation", wait::PATIENCE, || {
+        [other, 3].into_iter().find(|node| cluster.log(*node).contains("deactivated the previous ACME account"))
+    });
+
     let request = format!("GET /a?b HTTP/1.1\r\nHost: {NAME}\r\nConnection: close\r\n\r\n");
     let response = raw(SocketAddr::from((Ipv4Addr::LOCALHOST, redirect_base + 3)), request.as_bytes()).unwrap();
     let response = String::from_utf8(response).unwrap();

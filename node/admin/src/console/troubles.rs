@@ -166,7 +166,11 @@ fn certificates(now: &Sample, at_s: u64) -> Vec<Trouble> {
     let all = now.iter().flat_map(|(node, stats)| stats.certificates.iter().map(move |end| (node, end)));
     let of = |(node, end): (&NodeId, &messenger_proto::node_stats::CertificateEnd)| {
         let listener = &end.listener;
-        let advice = "Replace the certificate and send SIGHUP to the node.";
+        let advice = if listener == "acme" {
+            "The certificate has not been renewed yet. Run `messenger doctor`."
+        } else {
+            "Replace the certificate and send SIGHUP to the node."
+        };
         let days = end.at_s.saturating_sub(at_s) / 86_400;
         if end.at_s <= at_s {
             let what = format!("The certificate of node {node} has expired ({listener})");

@@ -100,13 +100,10 @@ impl AcmeClient {
     async fn renew(&self, store: &mut Store<'_>, clock: &Clock) -> Result<(), OrderError> {
         let ordered =
             timeout(ORDER_TIMEOUT, Box::pin(self.order(store, clock))).await.unwrap_or(Err(OrderError::Timeout));
-        store.state.challenges.clear();
         match ordered {
-            Ok(certificate) => {
-                (store.state.certificate, store.state.failure) = (Some(certificate), None);
-                Ok(store.save().await?)
-            }
+            Ok(certificate) => Ok(store.save_certificate(certificate).await?),
             Err(error) => {
+                store.state.challenges.clear();
                 if error.invalidates_account() {
                     store.state.account = None;
                 }
@@ -125,9 +122,14 @@ pub async fn serve_stored(mut record: watch::Receiver<Arc<ClusterState>>, listen
     let mut active = None;
     while let Ok(changed) = record.wait_for(|record| record.acme != active).await.map(|record| Arc::clone(&record)) {
         active.clone_from(&changed.acme);
-        if let Err(error) = activate(&AcmeState::of(&changed), &listener) {
-            tracing::error!(%error, "cannot serve the stored certificate");
-        }
+        activate_stored(&changed, &listener);
+    }
+}
+
+/// Gives a listener the certificate and challenge responses of a cluster record.
+pub fn activate_stored(record: &ClusterState, listener: &ListenerTls) {
+    if let Err(error) = activate(&AcmeState::of(record), listener) {
+        tracing::error!(%error, "cannot serve the stored certificate");
     }
 }
 

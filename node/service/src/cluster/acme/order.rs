@@ -29,7 +29,7 @@ pub(super) enum OrderError {
     Credentials(#[from] serde_json::Error),
     #[error("the certificate authority does not offer the tls-alpn-01 challenge")]
     NoChallenge,
-    #[error("the certificate authority rejected the order without a reason")]
+    #[error("the certificate authority rejected the request without a reason")]
     Rejected,
     #[error(transparent)]
     Unusable(#[from] ManagedError),
@@ -47,8 +47,8 @@ impl OrderError {
         matches!(self, Self::Account(_) | Self::Credentials(_))
     }
 
-    /// In response to a new order, these problem types mean that the account was deleted or deactivated.
-    fn of_new_order(error: instant_acme::Error) -> Self {
+    /// In response to a new order or an account update, these problem types mean that the account was deleted or deactivated.
+    fn of_account(error: instant_acme::Error) -> Self {
         let concerns_account = |kind: &str| kind.ends_with(":accountDoesNotExist") || kind.ends_with(":unauthorized");
         match error {
             instant_acme::Error::Api(problem) if problem.r#type.as_deref().is_some_and(concerns_account) => {
@@ -61,12 +61,22 @@ impl OrderError {
 
 impl AcmeClient {
     pub(super) async fn order(&self, store: &mut Store<'_>, clock: &Clock) -> Result<StoredCertificate, OrderError> {
+        if let Some(retired) = &store.state.retired_account {
+            match self.deactivate(retired).await {
+                Ok(()) => {
+                    store.state.retired_account = None;
+                    tracing::info!("deactivated the previous ACME account");
+                }
+                // This must not delay the new certificate. The next order tries again.
+                Err(error) => tracing::error!(%error, "cannot deactivate the previous ACME account"),
+            }
+        }
         let account = self.account(store).await?;
         let mut names = self.config.names.clone();
         names.sort();
         names.dedup();
         let identifiers: Vec<Identifier> = names.iter().cloned().map(Identifier::Dns).collect();
-        let mut order = account.new_order(&NewOrder::new(&identifiers)).await.map_err(OrderError::of_new_order)?;
+        let mut order = account.new_order(&NewOrder::new(&identifiers)).await.map_err(OrderError::of_account)?;
         validate(&mut order, store).await?;
         let key = order.finalize().await?;
         let chain = order.poll_certificate(&POLLING).await?;
@@ -79,12 +89,29 @@ impl AcmeClient {
         Ok(StoredCertificate { directory, names, chain, key: SecretBytes(key.into()), expires_at, renews_at })
     }
 
+    async fn open(&self, stored: &StoredAccount) -> Result<Account, OrderError> {
+        let builder = Account::builder_with_http(Box::new(self.transport.clone()));
+        Ok(builder.from_credentials(serde_json::from_slice(&stored.credentials.0)?).await?)
+    }
+
+    /// An account can order certificates without a new validation until it is deactivated.
+    async fn deactivate(&self, stored: &StoredAccount) -> Result<(), OrderError> {
+        let account = self.open(stored).await?;
+        account.clone().deactivate().await?;
+        // The library ignores the response, so a second request checks the outcome.
+        match account.update_contacts(&[]).await.map_err(OrderError::of_account) {
+            Err(OrderError::Account(_)) => Ok(()),
+            Err(error) => Err(error),
+            Ok(()) => Err(OrderError::Rejected),
+        }
+    }
+
     /// Opens the stored account, or registers one if the directory or the contact address has changed.
     async fn account(&self, store: &mut Store<'_>) -> Result<Account, OrderError> {
         let builder = Account::builder_with_http(Box::new(self.transport.clone()));
         let (directory, email) = (self.config.directory.clone(), self.config.email.clone());
         if let Some(stored) = store.state.account.as_ref().filter(|it| it.directory == directory && it.email == email) {
-            return Ok(builder.from_credentials(serde_json::from_slice(&stored.credentials.0)?).await?);
+            return self.open(stored).await;
         }
         let contact = email.as_ref().map(|email| format!("mailto:{email}"));
         let contact = contact.as_deref();

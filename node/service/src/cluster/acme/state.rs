@@ -14,8 +14,9 @@ use messenger_proto::wire::Wire;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Long enough for an election, so that a certificate is not discarded because the leader changed.
+/// Long enough for an election.
 const STORE_TIMEOUT: Duration = Duration::from_secs(15);
+const SAVE_ATTEMPTS: u32 = 10;
 
 messenger_proto::wire_struct! {
     /// The contents of an [`AcmeRevision`].
@@ -29,6 +30,8 @@ messenger_proto::wire_struct! {
         4 => failure: Option<Failure>,
         /// The number of renewals that operators requested. A new request ends the pause after a failure.
         5 => renewal_requests: u64,
+        /// An account that an operator replaced, and that the next order deactivates.
+        6 => retired_account: Option<StoredAccount>,
     }
 }
 
@@ -100,6 +103,27 @@ impl<'a> Store<'a> {
         self.revision += 1;
         Ok(())
     }
+
+    /// Saves a new certificate. Authorities limit how many they issue, so this retries for some minutes, unless another node has
+    /// replaced the account or the certificate.
+    pub(super) async fn save_certificate(&mut self, certificate: StoredCertificate) -> Result<(), Refusal> {
+        let identity =
+            |state: &AcmeState| (state.account.clone(), state.certificate.as_ref().map(|it| it.chain.clone()));
+        let (before, mut attempts) = (identity(&self.state), 1);
+        loop {
+            (self.state.certificate, self.state.failure) = (Some(certificate.clone()), None);
+            self.state.challenges.clear();
+            let Err(refusal) = self.save().await else { return Ok(()) };
+            match Self::read(self.meta).await {
+                Ok(current) if current.state.certificate == self.state.certificate => return Ok(()),
+                Ok(current) if identity(&current.state) != before => return Err(refusal),
+                _ if attempts == SAVE_ATTEMPTS => return Err(refusal),
+                Ok(current) => *self = current,
+                Err(_) => {}
+            }
+            attempts += 1;
+        }
+    }
 }
 
 /// Describes the stored certificate and the last order, without any key.
@@ -136,8 +160,8 @@ pub async fn request_renewal(meta: &MetaClient, now: Millis, new_account: bool) 
     store.state.renewal_requests += 1;
     store.state.failure = None;
     store.state.challenges.clear();
-    if new_account {
-        store.state.account = None;
+    if new_account && store.state.account.is_some() {
+        store.state.retired_account = store.state.account.take();
     }
     if let Some(certificate) = &mut store.state.certificate {
         certificate.renews_at = now;

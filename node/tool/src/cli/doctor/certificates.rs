@@ -87,7 +87,7 @@ fn acme_verdict(names: &[String], status: &CertificateStatus, now: u64) -> Findi
     let cause = status.error.as_ref().map(|error| format!("; the last order failed: {error}")).unwrap_or_default();
     let fix = format!(
         "Point the DNS records of {list} at the cluster, and forward TCP port 443 to the client port without \
-         terminating TLS. Then run `systemctl restart messenger` to retry immediately."
+         terminating TLS. The cluster retries every hour; to retry now, see docs/operating/certificates.md."
     );
     let is_covered = names.iter().all(|name| status.names.contains(name));
     let Some(expires) = status.expires_at_ms.filter(|_| is_covered).map(|ms| ms / 1_000) else {

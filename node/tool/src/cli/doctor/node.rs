@@ -10,6 +10,7 @@ use super::report::Finding;
 use super::{DoctorArgs, INSTALLED_CONFIG};
 use crate::cli::CliError;
 use crate::cli::credential::CredentialArgs;
+use crate::cli::init::{SETUP_MARKER, local_ip};
 use bytes::Bytes;
 use http::{HeaderValue, Method};
 use messenger_base::config::{Address, Config, PeerConfig};
@@ -43,7 +44,10 @@ impl LocalNode {
         let config =
             Config::read(&args.config, &args.overrides).map_err(|error| CliError::Config(error.to_string()))?;
         let addresses = config.this_node().map_err(|error| CliError::Config(error.to_string()))?;
-        let configured: ServerUrl = url_of(&addresses.admin_addr, config.tls.admin.is_some()).parse()?;
+        // A server behind NAT may be unable to reach its own address. Certificates from setup also contain a local one.
+        let local = config.node.listen_ip.filter(|_| args.config.with_file_name("cluster").join(SETUP_MARKER).exists());
+        let configured: ServerUrl =
+            url_of(&addresses.admin_addr.listening_at(local.map(local_ip)), config.tls.admin.is_some()).parse()?;
         let admin = args.admin.clone().unwrap_or(configured);
         let credential = args.credential.authorization()?.or_else(|| {
             let from_setup = args.config.with_file_name("cluster").join("operator.secret");

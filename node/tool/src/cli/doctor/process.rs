@@ -29,13 +29,17 @@ impl NodeProcess {
     /// Finds the process that has locked a data directory.
     pub(super) fn find(data: &Path) -> Option<Self> {
         // Device numbers are not compared: on Btrfs and overlay file systems, /proc/locks and `stat` disagree on them.
-        let inode = format!(":{}", data.join("lock").metadata().ok()?.ino());
+        let lock = data.join("lock").metadata().ok()?;
+        let inode = format!(":{}", lock.ino());
         let locks = read_to_string("/proc/locks").ok()?;
         let holders = locks.lines().filter_map(|line| match line.split_whitespace().collect::<Vec<_>>()[..] {
             [_, "FLOCK", _, _, pid, file, ..] if file.ends_with(&inode) => pid.parse::<u32>().ok(),
             _ => None,
         });
-        let mut nodes = holders.filter(|pid| is_node_process(*pid));
+        // Another user could lock a file with the same inode number on another file system.
+        let may_be_node =
+            |pid: u32| numbers(pid, "status", "Uid:").first().is_some_and(|user| [0, lock.uid()].contains(user));
+        let mut nodes = holders.filter(|pid| may_be_node(*pid) && is_node_process(*pid));
         let pid = nodes.next().filter(|first| nodes.all(|other| other == *first))?;
         let file_limit = u64::from(*numbers(pid, "limits", "Max open files").first()?);
         let open_files = read_dir(format!("/proc/{pid}/fd")).ok().map(|entries| entries.count() as u64);

@@ -82,7 +82,12 @@ impl AcmeSettings {
     /// The address of the web client.
     pub(crate) fn url(&self, port: u16) -> String {
         let name = self.names.first().map_or("", String::as_str);
-        if port == HTTPS_PORT { format!("https://{name}") } else { format!("https://{name}:{port}") }
+        // Let's Encrypt validates on port 443, so another port must be forwarded from there.
+        if port == HTTPS_PORT || self.directory == AcmeConfig::LETS_ENCRYPT {
+            format!("https://{name}")
+        } else {
+            format!("https://{name}:{port}")
+        }
     }
 }
 

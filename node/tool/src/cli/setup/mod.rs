@@ -94,7 +94,7 @@ pub async fn run(args: SetupArgs) -> Result<(), CliError> {
     let change = layout.prepare_change(&settings(&config)?, &acme)?;
     let mut started_ms = 0;
     // A restart makes the node retry a failed order immediately.
-    if change.is_some() || !node.has_certificate(&args.name).await {
+    if change.is_some() || !node.has_certificate(&args.name).await? {
         // Stopping first ensures that a crash cannot leave a node running with outdated settings.
         service.stop(&config.node.data_dir).await?;
         if let Some(text) = change {
@@ -115,7 +115,7 @@ pub async fn run(args: SetupArgs) -> Result<(), CliError> {
     outln!("For operator commands, first run: . {}", layout.cluster().join("operator.env").display());
     match node.first_admin(&args.admin_user, &url).await? {
         Some(link) => {
-            outln!("\nOpen this link within one hour to set the password of {}:\n\n  {link}", args.admin_user)
+            outln!("\nOpen this link within one hour to set the password of {}:\n\n  {link}", args.admin_user);
         }
         None => outln!("\nAn admin can already sign in. To replace a forgotten password, use `messenger user reset`."),
     }

@@ -83,8 +83,11 @@ impl LocalNode {
     }
 
     /// Whether the node is running and has a valid certificate for the name.
-    pub(super) async fn has_certificate(&self, name: &str) -> bool {
-        self.certificate().await.is_ok_and(|status| covers(&status, name))
+    pub(super) async fn has_certificate(&self, name: &str) -> Result<bool, CliError> {
+        match self.certificate().await {
+            Err(CliError::Unreachable(_)) => Ok(false),
+            status => Ok(covers(&status?, name)),
+        }
     }
 
     pub(super) async fn wait_ready(&self, service: &mut Service, limit: Duration) -> Result<(), CliError> {

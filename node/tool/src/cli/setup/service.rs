@@ -11,7 +11,6 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, User};
 use std::fs::{self, File};
 use std::os::unix::fs::{OpenOptionsExt, chown};
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -135,19 +134,23 @@ impl Service {
             let _ = tool("systemctl", &["reset-failed", NAME]);
             return tool("systemctl", &["start", "--no-block", NAME]).map(drop);
         }
-        let program = if self.user.is_some() { Path::new("setpriv") } else { self.program.as_path() };
+        // A new session detaches the node from the operator's terminal.
+        let program = Path::new("setsid");
         let mut command = Command::new(program);
         if self.user.is_some() {
-            command.args(["--reuid", NAME, "--regid", NAME, "--init-groups", "--no-new-privs"]);
-            command.args(["--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service"]).arg(&self.program);
+            command.args(["setpriv", "--reuid", NAME, "--regid", NAME, "--init-groups", "--no-new-privs"]);
+            command.args(["--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service"]);
         }
         // The operator's variables, such as the credential, are not meant for the node.
-        let inherited = std::env::vars_os().filter(|(name, _)| !name.to_string_lossy().starts_with("MESSENGER_"));
+        let inherited = std::env::vars_os().filter(|(name, _)| {
+            let name = name.to_string_lossy().to_ascii_uppercase();
+            name == "PATH" || name.starts_with("SSL_CERT_") || name.ends_with("_PROXY")
+        });
         command.env_clear().envs(inherited).envs(self.layout.environment());
         let path = self.log_file();
         let log =
             File::options().create(true).append(true).mode(0o600).open(&path).map_err(|error| failed(&path, &error))?;
-        command.args(["serve", "--config"]).arg(self.layout.config()).current_dir("/").process_group(0);
+        command.arg(&self.program).args(["serve", "--config"]).arg(self.layout.config()).current_dir("/");
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         let child = command.spawn().map_err(|error| failed(program, &error))?;
         outln!(
