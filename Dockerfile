@@ -1,9 +1,13 @@
 # One node of a Messenger cluster: docker build -t messenger .
-# docker-compose.yml runs three of them; deploy/kubernetes does so in a cluster.
+# deploy/image/build.sh builds the same image from an existing binary. See docs/operating/containers.md.
+
+ARG BASE_IMAGE=debian:bookworm-slim
+# The stage that provides /out: source or prebuilt.
+ARG BINARY_STAGE=source
 
 FROM node:22-bookworm-slim AS node
 
-FROM rust:1.95-slim-bookworm AS build
+FROM rust:1.95-slim-bookworm AS source
 # RocksDB is compiled from source and linked statically.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends g++ libclang-dev make \
@@ -22,19 +26,38 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
  && CI=true .ci/web \
  && cargo build --locked --release --workspace --bin messenger \
  && install -D -m 0755 --strip /target/release/messenger /out/messenger \
+ && install -d /out/lib \
  && install -d -m 0700 /out/data \
  && install -d -m 0750 /out/secrets
 
-FROM debian:bookworm-slim
-# Backups go to stores whose certificates must be verified.
-RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates libstdc++6 \
- && rm -rf /var/lib/apt/lists/*
+FROM scratch AS prebuilt
+COPY . /out
+
+FROM ${BINARY_STAGE} AS build
+
+# The Helm chart needs bash and coreutils from the base image.
+FROM ${BASE_IMAGE}
+# The node verifies the certificates of object stores, mail servers and ACME servers.
+RUN dpkg --status ca-certificates libstdc++6 >/dev/null 2>&1 \
+ || { apt-get update \
+   && apt-get install -y --no-install-recommends ca-certificates libstdc++6 \
+   && rm -rf /var/lib/apt/lists/*; }
 COPY --from=build /out/messenger /usr/local/bin/messenger
+# Empty, except for a development binary that links a shared RocksDB.
+COPY --from=build /out/lib /usr/local/lib
+# Fails the build if the binary cannot run on this base.
+RUN ldconfig && messenger --version
 COPY --from=build --chown=10001:10001 /out/data /var/lib/messenger
 # A volume that is mounted here for the first time belongs to the same user.
 COPY --from=build --chown=10001:10001 /out/secrets /etc/messenger/secrets
 COPY --from=build --chown=10001:10001 /out/data /var/lib/messenger-media
+ARG VERSION
+ARG SOURCE_COMMIT
+LABEL org.opencontainers.image.title="Messenger" \
+      org.opencontainers.image.description="One node of a self-hosted messaging cluster" \
+      org.opencontainers.image.licenses="Apache-2.0" \
+      org.opencontainers.image.version="${VERSION}" \
+      org.opencontainers.image.revision="${SOURCE_COMMIT}"
 # A number, so that an orchestrator can verify that it is not root.
 USER 10001:10001
 WORKDIR /var/lib/messenger

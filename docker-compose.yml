@@ -10,6 +10,7 @@
 #
 # Clients: http://127.0.0.1:7401 to 7403. Prometheus: http://127.0.0.1:9090. Grafana: http://127.0.0.1:3000.
 # Traces: http://127.0.0.1:16686. `docker compose down --volumes` deletes messages, files and secrets.
+# To use an image archive instead of building the image, see docs/operating/containers.md.
 
 x-node: &node
   image: messenger
