@@ -26,7 +26,7 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
  && CI=true .ci/web \
  && cargo build --locked --release --workspace --bin messenger \
  && install -D -m 0755 --strip /target/release/messenger /out/messenger \
- && install -d /out/lib \
+ && install -d /out/lib /out/doc \
  && install -d -m 0700 /out/data \
  && install -d -m 0750 /out/secrets
 
@@ -43,6 +43,8 @@ RUN dpkg --status ca-certificates libstdc++6 >/dev/null 2>&1 \
    && apt-get install -y --no-install-recommends ca-certificates libstdc++6 \
    && rm -rf /var/lib/apt/lists/*; }
 COPY --from=build /out/messenger /usr/local/bin/messenger
+# Licences, in the image of a release.
+COPY --from=build /out/doc /usr/local/share/doc/messenger
 # Empty, except for a development binary that links a shared RocksDB.
 COPY --from=build /out/lib /usr/local/lib
 # Fails the build if the binary cannot run on this base.

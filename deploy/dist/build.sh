@@ -93,7 +93,8 @@ build_rpm() {
 
 build_image() {
   stage_files
-  deploy/image/build.sh "$staged/bin/messenger" "$out/$name.oci.tar" >/dev/null
+  LICENSES=$staged/share/doc/messenger/THIRD-PARTY-LICENSES.txt \
+    deploy/image/build.sh "$staged/bin/messenger" "$out/$name.oci.tar" >/dev/null
 }
 
 build_chart() { helm package deploy/helm/messenger --destination "$out" >/dev/null; }

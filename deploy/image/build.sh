@@ -3,6 +3,7 @@
 # Usage: build.sh BINARY OUTPUT.tar
 # BASE_IMAGE names a Debian or Ubuntu base image. Without it, base.sh creates the base, which requires root but no registry.
 # VERSION and SOURCE_COMMIT override the values that the binary reports. IMAGE_COMPRESSION is gzip (the default) or none.
+# LICENSES names a file of third-party licences to include.
 set -euo pipefail
 umask 022
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -43,6 +44,7 @@ fi
 
 install -D -m 0755 --strip "$binary" "$work/out/messenger"
 copy_libraries "$binary" "$work/out/lib"
+install -D -m 0644 -t "$work/out/doc" "$here/../../LICENSE" ${LICENSES:+"$LICENSES"}
 install -d -m 0700 "$work/out/data"
 install -d -m 0750 "$work/out/secrets"
 # With --format oci, Buildah would drop the health check. Chroot isolation needs no container runtime.

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 /// The name of the user, the group and the unit.
 const NAME: &str = "messenger";
-const UNIT: &str = include_str!("../../../../../deploy/systemd/messenger.service");
+const UNIT: &str = include_str!("messenger.service");
 /// A missing unit is written to the first of these directories.
 const UNIT_DIRECTORIES: [&str; 4] =
     ["/etc/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"];
