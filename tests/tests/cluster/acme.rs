@@ -77,7 +77,7 @@ async fn nodes_share_one_account_and_renew_their_certificate_without_a_restart()
     let status = || admin(&cluster, Method::GET, "/admin/certificate");
     let failed =
         wait::eventually("a failed order", || async { status().await.filter(|it| it["error"].is_string()) }).await;
-    assert!(failed["error"].as_str().unwrap().contains(NAME), "{failed}");
+    assert!(failed["error"].as_str().unwrap().contains(&cluster.client_addr(3).to_string()), "{failed}");
     assert_eq!(presented(&cluster, 2, NAME, "root.pem").await, None);
 
     cluster.start_node(3);

@@ -31,7 +31,7 @@ const FIXES: [(&[&str], &str); 8] = [
     (&["rejectedidentifier"], "Use a name in a public domain that you control"),
     (&["error:dns", "dns problem"], "Create a public A or AAAA record with this server's address"),
     (
-        &["error:connection"],
+        &["error:connection", "failed to connect"],
         "Check that every A and AAAA record of the name leads to this server, and open or forward TCP port 443",
     ),
     (
