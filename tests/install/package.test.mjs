@@ -105,7 +105,7 @@ test("setup: two browsers chat over HTTPS after two commands", (context) =>
 test("upgrade: an installation of the previous release keeps its messages and configuration", (context) =>
   withServer(async (server) => {
     await server.upload("previous");
-    // The commands in the previous release's docs/install.md.
+    // The commands in the previous release's installation guide.
     await server.shell(`${INSTALL}
       messenger init --dir cluster ${NAME}
       cp -r cluster/node-1/* /etc/messenger/

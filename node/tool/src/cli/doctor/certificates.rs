@@ -6,6 +6,7 @@
 use super::node::LocalNode;
 use super::report::{Finding, period};
 use super::{DAY_SECONDS, now_seconds};
+use crate::cli::setup::likely_fix;
 use messenger_base::metric_names::{CERTIFICATE_EXPIRES, LISTENER};
 use messenger_base::operator_api::certificate::{CERTIFICATE_PATH, CertificateStatus};
 use messenger_base::tls::good_until;
@@ -85,10 +86,12 @@ fn expiry_verdict(name: &str, on_disk: u64, loaded: Option<u64>, now: u64, fix: 
 fn acme_verdict(names: &[String], status: &CertificateStatus, now: u64) -> Finding {
     let list = names.join(", ");
     let cause = status.error.as_ref().map(|error| format!("; the last order failed: {error}")).unwrap_or_default();
-    let fix = format!(
-        "Point the DNS records of {list} at the cluster, and forward TCP port 443 to the client port without \
-         terminating TLS. The cluster retries every hour; to retry now, see docs/operating/certificates.md."
-    );
+    let advice = status
+        .error
+        .as_deref()
+        .map_or("Check that every node has [tls.acme], and that the cluster runs version 9", likely_fix);
+    let fix =
+        format!("{advice}. The cluster retries within an hour; to retry now, see docs/operating/certificates.md.");
     let is_covered = names.iter().all(|name| status.names.contains(name));
     let Some(expires) = status.expires_at_ms.filter(|_| is_covered).map(|ms| ms / 1_000) else {
         return Finding::failed(format!("no ACME certificate has been issued for {list}{cause}"), fix);

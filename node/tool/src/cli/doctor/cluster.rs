@@ -15,7 +15,7 @@ use tokio::net::TcpStream;
 use tokio::process::Command;
 use tokio::time::timeout;
 
-const READ_LOG: &str = "For the cause, see `journalctl -u messenger` or the container's log.";
+const READ_LOG: &str = "For the cause, see `journalctl -u messenger`, or the log of the container or process.";
 const ENABLE_NTP: &str =
     "On the host, install chrony or run `timedatectl set-ntp true`, and allow outbound UDP port 123.";
 
@@ -34,7 +34,7 @@ pub(super) async fn readiness(node: &LocalNode) -> Vec<Finding> {
         ),
         (Err(error), None) => Finding::failed(
             format!("{admin} is not responding: {error}"),
-            format!("Start the node with `systemctl start messenger`, or start its container. {READ_LOG}"),
+            format!("Start the node with `systemctl start messenger`, or start its container or process. {READ_LOG}"),
         ),
     }]
 }

@@ -20,6 +20,8 @@ pub(super) fn configuration(node: &LocalNode) -> Vec<Finding> {
     let mut found = problems(&node.config);
     // The file may have been loaded as root, but the node's user must be able to read it too.
     found.extend(files::text(&node.args.config).err().map(|error| error.to_string()));
+    let credential = node.config.backup.as_ref().and_then(|backup| backup.operator.as_deref());
+    found.extend(credential.and_then(|path| files::text(path).err()).map(|error| format!("backup.operator: {error}")));
     if found.is_empty() {
         return vec![Finding::ok(format!("{path} is valid"))];
     }
@@ -85,9 +87,14 @@ async fn backup_age_seconds(place: &str) -> Result<Option<u64>, BackupStoreError
 }
 
 fn backup_verdict(place: &str, age_seconds: Option<u64>, every_seconds: u64) -> Finding {
-    let (interval, log) =
-        if every_seconds == 0 { (DAY_SECONDS, "the backup job's log") } else { (every_seconds, "the nodes' logs") };
-    let fix = format!("Run `messenger backup create {place}` as the node's user, and look for backup errors in {log}.");
+    let (interval, fix) = if every_seconds == 0 {
+        (DAY_SECONDS, "Check the log of the job that runs `messenger backup create`.")
+    } else {
+        (
+            every_seconds,
+            "Restart the nodes if [backup] has changed, and look for `scheduled backup failed` in their logs.",
+        )
+    };
     let Some(age) = age_seconds else { return Finding::failed(format!("{place} contains no backup"), fix) };
     let detail = format!("the last backup in {place} is {} old", period(age));
     if age > (2 * interval).max(BACKUP_GRACE_SECONDS) {

@@ -10,6 +10,8 @@ mod layout;
 mod node;
 mod service;
 
+pub(super) use node::likely_fix;
+
 use super::CliError;
 use super::init::acme::{AcmeOptions, AcmeSettings, HTTPS_PORT, public_name};
 use super::init::{self, Host};

@@ -27,7 +27,7 @@ const READY_REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
 const FIXES: [(&[&str], &str); 8] = [
     (&["ratelimited", "too many"], "Wait until the CA's rate limit expires"),
     (&["error:caa", "caa record"], "Allow this CA in the domain's CAA record"),
-    (&["invalidcontact", "unsupportedcontact"], "Pass another --email"),
+    (&["invalidcontact", "unsupportedcontact"], "Use another address for --email (tls.acme.email)"),
     (&["rejectedidentifier"], "Use a name in a public domain that you control"),
     (&["error:dns", "dns problem"], "Create a public A or AAAA record with this server's address"),
     (
@@ -40,11 +40,12 @@ const FIXES: [(&[&str], &str); 8] = [
     ),
     (
         &["unknownissuer"],
-        "Install the ca-certificates package, or pass the root certificate of a private CA with --acme-ca",
+        "Install the ca-certificates package, or pass the root certificate of a private CA with --acme-ca (tls.acme.ca)",
     ),
 ];
 
-fn likely_fix(error: &str) -> &'static str {
+/// Advice for the error of a failed certificate order.
+pub(crate) fn likely_fix(error: &str) -> &'static str {
     let error = error.to_lowercase();
     let found = FIXES.iter().find(|(parts, _)| parts.iter().any(|part| error.contains(*part)));
     found.map_or("Check that this server can reach the CA's directory, and that the CA can reach port 443", |entry| {
