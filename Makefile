@@ -24,7 +24,7 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
 .PHONY: help setup web build run check test test-clients test-sdks test-upgrade lint format wasm generate chaos chaos-long prove release release-pgo deb \
-  grow scale day build-measure bench bench-grow screenshots conformance fuzz docs ci version dist publish test-dist test-image test-install test-helm
+  grow scale day build-measure bench bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' Makefile
@@ -129,7 +129,11 @@ ci: ## run everything that continuous integration checks
 version: ## print the version, and check that all packages have it (TAG=v1.2.3: check that tag too)
 	@deploy/dist/version.sh "$${TAG:-}"
 
-dist: $(if $(BINARY),,release) ## build all release files (BINARY=path: from an existing binary); see docs/internals/releasing.md
+# A missing tool is reported before the long compilation.
+dist-tools:
+	@deploy/dist/tools.sh $(or $(PARTS),archive deb rpm image chart npm python maven sbom)
+
+dist: dist-tools $(if $(BINARY),,release) ## build all release files (BINARY=path: from an existing binary); see docs/internals/releasing.md
 	@deploy/dist/build.sh $(if $(filter 1,$(DEBUG)),--debug) $(if $(filter built,$(SDKS)),--built-sdks) \
 	  "$(or $(BINARY),$(OPTIMISED))" "$(or $(DIST),$(CARGO_TARGET_DIR)/dist)" $(PARTS)
 
@@ -137,7 +141,8 @@ publish: ## publish a GitHub release (TAG=v1.2.3, FROM=the dist directories of b
 	@deploy/dist/publish.sh "$${TAG:-}" $(FROM)
 
 test-helm: $(if $(BINARY),,build) ## test the Helm chart against a real Kubernetes API server (BINARY=path, PREVIOUS=path: existing binaries)
-	@deploy/helm/tests/run "$(or $(BINARY),$(MESSENGER))" "$(or $(PREVIOUS),$$(.ci/previous))"
+	@previous="$(or $(PREVIOUS),$$(.ci/previous))"; $(if $(BINARY),,cargo build --locked --workspace --bin messenger;) \
+	  deploy/helm/tests/run "$(or $(BINARY),$(MESSENGER))" "$$previous"
 
 test-image: $(if $(BINARY),,build) ## run docker-compose.yml in containers, as root (BINARY=path: a binary or an image archive)
 	@tests/install/image.sh "$(or $(BINARY),$(MESSENGER))"

@@ -37,4 +37,6 @@ jobs:
         with:
           go-version: "1.26"
           cache: false
+      # Firefox does not run as root if another user owns the home directory.
+      - run: chown root "$HOME"
       - run: make ci

@@ -8,6 +8,11 @@ source .ci/lib
 parts=" $* "
 wants() { [[ $parts =~ \ ($1)\  ]]; }
 
+if wants image && [ -z "${BASE_IMAGE:-}" ] && [ "$(id -u)" -ne 0 ]; then
+  echo "error: building the image requires root; set BASE_IMAGE, or select other parts, for example PARTS=deb" >&2
+  exit 1
+fi
+
 missing=()
 have readelf || missing+=(binutils)
 python3 -c 'import ensurepip, pip' 2>/dev/null || missing+=(python3-venv python3-pip)
