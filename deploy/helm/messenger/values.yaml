@@ -31,9 +31,9 @@ scaling:
 # another is down, which makes shards unavailable until one of them returns.
 updateStrategy: OnDelete
 
-# 32 hexadecimal digits that never change. Generated unless you provide the keys.
+# 32 hexadecimal digits that never change. Generated unless you provide the keys or restore a backup.
 clusterId: ""
-# Which of the pods 0, 1 and 2 have lost their original volume and must join as new nodes.
+# Which of the pods 0, 1 and 2 have lost their original volume and must join as new nodes. Never remove an entry.
 replacedPods: []
 
 keys:

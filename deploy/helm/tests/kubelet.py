@@ -66,8 +66,10 @@ class Pod:
             source = variable.get("valueFrom", {})
             if reference := source.get("configMapKeyRef"):
                 value = self.api.request(f"/configmaps/{reference['name']}")["data"][reference["key"]]
+            elif "fieldRef" in source:
+                value = self.name
             else:
-                value = self.name if "fieldRef" in source else variable["value"].replace("$(POD_NAME)", self.name)
+                value = variable.get("value", "").replace("$(POD_NAME)", self.name)
             variables[variable["name"]] = value
         if "MESSENGER_LISTEN_IP" in variables:
             variables["MESSENGER_LISTEN_IP"] = address(self.name)

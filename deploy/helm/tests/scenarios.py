@@ -137,8 +137,26 @@ def replace_volume(cluster: Cluster) -> None:
     cluster.execute("cluster remove 2")
     kubectl("delete pvc/data-messenger-1 pod/messenger-1")
     cluster.expect_nodes(1, 3, 7, 8)
+    run("helm", "rollback", "messenger", "1", error="messenger-scale")
+    assert cluster.api.request("/configmaps/messenger-config")["data"]["replacedPods"] == "1"
     run("sh", f"{CHART}/rollout.sh")
     cluster.expect_nodes(1, 3, 7, 8)
+
+
+def restore(cluster: Cluster) -> None:
+    """Restores the latest backup with the commands in the manual."""
+    values = ["config.cluster.restore=true", "clusterId=" + "b" * 32]
+    helm("upgrade", *values, error="cannot change")
+    cluster.uninstall()
+    helm("install", *values, error="belongs to the cluster")
+    kubectl("delete pvc --selector app=messenger")
+    helm("install", values[0], error="requires a new clusterId")
+    helm("install", *values, "replacedPods={1}", error="must be empty")
+    helm("install", *values)
+    page = (REPOSITORY / "docs/operating/kubernetes.md").read_text().partition("### Restore a backup")[2]
+    run("env", "BACKUPS=s3://files/backups", "bash", "-ec", re.findall(r"```sh\n(.*?)```", page, re.DOTALL)[0])
+    helm("upgrade", *values)
+    cluster.expect_nodes(1, 2, 3)
 
 
 def lifecycle(cluster: Cluster) -> None:
@@ -151,6 +169,7 @@ def lifecycle(cluster: Cluster) -> None:
     renew_certificate()
     secrets = cluster.secrets()
     helm("upgrade", "clusterId=" + "a" * 32, error="cannot change")
+    helm("upgrade", "peerTls.issuerRef.name=other", error="would replace the CA")
     helm("upgrade", "config.accounts.registration=closed")
     assert run("sh", f"{CHART}/rollout.sh", "messenger", "default").count("replacing") == 3
     cluster.expect_nodes(1, 2, 3)
@@ -161,6 +180,7 @@ def lifecycle(cluster: Cluster) -> None:
     backups = json.loads(cluster.execute("backup list s3://files/backups --output json"))
     assert [backup["included_files"]["count"] for backup in backups["backups"]] == [1], backups
     cluster.execute("backup verify s3://files/backups")
+    backed_up = cluster.sent
 
     scale(cluster)
     cluster.uninstall()
@@ -170,6 +190,8 @@ def lifecycle(cluster: Cluster) -> None:
     cluster.expect_nodes(1, 2, 3)
     replace_volume(cluster)
     assert cluster.secrets() == secrets
+    cluster.sent = backed_up
+    restore(cluster)
 
 
 def migration(cluster: Cluster) -> None:

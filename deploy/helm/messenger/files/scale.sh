@@ -6,6 +6,14 @@ set -euo pipefail
 # Argo CD also runs upgrade hooks before the first installation.
 [ -n "${CURRENT_REPLICAS:-}" ] || exit 0
 
+# A replaced pod has a new node id, and cannot restart with a configuration that lists its original id.
+for pod in ${CURRENT_REPLACED_PODS:-}; do
+  if [[ " $REPLACED_PODS " != *" $pod "* ]]; then
+    echo "error: replacedPods must still list $pod; instead of rolling back, upgrade with the earlier values and the current replacedPods" >&2
+    exit 1
+  fi
+done
+
 if ! status=$(messenger cluster status); then
   # An upgrade that deletes no pod must be possible while the cluster is down, because it may be the fix.
   [ "$REPLICAS" -lt "$CURRENT_REPLICAS" ] || exit 0

@@ -28,8 +28,15 @@ metadata:
   {{- $secret := lookup "v1" "Secret" .Release.Namespace (include "messenger.keysSecret" .) }}
   {{- $stored := dig "data" "cluster-id" "" $secret | b64dec | trim }}
   {{- $id := .Values.clusterId | default $stored }}
-  {{- if and $stored (ne $id $stored) }}
-    {{- fail (printf "clusterId cannot change: it is %s" $stored) }}
+  {{- if (.Values.config.cluster).restore }}
+    {{- /* The Secret is that of the old cluster. validate.yaml protects the id of an installed release. */}}
+    {{- if eq $id $stored }}
+      {{- fail "config.cluster.restore requires a new clusterId: use `openssl rand -hex 16`, and keep it for later upgrades" }}
+    {{- else if not (or $secret .Values.keys.existingSecret) }}
+      {{- fail (printf "config.cluster.restore requires the old keys: restore the Secret %s" (include "messenger.keysSecret" .)) }}
+    {{- end }}
+  {{- else if and $stored (ne $id $stored) }}
+    {{- fail (printf "clusterId cannot change: it is %s (a restored cluster must keep config.cluster.restore)" $stored) }}
   {{- else if and (not $id) (or $secret .Values.keys.existingSecret) }}
     {{- fail "clusterId is required with existing keys: use cluster.id, or `openssl rand -hex 16` for a new cluster" }}
   {{- end }}

@@ -9,7 +9,8 @@ apiVersion: v1
 kind: ConfigMap
 {{ include "messenger.metadata" (list . "-config") }}
 data:
-  # The scaling hook of the next upgrade or rollback reads this.
+  # The scaling hook of the next upgrade or rollback reads these two keys.
+  replacedPods: {{ join " " .Values.replacedPods | quote }}
   replicas: {{ quote .Values.replicas }}
   {{- include "messenger.files" . | nindent 2 }}
 ---

@@ -30,6 +30,9 @@ spec:
             - { name: REPLICAS, value: {{ quote .Values.replicas }} }
             - name: CURRENT_REPLICAS
               valueFrom: { configMapKeyRef: { name: {{ $name }}-config, key: replicas, optional: true } }
+            - { name: REPLACED_PODS, value: {{ join " " .Values.replacedPods | quote }} }
+            - name: CURRENT_REPLACED_PODS
+              valueFrom: { configMapKeyRef: { name: {{ $name }}-config, key: replacedPods, optional: true } }
           resources:
             requests: { cpu: 50m, memory: 64Mi }
             limits: { memory: 256Mi }

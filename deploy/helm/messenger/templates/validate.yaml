@@ -29,23 +29,37 @@
   {{- end }}
 {{- end }}
 
+{{- /* Only a certificate that the chart generated has this annotation. */}}
+{{- $tlsName := include "messenger.tlsSecret" . }}
+{{- $generatedFor := lookup "v1" "Secret" $namespace $tlsName | dig "metadata" "annotations" "messenger/cluster-id" "" }}
+{{- if and .Values.peerTls.issuerRef $generatedFor }}
+  {{- fail (printf "peerTls.issuerRef would replace the CA that the nodes trust: if the issuer uses the Secret %[1]s-ca, run `kubectl annotate secret %[2]s messenger/cluster-id-` first; otherwise uninstall, delete the Secrets %[1]s-ca and %[2]s, and install again" $name $tlsName) }}
+{{- end }}
+
 {{- /* The second ConfigMap is that of the 0.2.0 manifest. */}}
 {{- $config := lookup "v1" "ConfigMap" $namespace (print $name "-config") | default (lookup "v1" "ConfigMap" $namespace $name) }}
 {{- $current := dig "data" "replicas" 0 $config | int }}
 {{- $running := lookup "apps/v1" "StatefulSet" $namespace $name | dig "spec" "replicas" 0 }}
+{{- $hasVolumes := false }}
 {{- range $claims.items }}
   {{- $claim := .metadata.name }}
   {{- if regexMatch (printf "^data-%s-[0-9]+$" $name) $claim }}
+    {{- $hasVolumes = true }}
     {{- $pod := splitList "-" $claim | last | int }}
     {{- $wanted := lt $pod (int $.Values.replicas) }}
     {{- if not (or $keys $.Values.keys.existingSecret) }}
       {{- fail (printf "the volume claim %s exists, but the Secret %s is missing: restore the Secret" $claim $keysName) }}
+    {{- else if and (not $current) $generatedFor (ne $generatedFor (include "messenger.clusterId" $)) }}
+      {{- fail (printf "the volume claim %s belongs to the cluster %s: use that clusterId, or restore a backup onto new volumes" $claim $generatedFor) }}
     {{- else if and (not $current) (not $wanted) }}
       {{- fail (printf "the volume claim %s would have no pod: raise replicas, or delete the claim if its node was removed" $claim) }}
     {{- else if and $current $wanted (ge $pod (max $current $running)) }}
       {{- fail (printf "the volume claim %s is left from an earlier node: delete it if `messenger cluster status` does not list its pod, otherwise use `helm rollback`" $claim) }}
     {{- end }}
   {{- end }}
+{{- end }}
+{{- if and $claims (not $hasVolumes) .Values.replacedPods }}
+  {{- fail "replacedPods must be empty for a new or newly restored cluster" }}
 {{- end }}
 {{- with dig "data" "node.toml" "" $config }}
   {{- if not (contains (include "messenger.clusterId" $) (lower .)) }}
