@@ -139,6 +139,8 @@ def replace_volume(cluster: Cluster) -> None:
     cluster.expect_nodes(1, 3, 7, 8)
     run("helm", "rollback", "messenger", "1", error="messenger-scale")
     assert cluster.api.request("/configmaps/messenger-config")["data"]["replacedPods"] == "1"
+    kubectl("delete secret --selector owner=helm,name=messenger,status=pending-rollback")
+    helm("upgrade", "replicas=4", "replacedPods={1}")
     run("sh", f"{CHART}/rollout.sh")
     cluster.expect_nodes(1, 3, 7, 8)
 

@@ -10,6 +10,7 @@ set -euo pipefail
 for pod in ${CURRENT_REPLACED_PODS:-}; do
   if [[ " $REPLACED_PODS " != *" $pod "* ]]; then
     echo "error: replacedPods must still list $pod; instead of rolling back, upgrade with the earlier values and the current replacedPods" >&2
+    echo "after a refused rollback, first run: kubectl delete secret --selector owner=helm,name=$RELEASE,status=pending-rollback" >&2
     exit 1
   fi
 done
