@@ -86,14 +86,14 @@ async fn setup_resumes_after_a_failure_and_its_node_grows_to_three() {
     let (code, _) = output.split_once(&link).and_then(|(_, rest)| rest.split_once('&')).expect("it prints a link");
     let wait_https =
         |port| wait::until("the certificate is served", wait::PATIENCE, || https(&root, port, "/readyz", &[]).ok());
-    let post = |path: &str, body: Value| {
+    let send = |path: &str, body: Value| {
         https(&root, port, path, &["-H", "Content-Type: application/json", "-d", &body.to_string()]).expect(path)
     };
     wait_https(port);
-    post("/v1/auth/password/reset", json!({"username": "admin", "code": code, "new_password": PASSWORD}));
+    send("/v1/auth/password/reset", json!({"username": "admin", "code": code, "new_password": PASSWORD}));
     assert!(!setup(&dir, &ca, port, &[NAME], 0).contains("#code="));
     assert!(setup(&dir, &ca, port, &["other.example.org"], 2).contains("--rename"));
-    let session = post("/v1/auth/login", json!({"username": "admin", "password": PASSWORD}));
+    let session = send("/v1/auth/login", json!({"username": "admin", "password": PASSWORD}));
     let bearer = format!("Authorization: Bearer {}", field(&session, "access_token"));
     let upload = https(&root, port, "/v1/assets", &["-H", &bearer, "-H", "Content-Type: text/plain", "-d", FILE]);
     let file = field(&upload.expect("the upload succeeds"), "url");
