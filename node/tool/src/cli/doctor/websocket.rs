@@ -85,8 +85,8 @@ async fn handshake(node: &LocalNode, url: &PublicUrl) -> Finding {
             let is_complete = has("upgrade", "websocket")
                 && has("connection", "upgrade")
                 && response.header("sec-websocket-accept") == Some(ACCEPT);
-            let note = if is_private { " (certificate from a private CA)" } else { "" };
-            verdict(&format!("{}{note}", url.text), response.status, is_complete)
+            let suffix = if is_private { " (certificate from a private CA)" } else { "" };
+            verdict(&format!("{}{suffix}", url.text), response.status, is_complete)
         }
         Err(error) => {
             let fix = if error.to_string().starts_with("TLS") {
