@@ -43,10 +43,16 @@ function emoji(): Plugin {
 /** From their source, so that nothing has to be built first. */
 const alias = {
   "messenger-sdk/encryption": path("../sdk/typescript/src/encryption/browser.ts"),
+  "messenger-sdk/chat": path("../sdk/typescript/src/chat/index.ts"),
+  "messenger-sdk/text": path("../sdk/typescript/src/text/index.ts"),
+  "#sdk": path("../sdk/typescript/src"),
   "messenger-sdk/team": path("../sdk/typescript/src/team/index.ts"),
   "messenger-sdk": path("../sdk/typescript/src/index.ts"),
   "#websocket": path("../sdk/typescript/src/websocket.ts"),
 };
+
+/** The SDK's sources use this package's copies. */
+const dedupe = ["@preact/signals-core"];
 
 /** Browsers that can run the client. */
 const target = ["chrome123", "firefox125", "safari17.5"];
@@ -56,7 +62,7 @@ async function notifications(): Promise<string> {
   const output = { format: "iife", name: "notifications" } as const;
   // The encryption is given its file, and looks for none beside a module.
   const rolldownOptions = { input: path("src/push/worker.ts"), output, transform: { define: { "import.meta": "{}" } } };
-  const result = await build({ configFile: false, logLevel: "warn", publicDir: false, resolve: { alias }, build: { target, rolldownOptions, write: false, assetsInlineLimit: 0 } });
+  const result = await build({ configFile: false, logLevel: "warn", publicDir: false, resolve: { alias, dedupe }, build: { target, rolldownOptions, write: false, assetsInlineLimit: 0 } });
   const [{ output: files }] = [result].flat() as [Rolldown.RolldownOutput];
   return files[0].code;
 }
@@ -87,7 +93,7 @@ export default defineConfig({
   plugins: [emoji(), serviceWorker()],
   // The page works below any path of a proxy.
   base: "./",
-  resolve: { alias },
+  resolve: { alias, dedupe },
   build: {
     target,
     // Inlined files would need a looser policy.

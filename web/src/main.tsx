@@ -10,7 +10,7 @@ import { dropAccount, openLast } from "./state/accounts";
 import { countInTitle, hearWorker, keepWoken } from "./state/notifications";
 import { preference } from "./state/preferences";
 import { finish, takeReturn } from "./state/sign-in";
-import { account, call, signedOut } from "./state/store";
+import { account, signedOut } from "./state/store";
 import { App } from "./ui/app";
 import { listenForShortcuts } from "./ui/conversation/extras";
 import { closeDialogs } from "./ui/shared/dialog";
@@ -38,7 +38,4 @@ const isOpen = (answer?.attempt ?? null) === null && openLast();
 if (answer !== null && !isOpen) void finish(answer);
 void speak().then(() => render(<App />, document.getElementById("app") as HTMLElement));
 
-document.addEventListener("visibilitychange", () => {
-  if (account.peek() !== null) void call("active", { on: !document.hidden }).catch(() => undefined);
-});
 if ("serviceWorker" in navigator && import.meta.env.PROD) void navigator.serviceWorker.register("service-worker.js").catch(() => undefined);

@@ -9,9 +9,8 @@ import type { Files, FileToSend, UploadOptions } from "./files/files.js";
 import { forwardedFile } from "./files/forward.js";
 import type { Thread } from "./generated/schema.js";
 import { rangeOf, reactionsOf, versionsOf, type HistoryRange, type MessageVersion, type TimedReaction } from "./messages/history.js";
-import { throwIfAborted, type Kinds } from "./messages/kinds.js";
+import { requirePlain, throwIfAborted, type Kinds } from "./messages/kinds.js";
 import { hasMentions } from "./messages/marks.js";
-import type { Members } from "./members.js";
 import type { Outbox } from "./messages/outbox.js";
 import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions, type ReplyThreadState } from "./messages/replies.js";
 import type { Typing } from "./realtime/typing.js";
@@ -24,7 +23,6 @@ export interface Parts {
   readonly events: Events;
   readonly files: Files;
   readonly kinds: Kinds;
-  readonly members: Members;
   readonly outbox: Outbox;
   readonly typing: Typing;
   readonly read: (threadId: string, shownTo: string) => Promise<void>;
@@ -145,7 +143,7 @@ export class Conversation {
 
   #upload(file: FileToSend, isEncrypted: boolean, options: UploadOptions): Promise<MessageFile> {
     const { files, kinds } = this.#parts;
-    return isEncrypted ? files.upload(file, options) : files.uploadPlain(file, options, () => kinds.requirePlain(this.id));
+    return isEncrypted ? files.upload(file, options) : files.uploadPlain(file, options, () => requirePlain(kinds, this.id));
   }
 
   async #uploadAll(
@@ -172,9 +170,7 @@ export class Conversation {
 
   /** Edits one of the user's own messages. The server accepts edits for 15 minutes after sending. */
   async edit(messageId: string, text: string, { reason }: EditOptions = {}): Promise<void> {
-    const { contents, members } = this.#parts;
-    const encryption = await contents.encryptionOf(this.id);
-    const message = await (encryption ?? contents.plain).edit(this.id, messageId, text, encryption ? await members.of(this.id) : [], reason);
+    const message = await this.#parts.contents.edit(this.id, messageId, text, reason);
     if (message) await this.#parts.changed(message);
   }
 

@@ -99,3 +99,13 @@ export class MessengerError extends Error {
     Object.defineProperty(this, "twoFactor", { value: details.twoFactor });
   }
 }
+
+/** Whether a retry may succeed, according to a `MessengerError` or an `EncryptionError`. */
+export function isRetryable(error: unknown): boolean {
+  return typeof error === "object" && error !== null && "retryable" in error && error.retryable === true;
+}
+
+/** Whether the user cannot see the requested resource, for example after leaving its thread. */
+export function isInaccessible(error: unknown): boolean {
+  return error instanceof MessengerError && [403, 404].includes(error.status);
+}

@@ -1,32 +1,27 @@
 /** A user's device: conversations, events, and what keeps both going. */
 import { Api, type Answer } from "./api.js";
-import { Contents } from "./messages/contents.js";
+import type { Contents } from "./messages/contents.js";
+import { closedError, Core, openAccess, type Access } from "./core.js";
 import { Conversation } from "./conversation.js";
 import { Deletions } from "./messages/deletions.js";
 import { Echoes } from "./messages/echoes.js";
 import type { DeviceNews, Encryption, EncryptionOptions, FullEncryption, KeptMessage, QueuedMessage, Taken, ThreadEncryption } from "./encryption/types.js";
 import { MessengerError } from "./errors.js";
 import { Events, type EventName, type Handler } from "./events.js";
-import { GapReader } from "./realtime/gap.js";
 import type { Credentials, GapFrame, Privacy, PrivacyChange, ProviderSignIn, Registration, SignedIn, Thread, ThreadPage, User, UserPage } from "./generated/schema.js";
-import { Kinds, mismatch, reportedKind } from "./messages/kinds.js";
-import { Live, type LiveFrame, type LiveState } from "./realtime/live.js";
-import { SendFields } from "./messages/marks.js";
+import { capabilitiesOf, Kinds, mismatch, reportedKind } from "./messages/kinds.js";
+import type { LiveFrame, LiveState } from "./realtime/live.js";
 import { Members } from "./members.js";
-import { Outbox } from "./messages/outbox.js";
 import { problemFrom } from "./problem.js";
 import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions } from "./messages/replies.js";
 import { searchMessages, type SearchMatches, type SearchOptions } from "./messages/search.js";
 import { Seen } from "./realtime/seen.js";
-import { isSendResponse, SendingApi } from "./realtime/sending.js";
 import { Servers } from "./servers.js";
 import { newDeviceId, Session } from "./session.js";
 import { memoryStorage } from "./storage/memory.js";
 import type { Storage } from "./storage/types.js";
-import { claimsOf, tokensOf, type TokenSource } from "./token.js";
-import { Typing } from "./realtime/typing.js";
+import { bearerOf, tokensOf, type TokenSource } from "./token.js";
 import { Files } from "./files/files.js";
-import { Upkeep } from "./upkeep.js";
 
 /** Messages remembered against repeats. */
 const SHOWN_MAX = 65_536;
@@ -81,64 +76,44 @@ export class Messenger {
   /** Uploads and downloads attachments. */
   readonly files: Files;
 
-  readonly #tokens: TokenSource;
-  readonly #sending: SendingApi | undefined;
+  readonly #core: Core;
   readonly #events = new Events();
   readonly #kinds: Kinds;
   readonly #content: Contents;
   readonly #deletions: Deletions;
-  readonly #upkeep: Upkeep | undefined;
   readonly #members: Members;
-  readonly #outbox: Outbox;
-  readonly #typing: Typing;
-  readonly #gaps: GapReader;
   readonly #shown = new Seen(SHOWN_MAX);
   readonly #echoes = new Echoes();
-  #live: Live | undefined;
-  #greeted: Promise<void> = Promise.resolve();
-  #unlisten: () => void = () => undefined;
 
-  private constructor(parts: {
-    api: Api;
-    sending: SendingApi | undefined;
-    tokens: TokenSource;
-    session: Session | undefined;
-    encryption: Encryption | undefined;
-    storage: Storage;
-    allowReadable: boolean;
-    sends: SendFields;
-    userId: string;
-    deviceId: string;
-  }) {
-    const { api, encryption, storage, allowReadable } = parts;
+  private constructor(access: Access, storage: Storage, options: MessengerOptions) {
+    const { api, encryption, tokens } = access;
     this.api = api;
-    this.session = parts.session;
+    this.session = tokens instanceof Session ? tokens : undefined;
     this.encryption = encryption as FullEncryption | undefined;
-    this.userId = parts.userId;
-    this.deviceId = parts.deviceId;
-    this.#tokens = parts.tokens;
-    this.#sending = parts.sending;
-    this.#kinds = new Kinds({ api, storage, encryption, allowReadable });
-    this.#members = new Members(api, parts.userId, encryption, this.#kinds);
-    this.#content = new Contents({ api: parts.sending ?? api, storage, encryption, kinds: this.#kinds, members: this.#members, sends: parts.sends });
-    this.#deletions = new Deletions({ api, storage, contents: this.#content, events: this.#events });
-    this.#upkeep = encryption && new Upkeep(encryption, {
-      onReadable: async (taken) => this.#show(await this.#content.converted(taken), () => true),
-      onError: (error) => void this.#events.emit("error", error),
-    });
+    this.userId = access.userId;
+    this.deviceId = access.deviceId;
     this.files = new Files(api, encryption !== undefined);
-    this.#gaps = new GapReader(api);
-    this.#typing = new Typing((threadId, stop) => this.#live?.typing(threadId, stop));
-    this.#outbox = new Outbox({
-      deliver: (message) => this.#content.deliver(message),
+    this.#kinds = new Kinds({ api, storage, encryption, allowReadable: options.allowReadable === true });
+    this.#members = new Members(api, access.userId, encryption, this.#kinds);
+    this.#core = new Core(access, {
+      storage,
+      kinds: this.#kinds,
+      members: this.#members,
+      sendOverSocket: options.sendOverSocket,
+      onFrame: (frame) => this.#take(frame),
+      onState: this.#hear.bind(this),
+      onWake: this.files.wake.bind(this.files),
+      onReadable: (taken) => this.#show(taken, () => true),
+      onError: (error) => void this.#events.emit("error", error),
+      onFailed: (message, error) => void this.#events.emit("failed", { message, error }),
       onSent: (clientSeq, message) => {
-        this.#live?.expect();
         void this.#events.emit("sent", { clientSeq, message });
         const placed = this.#echoes.sent(message);
         if (placed) void this.#tell(placed, "message");
       },
-      onFailed: (message, error) => void this.#events.emit("failed", { message, error }),
     });
+    this.#content = this.#core.contents;
+    this.#deletions = new Deletions({ api, storage, contents: this.#content, events: this.#events });
   }
 
   /** Creates an account and signs in. */
@@ -184,34 +159,18 @@ export class Messenger {
   }
 
   static async #of(options: MessengerOptions, place: Place, tokens: TokenSource): Promise<Messenger> {
-    const session = tokens instanceof Session ? tokens : undefined;
-    const bearer = session ? { sub: session.userId, did: session.deviceId } : claimsOf(await tokens.token());
-    const { sub: userId, did: deviceId } = bearer;
-    if (typeof userId !== "string" || typeof deviceId !== "string") {
-      throw new MessengerError("Invalid token", { code: "protocol", detail: "the sub and did claims are required" });
-    }
-    const api = new Api({ servers: place.servers, tokens });
-    const sending = options.sendOverSocket === false ? undefined : new SendingApi({ servers: place.servers, tokens });
+    const { userId, deviceId } = tokens instanceof Session ? tokens : bearerOf(await tokens.token());
     let tell: (news: DeviceNews) => void = () => undefined;
-    const sends = new SendFields();
-    const encryption = await options.encryption?.({
-      userId,
-      deviceId,
-      call: (call) => {
-        const { method, path, idempotencyKey, body } = sends.call(call);
-        return (sending ?? api).answer({ method, path, key: idempotencyKey, body });
-      },
-      onNews: (news) => {
-        tell(news);
-      },
+    const access = await openAccess(place.servers, { userId, deviceId, tokens }, options.encryption, (news) => {
+      tell(news);
     });
-    const allowReadable = options.allowReadable === true;
-    if (allowReadable && encryption && !encryption.pinEncryption) {
+    const { encryption } = access;
+    if (options.allowReadable === true && encryption && !encryption.pinEncryption) {
       // Without a permanent record of encrypted threads, the server could obtain plain text by reporting one as readable.
       await encryption.close();
       throw new TypeError("allowReadable requires an encryption that implements pinEncryption");
     }
-    const messenger = new Messenger({ api, sending, tokens, session, encryption, storage: place.storage, allowReadable, sends, userId, deviceId });
+    const messenger = new Messenger(access, place.storage, options);
     tell = (news) => void messenger.#events.emit("devices", news);
     return messenger;
   }
@@ -226,21 +185,10 @@ export class Messenger {
 
   /** Connects, and reconnects automatically until `close` is called or the state is `ended`. Add handlers first. */
   connect(): void {
-    if (this.#live) return;
-    this.#outbox.open();
+    if (this.#core.live) return;
+    this.#core.outbox.open();
     void this.#resend();
-    this.#live = new Live({
-      servers: this.api.servers,
-      tokens: this.#tokens,
-      onArrival: (frame, link) => this.#sending?.receive(frame, link),
-      onFrame: (frame) => this.#take(frame),
-      onState: (state) => {
-        this.#hear(state);
-      },
-    });
-    this.#unlisten = onWake(() => {
-      this.wake();
-    });
+    this.#core.connect();
   }
 
   /** Returns a handle to the thread with this id. */
@@ -252,9 +200,8 @@ export class Messenger {
       events: this.#events,
       files: this.files,
       kinds: this.#kinds,
-      members: this.#members,
-      outbox: this.#outbox,
-      typing: this.#typing,
+      outbox: this.#core.outbox,
+      typing: this.#core.typing,
       read: (threadId, shownTo) => this.#read(threadId, shownTo),
       changed: (message) => this.#tell(message, "changed"),
     });
@@ -267,14 +214,8 @@ export class Messenger {
   }
 
   /** Fetches the kinds of thread that can be created on the cluster. */
-  async capabilities(): Promise<Answer<"get", "/v1/capabilities">> {
-    try {
-      return await this.api.get("/v1/capabilities");
-    } catch (error) {
-      // A node without this route has only encrypted threads.
-      if (error instanceof MessengerError && error.status === 404) return { encryption: ["e2e"], thread_types: ["1_TO_1", "GROUP"] };
-      throw error;
-    }
+  capabilities(): Promise<Answer<"get", "/v1/capabilities">> {
+    return capabilitiesOf(this.api);
   }
 
   /** Fetches the unread counts, in total and for each thread. */
@@ -371,20 +312,18 @@ export class Messenger {
    * elsewhere, call it yourself.
    */
   wake(): void {
-    this.#live?.wake();
-    this.#outbox.wake();
-    this.files.wake();
+    this.#core.wake();
   }
 
   /** Sets the user's presence on this device. */
   presence(status: "online" | "away"): void {
-    this.#live?.presence(status);
+    this.#core.live?.presence(status);
   }
 
   /** Retries a rejected message. */
   async retry(clientSeq: number): Promise<void> {
     const message = (await this.#content.waiting()).find((waiting) => waiting.clientSeq === clientSeq);
-    if (message) this.#outbox.add(message);
+    if (message) this.#core.outbox.add(message);
   }
 
   /** Discards a queued or rejected message. If a send was already attempted, the message may still have been delivered. */
@@ -399,15 +338,9 @@ export class Messenger {
 
   /** Disconnects. Queued messages are sent the next time this device connects. */
   async close(): Promise<void> {
-    this.#unlisten();
     this.files.close();
-    const closed = new MessengerError("The client was closed", { code: "closed" });
-    this.#outbox.close(closed);
-    this.#kinds.close(closed);
-    this.#upkeep?.close();
-    await this.#live?.close();
-    this.#live = undefined;
-    await this.#content.close();
+    this.#kinds.close(closedError());
+    await this.#core.close();
   }
 
   /** Closes the client and signs this device out. */
@@ -418,41 +351,27 @@ export class Messenger {
 
   async #resend(): Promise<void> {
     try {
-      for (const message of await this.#content.waiting()) this.#outbox.add(message);
+      for (const message of await this.#content.waiting()) this.#core.outbox.add(message);
     } catch (error) {
       await this.#events.emit("error", error);
     }
   }
 
   #hear(state: LiveState): void {
-    if (state.state === "online") {
-      this.#members.clear();
-      this.#greeted = this.#content.connected();
-      // Whoever takes the next frame is told; until then it is nobody's.
-      this.#greeted.catch(() => undefined);
-      this.#upkeep?.connected();
-      this.#outbox.wake();
-      this.files.wake();
-    }
+    if (state.state === "online") this.#members.clear();
     if (state.state === "ended") {
-      this.#unlisten();
-      this.#live = undefined;
-      this.#outbox.close(new MessengerError("The connection ended", { code: "closed", detail: state.detail || state.reason }));
+      this.#core.outbox.close(new MessengerError("The connection ended", { code: "closed", detail: state.detail || state.reason }));
     }
     void this.#events.emit("state", state);
   }
 
   async #read(threadId: string, shownTo: string): Promise<void> {
-    const isReadable = this.#kinds.allowsReadable && (await this.#kinds.known(threadId)) === "server";
-    const upTo = this.encryption && !isReadable ? await this.encryption.readUpTo(threadId, shownTo) : shownTo;
-    if (upTo !== null) this.#live?.read(threadId, upTo);
+    const upTo = await this.#content.readUpTo(threadId, shownTo);
+    if (upTo !== null) this.#core.live?.read(threadId, upTo);
   }
 
   /** Takes a frame; it is acknowledged after that. */
   async #take(frame: LiveFrame): Promise<void> {
-    // The response was processed on arrival. It is queued only so that it is acknowledged in order.
-    if (isSendResponse(frame)) return;
-    await this.#greeted;
     switch (frame.t) {
       case "msg": {
         const taken = await this.#content.take(frame);
@@ -469,6 +388,7 @@ export class Messenger {
       case "edit":
       case "del":
       case "reaction":
+      case "device":
         await this.#show(await this.#content.take(frame), () => false);
         return;
       case "caught_up":
@@ -477,13 +397,6 @@ export class Messenger {
         return;
       case "gap":
         await this.#fill(frame);
-        return;
-      case "device":
-        await this.#show(await this.#content.take(frame), () => false);
-        this.#outbox.wake();
-        return;
-      case "prekeys_low":
-        this.#upkeep?.publish();
         return;
       case "thread": {
         const checked = frame.thread ? { ...frame, thread: await this.#kinds.checked(frame.thread_id, frame.thread) } : frame;
@@ -517,13 +430,13 @@ export class Messenger {
 
   /** Reads what a `gap` left out. */
   async #fill(gap: GapFrame): Promise<void> {
-    for await (const messages of this.#gaps.pages(gap)) {
+    for await (const messages of this.#core.gaps.pages(gap)) {
       await this.#show(await this.#content.takeMessages(messages), ({ id }) => gap.after_id === null || id > gap.after_id);
     }
   }
 
   async #show({ messages, removed, recover }: Taken, isNew: (message: KeptMessage) => boolean): Promise<void> {
-    if (recover) this.#upkeep?.recover();
+    if (recover) this.#core.upkeep?.recover();
     for (const message of messages) {
       // It is opened when everything that was missed is here, and shown then.
       if (message.waits) continue;
@@ -548,18 +461,4 @@ interface Place {
 
 function placeOf({ servers, storage = memoryStorage() }: MessengerOptions): Place {
   return { servers: new Servers(servers), storage };
-}
-
-/** Tells when a network came back or a page is looked at again; the answer ends that. */
-function onWake(wake: () => void): () => void {
-  if (typeof document === "undefined") return () => undefined;
-  const look = (): void => {
-    if (document.visibilityState === "visible") wake();
-  };
-  window.addEventListener("online", wake);
-  document.addEventListener("visibilitychange", look);
-  return () => {
-    window.removeEventListener("online", wake);
-    document.removeEventListener("visibilitychange", look);
-  };
 }

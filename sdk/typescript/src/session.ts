@@ -156,7 +156,7 @@ export function newDeviceId(): string {
 }
 
 /** Runs while no other tab runs what has the same name. Where the platform has no locks there are no tabs either. */
-async function alone<T>(name: string, run: () => Promise<T>): Promise<T> {
+export async function alone<T>(name: string, run: () => Promise<T>): Promise<T> {
   if (typeof navigator === "undefined" || !("locks" in navigator)) return run();
   return navigator.locks.request(name, run);
 }

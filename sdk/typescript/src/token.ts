@@ -1,4 +1,5 @@
 /** Where requests and connections take their token from. */
+import { MessengerError } from "./errors.js";
 
 /** Supplies access tokens. */
 export interface TokenSource {
@@ -49,4 +50,11 @@ export function claimsOf(token: string): Claims {
 export function secondsLeft(token: string): number | undefined {
   const { exp } = claimsOf(token);
   return typeof exp === "number" ? exp - Date.now() / 1000 : undefined;
+}
+
+/** Returns the user and the device that a token names. */
+export function bearerOf(token: string): { userId: string; deviceId: string } {
+  const { sub: userId, did: deviceId } = claimsOf(token);
+  if (typeof userId === "string" && typeof deviceId === "string") return { userId, deviceId };
+  throw new MessengerError("Invalid token", { code: "protocol", detail: "the sub and did claims are required" });
 }

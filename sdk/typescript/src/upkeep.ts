@@ -1,13 +1,19 @@
 /** Keeps a device's published keys in order, and asks again for what could not be read. */
 import { Backoff, type Pause } from "./backoff.js";
 import type { Encryption, Taken } from "./encryption/types.js";
+import { isRetryable } from "./errors.js";
 
 const PAUSE: Pause = { first: 500, ceiling: 30_000 };
+const RECOVER_MAX_MS = 10 * 60_000;
 
 export interface UpkeepHandlers {
   /** Receives the messages that became readable when their group keys were fetched. */
   readonly onReadable: (taken: Taken) => Promise<void>;
   readonly onError: (error: unknown) => void;
+  /** Whether an earlier run published the keys of this store. Default: `false`. */
+  readonly wasPublished?: () => Promise<boolean>;
+  /** Called after each connection, once the cluster has the keys. */
+  readonly onPublished?: () => Promise<void>;
 }
 
 /** The background work of encryption; one thing at a time. */
@@ -28,9 +34,10 @@ export class Upkeep {
   /** The connection stands, for the first time or again. */
   connected(): void {
     this.#do(async () => {
-      if (this.#isPublished) await this.#encryption.publishIfGone();
+      if (this.#isPublished || (await this.#handlers.wasPublished?.())) await this.#encryption.publishIfGone();
       else await this.#encryption.publish();
       this.#isPublished = true;
+      await this.#handlers.onPublished?.();
     });
   }
 
@@ -41,12 +48,13 @@ export class Upkeep {
 
   /** Fetches missing group keys, and then requests and serves resends. */
   recover(after = 0): void {
+    if (this.#isClosed()) return;
     clearTimeout(this.#recovery);
     this.#recovery = setTimeout(() => {
       this.#do(async () => {
         await this.#fetchKeys();
         const next = await this.#encryption.recover();
-        if (next !== null) this.recover(next);
+        if (next !== null) this.recover(Math.min(next, RECOVER_MAX_MS));
       });
     }, after);
   }
@@ -93,8 +101,4 @@ export class Upkeep {
       }
     });
   }
-}
-
-function isRetryable(error: unknown): boolean {
-  return typeof error === "object" && error !== null && "retryable" in error && error.retryable === true;
 }

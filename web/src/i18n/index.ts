@@ -3,7 +3,7 @@
 import { computed, effect, signal } from "@preact/signals";
 import { en, type Strings } from "./en";
 import { preference } from "../state/preferences";
-import type { Millis } from "../model";
+import type { Millis } from "messenger-sdk/chat";
 
 /** What each language calls itself. */
 export const LANGUAGES: Record<string, string> = { en: en.name, de: "Deutsch" };

@@ -1,6 +1,7 @@
 // Accounts of this browser that the cluster wakes, for the service worker, which sees nothing else that says who is signed in.
 
-import { openTables, transact } from "../engine/storage/database";
+import { rowsIn } from "#sdk/storage/tables";
+import { withTables } from "../account/databases";
 
 export interface WokenAccount {
   /** The name of its local store. */
@@ -15,25 +16,16 @@ export interface WokenAccount {
 
 // Not one of an account's own stores, which begin with "messenger." and go with it.
 const DATABASE = "messenger-woken";
-const ACCOUNTS = "accounts";
-
-async function withAccounts<T>(mode: IDBTransactionMode, act: (accounts: IDBObjectStore) => IDBRequest<T>): Promise<T> {
-  const database = await openTables(DATABASE, { [ACCOUNTS]: "account" });
-  try {
-    return await transact(database, [ACCOUNTS], mode, (tables) => act(tables[ACCOUNTS]));
-  } finally {
-    database.close();
-  }
-}
+const SCHEMA = { accounts: "account" };
 
 export function wokenAccounts(): Promise<WokenAccount[]> {
-  return withAccounts("readonly", (accounts) => accounts.getAll() as IDBRequest<WokenAccount[]>);
+  return withTables(DATABASE, SCHEMA, (tables) => rowsIn(tables, "accounts"));
 }
 
-export async function putWoken(account: WokenAccount): Promise<void> {
-  await withAccounts("readwrite", (accounts) => accounts.put(account));
+export function putWoken(woken: WokenAccount): Promise<void> {
+  return withTables(DATABASE, SCHEMA, (tables) => tables.write([["accounts", woken.account, woken]]));
 }
 
-export async function dropWoken(account: string): Promise<void> {
-  await withAccounts("readwrite", (accounts) => accounts.delete(account));
+export function dropWoken(account: string): Promise<void> {
+  return withTables(DATABASE, SCHEMA, (tables) => tables.write([["accounts", account]]));
 }

@@ -4,7 +4,7 @@
 // Must not know: what a notification shows.
 
 import { Api, Servers, type CallCluster } from "messenger-sdk";
-import { identityOf } from "../engine/devices/identity";
+import { identityOf } from "../account/identity";
 import type { WokenAccount } from "./accounts";
 
 /** The limits of a request and of one attempt. They leave time to try a second node before the notification is due. */

@@ -1,7 +1,7 @@
 // Whether a moment is within quiet hours, by the clock of their time zone. Pure.
 
 import type { QuietHours } from "messenger-sdk";
-import type { Millis } from "../model";
+import type { Millis } from "messenger-sdk/chat";
 
 export function isQuiet(hours: QuietHours | null, at: Millis): boolean {
   if (hours === null) return false;

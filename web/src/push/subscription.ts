@@ -4,7 +4,7 @@
 // Must not know: what is pushed.
 
 import { MessengerError } from "messenger-sdk";
-import type { Engine } from "../engine/engine";
+import type { Engine } from "#sdk/chat/engine";
 import { dropWoken, putWoken, wokenAccounts } from "./accounts";
 import { closeThose } from "./notification";
 
@@ -56,7 +56,7 @@ export function setWoken(engine: Engine, on: boolean, language: string): Promise
 }
 
 async function wake(engine: Engine, language: string): Promise<boolean> {
-  const { api, account, user, device } = engine;
+  const { api, database: { account }, user, device } = engine;
   const registration = await registrationOf();
   if (registration === null) return false;
   const subscription = await subscribe(registration, bytesOf((await api.get("/v1/notifications/web-key")).key));
@@ -80,10 +80,10 @@ async function endRegistration(engine: Engine, signal?: AbortSignal): Promise<vo
 
 /** Ends that for all accounts of this browser: those that no page has open are not reached any more. */
 async function letSleep(engine: Engine): Promise<false> {
-  if (!(await wokenAccounts()).some(({ account }) => account === engine.account)) return false;
+  if (!(await wokenAccounts()).some(({ account }) => account === engine.database.account)) return false;
   await unsubscribe();
   await endRegistration(engine);
-  await dropWoken(engine.account);
+  await dropWoken(engine.database.account);
   return false;
 }
 

@@ -3,11 +3,11 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 
 const peek = vi.hoisted(() => vi.fn<() => Promise<unknown>>());
-vi.mock("../../../sdk/typescript/src/encryption/peek", () => ({ peek }));
-vi.mock("../engine/messages/messages", () => ({ messageOf: ({ text }: { text: string }) => ({ content: "plain", text, files: [] }) }));
+vi.mock("#sdk/encryption/peek", () => ({ peek }));
+vi.mock("#sdk/chat/messages/messages", () => ({ messageOf: ({ text }: { text: string }) => ({ content: "plain", text, files: [] }) }));
 /** The thread that the page has stored. It is the first row that the worker reads. */
 const stored = vi.hoisted(() => vi.fn<() => Promise<unknown>>(() => Promise.resolve(undefined)));
-vi.mock("../engine/storage/database", () => ({ Database: { open: () => Promise.resolve({ run: stored, close: () => undefined }) } }));
+vi.mock("#sdk/chat/storage/database", () => ({ Database: class { tables = { get: async () => [await stored()] }; close = vi.fn(); } }));
 vi.mock("./accounts", () => ({ wokenAccounts: () => Promise.resolve([{ account: "a", user: "ann", device: "d", language: "en" }]) }));
 
 const AGENTS = {

@@ -6,12 +6,12 @@
 // Invariant: every push shows a message or goes through `showIfRequired`, even if a step fails or hangs. Browsers end subscriptions otherwise.
 
 import { textOf, unmarked, type KeptMessage, type Message } from "messenger-sdk";
-import { peek } from "../../../sdk/typescript/src/encryption/peek";
-import { Database, type StoredThread } from "../engine/storage/database";
-import { messageOf } from "../engine/messages/messages";
+import { peek } from "#sdk/encryption/peek";
+import { Database, type StoredThread } from "#sdk/chat/storage/database";
+import { messageOf } from "#sdk/chat/messages/messages";
 import { brief as de } from "../i18n/brief.de";
 import { brief as en, type Brief } from "../i18n/brief.en";
-import { isSaid, type Person } from "../model";
+import { isSaid, type Person } from "messenger-sdk/chat";
 import { format } from "../state/address";
 import { groupTitle, said } from "../text/brief";
 import { wokenAccounts, type WokenAccount } from "./accounts";
@@ -20,6 +20,7 @@ import { cleanUpLater, showIfRequired, type Notice } from "./notice";
 import { tell, type About } from "./notification";
 import { parsePush, type MessagePush, type ReadPush, type WithdrawnPush } from "./payload";
 import { scope, type WindowClient } from "./scope";
+import { databases } from "../account/databases";
 
 /** The build's, as the service worker has it. */
 declare const FILES: readonly string[];
@@ -58,13 +59,11 @@ interface Known {
 }
 
 async function knownOf({ account }: WokenAccount, id: string, sender: string): Promise<Known> {
-  const database = await Database.open(`messenger.${account}`);
+  const database = new Database(databases, account);
   try {
-    const thread = await database.run(["threads"], "readonly", (tables) => tables.threads.get(id) as IDBRequest<StoredThread | undefined>);
+    const [thread] = await database.tables.get<StoredThread>("threads", [id]);
     const named = [sender, ...(thread?.title ? [] : (thread?.members.slice(0, 5).map((member) => member.id) ?? []))];
-    const find = (user: string): Promise<Person | undefined> =>
-      database.run(["people"], "readonly", (tables) => tables.people.get(user) as IDBRequest<Person | undefined>);
-    const people = (await Promise.all(named.map(find))).filter((person) => person !== undefined);
+    const people = (await database.tables.get<Person>("people", named)).filter((person) => person !== undefined);
     return { thread, people: new Map(people.map((person) => [person.id, person])) };
   } finally {
     database.close();

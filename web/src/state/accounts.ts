@@ -1,6 +1,6 @@
 // The accounts of this browser, and which of them a tab has open.
 
-import { forget } from "../engine";
+import { forget } from "../account";
 import { preference, type Account } from "./preferences";
 import { go } from "./route";
 import { closeAccount, open } from "./store";

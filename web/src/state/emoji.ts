@@ -5,7 +5,7 @@
 // Invariant: only listed emoji are requested, so a message cannot cause a request to an address of its choice.
 
 import { signal } from "@preact/signals";
-import { Turns } from "../engine/files/turns";
+import { Turns } from "messenger-sdk/chat";
 import { api, rest } from "./api";
 
 /** An unknown name reloads the list no more often than this. */

@@ -1,12 +1,11 @@
 // The steps that all sign-in methods share: choosing the storage and the device id, and opening the account.
 
 import type { Session, SessionOptions } from "messenger-sdk";
-import { adoptToken, SERVERS } from "../engine";
-import { failureOf } from "../engine/failure";
-import { storageOf } from "../engine/devices/identity";
-import { Database } from "../engine/storage/database";
-import { hasIndexedDb, isInMemory, keepInMemory } from "../engine/storage/in-memory";
-import { retainedDevices } from "../engine/devices/retained";
+import { adoptToken, SERVERS } from "../account";
+import { failureOf } from "messenger-sdk/chat";
+import { storageOf } from "../account/identity";
+import { databases, hasIndexedDb, isInMemory, keepInMemory } from "../account/databases";
+import { retainedDevices } from "../account/retained";
 import { openAccount } from "./accounts";
 import { preference } from "./preferences";
 import { go } from "./route";
@@ -57,7 +56,7 @@ export async function reenter(begin: Begin, again: Begin = begin): Promise<void>
   const own = retained.find(({ user }) => user === session.userId)?.device ?? null;
   if (own === null ? session.deviceId === guess : session.deviceId !== own) {
     await session.signOut();
-    await Database.delete(`messenger.${id}.session`);
+    await databases.delete(`messenger.${id}.session`);
     session = await complete(again(options, own), options);
   }
   await show(id, session.username ?? session.userId);

@@ -3,7 +3,7 @@
 // Owns: the notifications that the page shows without the service worker.
 // Must not know: push subscriptions.
 
-import { isMentioned, isSaid, type Change, type Message, type Thread } from "../model";
+import { isMentioned, isSaid, type Change, type Message, type Thread } from "messenger-sdk/chat";
 import { closeThose, tell, type About, type Told } from "../push/notification";
 import { isQuiet } from "../push/quiet";
 import { open, told, wanted, worker } from "./notifications";

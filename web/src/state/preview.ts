@@ -1,7 +1,7 @@
 // What lists, quotes and notifications say of a message, in one line.
 
 import { t } from "../i18n";
-import { isSaid, type Message } from "../model";
+import { isSaid, type Message } from "messenger-sdk/chat";
 import { named, said } from "../text/brief";
 
 /** The same with its files by kind, for those who don't see them. */

@@ -1,8 +1,8 @@
 // The requests of a sign-in through a provider. Loaded when one starts or returns.
 
 import { Api, Session, type Provider } from "messenger-sdk";
-import { SERVERS } from "../engine";
-import { CallError } from "../engine/tabs/calls";
+import { SERVERS } from "../account";
+import { CallError } from "messenger-sdk/chat";
 import { enter, reenter, type Begin } from "./enter";
 import type { Attempt, Returned } from "./returned";
 import { ATTEMPT, device, redirectUri } from "./sign-in";

@@ -1,6 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { CallError } from "../engine/tabs/calls";
-import type { Hit, Message } from "../model";
+import { CallError, type Hit, type Message } from "messenger-sdk/chat";
 import { MessageSearch, type Sources } from "./search";
 
 const hits = (...numbers: number[]): Hit[] => numbers.map((number) => ({ message: { id: String(number).padStart(3, "0") }, highlights: [] }) as unknown as Hit);

@@ -5,9 +5,7 @@
 // Invariants: a message is listed once; loading a page never reorders the earlier pages.
 
 import { signal } from "@preact/signals";
-import type { Result } from "../engine/tabs/calls";
-import { failureOf } from "../engine/failure";
-import { isSaid, type Hit, type Message } from "../model";
+import { failureOf, isSaid, type Hit, type Message, type Result } from "messenger-sdk/chat";
 
 /** Results that a page takes from this device. */
 const PAGE = 20;

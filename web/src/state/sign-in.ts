@@ -2,9 +2,8 @@
 
 import { signal } from "@preact/signals";
 import { Api, Session, type Providers } from "messenger-sdk";
-import { SERVERS } from "../engine";
-import { CallError } from "../engine/tabs/calls";
-import { failureOf } from "../engine/failure";
+import { SERVERS } from "../account";
+import { CallError, failureOf } from "messenger-sdk/chat";
 import { preference } from "./preferences";
 import { readReturn, withoutReturn, type Attempt, type Returned } from "./returned";
 

@@ -1,9 +1,9 @@
 // What messages and groups are called in one line, in the language that is given. Pure.
 
 import type { Brief } from "../i18n/brief.en";
-import type { Message, Thread } from "../model";
+import type { Message, Thread } from "messenger-sdk/chat";
 import { kindOf } from "./files";
-import { printable, summary } from "./parse";
+import { printable, summary } from "messenger-sdk/text";
 
 /** Members that name a group without a title. */
 const NAMED = 4;

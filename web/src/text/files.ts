@@ -1,6 +1,6 @@
 // What kind of file a message has, and which one a picture's address means. Pure.
 
-import type { Attachment } from "../model";
+import type { Attachment } from "messenger-sdk/chat";
 
 /** Only the first four are shown or played; `file` is anything else, which can be saved and no more. */
 export type Kind = "photo" | "video" | "voice" | "sound" | "file";

@@ -151,6 +151,8 @@ export type DeviceNews =
 
 /** A message in the send queue. */
 export interface QueuedMessage extends MessageExtras {
+  /** @internal The seconds after which the message disappears. */
+  readonly ttlSeconds?: number;
   readonly clientSeq: number;
   readonly threadId: string;
   readonly text: string;

@@ -3,17 +3,24 @@
  * `messenger chat` shows as "(not encrypted)".
  */
 import { freshKey, type Api } from "../api.js";
-import type { Encryption, KeptMessage, MessageExtras, QueuedMessage, QueueOptions, Taken } from "../encryption/types.js";
-import { MessengerError } from "../errors.js";
+import type { KeptMessage, MessageExtras, QueuedMessage, QueueOptions, Taken } from "../encryption/types.js";
+import { isInaccessible, MessengerError } from "../errors.js";
 import { attachmentOf, filesOf } from "../files/attachments.js";
 import type { Message } from "../generated/schema.js";
-import { hasContent, mismatch, type Kinds } from "./kinds.js";
+import { hasContent, mismatch, requirePlain, type KindRules } from "./kinds.js";
 import type { LiveFrame } from "../realtime/live.js";
 import { fieldsOf } from "./marks.js";
 import type { Storage } from "../storage/types.js";
 
-/** What a client needs done about what messages say. `MarkedContent` does it for {@link Encryption}, and {@link ClearText} for plain text. */
-export type Content = Pick<Encryption, "take" | "takeMessages" | "queue" | "waiting" | "giveUp" | "edit" | "history" | "close">;
+export type ChangeFrame = Extract<LiveFrame, { t: "edit" | "del" | "reaction" }>;
+
+/** A persistent copy of readable messages. */
+export interface PlainCache {
+  /** Returns the messages as they are stored, which can be newer. `isResponse` is set for the response to a send or an edit. */
+  store(messages: readonly KeptMessage[], isResponse?: boolean): Promise<KeptMessage[]>;
+  change(frame: ChangeFrame): Promise<KeptMessage | undefined>;
+  history(threadId: string, count: number, beforeId?: string): Promise<KeptMessage[]>;
+}
 
 /** The lowest `clientSeq` of a readable message of a client with encryption. The encryption module numbers its own queue below it. */
 export const READABLE_FIRST = 2 ** 52;
@@ -27,7 +34,7 @@ const UNSAID = " ";
 /** Messages remembered, so that a reaction or an edit need not ask for the message. */
 const RECENT_MAX = 4_096;
 
-interface Queued extends QueuedMessage {
+export interface Queued extends QueuedMessage {
   /** The `Idempotency-Key`, the same at every try. */
   readonly key: string;
 }
@@ -38,26 +45,30 @@ export type HistoryFilter = { readonly root_id: string } | { readonly replies: "
 export interface ClearTextOptions {
   readonly api: Api;
   readonly storage: Storage;
-  readonly kinds: Kinds;
+  readonly kinds: KindRules;
   /** Set if the encryption module handles the encrypted threads. */
   readonly isReadableOnly: boolean;
+  /** Without it, only recent messages are remembered, and history is fetched. */
+  readonly cache?: PlainCache | undefined;
 }
 
 export const NOTHING: Taken = { messages: [], removed: [], recover: false };
 
 /** Sends and reads text that is not encrypted. What waits to be sent is in the storage; history is asked for. */
-export class ClearText implements Content {
+export class ClearText {
   readonly #api: Api;
   readonly #storage: Storage;
-  readonly #kinds: Kinds;
+  readonly #kinds: KindRules;
   readonly #isReadableOnly: boolean;
   readonly #prefix: string;
+  readonly #cache: PlainCache | undefined;
   readonly #recent = new Map<string, KeptMessage>();
   readonly #delivering = new Set<Promise<unknown>>();
   #queueing: Promise<unknown> = Promise.resolve();
   #closing = new AbortController();
 
-  constructor({ api, storage, kinds, isReadableOnly }: ClearTextOptions) {
+  constructor({ api, storage, kinds, isReadableOnly, cache }: ClearTextOptions) {
+    this.#cache = cache;
     this.#api = api;
     this.#storage = storage;
     this.#kinds = kinds;
@@ -72,24 +83,15 @@ export class ClearText implements Content {
     await Promise.allSettled([...this.#delivering, this.#queueing]);
   }
 
-  async take(given: object): Promise<Taken> {
-    const frame = given as LiveFrame;
-    switch (frame.t) {
-      case "msg":
-        return this.takeMessages([frame]);
-      case "edit":
-      case "del":
-      case "reaction": {
-        const message = await this.#changed(frame);
-        return message ? { ...NOTHING, messages: [message] } : NOTHING;
-      }
-      default:
-        return NOTHING;
-    }
+  async take(frame: ChangeFrame | Extract<LiveFrame, { t: "msg" }>): Promise<Taken> {
+    if (frame.t === "msg") return this.takeMessages([frame]);
+    const message = await (this.#cache?.change(frame) ?? this.#changed(frame));
+    return message ? { ...NOTHING, messages: [message] } : NOTHING;
   }
 
-  async takeMessages(messages: readonly object[]): Promise<Taken> {
-    const kept = await this.displayed(messages as readonly Message[]);
+  async takeMessages(messages: readonly Message[]): Promise<Taken> {
+    const kept = await this.displayed(messages);
+    if (this.#cache) return { ...NOTHING, messages: await this.#cache.store(kept) };
     for (const { rootId, replyNumber: count = 0, id, createdAt } of kept) {
       // The root's next `changed` event must not have an outdated count.
       const root = rootId === undefined ? undefined : this.#recent.get(rootId);
@@ -116,11 +118,11 @@ export class ClearText implements Content {
   async queue(threadId: string, text: string, options: QueueOptions & MessageExtras = {}): Promise<number> {
     // One after the other, so that each has a number of its own.
     const queued = this.#queueing.then(async () => {
-      await this.#kinds.requirePlain(threadId);
+      await requirePlain(this.#kinds, threadId);
       const last = Number((await this.#storage.get(this.#prefix + LAST_NUMBER)) ?? 0);
       // A device that lost its storage must not use a number again, so they follow the clock.
       const clientSeq = Math.max(last + 1, Date.now() * 1000 + (this.#isReadableOnly ? READABLE_FIRST : 0));
-      await this.#put({ clientSeq, threadId, text, key: freshKey(), ...options });
+      await this.put({ clientSeq, threadId, text, key: freshKey(), ...options });
       return clientSeq;
     });
     this.#queueing = queued.catch(() => undefined);
@@ -132,8 +134,12 @@ export class ClearText implements Content {
     return entries.map(([, value]) => JSON.parse(value) as Queued);
   }
 
-  async deliver(clientSeq: number): Promise<KeptMessage | null> {
-    const delivering = this.#deliver(clientSeq, this.#closing.signal);
+  async isQueued(clientSeq: number): Promise<boolean> {
+    return (await this.#storage.get(this.#placeOf(clientSeq))) !== undefined;
+  }
+
+  async deliver(clientSeq: number, ttlSeconds?: number): Promise<KeptMessage | null> {
+    const delivering = this.#deliver(clientSeq, ttlSeconds, this.#closing.signal);
     this.#delivering.add(delivering);
     try {
       return await delivering;
@@ -142,13 +148,18 @@ export class ClearText implements Content {
     }
   }
 
-  async #deliver(clientSeq: number, signal: AbortSignal): Promise<KeptMessage | null> {
+  async #deliver(clientSeq: number, ttlSeconds: number | undefined, signal: AbortSignal): Promise<KeptMessage | null> {
     const value = await this.#storage.get(this.#placeOf(clientSeq));
     if (value === undefined) return null;
     const queued = JSON.parse(value) as Queued;
-    const message = await this.#send(queued, signal);
+    const message = await this.#keep(await this.#send(ttlSeconds ? { ...queued, ttlSeconds } : queued, signal));
     await this.#storage.delete(this.#placeOf(clientSeq));
-    return this.#remember(textOf(message));
+    return message;
+  }
+
+  async #keep(response: Message): Promise<KeptMessage> {
+    const message = textOf(response);
+    return (await this.#cache?.store([message], true))?.[0] ?? this.#remember(message);
   }
 
   async #send(queued: Queued, signal: AbortSignal): Promise<Message> {
@@ -168,6 +179,7 @@ export class ClearText implements Content {
       } catch (error) {
         // A key is forgotten after a day, the number is not: the message arrived long ago.
         const existing = error instanceof MessengerError ? error.existing : undefined;
+        if (existing?.deleted || existing?.edited_at) return existing;
         if (existing && ("content" in body ? existing.content === body.content : existing.ciphertext === body.ciphertext)) return existing;
         throw error;
       }
@@ -192,7 +204,7 @@ export class ClearText implements Content {
         if (!isWrongForm) throw error;
       }
     }
-    await this.#kinds.requirePlain(threadId);
+    await requirePlain(this.#kinds, threadId);
     const message = await request({ content: text });
     if (!(await this.#kinds.admitsPlain(message.thread_id))) throw mismatch("the server returned a message of an encrypted thread");
     await this.#kinds.record(threadId, "server");
@@ -213,15 +225,16 @@ export class ClearText implements Content {
     return this.#storage.delete(this.#placeOf(clientSeq));
   }
 
-  async edit(threadId: string, messageId: string, text: string, _memberIds: readonly string[], reason?: string): Promise<KeptMessage | null> {
+  async edit(threadId: string, messageId: string, text: string, reason?: string): Promise<KeptMessage | null> {
     const rest = reason === undefined ? {} : { edit_reason: reason };
     const message = await this.#write(threadId, text, undefined, (body) =>
-      this.#api.patch("/v1/messages/{message_id}", { path: { message_id: messageId }, body: { ...rest, ...body } }),
+      this.#api.patch("/v1/messages/{message_id}", { path: { message_id: messageId }, key: freshKey(), body: { ...rest, ...body } }),
     );
-    return this.#remember(textOf(message));
+    return this.#keep(message);
   }
 
   async history(threadId: string, count: number, beforeId?: string, filter?: HistoryFilter): Promise<KeptMessage[]> {
+    if (this.#cache && !filter) return this.#cache.history(threadId, count, beforeId);
     const found: KeptMessage[] = [];
     let query: { page_size: number; before?: string; cursor?: string } = { page_size: 100, ...filter, ...(beforeId === undefined ? {} : { before: beforeId }) };
     for (;;) {
@@ -233,7 +246,7 @@ export class ClearText implements Content {
   }
 
   /** A message as it is after a change. */
-  async #changed(frame: LiveFrame & { t: "edit" | "del" | "reaction" }): Promise<KeptMessage | undefined> {
+  async #changed(frame: ChangeFrame): Promise<KeptMessage | undefined> {
     const known = this.#recent.get(frame.id);
     if (known) return known.threadId === frame.thread_id ? this.#remember(apply(known, frame)) : undefined;
     try {
@@ -241,12 +254,12 @@ export class ClearText implements Content {
       return messages[0];
     } catch (error) {
       // It is not, or no longer, this user's to see.
-      if (error instanceof MessengerError && [403, 404].includes(error.status)) return undefined;
+      if (isInaccessible(error)) return undefined;
       throw error;
     }
   }
 
-  #put(queued: Queued): Promise<void> {
+  put(queued: Queued): Promise<void> {
     return this.#storage.write([
       [this.#prefix + LAST_NUMBER, String(queued.clientSeq)],
       [this.#placeOf(queued.clientSeq), JSON.stringify(queued)],
@@ -266,16 +279,25 @@ export class ClearText implements Content {
   }
 }
 
-function apply(message: KeptMessage, frame: LiveFrame & { t: "edit" | "del" | "reaction" }): KeptMessage {
+export const isGone = ({ kind }: KeptMessage): boolean => kind === "deleted" || kind === "expired";
+
+/** Whether `message` has a later edit than the one at `editedAt`. */
+export function hasLaterEdit(message: KeptMessage, editedAt: string | undefined): boolean {
+  return message.editedAt !== undefined && (editedAt === undefined || Date.parse(editedAt) < Date.parse(message.editedAt));
+}
+
+/** Applies a change. A replayed frame undoes neither a deletion nor a later edit. */
+export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
+  if (isGone(message)) return message;
   switch (frame.t) {
     case "edit":
-      return { ...message, ...read(frame), editedAt: frame.edited_at };
+      return hasLaterEdit(message, frame.edited_at) ? message : { ...message, ...read(frame), editedAt: frame.edited_at };
     case "del":
       return { ...withoutContent(message), kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };
     case "reaction": {
       const others = message.reactions.filter(({ emoji, by }) => emoji !== frame.emoji || by !== frame.by);
-      const added = frame.op === "added" ? [{ emoji: frame.emoji, by: frame.by }] : [];
-      return { ...message, reactions: [...others, ...added] };
+      if (frame.op !== "added") return { ...message, reactions: others };
+      return others.length < message.reactions.length ? message : { ...message, reactions: [...others, { emoji: frame.emoji, by: frame.by }] };
     }
   }
 }

@@ -5,23 +5,28 @@
  * set `allowReadable`.
  */
 import type { Api } from "../api.js";
-import { ClearText, NOTHING, READABLE_FIRST, type Content, type HistoryFilter } from "./cleartext.js";
+import { ClearText, NOTHING, READABLE_FIRST, type HistoryFilter, type PlainCache } from "./cleartext.js";
 import type { Encryption, KeptMessage, QueuedMessage, Taken } from "../encryption/types.js";
 import type { Message } from "../generated/schema.js";
-import { hasContent, type Kinds } from "./kinds.js";
+import { hasContent, type KindRules } from "./kinds.js";
 import type { LiveFrame } from "../realtime/live.js";
-import { MarkedContent } from "./marked.js";
+import { MarkedContent, storedNotes, type Notes } from "./marked.js";
 import type { SendFields } from "./marks.js";
 import type { Members } from "../members.js";
 import type { Storage } from "../storage/types.js";
+import { successorOf } from "./ids.js";
 
 export interface ContentsOptions {
   readonly api: Api;
   readonly storage: Storage;
   readonly encryption: Encryption | undefined;
-  readonly kinds: Kinds;
-  readonly members: Members;
+  readonly kinds: KindRules;
+  readonly members: Pick<Members, "of">;
   readonly sends: SendFields;
+  /** With a cache, plain text is used only in readable threads, even without encryption. */
+  readonly cache?: PlainCache;
+  /** Default: notes in `storage`. */
+  readonly notes?: Notes;
 }
 
 function merged(first: Taken, second: Taken): Taken {
@@ -31,66 +36,84 @@ function merged(first: Taken, second: Taken): Taken {
 export class Contents {
   /** Handles all threads of a client without encryption, and otherwise the readable ones. */
   readonly plain: ClearText;
-  readonly #encryption: MarkedContent | undefined;
-  readonly #kinds: Kinds;
-  readonly #members: Members;
+  readonly encrypted: MarkedContent | undefined;
+  readonly #kinds: KindRules;
+  readonly #members: Pick<Members, "of">;
 
-  constructor({ api, storage, encryption, kinds, members, sends }: ContentsOptions) {
-    this.plain = new ClearText({ api, storage, kinds, isReadableOnly: encryption !== undefined });
-    this.#encryption = encryption && new MarkedContent(encryption, storage, sends);
+  constructor({ api, storage, encryption, kinds, members, sends, cache, notes = storedNotes(storage) }: ContentsOptions) {
+    this.plain = new ClearText({ api, storage, kinds, cache, isReadableOnly: (encryption ?? cache) !== undefined });
+    this.encrypted = encryption && new MarkedContent(encryption, notes, sends);
     this.#kinds = kinds;
     this.#members = members;
   }
 
   /** Returns the encryption module if it handles this thread. Sends a request only if the program uses both kinds of thread. */
   async encryptionOf(threadId: string): Promise<MarkedContent | undefined> {
-    return this.#isMixed && (await this.#kinds.of(threadId)) === "server" ? undefined : this.#encryption;
+    return this.#isMixed && (await this.#kinds.of(threadId)) === "server" ? undefined : this.encrypted;
   }
 
   /** Like {@link encryptionOf}, but waits through network outages. */
   async encryptionForSend(threadId: string, signal: AbortSignal | undefined): Promise<MarkedContent | undefined> {
-    return this.#isMixed && (await this.#kinds.forSend(threadId, signal)) === "server" ? undefined : this.#encryption;
+    return this.#isMixed && (await this.#kinds.forSend(threadId, signal)) === "server" ? undefined : this.encrypted;
   }
 
   async connected(): Promise<void> {
-    await this.#encryption?.connected();
+    await this.encrypted?.module.connected();
   }
 
   async take(frame: LiveFrame): Promise<Taken> {
-    const encryption = this.#encryption;
+    const encryption = this.encrypted;
     if (frame.t === "msg" || frame.t === "edit") {
       await this.#kinds.record(frame.thread_id, hasContent(frame) ? "server" : "e2e");
       return encryption && !hasContent(frame) ? encryption.take(frame) : this.#takePlain(frame);
     }
     // Deletions and reactions have the same form in both kinds of thread.
+    if ("thread_id" in frame && (await this.#isReadable(frame.thread_id))) return this.#takePlain(frame);
     return merged(encryption ? await encryption.take(frame) : NOTHING, await this.#takePlain(frame));
   }
 
   async takeMessages(messages: readonly Message[]): Promise<Taken> {
     for (const message of messages) await this.#kinds.record(message.thread_id, hasContent(message) ? "server" : "e2e");
     const plain = await this.plain.takeMessages(messages);
-    return this.#encryption ? merged(await this.#encryption.takeMessages(messages.filter((message) => !hasContent(message))), plain) : plain;
+    return this.encrypted ? merged(await this.encrypted.takeMessages(messages.filter((message) => !hasContent(message))), plain) : plain;
   }
 
   async waiting(): Promise<readonly QueuedMessage[]> {
-    if (!this.#isMixed) return (this.#encryption ?? this.plain).waiting();
-    const all = [...((await this.#encryption?.waiting()) ?? []), ...(await this.plain.waiting())];
+    if (!this.#isMixed) return (this.encrypted ?? this.plain).waiting();
+    const all = [...((await this.encrypted?.waiting()) ?? []), ...(await this.plain.waiting())];
     return all.sort((a, b) => (a.clientSeq % READABLE_FIRST) - (b.clientSeq % READABLE_FIRST));
   }
 
   async deliver(message: QueuedMessage): Promise<KeptMessage | null> {
-    const queue = this.#queueOf(message.clientSeq);
-    return queue instanceof MarkedContent ? queue.send(message, await this.#members.of(message.threadId)) : this.plain.deliver(message.clientSeq);
+    const queue = await this.#queueOf(message.clientSeq);
+    return queue instanceof MarkedContent ? queue.send(message, await this.#members.of(message.threadId)) : queue.deliver(message.clientSeq, message.ttlSeconds);
+  }
+
+  /** An encrypted edit can add mentions only if the original has some, or `parseMentions` is set. */
+  async edit(threadId: string, messageId: string, text: string, reason?: string, parseMentions = false): Promise<KeptMessage | null> {
+    const encryption = await this.encryptionOf(threadId);
+    if (!encryption) return this.plain.edit(threadId, messageId, text, reason);
+    return encryption.edit(threadId, messageId, text, await this.#members.of(threadId), reason, parseMentions);
+  }
+
+  /** Returns the read marker to report once the messages up to `shownTo` have been displayed. */
+  async readUpTo(threadId: string, shownTo: string): Promise<string | null> {
+    return this.encrypted && !(await this.#isReadable(threadId)) ? this.encrypted.module.readUpTo(threadId, shownTo) : shownTo;
+  }
+
+  /** Returns one message of {@link history}. */
+  async message(threadId: string, messageId: string): Promise<KeptMessage | undefined> {
+    return (await this.history(threadId, 1, successorOf(messageId))).find(({ id }) => id === messageId);
   }
 
   /** Converts a result that came directly from the encryption module. */
   async converted(taken: Taken): Promise<Taken> {
-    return this.#encryption ? this.#encryption.converted(taken) : taken;
+    return this.encrypted ? this.encrypted.converted(taken) : taken;
   }
 
   /** Returns an API message as this device displays it. An encrypted one comes from the store, so nothing is decrypted out of order. */
   async displayed(message: Message): Promise<KeptMessage | undefined> {
-    if (this.#encryption && !hasContent(message)) return this.#encryption.stored(message.thread_id, message.id);
+    if (this.encrypted && !hasContent(message)) return this.encrypted.stored(message.thread_id, message.id);
     return (await this.plain.displayed([message]))[0];
   }
 
@@ -106,23 +129,30 @@ export class Contents {
   /** Erases this device's copies of messages that the user deleted for themselves. */
   async erase(threadId: string, messageIds: readonly string[]): Promise<void> {
     this.plain.forget(messageIds);
-    if ((await this.#kinds.known(threadId)) !== "server") await this.#encryption?.erase(threadId, messageIds);
+    if ((await this.#kinds.known(threadId)) !== "server") await this.encrypted?.erase(threadId, messageIds);
   }
 
-  giveUp(clientSeq: number): Promise<void> {
-    return this.#queueOf(clientSeq).giveUp(clientSeq);
+  async giveUp(clientSeq: number): Promise<void> {
+    const queue = await this.#queueOf(clientSeq);
+    await (queue instanceof MarkedContent ? queue.module : queue).giveUp(clientSeq);
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.plain.close(), this.#encryption?.close()]);
+    await Promise.all([this.plain.close(), this.encrypted?.module.close()]);
   }
 
   get #isMixed(): boolean {
-    return this.#encryption !== undefined && this.#kinds.allowsReadable;
+    return this.encrypted !== undefined && this.#kinds.allowsReadable;
   }
 
-  #queueOf(clientSeq: number): Content {
-    return this.#encryption && clientSeq < READABLE_FIRST ? this.#encryption : this.plain;
+  async #isReadable(threadId: string): Promise<boolean> {
+    return this.#isMixed && (await this.#kinds.known(threadId)) === "server";
+  }
+
+  async #queueOf(clientSeq: number): Promise<MarkedContent | ClearText> {
+    if (!this.encrypted || clientSeq >= READABLE_FIRST) return this.plain;
+    // Earlier releases of the web client gave readable messages low numbers too.
+    return this.#isMixed && (await this.plain.isQueued(clientSeq)) ? this.plain : this.encrypted;
   }
 
   async #takePlain(frame: LiveFrame): Promise<Taken> {

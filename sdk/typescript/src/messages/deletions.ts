@@ -3,9 +3,9 @@
  * Must not know: how a device's copy of a message is erased.
  * Invariant: the stored count advances only after the messages that it covers are erased, so an interrupted sync is repeated.
  */
-import type { Api } from "../api.js";
+import type { Answer, Api } from "../api.js";
 import type { Contents } from "./contents.js";
-import { MessengerError } from "../errors.js";
+import { isInaccessible } from "../errors.js";
 import type { Events } from "../events.js";
 import { Seen } from "../realtime/seen.js";
 import type { Storage } from "../storage/types.js";
@@ -21,6 +21,21 @@ export interface DeletionsParts {
   readonly contents: Contents;
   readonly events: Events;
   readonly storage: Storage;
+}
+
+/** Fetches a thread's deletions after the first `applied` of `count`. It returns none if the user has left the thread. */
+export async function* deletedSince(api: Api, threadId: string, applied: number, count: number): AsyncGenerator<Answer<"get", typeof PATH>> {
+  try {
+    // The server's count is lower than the device's after a restore from a backup.
+    for (let after = count < applied ? 0 : applied; after < count; ) {
+      const page = await api.get(PATH, { path: { thread_id: threadId }, query: { after } });
+      yield page;
+      if (page.count <= after) return;
+      after = page.count;
+    }
+  } catch (error) {
+    if (!isInaccessible(error)) throw error;
+  }
 }
 
 export class Deletions {
@@ -45,18 +60,9 @@ export class Deletions {
     if (count === undefined) return;
     const { api, storage } = this.#parts;
     const applied = Number((await storage.get(APPLIED + threadId)) ?? 0);
-    try {
-      // The server's count is lower than the device's after a restore from a backup.
-      for (let after = count < applied ? 0 : applied; after < count; ) {
-        const page = await api.get(PATH, { path: { thread_id: threadId }, query: { after } });
-        await this.#erase(threadId, page.message_ids);
-        await storage.set(APPLIED + threadId, String(page.count));
-        if (page.count <= after) return;
-        after = page.count;
-      }
-    } catch (error) {
-      // The user has left the thread since.
-      if (!(error instanceof MessengerError && [403, 404].includes(error.status))) throw error;
+    for await (const page of deletedSince(api, threadId, applied, count)) {
+      await this.#erase(threadId, page.message_ids);
+      await storage.set(APPLIED + threadId, String(page.count));
     }
   }
 

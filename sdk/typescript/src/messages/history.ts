@@ -102,13 +102,6 @@ export async function versionsOf({ api, contents }: HistoryParts, threadId: stri
   });
 }
 
-/** The id that follows a message id, which is a number in Crockford's base 32. */
-export function successorOf(id: string): string {
-  const DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-  const head = id.replace(/Z+$/, "");
-  return (head.slice(0, -1) + DIGITS.charAt(DIGITS.indexOf(head.slice(-1)) + 1)).padEnd(id.length, "0");
-}
-
 export async function reactionsOf(api: Api, messageId: string): Promise<TimedReaction[]> {
   const { reactions } = await api.get("/v1/messages/{message_id}", { path: { message_id: messageId } });
   return reactions.flatMap((reaction) =>

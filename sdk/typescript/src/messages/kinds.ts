@@ -4,7 +4,7 @@
  * Invariants: with encryption, a thread that was ever presented as encrypted stays encrypted, and no thread is treated as readable
  * without `allowReadable`, which requires an encryption that has `pinEncryption`.
  */
-import type { Api } from "../api.js";
+import type { Answer, Api } from "../api.js";
 import { Backoff, requiredPause, sleep, type Pause } from "../backoff.js";
 import type { Encryption, ThreadEncryption } from "../encryption/types.js";
 import { MessengerError } from "../errors.js";
@@ -46,6 +46,22 @@ function aborted(signal: AbortSignal): MessengerError {
   return new MessengerError("The operation was aborted", { code: "aborted", cause: signal.reason });
 }
 
+/** Fetches the kinds of thread that can be created. A node without this route has only encrypted threads. */
+export function capabilitiesOf(api: Api): Promise<Answer<"get", "/v1/capabilities">> {
+  return api.get("/v1/capabilities").catch((error: unknown) => {
+    if (error instanceof MessengerError && error.status === 404) return { encryption: ["e2e"], thread_types: ["1_TO_1", "GROUP"] };
+    throw error;
+  });
+}
+
+/** Throws unless the thread admits plain text. Call it immediately before plain text leaves the device. */
+export async function requirePlain(kinds: KindRules, threadId: string): Promise<void> {
+  if (!(await kinds.admitsPlain(threadId))) throw mismatch("this device has seen the thread as encrypted, so it sends no plain text to it");
+}
+
+/** What sending and receiving need to know about kinds. The chat stores derive it from their list of threads. */
+export type KindRules = Pick<Kinds, "allowsReadable" | "admitsPlain" | "record" | "known" | "of" | "forSend">;
+
 export class Kinds {
   readonly #options: KindsOptions;
   readonly #cached = new Map<string, ThreadEncryption>();
@@ -73,11 +89,6 @@ export class Kinds {
   async admitsPlain(threadId: string): Promise<boolean> {
     if (!this.#options.encryption) return true;
     return this.#options.allowReadable && (await this.known(threadId)) !== "e2e";
-  }
-
-  /** Throws unless {@link admitsPlain}. Call it immediately before plain text leaves the device. */
-  async requirePlain(threadId: string): Promise<void> {
-    if (!(await this.admitsPlain(threadId))) throw mismatch("this device has seen the thread as encrypted, so it sends no plain text to it");
   }
 
   /** Records the kind that the server reports, and returns the kind that applies. */

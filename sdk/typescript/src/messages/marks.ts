@@ -66,9 +66,9 @@ export function unmarked<M extends { readonly text: string; readonly replyTo?: s
 }
 
 /** Returns the request fields of a message. Of an encrypted one, the server receives only its root and whom to notify. */
-export function fieldsOf({ text, rootId, forwarded, ignoresMentions, metadata }: { readonly text: string } & MessageExtras, isReadable: boolean): object {
+export function fieldsOf({ text, rootId, forwarded, ignoresMentions, metadata, ttlSeconds }: Pick<QueuedMessage, "text" | "ttlSeconds"> & MessageExtras, isReadable: boolean): object {
   const { mentions, mentionAll } = forwarded || ignoresMentions ? {} : mentionsOf(text);
-  const fields = { root_id: rootId, mentions, mention_all: mentionAll, ...(isReadable ? { forwarded, metadata } : {}) };
+  const fields = { root_id: rootId, mentions, mention_all: mentionAll, ttl_seconds: ttlSeconds, ...(isReadable ? { forwarded, metadata } : {}) };
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined && value !== false));
 }
 

@@ -1,6 +1,7 @@
 /** Sends what waits: in order, one at a time for each thread, again until it is committed or refused for good. */
 import { Backoff, requiredPause, type Pause } from "../backoff.js";
 import type { KeptMessage, QueuedMessage } from "../encryption/types.js";
+import { isRetryable } from "../errors.js";
 
 /** Between tries of a message, in milliseconds; one is also made whenever the connection comes back. */
 const PAUSE: Pause = { first: 200, ceiling: 15_000 };
@@ -8,6 +9,8 @@ const PAUSE: Pause = { first: 200, ceiling: 15_000 };
 export interface OutboxOptions {
   /** Sends a message; `null` if it does not wait any more. After an error it goes on waiting. */
   readonly deliver: (message: QueuedMessage) => Promise<KeptMessage | null>;
+  /** Returns the seconds to wait after a `rate_limited` error that does not state them. */
+  readonly limitedFor?: () => number;
   readonly onSent: (clientSeq: number, message: KeptMessage) => void;
   /** It was refused for good; the ones after it are sent. */
   readonly onFailed: (message: QueuedMessage, error: unknown) => void;
@@ -95,14 +98,17 @@ export class Outbox {
       } catch (error) {
         // It was closed meanwhile: the message goes on waiting where it is kept.
         if (this.#lanes.get(message.threadId) !== lane) return;
-        if (!isPassing(error)) {
+        if (!isRetryable(error)) {
           this.#options.onFailed(message, error);
           this.#settle(message, ({ reject }) => {
             reject(error);
           });
           return;
         }
-        await this.#pause(Math.max(backoff.next(), requiredPause(secondsOf(error))));
+        const { code, retryAfter } = error as { code?: string; retryAfter?: number };
+        const isLimited = code === "rate_limited";
+        const required = requiredPause(retryAfter ?? (isLimited ? this.#options.limitedFor?.() : 0));
+        await this.#pause(Math.max(backoff.next(), required), isLimited);
       }
     }
   }
@@ -113,25 +119,19 @@ export class Outbox {
     if (waiter) how(waiter);
   }
 
-  #pause(milliseconds: number): Promise<void> {
+  /** A new connection does not lift a rate limit, so only {@link close} ends that pause early. */
+  #pause(milliseconds: number, isLimited: boolean): Promise<void> {
     return new Promise((resolve) => {
-      const wake = (): void => {
+      const end = (): void => {
         clearTimeout(timer);
         this.#sleepers.delete(wake);
         resolve();
       };
-      const timer = setTimeout(wake, milliseconds);
+      const wake = (): void => {
+        if (!isLimited || this.#closed) end();
+      };
+      const timer = setTimeout(end, milliseconds);
       this.#sleepers.add(wake);
     });
   }
-}
-
-/** Whether the same may succeed later; errors of encryption and of calls both say so. */
-function isPassing(error: unknown): boolean {
-  return typeof error === "object" && error !== null && "retryable" in error && error.retryable === true;
-}
-
-function secondsOf(error: unknown): number {
-  const seconds = typeof error === "object" && error !== null && "retryAfter" in error ? error.retryAfter : undefined;
-  return typeof seconds === "number" ? seconds : 0;
 }

@@ -33,6 +33,7 @@ export class SendingApi extends Api {
   /** The frames without a response, by `request_id`. A timeout or an abort keeps the entry, because the server may still read the frame. */
   readonly #inFlight = new Map<unknown, (response?: SendResponse) => void>();
   #lastId = 0;
+  #limitedUntil = 0;
   #suspendedUntil = 0;
 
   /** Must be called as soon as a frame arrives, because the handler of an earlier frame may be awaiting a send. */
@@ -51,9 +52,20 @@ export class SendingApi extends Api {
 
   override async answer(call: Call): Promise<RawAnswer> {
     const response = await this.#trySocket(call);
-    if (!response || needsRest(response)) return super.answer(call);
+    if (!response || needsRest(response)) return this.#overRest(call);
     const body = JSON.stringify({ ...response, t: undefined, frame_seq: undefined, request_id: undefined });
     return { status: response.t === "sent" ? 202 : response.status, body, headers: new Headers(), retryAfter: null };
+  }
+
+  /** The remaining seconds of the latest rate limit on sends. The errors of the encryption module do not include `Retry-After`. */
+  get limitedFor(): number {
+    return Math.max(0, this.#limitedUntil - performance.now()) / 1000;
+  }
+
+  async #overRest(call: Call): Promise<RawAnswer> {
+    const response = await super.answer(call);
+    if (response.status === 429) this.#limitedUntil = performance.now() + (Number(response.retryAfter) || 0) * 1000;
+    return response;
   }
 
   #use(link: Link | undefined): void {

@@ -10,6 +10,11 @@ export interface Storage {
   delete(key: string): Promise<void>;
   /** Returns all entries whose key starts with `prefix`, sorted by key. */
   entries(prefix: string): Promise<readonly (readonly [key: string, value: string])[]>;
+  /**
+   * Returns the values of the last `count` keys that start with `prefix` and sort before the key `before`, last one first. Without this
+   * method, the chat stores read all of a thread's cached messages for each page.
+   */
+  last?(prefix: string, before: string, count: number): Promise<readonly string[]>;
   /** Applies the changes atomically. They are durable when the promise resolves. */
   write(batch: readonly StorageChange[]): Promise<void>;
 }

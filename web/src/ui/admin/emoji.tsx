@@ -3,7 +3,7 @@
 import { CustomEmoji as EmojiApi } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { failureOf } from "../../engine/failure";
+import { failureOf } from "messenger-sdk/chat";
 import { ta } from "../../i18n/admin";
 import { api } from "../../state/api";
 import { loadCustomEmoji } from "../../state/emoji";

@@ -6,7 +6,7 @@
 
 import type { AdminOverview } from "messenger-sdk/team";
 import type { JSX } from "preact";
-import { failureOf } from "../../engine/failure";
+import { failureOf } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { ta } from "../../i18n/admin";
 import { go } from "../../state/route";

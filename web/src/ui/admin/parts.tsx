@@ -3,7 +3,7 @@
 import { Administration, type ManagedAccount } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
-import { failureOf } from "../../engine/failure";
+import { failureOf } from "messenger-sdk/chat";
 import { ta } from "../../i18n/admin";
 import { dateTime } from "../../i18n/team";
 import { api } from "../../state/api";

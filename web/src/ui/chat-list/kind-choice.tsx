@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { Kind } from "../../model";
+import type { Kind } from "messenger-sdk/chat";
 import { call } from "../../state/store";
 import { Icon } from "../shared/icons";
 

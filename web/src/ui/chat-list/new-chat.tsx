@@ -5,7 +5,7 @@ import { useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { tt } from "../../i18n/team";
-import type { Kind } from "../../model";
+import type { Kind } from "messenger-sdk/chat";
 import { go } from "../../state/route";
 import { call, explain } from "../../state/store";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";

@@ -1,6 +1,6 @@
 // Opens the direct conversation with a person from places that offer no choice of its kind.
 
-import { failureOf } from "../../engine/failure";
+import { failureOf } from "messenger-sdk/chat";
 import { td } from "../../i18n/dialogs";
 import { go } from "../../state/route";
 import { call, explain, say } from "../../state/store";

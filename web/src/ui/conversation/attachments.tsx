@@ -3,7 +3,7 @@
 import { signal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
-import type { Message } from "../../model";
+import type { Message } from "messenger-sdk/chat";
 import { explain, say } from "../../state/store";
 
 type Parts = typeof import("../files");

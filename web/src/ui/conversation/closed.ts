@@ -1,7 +1,7 @@
 // Why the user cannot write in a conversation.
 
 import { t } from "../../i18n";
-import { may, type Thread } from "../../model";
+import { may, type Thread } from "messenger-sdk/chat";
 import { isBlocked, me, partner, people, titleOf } from "../../state/store";
 
 /** Returns the reason to display, or null if the user can write. It is empty for a message request, which has its own prompt. */

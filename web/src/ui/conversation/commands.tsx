@@ -5,7 +5,7 @@
 import "../../styles/commands.css";
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
-import type { Command } from "../../engine/tabs/calls";
+import type { Command } from "messenger-sdk/chat";
 import { td } from "../../i18n/dialogs";
 import { call, nameOf } from "../../state/store";
 import { isComposing } from "../shared/keys";

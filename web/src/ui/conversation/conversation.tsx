@@ -2,13 +2,12 @@
 
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { startFailure } from "../../engine/tabs/link";
+import { startFailure } from "#sdk/chat/tabs/link";
 import { moment, t } from "../../i18n";
-import { isPending, joinedLate, unreadReplies, unreadSince, type Message, type Thread } from "../../model";
+import { isPending, joinedLate, place, replyCounts, rowOf, rowsOf, unreadReplies, unreadSince, type Message, type Thread } from "messenger-sdk/chat";
 import { back, go, route } from "../../state/route";
 import { attempt, call, connection, explain, isBlocked, keyNews, leaveTimeline, loadOlder, me, nameOf, partner, people, presence, say, threads, timelineOf, titleOf, typing } from "../../state/store";
 import { preview, spoken } from "../../state/preview";
-import { place, replyCounts, rowOf, rowsOf } from "../../state/rows";
 import { ThreadAvatar } from "../shared/avatar";
 import { Composer, type Mode } from "./composer";
 import { whyClosed } from "./closed";

@@ -2,13 +2,12 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { Result } from "../../engine/tabs/calls";
+import type { Message, Result } from "messenger-sdk/chat";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { Message } from "../../model";
 import { preview } from "../../state/preview";
 import { call, explain, threads, timelineOf } from "../../state/store";
-import { printable } from "../../text/parse";
+import { printable } from "messenger-sdk/text";
 import { Dialog } from "../shared/dialog";
 import { RichText } from "./rich-text";
 

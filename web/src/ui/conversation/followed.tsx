@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { tm } from "../../i18n/messaging";
-import type { Followed } from "../../model";
+import type { Followed } from "messenger-sdk/chat";
 import { preview } from "../../state/preview";
 import { go } from "../../state/route";
 import { nameOf, threads } from "../../state/store";

@@ -9,11 +9,10 @@ import { tokensIn } from "messenger-sdk";
 import type { JSX } from "preact";
 import { useEffect, useId, useMemo, useState } from "preact/hooks";
 import { tm } from "../../i18n/messaging";
-import { may, type Person, type Thread } from "../../model";
+import { may, type Person, type Thread } from "messenger-sdk/chat";
 import { rest } from "../../state/api";
 import { call, me, people, timelineOf } from "../../state/store";
-import { labelFor, usernameKey, type Labels } from "../../text/mentions";
-import { fit } from "../../text/search";
+import { fit, labelFor, usernameKey, type Labels } from "messenger-sdk/text";
 import { Avatar, Face } from "../shared/avatar";
 import { useListbox } from "./listbox";
 

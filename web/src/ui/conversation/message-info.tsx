@@ -2,10 +2,9 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { ReactionInfo, RecipientInfo } from "../../engine/tabs/calls";
+import type { Message, ReactionInfo, RecipientInfo } from "messenger-sdk/chat";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { Message } from "../../model";
 import { call, explain, nameOf } from "../../state/store";
 import { Avatar } from "../shared/avatar";
 import { Dialog } from "../shared/dialog";

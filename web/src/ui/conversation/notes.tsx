@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { day, t, when } from "../../i18n";
-import type { Note } from "../../model";
+import type { Note } from "messenger-sdk/chat";
 import { me, nameOf } from "../../state/store";
 
 function said({ kind, by, who, title }: Note, isChannel: boolean): string {

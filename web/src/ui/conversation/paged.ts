@@ -1,9 +1,8 @@
 // Lists of messages that are loaded apart from a conversation's timeline: the replies to an old root, and the gallery.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Message } from "../../model";
+import { withChanges, type Message } from "messenger-sdk/chat";
 import { changedMessages, explain } from "../../state/store";
-import { withChanges } from "../../state/timeline";
 
 /** Merges messages into a list that is ordered by id. */
 export function merged(messages: readonly Message[], changed: readonly Message[]): readonly Message[] {

@@ -1,8 +1,7 @@
 // Finds the message that a quote or a pin refers to: in the timeline, the device's store or the cluster.
 
 import { useEffect, useState } from "preact/hooks";
-import { failureOf } from "../../engine/failure";
-import type { Message } from "../../model";
+import { failureOf, type Message } from "messenger-sdk/chat";
 import { call, changedMessages, connection, timelineOf } from "../../state/store";
 
 /** Returns `undefined` while loading, and `null` if the user cannot see the message, for example because it was sent before they joined. */

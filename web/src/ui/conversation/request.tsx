@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { Thread } from "../../model";
+import type { Thread } from "messenger-sdk/chat";
 import { go } from "../../state/route";
 import { attempt, nameOf, partner } from "../../state/store";
 

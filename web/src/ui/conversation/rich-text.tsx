@@ -3,11 +3,9 @@
 import type { JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { t } from "../../i18n";
-import type { Message } from "../../model";
+import type { Message } from "messenger-sdk/chat";
 import { call, me, nameOf, people, say } from "../../state/store";
-import { BOLD, ITALIC, STRUCK } from "../../text/emphasis";
-import type { Inline, Link } from "../../text/inline";
-import { isEmojiOnly, markersOf, parse, type Block } from "../../text/parse";
+import { BOLD, isEmojiOnly, ITALIC, markersOf, parse, STRUCK, type Block, type Inline, type Link } from "messenger-sdk/text";
 import { IconButton } from "../shared/icons";
 import { useLoaded } from "../shared/loaded";
 import { loadExtras } from "./extras";

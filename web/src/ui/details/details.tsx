@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { duration, t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { tt } from "../../i18n/team";
-import { may, type Thread } from "../../model";
+import { may, type Thread } from "messenger-sdk/chat";
 import { go } from "../../state/route";
 import { attempt, call, explain, isBlocked, isMuted, me, partner, people, say, threads, titleOf } from "../../state/store";
 import { openGallery } from "../conversation/extras";

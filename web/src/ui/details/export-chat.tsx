@@ -3,11 +3,10 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { freshKey } from "messenger-sdk";
-import type { ChatExport, ExportFormat } from "../../engine/tabs/calls";
-import { failureOf } from "../../engine/failure";
+import { failureOf, type Thread } from "messenger-sdk/chat";
+import type { ChatExport, ExportFormat } from "../../account/calls";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { Thread } from "../../model";
 import { call, explain, titleOf } from "../../state/store";
 import { Dialog } from "../shared/dialog";
 import { Choices } from "../shared/entries";

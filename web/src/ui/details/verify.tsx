@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { SafetyNumber } from "../../engine/tabs/calls";
+import type { SafetyNumber } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { attempt, call, explain, nameOf } from "../../state/store";

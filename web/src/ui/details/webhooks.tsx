@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { freshKey } from "messenger-sdk";
-import type { WebhookInfo } from "../../engine/tabs/calls";
+import type { WebhookInfo } from "../../account/calls";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { attempt, call, nameOf } from "../../state/store";

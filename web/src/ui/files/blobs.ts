@@ -1,7 +1,7 @@
 // Opened files as addresses for pictures and players. They are given back a while after the last one that shows them is gone.
 
 import { useEffect, useState } from "preact/hooks";
-import type { Attachment, Message } from "../../model";
+import type { Attachment, Message } from "messenger-sdk/chat";
 import { call, connection } from "../../state/store";
 import { playable } from "./type";
 

@@ -5,7 +5,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { words } from "../../i18n/files";
 import { closeDialog, Dialog } from "../shared/dialog";
-import { photo } from "../../pixels";
+import { photo } from "messenger-sdk/chat";
 
 export function Camera({ onPhoto }: { onPhoto(photo: File): void }): JSX.Element {
   const video = useRef<HTMLVideoElement>(null);

@@ -2,9 +2,9 @@
 
 import { effect, signal, type Signal } from "@preact/signals";
 import { words } from "../../i18n/files";
-import type { FileToSend } from "../../engine/tabs/calls";
+import type { FileToSend } from "messenger-sdk/chat";
 import { account, say } from "../../state/store";
-import { printable } from "../../text/parse";
+import { printable } from "messenger-sdk/text";
 import { prepare } from "./prepare";
 import { isPicture, isPlayed, typed } from "./type";
 

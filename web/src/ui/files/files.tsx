@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { clock, size, words } from "../../i18n/files";
-import type { Attachment, Message } from "../../model";
+import type { Attachment, Message } from "messenger-sdk/chat";
 import { attempt, threads, timelineOf } from "../../state/store";
 import { openDialog } from "../shared/dialog";
 import { Icon } from "../shared/icons";

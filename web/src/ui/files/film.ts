@@ -1,7 +1,7 @@
 // Films that play while they load: their player asks the service worker, which asks this page, which has the engine open what is wanted.
 
 import { useEffect, useState } from "preact/hooks";
-import type { Attachment, Message } from "../../model";
+import type { Attachment, Message } from "messenger-sdk/chat";
 import { call } from "../../state/store";
 import { playable } from "./type";
 

@@ -5,7 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { t, when } from "../../i18n";
 import { clock } from "../../i18n/files";
 import { tm } from "../../i18n/messaging";
-import type { Attachment, Message } from "../../model";
+import type { Attachment, Message } from "messenger-sdk/chat";
 import { call, nameOf } from "../../state/store";
 import { usePaged } from "../conversation/paged";
 import { Dialog, openDialog } from "../shared/dialog";

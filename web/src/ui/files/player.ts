@@ -1,7 +1,7 @@
 // The one sound that plays. It goes on while its message is scrolled away, and ends with the look at its conversation.
 
 import { effect, signal } from "@preact/signals";
-import { isSaid, type Attachment, type Message } from "../../model";
+import { isSaid, type Attachment, type Message } from "messenger-sdk/chat";
 import { route } from "../../state/route";
 import { timelineOf } from "../../state/store";
 import { keepOpen } from "./blobs";

@@ -1,12 +1,11 @@
 // Makes of a file that somebody chose what is sent: pictures small enough, with their sizes, a thumbnail and a preview.
 
-import type { FileToSend } from "../../engine/tabs/calls";
+import { isClear, photo, small, withImage, type FileToSend } from "messenger-sdk/chat";
 import { kindOf } from "../../text/files";
 import { withoutMetadata } from "./heif";
 import { withoutTags } from "./matroska";
 import { withoutNotes } from "./movie";
 import { isPicture, isPlayed, playable } from "./type";
-import { isClear, photo, small, withImage } from "../../pixels";
 
 /** Bytes of a name. */
 const NAME_MAX = 255;

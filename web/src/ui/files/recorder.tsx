@@ -4,7 +4,7 @@
 import { effect, signal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { FileToSend } from "../../engine/tabs/calls";
+import type { FileToSend } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { clock, words } from "../../i18n/files";
 import { account, say } from "../../state/store";

@@ -1,12 +1,11 @@
 // Saves files under the names that they came with.
 
-import { failureOf } from "../../engine/failure";
+import { failureOf, type Attachment, type Message } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { fileSentence } from "../../i18n/files";
-import type { Attachment, Message } from "../../model";
 import { explain, say } from "../../state/store";
 import { kindOf } from "../../text/files";
-import { printable } from "../../text/parse";
+import { printable } from "messenger-sdk/text";
 import { saveFile } from "../shared/save-file";
 import { load } from "./blobs";
 

@@ -1,7 +1,7 @@
 // Files that have the type of a picture and are none: they are shown as what they are.
 
 import { signal } from "@preact/signals";
-import type { Attachment } from "../../model";
+import type { Attachment } from "messenger-sdk/chat";
 import { kindOf, type Kind } from "../../text/files";
 
 /** Ids of those that the browser could not open. */

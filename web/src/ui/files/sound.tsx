@@ -4,7 +4,7 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { clock, words } from "../../i18n/files";
-import type { Attachment, Message } from "../../model";
+import type { Attachment, Message } from "messenger-sdk/chat";
 import { kindOf } from "../../text/files";
 import { Icon } from "../shared/icons";
 import { useFile } from "./blobs";

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { size, words } from "../../i18n/files";
-import { printable } from "../../text/parse";
+import { printable } from "messenger-sdk/text";
 import { IconButton } from "../shared/icons";
 import { chosenFor, drop, hasChoice, isAsIs, setOriginal, type Chosen } from "./chosen";
 import { focusWriting } from "./writing";

@@ -1,6 +1,6 @@
 // The type of a file: by its first bytes, then by what the system says, then by its ending. Many systems know no type for phones' photos and films. Pure.
 
-import type { Attachment } from "../../model";
+import type { Attachment } from "messenger-sdk/chat";
 import { kindOf } from "../../text/files";
 
 /** Bytes that are looked at. */

@@ -4,7 +4,7 @@ import { signal } from "@preact/signals";
 import type { JSX } from "preact";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { AskingDevice } from "../../model";
+import type { AskingDevice } from "messenger-sdk/chat";
 import { asking, unverified } from "../../state/store";
 import { openPage } from "../open-page";
 import { Icon, IconButton } from "../shared/icons";

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { failureOf } from "../../engine/failure";
+import { failureOf } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { call, explain } from "../../state/store";

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { AskingDevice } from "../../model";
+import type { AskingDevice } from "messenger-sdk/chat";
 import { asking, call } from "../../state/store";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { useForm, Wrong } from "../shared/form";

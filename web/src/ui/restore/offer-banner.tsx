@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { Offer } from "../../model";
+import type { Offer } from "messenger-sdk/chat";
 import { attempt } from "../../state/store";
 import { openPage } from "../open-page";
 import { Icon, IconButton } from "../shared/icons";

@@ -4,7 +4,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { FoundPerson, Thread } from "../../model";
+import type { FoundPerson, Thread } from "messenger-sdk/chat";
 import { call, partner } from "../../state/store";
 import { writeTo } from "../chat-list/write-to";
 import { Avatar } from "../shared/avatar";

@@ -2,15 +2,14 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { CallError } from "../../engine/tabs/calls";
+import { CallError, type Hit } from "messenger-sdk/chat";
 import { moment, t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { Hit } from "../../model";
 import { preview } from "../../state/preview";
 import { go } from "../../state/route";
 import { MessageSearch, type Results } from "../../state/search";
 import { call, changedMessages, connection, me, nameOf, threads, titleOf } from "../../state/store";
-import { excerptOf } from "../../text/matches";
+import { excerptOf } from "messenger-sdk/text";
 import { Avatar, ThreadAvatar } from "../shared/avatar";
 import { closeDialogs } from "../shared/dialog";
 import { Icon } from "../shared/icons";

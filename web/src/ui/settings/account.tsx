@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { AccountInfo, AppInfo, ExportInfo } from "../../engine/tabs/calls";
+import type { AccountInfo, AppInfo, ExportInfo } from "../../account/calls";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { t2 } from "../../i18n/two-factor";

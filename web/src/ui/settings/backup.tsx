@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { BackupInfo } from "../../engine/tabs/calls";
+import type { BackupInfo } from "messenger-sdk/chat";
 import { sentence, t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { attempt, call, explain, say } from "../../state/store";

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Privacy, SessionInfo } from "../../engine/tabs/calls";
+import type { Privacy, SessionInfo } from "../../account/calls";
 import { LANGUAGES, t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { addAccount, openAccount } from "../../state/accounts";

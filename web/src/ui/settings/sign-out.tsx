@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { Copies } from "../../engine/tabs/calls";
+import type { Copies } from "../../account/calls";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { dialogs } from "../../state/route";

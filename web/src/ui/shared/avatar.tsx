@@ -4,7 +4,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { loadAt, pictureOf } from "../../state/pictures";
 import { connection, partner, people, presence, titleOf } from "../../state/store";
-import type { Thread } from "../../model";
+import type { Thread } from "messenger-sdk/chat";
 import { assetAt } from "../../text/files";
 import { Icon } from "./icons";
 

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { failureOf } from "../../engine/failure";
+import { failureOf } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { explain } from "../../state/store";
 import { IconButton } from "./icons";

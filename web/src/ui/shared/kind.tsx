@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { t } from "../../i18n";
-import type { Thread } from "../../model";
+import type { Thread } from "messenger-sdk/chat";
 import { Icon } from "./icons";
 
 /** In a list, an encrypted conversation and a channel, which is always readable, have only an icon. `full` adds the text. */

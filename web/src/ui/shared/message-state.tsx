@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { t } from "../../i18n";
-import type { Message, Thread } from "../../model";
+import type { Message, Thread } from "messenger-sdk/chat";
 import { me } from "../../state/store";
 import { Icon } from "./icons";
 

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { FoundPerson, Person } from "../../model";
+import type { FoundPerson, Person } from "messenger-sdk/chat";
 import { call, explain, me, nameOf, partner, people, sorted } from "../../state/store";
 import { Avatar } from "./avatar";
 import { Icon } from "./icons";

@@ -2,11 +2,10 @@
 
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { failureOf } from "../../engine/failure";
+import { dataUrl, failureOf, isClear, square, withImage } from "messenger-sdk/chat";
 import { fileSentence, words } from "../../i18n/files";
-import { dataUrl, isClear, square, withImage } from "../../pixels";
 import { explain } from "../../state/store";
-import { printable } from "../../text/parse";
+import { printable } from "messenger-sdk/text";
 import { Face } from "./avatar";
 import { Icon } from "./icons";
 import { pickFiles } from "./pick-files";

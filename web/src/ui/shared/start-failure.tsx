@@ -1,7 +1,7 @@
 // Says that the engine could not start, and tries again.
 
 import type { JSX } from "preact";
-import { startFailure } from "../../engine/tabs/link";
+import { startFailure } from "#sdk/chat/tabs/link";
 import { t } from "../../i18n";
 import { Icon } from "./icons";
 

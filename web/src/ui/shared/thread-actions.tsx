@@ -1,7 +1,7 @@
 // What can be done with a conversation, from its list and its details.
 
 import { t } from "../../i18n";
-import type { Thread } from "../../model";
+import type { Thread } from "messenger-sdk/chat";
 import { attempt, isMuted } from "../../state/store";
 import type { MenuItem } from "./dialog";
 

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { discard, retainedDevices, type Retained } from "../../engine/devices/retained";
+import { discard, retainedDevices, type Retained } from "../../account/retained";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { explain, say } from "../../state/store";

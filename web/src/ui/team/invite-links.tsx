@@ -9,7 +9,7 @@ import { useState } from "preact/hooks";
 import { duration, t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { dateTime, tt } from "../../i18n/team";
-import type { Thread } from "../../model";
+import type { Thread } from "messenger-sdk/chat";
 import { nameOf } from "../../state/store";
 import { copy } from "../conversation/rich-text";
 import { ask, Dialog } from "../shared/dialog";

@@ -6,7 +6,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { failureOf } from "../../engine/failure";
+import { failureOf } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { tt } from "../../i18n/team";
 import { explain, say, threadEvents } from "../../state/store";

@@ -8,7 +8,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { when } from "../../i18n";
 import { tt } from "../../i18n/team";
-import { may, type Action, type Thread } from "../../model";
+import { may, type Action, type Thread } from "messenger-sdk/chat";
 import { dialogs } from "../../state/route";
 import { nameOf, people, threads } from "../../state/store";
 import { Avatar } from "../shared/avatar";

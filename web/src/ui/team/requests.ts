@@ -6,7 +6,7 @@
 
 import type { Message } from "messenger-sdk";
 import type { PreservedMessage } from "messenger-sdk/team";
-import type { Action, Kind, Member } from "../../model";
+import type { Action, Kind, Member } from "messenger-sdk/chat";
 import { api, rest } from "../../state/api";
 import { call } from "../../state/store";
 

@@ -8,7 +8,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { duration, t } from "../../i18n";
 import { dateTime, tt } from "../../i18n/team";
-import type { Thread } from "../../model";
+import type { Thread } from "messenger-sdk/chat";
 import { nameOf, say } from "../../state/store";
 import { ask, Dialog, openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";

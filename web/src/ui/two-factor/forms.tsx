@@ -3,8 +3,7 @@
 import { answerWithPasskey, canUsePasskeys, type FactorAnswer, type TwoFactorChallenge } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { CallError } from "../../engine/tabs/calls";
-import { failureOf } from "../../engine/failure";
+import { CallError, failureOf } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { t2 } from "../../i18n/two-factor";
 import { device } from "../../state/sign-in";

@@ -5,7 +5,7 @@
 import { canUsePasskeys, TwoFactor, type Confirmed, type FactorAnswer, type SecondFactor, type TwoFactorChallenge, type TwoFactorStatus } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { failureOf } from "../../engine/failure";
+import { failureOf } from "messenger-sdk/chat";
 import { t, when } from "../../i18n";
 import { t2 } from "../../i18n/two-factor";
 import { api } from "../../state/api";

@@ -6,10 +6,9 @@ import { Api, freshKey, Session, type SessionOptions, type SignedIn } from "mess
 import { answerWithPasskey, challengeOf, TwoFactor, userOfPasskey, type FactorAnswer, type TwoFactorChallenge } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { SERVERS } from "../../engine";
-import { CallError } from "../../engine/tabs/calls";
-import { failureOf } from "../../engine/failure";
-import { retainedDevices } from "../../engine/devices/retained";
+import { SERVERS } from "../../account";
+import { CallError, failureOf } from "messenger-sdk/chat";
+import { retainedDevices } from "../../account/retained";
 import { t2 } from "../../i18n/two-factor";
 import { preference } from "../../state/preferences";
 import { device } from "../../state/sign-in";

@@ -1,0 +1,102 @@
+// Creates a chat for an application: chooses its credentials, its storage and its encryption.
+
+import type { Identity } from "../core.js";
+import type { EncryptionOptions, FullEncryption } from "../encryption/types.js";
+import { Servers } from "../servers.js";
+import type { Session } from "../session.js";
+import { indexedDatabases } from "../storage/indexeddb.js";
+import { databasesIn } from "../storage/json-tables.js";
+import { memoryStorage } from "../storage/memory.js";
+import { storageIn, type Databases } from "../storage/tables.js";
+import type { Storage } from "../storage/types.js";
+import { Chat } from "./chat.js";
+import { deviceIdIn, identify, type TokenFunction } from "./identity.js";
+import { startEngine } from "./start.js";
+import { Database, deleteDatabases } from "./storage/database.js";
+import { CallError } from "./tabs/calls.js";
+import { handlersOf } from "./tabs/handlers.js";
+import type { LinkedDevice } from "./tabs/link.js";
+
+/** The module `messenger-sdk/encryption`. */
+export interface EncryptionModule {
+  openEncryption(options: EncryptionOptions): Promise<FullEncryption>;
+  forgetEncryption?(userId: string, deviceId: string): Promise<void>;
+}
+
+export interface ChatOptions {
+  /** The URL of a load balancer or a node, or the URLs of several nodes of one cluster. */
+  server: string | readonly string[];
+  /** Supplies tokens from your backend. Give either this or `session`. */
+  token?: TokenFunction | undefined;
+  /** The session of an account on the cluster. */
+  session?: Session | undefined;
+  /** The `sub` claim of the tokens. With it, the chat opens from its cache without a token, and `did` must be the requested device id. */
+  user?: string | undefined;
+  /** Enables encrypted threads: `() => import("messenger-sdk/encryption")`. */
+  encryption?: (() => Promise<EncryptionModule>) | undefined;
+  /** Holds the cache and unsent messages, for one chat at a time. Default: IndexedDB, which tabs share, or memory if there is none. */
+  storage?: Storage | undefined;
+  /** Separates the stored data of different clusters that one application uses. Default: `chat`. */
+  name?: string | undefined;
+}
+
+interface Home {
+  databases: Databases;
+  deviceId: string;
+  isInMemory: boolean;
+}
+
+async function homeIn(databases: Databases, name: string, isInMemory = false): Promise<Home> {
+  const tables = databases.open(`messenger-${name}`, { values: null });
+  return { databases, isInMemory, deviceId: await deviceIdIn(storageIn(tables)).finally(() => tables.close()) };
+}
+
+/** Creates a chat. It has no effects until it is opened, so it can be created during server rendering. */
+export function createChat({ server, token, session, user, encryption, storage, name = "chat" }: ChatOptions): Chat {
+  if (!server) throw new TypeError("the server option is required");
+  if (session ? token !== undefined : typeof token !== "function") throw new TypeError("give either a token function or a session");
+  const servers = new Servers(server);
+  let home: Home | undefined;
+  let identity: Identity | undefined;
+  const accountOf = ({ userId, deviceId }: Identity): string => `${name}:${userId}:${deviceId}:cache`;
+
+  async function device(): Promise<LinkedDevice> {
+    if (encryption && typeof WebAssembly === "undefined") {
+      throw new CallError("encryption_unavailable", "the encryption option requires WebAssembly, which this platform lacks");
+    }
+    home ??= await (storage ? homeIn(databasesIn(storage), name) : homeIn(indexedDatabases, name).catch(() => homeIn(databasesIn(memoryStorage()), name, true)));
+    const { databases, deviceId, isInMemory } = home;
+    const own = (identity = session ? { userId: session.userId, deviceId: session.deviceId, tokens: session } : await identify(token as TokenFunction, deviceId, user));
+    return {
+      sharedAs: databases === indexedDatabases ? accountOf(own) : undefined,
+      async start(push) {
+        let closing: Promise<void> | undefined;
+        const stop = (): Promise<void> => (closing ??= engine.close());
+        const end = (reason: string): Promise<null> => stop().then(() => (push([{ t: "signed_out", reason }]), null));
+        const engine = await startEngine({
+          servers,
+          identity: own,
+          database: new Database(databases, accountOf(own)),
+          isInMemory,
+          openEncryption: encryption && (async (options) => (await encryption()).openEncryption(options)),
+          isProtected: Promise.resolve(storage !== undefined || (globalThis.navigator?.storage?.persisted?.().catch(() => false) ?? false)),
+          push,
+          // The data is kept, because a misconfigured backend must not cost users their keys.
+          onState: (state) => void (state.state === "ended" && state.reason === "signed_out" && end(state.detail || "the token was rejected")),
+        });
+        engine.core.connect();
+        return { handlers: { ...handlersOf(engine), signOut: () => end("") }, stop };
+      },
+    };
+  }
+
+  async function erase(): Promise<void> {
+    if (home && identity) {
+      await deleteDatabases(home.databases, accountOf(identity));
+      if (!home.isInMemory) await (await encryption?.())?.forgetEncryption?.(identity.userId, identity.deviceId);
+    }
+    await session?.signOut();
+  }
+
+  return new Chat({ servers, device, erase });
+}

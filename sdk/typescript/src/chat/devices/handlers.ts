@@ -1,0 +1,78 @@
+// Handles the calls that verify devices and keys, and that move message history between devices. Loaded on demand.
+
+import { MessengerError } from "../../errors.js";
+import type { Engine } from "../engine.js";
+import type { Handlers } from "../tabs/calls.js";
+import type { DeviceCall } from "../tabs/handlers.js";
+
+const verifiedKey = (other: string): string => `verified.${other}`;
+
+/** Returns `false` for a `not_found` error, and rethrows any other. */
+function unlessNotFound(error: unknown): false {
+  if (error instanceof MessengerError && error.code === "not_found") return false;
+  throw error;
+}
+
+export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
+  const { api, database } = engine;
+  const { backup, encryption, ownDevices } = engine.requireEncryption();
+  return {
+async removeDevice({ device: other }) {
+      const path = { path: { device_id: other } };
+      // A device with a token of another issuer has no session. If neither exists, the device was already removed.
+      const isDeleted = await api.delete("/v1/users/me/sessions/{device_id}", path).then(() => true, unlessNotFound);
+      if (!isDeleted) await api.delete("/v1/users/me/devices/{device_id}", path).catch(unlessNotFound);
+      ownDevices.check();
+return null;
+    },
+    async approveDevice({ device: other }) {
+      await encryption.approveDevice(other);
+      ownDevices.check();
+      engine.core.upkeep?.recover();
+      return null;
+    },
+    hasAccountKey: () => encryption.hasAccountKey(),
+    async resetAccountKey() {
+      await encryption.resetAccountKey();
+      ownDevices.check();
+      return null;
+    },
+    async safety({ user: other }) {
+      const { digits = null, unsigned = 0 } = await encryption.safetyNumber(other);
+      // The mark is kept when the number differs, because the number returns once an unsigned device is linked or removed.
+      const marked = await database.value<string>(verifiedKey(other));
+      return { number: digits, verified: marked === digits, changed: marked !== undefined && marked !== digits, unsigned };
+    },
+    async verified({ user: other, number }) {
+      await database.setValue(verifiedKey(other), number);
+      return null;
+    },
+
+async sendAgain({ user: other }) {
+      await encryption.agreeToResend(other);
+      engine.core.upkeep?.recover();
+      return null;
+    },
+    dismissKeys: async ({ user: other }) => (await engine.dismissKeys(other), null),
+    backup: () => backup.info(),
+    beginBackup: () => backup.begin(),
+    endBackup: async () => (await backup.end(), null),
+    async restore({ key }) {
+      const messages = await backup.restore(key);
+      await engine.restored();
+      return messages;
+    },
+    decline: async () => (await backup.decline(), null),
+    askForMessages: async () => (await backup.ask(), null),
+    async asked() {
+      const request = await backup.asked();
+      if (request.state === "restored") await engine.restored();
+      return request;
+    },
+    confirmLink: async ({ code, accepted }) => (await backup.confirm(code, accepted), null),
+    asking: () => backup.look(),
+    offerMessages: async ({ device: other }) => (await backup.offerTo(other), null),
+    isShown: () => backup.isShown(),
+    giveMessages: ({ code }) => backup.give(code),
+  };
+}

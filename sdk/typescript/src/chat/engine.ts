@@ -1,0 +1,734 @@
+// The engine of a device: one connection, one store, for all tabs.
+//
+// Owns: threads and what happens to them. Frames are taken one after the other; each is stored before the connection acknowledges it.
+// Must not know: tabs, and what a page looks like.
+
+import { Core, type Access } from "../core.js";
+import { EncryptionError, MessengerError, type Api, type DeviceNews, type FullEncryption, type GapFrame, type KeptMessage, type LiveFrame, type LiveState, type Message as WireMessage, type Taken, type ThreadFrame, type ThreadPage } from "../index.js";
+import { isGone, NOTHING, type ChangeFrame } from "../messages/cleartext.js";
+import type { Contents } from "../messages/contents.js";
+import { storageIn } from "../storage/tables.js";
+import { Backup } from "./devices/backup.js";
+import { OwnDevices } from "./devices/own-devices.js";
+import type { DeviceFiles } from "./files/index.js";
+import { HiddenMessages } from "./messages/hidden.js";
+import { PAGE } from "./messages/history.js";
+import { streamed } from "./messages/holes.js";
+import { takeImport } from "./messages/imported.js";
+import { messageOf } from "./messages/messages.js";
+import { Pending } from "./messages/pending.js";
+import { may, type Change, type Connection, type Durability, type KeyNews, type Message, type Snapshot, type Thread } from "./model.js";
+import { Retry } from "./retry.js";
+import type { Database, Known, StoredThread } from "./storage/database.js";
+import { ReadableCache } from "./storage/readable-cache.js";
+import { CallError } from "./tabs/calls.js";
+import { countReply, loadFollowed, takeReplyThread } from "./threads/followed.js";
+import { ListedKinds, withKind } from "./threads/kinds.js";
+import { Pinning, reconciled, withRecipient } from "./threads/members.js";
+import { summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads/threads.js";
+import { People, personOf, unnamed } from "./users/people.js";
+import type { Pictures } from "./users/pictures.js";
+
+/** The limit on threads with unapplied frames, and on such frames per thread. */
+const UNAPPLIED_MAX = 200;
+
+/** Partners whose profiles are asked for again after an absence. */
+const RENEWED = 100;
+/** Whether the keys that this device published last are those of its persistent store. Absent until it has published any. */
+const PUBLISHED = "published";
+/** What is new about people's keys, until it was looked at. */
+const KEY_NEWS = "key_news";
+/** Whether this device has files of messages. */
+const HAS_FILES = "files";
+const BLOCKS = "blocks";
+/** Changes of a burst reach the pages together. */
+const BURST_MS = 40;
+/** How long threads may be written later than the messages that changed them. */
+const SAVE_MS = 200;
+
+/** Whether an answer says that this user can't read a thread any more. */
+function isOver(error: unknown): boolean {
+  return error instanceof MessengerError && (error.code === "not_a_member" || error.code === "not_found");
+}
+
+export class Engine {
+  readonly threads = new Map<string, StoredThread>();
+  readonly people: People;
+  readonly user: string;
+  readonly device: string;
+  readonly api: Api;
+  readonly core: Core;
+  readonly contents: Contents;
+  /** These three exist only with encryption. */
+  readonly encryption: FullEncryption | undefined;
+  readonly backup: Backup | undefined;
+  readonly ownDevices: OwnDevices | undefined;
+  readonly pending = new Pending(this);
+  readonly kinds = new ListedKinds(this);
+  readonly hidden = new HiddenMessages(this);
+  blocks: string[] = [];
+  private durability: Durability = "durable";
+  private keyNews: KeyNews[] = [];
+  private hasFiles = false;
+  private opening: Promise<DeviceFiles> | undefined;
+  /** The same, once they are open. */
+  private opened: DeviceFiles | undefined;
+  private openingPictures: Promise<Pictures> | undefined;
+  private readonly cache: ReadableCache;
+  private readonly pinning: Pinning;
+  private connection: Connection = "connecting";
+  private changes: Change[] = [];
+  private lastFlush = 0;
+  private flushing: ReturnType<typeof setTimeout> | undefined;
+  private saving: ReturnType<typeof setTimeout> | undefined;
+  /** Threads that are known to be encrypted, whether or not they are listed yet. */
+  private readonly encrypted = new Set<string>();
+  /** The threads that had messages on this device when the connection was established. */
+  private held = new Set<string>();
+  /** Frames of threads that could not be fetched. A list that was requested before them may still arrive. */
+  private readonly unapplied = new Map<string, ThreadFrame[]>();
+  private readonly unsaved = new Set<string>();
+  /** The message to be sent that pages were told of as the last of a thread, and how it stands. */
+  private readonly lastToSend = new Map<string, string>();
+  /** The cluster has the keys that this engine works with. */
+  private isPublished = false;
+  isClosed = false;
+  private readonly restoring = new Retry(async () => {
+    if (await this.backup?.connected()) await this.restored();
+  });
+  private readonly listing = new Retry(() => this.catchUp());
+  private readonly following = new Retry(() => loadFollowed(this));
+  private readonly erasing = new Retry(() => this.hidden.sync());
+  private readonly marking = new Retry(() => this.sendMarks());
+
+  constructor(
+    access: Access<FullEncryption>,
+    readonly database: Database,
+    private readonly publish: (changes: Change[]) => void,
+    onState?: (state: LiveState) => void,
+  ) {
+    const { userId, api, encryption } = access;
+    const push = this.push.bind(this);
+    this.user = userId;
+    this.device = access.deviceId;
+    this.api = api;
+    this.encryption = encryption;
+    this.people = new People(api, database, push);
+    this.backup = encryption && new Backup(userId, api, database, encryption, push);
+    this.ownDevices = encryption && new OwnDevices(api, database, encryption, push);
+    this.pinning = new Pinning(encryption);
+    this.cache = new ReadableCache(database);
+    this.core = new Core(access, {
+      storage: storageIn(this.cache.tables),
+      cache: this.cache,
+      kinds: this.kinds,
+      notes: this.hidden.notes,
+      members: { of: (thread) => this.recipients(thread) },
+      deliver: (message) => this.pending.deliver(message),
+      onFailed: (message, error) => this.pending.failed(message, error),
+      onFrame: (frame) => this.take(frame),
+      onWake: () => this.runFiles(),
+      onReadable: (taken) => this.took(taken),
+      // The next connection tries again.
+      onError: (error) => console.warn("Messenger could not maintain its encryption keys.", error),
+      // Keys in memory are new at each start, and must replace the published ones.
+      wasPublished: async () => encryption?.isPersistent === true && (await database.value(PUBLISHED)) === true,
+      onPublished: () => this.published(),
+      onState: (state) => {
+        if (state.state === "online") this.connected();
+        else if (state.state === "ended" && (state.reason === "replaced" || state.reason === "refused")) this.setConnection(state.reason);
+        else if (state.state !== "connecting") this.setConnection("offline");
+        onState?.(state);
+      },
+    });
+    this.contents = this.core.contents;
+  }
+
+  readonly isReadable = (thread: string): boolean => this.threads.get(thread)?.readable === true;
+
+  /** Throws `encryption_unavailable` if the chat has no encryption. */
+  requireEncryption(): { encryption: FullEncryption; backup: Backup; ownDevices: OwnDevices } {
+    const { encryption, backup, ownDevices } = this;
+    if (encryption && backup && ownDevices) return { encryption, backup, ownDevices };
+    const remedy = typeof WebAssembly === "undefined" ? "WebAssembly, which this platform lacks" : "the encryption option";
+    throw new CallError("encryption_unavailable", `end-to-end encrypted conversations require ${remedy}`);
+  }
+
+  /** Fetches a thread that is not listed yet, and throws if this device cannot use it. */
+  async requireThread(id: string): Promise<void> {
+    if (!this.threads.has(id)) await this.meet(id);
+    if (!this.isReadable(id)) this.requireEncryption();
+  }
+
+  async prepareSend(id: string): Promise<void> {
+    await this.requireThread(id);
+    await this.kinds.confirm(id);
+  }
+
+  /** Displays a message of this device that was committed. */
+  async sent(kept: KeptMessage): Promise<void> {
+    await this.took({ ...NOTHING, messages: [kept] });
+    this.retell(kept.threadId);
+    if (kept.files !== undefined) this.files().then((files) => files.sent(kept)).catch(() => undefined);
+  }
+
+  /** Applies a change that the server has accepted, ahead of its frame. */
+  async apply(change: Partial<ChangeFrame>): Promise<void> {
+    await this.took(await this.contents.take({ seq: 0, ...change } as ChangeFrame));
+  }
+
+  /** Returns the latest stored message of each thread. A thread with encrypted messages stops being readable. */
+  private async latest(): Promise<KeptMessage[]> {
+    const { encrypted } = this.contents;
+    const latest = encrypted ? await encrypted.displayed(await encrypted.module.latest()) : [];
+    for (const { threadId } of latest) await this.kinds.confirm(threadId);
+    const plain = await this.cache.latest([...this.threads.keys()].filter(this.isReadable));
+    return [...latest.filter(({ threadId }) => !this.isReadable(threadId)), ...plain];
+  }
+
+  /** From what is on this device, before anything was heard. */
+  async load({ threads, people }: Known): Promise<void> {
+    this.people.load(people);
+    for (const thread of threads) this.threads.set(thread.id, thread);
+    const keyNews = this.database.value<KeyNews[]>(KEY_NEWS);
+    const hasFiles = this.database.value<boolean>(HAS_FILES);
+    const outbox = this.cache.migrateQueue(this.contents.plain).then(() => this.pending.load());
+    const [latest, news = [], blocks = []] = await Promise.all([this.hidden.load().then(() => this.latest()), keyNews, this.database.value<string[]>(BLOCKS), outbox, this.ownDevices?.load()]);
+    this.blocks = blocks;
+    // What was not uploaded yet goes on, and comes to the pages when it does.
+    this.hasFiles = (await hasFiles) === true;
+    this.runFiles();
+    this.keyNews = news;
+    for (const kept of latest) {
+      const thread = this.threads.get(kept.threadId);
+      if (thread !== undefined) thread.last = this.shown(kept);
+      if (thread !== undefined && this.hidden.has(kept.id)) await this.hidden.replacePreview(thread.id);
+    }
+  }
+
+  /** The files of messages; what deals with them is loaded when it is first needed. */
+  files(): Promise<DeviceFiles> {
+    this.opening ??= this.openFiles().catch((error: unknown) => {
+      this.opening = undefined;
+      throw error;
+    });
+    return this.opening;
+  }
+
+  /** Pictures of people and groups; what keeps them is loaded with the first. */
+  pictures(): Promise<Pictures> {
+    const isNamed = (id: string): boolean => [...this.people.known.values(), ...this.threads.values()].some(({ picture }) => picture?.endsWith(id) === true);
+    this.openingPictures ??= import("./users/pictures.js")
+      .then(({ Pictures }) => Pictures.open(this.database, this.api, isNamed))
+      .catch((error: unknown) => {
+        this.openingPictures = undefined;
+        throw error;
+      });
+    return this.openingPictures;
+  }
+
+  /** Uploads what waits, if there may be any. */
+  private runFiles(): void {
+    if (this.hasFiles) this.files().then((files) => files.run()).catch(() => undefined);
+  }
+
+  private async openFiles(): Promise<DeviceFiles> {
+    const { DeviceFiles } = await import("./files/index.js");
+    await this.database.setValue(HAS_FILES, true);
+    const files = await DeviceFiles.open(this);
+    this.opened = files;
+    this.hasFiles = true;
+    if (this.isClosed) files.close();
+    for (const id of this.threads.keys()) this.retell(id);
+    return files;
+  }
+
+  snapshot(): Snapshot {
+    return {
+      me: this.people.known.get(this.user) ?? unnamed(this.user),
+      device: this.device,
+      connection: this.connection,
+      durability: this.durability,
+      blocks: this.blocks,
+      threads: [...this.threads.values()].map((thread) => this.told(thread)),
+      people: [...this.people.known.values()],
+      presence: [...this.people.presence],
+      offer: this.backup?.offer ?? null,
+      asking: this.backup?.asking ?? [],
+      unverified: this.ownDevices?.unverified ?? [],
+      keyNews: this.keyNews,
+    };
+  }
+
+  push(change: Change): void {
+    if (this.isClosed) return;
+    this.changes.push(change);
+    if (this.flushing !== undefined) return;
+    const wait = Math.max(0, this.lastFlush + BURST_MS - Date.now());
+    this.flushing = setTimeout(() => this.flush(), wait);
+  }
+
+  private flush(): void {
+    this.flushing = undefined;
+    this.lastFlush = Date.now();
+    const changes = this.changes;
+    this.changes = [];
+    // A thread is told of as it is now, however much happened to it: one of 250 members is large.
+    const latest = new Map<string, Change>();
+    for (const change of changes) if (change.t === "thread") latest.set(change.thread.id, change);
+    this.publish(changes.filter((change) => change.t !== "thread" || latest.get(change.thread.id) === change));
+  }
+
+  setConnection(state: Connection): void {
+    if (this.connection === state) return;
+    this.connection = state;
+    this.push({ t: "connection", state });
+    if (state === "online") this.pending.run();
+    else this.people.disconnected();
+  }
+
+  setDurability(durability: Durability): void {
+    this.durability = durability;
+    this.push({ t: "durability", durability });
+  }
+
+  async loadBlocks(): Promise<string[]> {
+    const before = this.blocks;
+    const { blocks } = await this.api.get("/v1/users/me/blocks");
+    // A change that was made during the request is newer than the response.
+    if (this.blocks === before && blocks.join() !== before.join()) await this.setBlocks(blocks);
+    return this.blocks;
+  }
+
+  setBlocks(users: string[]): Promise<void> {
+    this.blocks = users;
+    this.push({ t: "blocks", users });
+    return this.database.setValue(BLOCKS, users);
+  }
+
+  shown(kept: KeptMessage): Message {
+    const thread = this.threads.get(kept.threadId);
+    // A restored backup may contain the text of a hidden message.
+    if (this.hidden.has(kept.id)) return { ...messageOf({ ...kept, kind: "deleted", text: "", files: [], reactions: [] }), hidden: true };
+    const message = messageOf(kept, thread?.expiring[kept.id]);
+    // The server cannot check the rule against an encrypted text.
+    if (message.mentionAll && thread !== undefined && !thread.readable && !may(thread, message.sender, "mention_all")) message.mentionAll = false;
+    const key = this.pending.keys.get(message.key);
+    return key === undefined ? message : { ...message, key };
+  }
+
+  /** What waits to be sent in a thread, oldest first. */
+  toSend(id: string): Message[] {
+    return [...this.pending.of(id), ...(this.opened?.of(id) ?? [])].sort((a, b) => (a.id < b.id ? -1 : 1));
+  }
+
+  /** A thread as lists show it: its last message may be one that waits to be sent. */
+  private told(thread: StoredThread): Thread {
+    const since = thread.last?.at ?? 0;
+    const last = this.toSend(thread.id).reduce<Message | null>((last, message) => (message.at >= (last?.at ?? since) ? message : last), null);
+    this.lastToSend.set(thread.id, last === null ? "" : `${last.id} ${last.outgoing}`);
+    return last === null ? thread : { ...thread, last, active: Math.max(thread.active, last.at) };
+  }
+
+  /** Tells of a thread again if its last message is another one by what waits to be sent. */
+  private retell(id: string): void {
+    const thread = this.threads.get(id);
+    if (thread === undefined) return;
+    const before = this.lastToSend.get(id) ?? "";
+    const told = this.told(thread);
+    if (this.lastToSend.get(id) !== before) this.push({ t: "thread", thread: told });
+  }
+
+  /** A message waits to be sent, or waits in another way. */
+  waits(message: Message): void {
+    this.push({ t: "message", message });
+    this.retell(message.thread);
+  }
+
+  /** One that waited is no more. */
+  gone(thread: string, id: string): void {
+    this.push({ t: "message_gone", thread, id });
+    this.retell(thread);
+  }
+
+  thread(id: string): StoredThread {
+    const thread = this.threads.get(id);
+    if (thread === undefined) throw new CallError("not_found", "conversation not found");
+    return thread;
+  }
+
+  /** Changes a thread here; the store follows with the next {@link save}. */
+  set(changed: StoredThread): void {
+    const before = this.threads.get(changed.id);
+    if (before === changed) return;
+    const thread = withMentioned(reconciled(before, withKind(before, changed, this.encrypted.has(changed.id)), this.user));
+    // Pages must drop the unencrypted messages that they have loaded.
+    if (before?.readable && !thread.readable) this.push({ t: "restored" });
+    this.threads.set(thread.id, thread);
+    if (thread.notes !== before?.notes) this.people.want(thread.notes.filter(({ by }) => by === "").map(({ who }) => who));
+    if ((thread.deletedForMe ?? 0) > (before?.deletedForMe ?? 0)) this.erasing.start();
+    this.unsaved.add(thread.id);
+    this.push({ t: "thread", thread: this.told(thread) });
+    const later = this.unapplied.get(thread.id)?.filter(({ seq }) => seq > thread.seq) ?? [];
+    this.unapplied.delete(thread.id);
+    for (const frame of later) this.set(withFrame(withNotes(this.thread(thread.id), frame), frame, this.user));
+  }
+
+  /** The user created this thread as encrypted, or the device holds an encrypted message of it. The server cannot override that. */
+  sawEncrypted(id: string): void {
+    this.encrypted.add(id);
+    if (this.threads.get(id)?.readable) this.dispute(id);
+  }
+
+  /** Records that the server presented an encrypted thread as readable. */
+  dispute(id: string): void {
+    const thread = this.threads.get(id);
+    if (thread === undefined || thread.disputed) return;
+    this.set({ ...thread, readable: false, disputed: true });
+    this.save().catch(() => undefined);
+  }
+
+  /** Returns the displayed members of a thread, for a send or an edit. */
+  async recipients(id: string): Promise<string[]> {
+    await this.pinning.ensure(this.threads.get(id));
+    return this.threads.get(id)?.members.map((member) => member.id) ?? [];
+  }
+
+  /** Pins a thread before its messages are decrypted. If the store has other users for it, that pin applies, and frames must not stall. */
+  private async pin(id: string): Promise<void> {
+    await this.pinning.ensure(this.threads.get(id)).catch((error: unknown) => {
+      if (!(error instanceof EncryptionError && error.code === "unexpected_recipient")) throw error;
+    });
+  }
+
+  async save(): Promise<void> {
+    clearTimeout(this.saving);
+    this.saving = undefined;
+    const threads = [...this.unsaved].map((id) => this.threads.get(id)).filter((thread) => thread !== undefined);
+    this.unsaved.clear();
+    // Texts are the keep's, which may seal them.
+    await this.database.put("threads", threads.map((thread) => ({ ...thread, last: null })));
+  }
+
+  private connected(): void {
+    this.held = new Set([...this.threads.values()].filter(({ last }) => last !== null).map(({ id }) => id));
+    this.listing.start();
+    this.marking.start();
+    this.erasing.start();
+    this.core.upkeep?.recover();
+  }
+
+  private async published(): Promise<void> {
+    this.isPublished = true;
+    this.ownDevices?.check();
+    if ((await this.database.value(PUBLISHED)) === undefined) await this.backup?.arrived();
+    await this.database.setValue(PUBLISHED, this.encryption?.isPersistent);
+    this.pending.run();
+    this.restoring.start();
+  }
+
+  /** Handles a change of devices, keys or recipients. If the browser cannot store it, it is displayed for as long as the engine runs. */
+  heard(news: DeviceNews): void {
+    if ("threadId" in news) {
+      const thread = this.threads.get(news.threadId);
+      if (thread !== undefined) this.set(withRecipient(thread, news.userId, news.type === "recipient_added"));
+      this.save().catch(() => undefined);
+      return;
+    }
+    // `recipient_added` reports the same change together with its thread.
+    if (news.type === "joined") return;
+    const { type: kind, userId: user, deviceId: device } = news;
+    // The device's resend requests are no longer held.
+    if (kind === "device_signed") this.core.upkeep?.recover();
+    if (user === this.user) return this.ownDevices?.heard(news);
+    // A warning outlasts its device, which may have received messages before it was removed.
+    if (kind === "gone") return;
+    const others = this.keyNews.filter((item) => item.user !== user || item.device !== device);
+    this.setKeyNews(kind === "device_signed" ? others : [...others, { kind, user, device, at: Date.now() }]).catch(() => undefined);
+  }
+
+  dismissKeys(user: string): Promise<void> {
+    return this.setKeyNews(this.keyNews.filter((item) => item.user !== user));
+  }
+
+  private async setKeyNews(news: KeyNews[]): Promise<void> {
+    this.keyNews = news;
+    this.push({ t: "keys", news });
+    await this.database.setValue(KEY_NEWS, news);
+  }
+
+  /** After each connection. The stream tells what changed; the list tells of threads that this device has not met. */
+  async catchUp(): Promise<void> {
+    let cursor: string | null = null;
+    do {
+      const page: ThreadPage = await this.api.get("/v1/threads", { query: { page_size: 100, ...(cursor === null ? {} : { cursor }) } });
+      let isKnown = page.threads.length > 0;
+      for (const wire of page.threads) {
+        const before = this.threads.get(wire.id);
+        isKnown &&= before !== undefined && before.seq >= wire.last_seq && before.newest === (wire.last_msg_id ?? "");
+        this.set(summaryOf(wire, before));
+      }
+      await this.save();
+      await this.previews(page);
+      // The list is by activity: behind a page without news there is none.
+      cursor = isKnown ? null : page.next_cursor;
+    } while (cursor !== null);
+    const requested = await this.api.get("/v1/threads", { query: { state: "requested", page_size: 100 } });
+    for (const wire of requested.threads) this.set(summaryOf(wire, this.threads.get(wire.id)));
+    await this.save();
+    await this.previews(requested);
+    this.following.start();
+    const recent = [...this.threads.values()].sort((a, b) => b.active - a.active).slice(0, RENEWED);
+    this.people.want([this.user, ...recent.flatMap((thread) => (thread.group ? [] : thread.members.map((member) => member.id)))], true);
+    this.people.want(recent.flatMap((thread) => thread.members.slice(0, 5).map((member) => member.id)));
+    await this.loadBlocks();
+  }
+
+  /** Stores the last message of each readable thread, so that a new device has previews at once. */
+  async previews({ threads }: { threads: readonly Pick<ThreadPage["threads"][number], "id" | "last_message">[] }): Promise<void> {
+    const messages = threads.flatMap(({ id, last_message: last }) => (last?.thread_id === id && this.threads.get(id)?.readable ? [last] : []));
+    if (messages.length === 0) return;
+    // The stream may not have reached these messages yet, so the holes before them are recorded first.
+    for (const { id, thread_id } of messages) this.set(withHole(this.thread(thread_id), id));
+    await this.save();
+    for (const kept of (await this.contents.takeMessages(messages)).messages) this.set(withPreview(this.thread(kept.threadId), this.shown(kept)));
+    this.people.want(messages.map((message) => message.sender_id));
+  }
+
+  /** Takes a frame; once it resolves, the frame is on disk. */
+  async take(frame: LiveFrame): Promise<void> {
+    switch (frame.t) {
+      case "msg":
+        if (!this.threads.has(frame.thread_id)) {
+          try {
+            await this.meet(frame.thread_id);
+          } catch (error) {
+            // It would come again with each connection, and nothing behind it.
+            if (isOver(error)) return;
+            throw error;
+          }
+        }
+        if (frame.expires_at !== null) {
+          this.set(withExpiry(this.thread(frame.thread_id), frame.id, Date.parse(frame.expires_at)));
+          await this.save();
+        }
+        await this.pin(frame.thread_id);
+        await countReply(this, frame);
+        return this.took(await this.contents.take(frame), true);
+      case "gap":
+        return this.readGap(frame);
+      case "edit":
+      case "del":
+      case "reaction":
+        await this.pin(frame.thread_id);
+        return this.took(await this.contents.take(frame));
+      case "device":
+        if (frame.user_id === this.user) this.backup?.devicesChanged();
+        await this.took(await this.contents.take(frame));
+        if (frame.user_id === this.user && this.isPublished) this.ownDevices?.check();
+        return;
+      case "caught_up":
+        await this.took(await this.contents.take(frame));
+        this.setConnection("online");
+        return;
+      case "thread": {
+        await this.threadChanged(frame);
+        if (frame.imported) await takeImport(this, frame.thread_id, frame.imported.last_id);
+        return this.push({ t: "event", thread: frame.thread_id, op: frame.op });
+      }
+      case "me": {
+        const thread = this.threads.get(frame.thread_id);
+        if (thread !== undefined) this.set(withSettings(thread, frame));
+        return this.save();
+      }
+      case "delivered":
+      case "read":
+        return this.marked(frame.thread_id, frame.by, frame.t, frame.t === "read" ? frame.up_to : frame.id);
+      case "typing":
+        this.push({ t: "typing", thread: frame.thread_id, user: frame.user_id, until: frame.ttl_s === 0 ? 0 : Date.now() + frame.ttl_s * 1000 });
+        return;
+      case "presence":
+        this.people.seen(frame);
+        return;
+      case "user":
+        await this.people.keep([personOf(frame)]);
+        return frame.deleted ? this.pending.run() : undefined;
+      case "reply_thread":
+        takeReplyThread(this, frame);
+        return this.save();
+      default:
+        return;
+    }
+  }
+
+  /** Learns of a thread that is not known here. */
+  async meet(id: string): Promise<void> {
+    const wire = await this.api.get("/v1/threads/{thread_id}", { path: { thread_id: id } });
+    const before = this.threads.get(id);
+    const thread = threadOf(wire, before, id);
+    // What comes from now on is counted; nothing of it was heard yet.
+    this.set(before === undefined ? { ...thread, newest: "" } : thread);
+    this.people.want(thread.members.slice(0, 50).map((member) => member.id));
+    const partner = thread.group ? undefined : thread.members.find((member) => member.id !== this.user);
+    if (partner !== undefined) void this.people.look(partner.id);
+    await this.save();
+    // The stream of a channel starts at the join. If this request fails, the preview appears when the channel is opened.
+    if (thread.channel === undefined || (thread.last !== null && !before?.left) || wire.last_msg_id === null) return;
+    const last = await this.api.get("/v1/messages/{message_id}", { path: { message_id: wire.last_msg_id } }).catch(() => null);
+    await this.previews({ threads: [{ id, last_message: last }] });
+  }
+
+  private keepUnapplied(frame: ThreadFrame): void {
+    this.unapplied.set(frame.thread_id, [...(this.unapplied.get(frame.thread_id) ?? []), frame].slice(-UNAPPLIED_MAX));
+    const [oldest] = this.unapplied.keys();
+    if (oldest !== undefined && this.unapplied.size > UNAPPLIED_MAX) this.unapplied.delete(oldest);
+  }
+
+  private async threadChanged(frame: ThreadFrame): Promise<void> {
+    const before = this.threads.get(frame.thread_id);
+    const isReturn = frame.op === "participant_added" && frame.participant?.user_id === this.user;
+    if (before === undefined || isReturn) {
+      // The thread may be unreadable by now, if this is a replay or the user was removed.
+      await this.meet(frame.thread_id).catch(() => undefined);
+      const met = this.threads.get(frame.thread_id);
+      if (met === undefined) this.keepUnapplied(frame);
+      else this.set(frame.seq > met.seq ? withFrame(withNotes(met, frame), frame, this.user) : withNotes(met, frame));
+      return this.save();
+    }
+    const noted = withNotes(before, frame);
+    const isKnown = frame.seq <= before.seq && frame.op !== "pinned" && frame.op !== "unpinned";
+    this.set(isKnown ? noted : withFrame(noted, frame, this.user));
+    if (before.channel === undefined || noted !== before) this.people.want([frame.by, frame.participant?.user_id, frame.user_id].filter((user) => user !== undefined));
+    // A channel's member who becomes an admin may not be listed yet.
+    if (before.channel !== undefined && frame.promoted != null) await this.meet(before.id).catch(() => undefined);
+    await this.save();
+  }
+
+  /** What a stream left out, because it was too much. */
+  private async readGap(frame: GapFrame): Promise<void> {
+    const id = frame.thread_id;
+    try {
+      if (!this.threads.has(id)) await this.meet(id);
+      await this.pin(id);
+      // If no stored message can be outdated, a readable history is fetched only as far as it is displayed.
+      if (this.thread(id).readable && !this.held.has(id)) this.set({ ...this.thread(id), holes: [...this.thread(id).holes, { after: "", before: frame.before_id }] });
+      else if (this.isReadable(id) || this.encryption) for await (const messages of this.core.gaps.pages(frame)) await this.took(await this.contents.takeMessages(messages));
+    } catch (error) {
+      if (isOver(error)) return;
+      throw error;
+    }
+    const thread = this.threads.get(frame.thread_id);
+    if (thread !== undefined) this.set({ ...thread, holes: streamed(thread.holes, frame.before_id) });
+    await this.save();
+  }
+
+  /** Shows what the keep took in; `isStreamed` if it came in the thread's order. */
+  async took({ messages, removed, recover }: Taken, isStreamed = false): Promise<void> {
+    for (const kept of messages) {
+      if (kept.waits) continue;
+      const message = this.shown(kept);
+      const thread = this.threads.get(message.thread);
+      if (thread !== undefined) this.set(isStreamed ? withMessage(thread, message, this.user) : withPreview(thread, message));
+      this.push({ t: "message", message });
+      this.push({ t: "typing", thread: message.thread, user: message.sender, until: 0 });
+      this.people.want([message.sender]);
+      if (message.hidden && thread !== undefined) await this.hidden.replacePreview(thread.id);
+    }
+    if (messages.length > 0) this.backup?.changed();
+    for (const id of new Set(messages.map(({ threadId }) => threadId))) await this.noteRecovered(id);
+    const gone = [...removed, ...messages.filter(isGone).map(({ id }) => id)];
+    // What is left after a crash goes with the next start.
+    if (gone.length > 0) this.opened?.forget(gone).catch(() => undefined);
+    for (const id of removed) for (const thread of this.threads.keys()) this.push({ t: "message_gone", thread, id });
+    if (recover) this.core.upkeep?.recover();
+    // What messages change of a thread is in the cluster's list too, so that many of them are one write.
+    if (isStreamed) this.saving ??= setTimeout(() => void this.save().catch(() => undefined), SAVE_MS);
+    else await this.save();
+  }
+
+  /** Stores and returns messages that a page requested. A group key among them can make other stored messages readable. */
+  async takeFetched(thread: string, given: readonly WireMessage[]): Promise<KeptMessage[]> {
+    // A message of a readable thread must not be displayed as part of an encrypted one.
+    const fetched = given.filter(({ thread_id }) => thread_id === thread);
+    for (const { id, expires_at: at } of fetched) if (at && this.threads.get(thread)?.readable) this.set(withExpiry(this.thread(thread), id, Date.parse(at)));
+    await this.pin(thread);
+    const { messages, recover } = await this.contents.takeMessages(fetched);
+    const isFetched = (message: KeptMessage): boolean => fetched.some(({ id }) => id === message.id);
+    await this.took({ messages: messages.filter((message) => !isFetched(message)), removed: [], recover });
+    return messages.filter(isFetched);
+  }
+
+  /** Earlier messages are on this device now, and so may be the account key. */
+  async restored(): Promise<void> {
+    this.ownDevices?.check();
+    for (const kept of await this.latest()) {
+      const thread = this.threads.get(kept.threadId);
+      if (thread !== undefined) this.set({ ...thread, last: this.shown(kept) });
+      if (thread !== undefined) await this.hidden.replacePreview(thread.id);
+    }
+    await this.save();
+    this.push({ t: "restored" });
+  }
+
+  private async marked(id: string, by: string, kind: "delivered" | "read", upTo: string): Promise<void> {
+    const thread = this.threads.get(id);
+    if (thread === undefined) return;
+    if (by !== this.user) this.set(withMark(thread, by, kind, upTo));
+    else if (kind === "read") await this.readHere(id, upTo);
+    await this.save();
+  }
+
+  /** This user has read up to a message, here or on another device. `shownTo` is the newest message that was displayed here. */
+  private async readHere(id: string, upTo: string, shownTo = ""): Promise<void> {
+    const before = this.thread(id);
+    if (upTo <= before.read && shownTo <= (before.seen ?? "")) return;
+    const recent = upTo >= before.newest ? [] : await this.contents.history(id, PAGE);
+    const thread = this.thread(id);
+    const read = upTo > thread.read ? upTo : thread.read;
+    const seen = shownTo > (thread.seen ?? "") ? shownTo : (thread.seen ?? "");
+    this.set(withUnread({ ...thread, read, seen }, recent, this.user));
+  }
+
+  /** A recovered message has not been displayed yet, so the messages behind the read marker count as unread again. */
+  private async noteRecovered(id: string): Promise<void> {
+    const { read = "", seen = "" } = this.threads.get(id) ?? {};
+    if (seen <= read || ((await this.contents.readUpTo(id, seen)) ?? "") <= read) return;
+    const recent = await this.contents.history(id, PAGE);
+    this.set(withUnread({ ...this.thread(id), seen: "" }, recent, this.user));
+  }
+
+  /** This user reads here. The read marker `upTo` is sent to the cluster as soon as it is reachable. */
+  async read(id: string, upTo: string, shownTo = upTo): Promise<void> {
+    const isFurther = upTo > this.thread(id).read;
+    await this.readHere(id, upTo, shownTo);
+    if (isFurther) this.set({ ...this.thread(id), isReadUntold: true });
+    await this.save();
+    if (isFurther) this.marking.start();
+  }
+
+  private async sendMarks(): Promise<void> {
+    for (const { id, read } of [...this.threads.values()].filter((thread) => thread.isReadUntold)) {
+      try {
+        await this.api.post("/v1/threads/{thread_id}/read", { path: { thread_id: id }, body: { up_to_msg_id: read } });
+      } catch (error) {
+        // Where a thread is over, nobody wants to know.
+        if (!isOver(error)) throw error;
+      }
+      const thread = this.thread(id);
+      if (thread.read === read) this.set({ ...thread, isReadUntold: false });
+    }
+    await this.save();
+  }
+
+  async close(): Promise<void> {
+    this.isClosed = true;
+    this.opened?.close();
+    this.openingPictures?.then((pictures) => pictures.close()).catch(() => undefined);
+    for (const work of [this.restoring, this.listing, this.marking, this.following, this.erasing, this.ownDevices, this.backup]) work?.close();
+    clearTimeout(this.flushing);
+    await this.core.close();
+    await this.save().catch(() => undefined);
+    this.cache.tables.close();
+    this.database.close();
+  }
+}

@@ -1,0 +1,320 @@
+// Uploads the files of messages, and hands each message to the outbox once all of its files are there.
+//
+// Owns: messages whose files are not uploaded yet. One that takes long holds up no other.
+// Invariants: a message is kept before it is said to be sent, and goes on after a restart where it broke off.
+
+import { FileCipher, freshFileKey, giveUpUpload, MessengerError, upload, type About, type Api, type MessageFile, type StoredFile } from "../../index.js";
+import { cleanFileName } from "../../files/name.js";
+import { pendingId, type Attachment, type Extras, type Message } from "../model.js";
+import type { FileToSend } from "../tabs/calls.js";
+import { failureOf } from "../failure.js";
+import { extrasOf, messageToSend, type Outgoing } from "../messages/messages.js";
+import { Retry } from "../retry.js";
+import type { Copy, FileStore, Part, Sending, SendingFile } from "./store.js";
+import { Turns } from "./turns.js";
+import { isRetryable } from "../../errors.js";
+import { toBase64 } from "../../files/sealed.js";
+
+/** Bytes of a message's files from which it waits for other large ones alone: photos don't wait for films. */
+const LARGE = 8_000_000;
+/** The cluster deletes files that no message names after a day. */
+const KEPT_MS = 20 * 3_600_000;
+
+export interface NewMessage {
+  thread: string;
+  key: string;
+  text: string;
+  replyTo: string | null;
+  extras?: Extras;
+  files: readonly FileToSend[];
+}
+
+export interface UploadsOwner {
+  readonly user: string;
+  readonly device: string;
+  isReadable(thread: string): boolean;
+  /** Seconds after which what is written in a thread now disappears. */
+  ttl(thread: string): number;
+  changed(message: Message): void;
+  gone(thread: string, id: string): void;
+  /** All files are there: the message is to be queued. */
+  ready(sending: Sending, files: MessageFile[]): Promise<void>;
+}
+
+interface Active {
+  readonly sending: Sending;
+  readonly retry: Retry;
+  readonly stop: AbortController;
+  /** What was chosen, for as long as this engine runs: it need not be opened to be shown. */
+  readonly chosen: Map<string, Blob>;
+  /** The same encrypted, where the browser's store did not take it. */
+  readonly sealed: Map<string, Blob>;
+  /** How much of each file is there, 0 to 1. */
+  readonly progress: Map<SendingFile, number>;
+}
+
+function aboutOf({ name, width, height, duration, voice, waveform, preview }: FileToSend): SendingFile["about"] {
+  const known = {
+    name,
+    width,
+    height,
+    durationMs: duration,
+    voice: voice || null,
+    waveform: waveform === null ? null : toBase64(Uint8Array.from(waveform)),
+    preview: preview?.slice(preview.indexOf(",") + 1),
+  };
+  return Object.fromEntries(Object.entries(known).filter(([, value]) => value != null));
+}
+
+function partsOf({ file, thumbnail }: SendingFile): Part[] {
+  // The larger one last: what goes wrong shows early.
+  return thumbnail === null ? [file] : [thumbnail, file];
+}
+
+function storedOf({ asset, key, size, type }: Part): StoredFile {
+  return { id: asset ?? "", size, type, ...(key === undefined ? {} : { key }) };
+}
+
+/** Returns the metadata of an upload request. An encrypted file has none. */
+function metadataOf({ file, thumbnail, about }: SendingFile, part: Part): About {
+  if (part.key !== undefined) return { encrypted: true };
+  const file_type = part.type || "application/octet-stream";
+  if (part !== file) return { file_type };
+  const file_name = about.name === undefined ? undefined : cleanFileName(about.name);
+  return { file_type, file_name, width: about.width, height: about.height, duration_ms: about.durationMs, thumbnail_id: thumbnail?.asset ?? undefined };
+}
+
+/** What a message says of its files. */
+function filesOf(sending: Sending): MessageFile[] {
+  return sending.files.map(({ file, thumbnail, about }) => ({
+    ...storedOf(file),
+    ...about,
+    ...(thumbnail === null ? {} : { thumbnail: storedOf(thumbnail) }),
+  }));
+}
+
+export class Uploads {
+  private readonly active = new Map<string, Active>();
+  /** One each at a time: browsers have six connections to a server, and calls need some. */
+  private readonly small = new Turns(1);
+  private readonly large = new Turns(1);
+  private last = 0;
+  /** The keys of all calls that this engine has accepted or resumed. A repeat may arrive after its upload has finished. */
+  private readonly calls = new Set<string>();
+
+  constructor(
+    private readonly api: Api,
+    private readonly store: FileStore,
+    private readonly owner: UploadsOwner,
+  ) {}
+
+  /** Goes on with what was kept. */
+  resume(sending: Sending): void {
+    const active = this.begin(sending);
+    this.tell(active);
+    active.retry.start();
+  }
+
+  private begin(sending: Sending): Active {
+    const active: Active = {
+      sending,
+      retry: new Retry(() => this.work(active)),
+      stop: new AbortController(),
+      chosen: new Map(),
+      sealed: new Map(),
+      progress: new Map(),
+    };
+    this.active.set(sending.id, active);
+    this.calls.add(sending.call);
+    return active;
+  }
+
+  /** Shows a message, and comes back when it is kept. */
+  async add({ thread, key, text, replyTo, extras, files }: NewMessage): Promise<void> {
+    if (this.calls.has(key)) return;
+    const id = this.freshId();
+    const blobs = new Map<string, Blob>();
+    const partOf = (blob: Blob, name: string, type: string): Part => {
+      blobs.set(name, blob);
+      return { blob: name, ...(this.owner.isReadable(thread) ? {} : { key: freshFileKey() }), size: blob.size, type, asset: null, done: null };
+    };
+    const sendingFiles = files.map((file, index) => ({
+      file: partOf(file.blob, `${id}.${index}`, file.type),
+      thumbnail: file.thumbnail === null ? null : partOf(file.thumbnail, `${id}.${index}.thumbnail`, file.thumbnail.type),
+      about: aboutOf(file),
+    }));
+    const active = this.begin({ id, call: key, thread, text, replyTo, extras, ttl: this.owner.ttl(thread), at: Date.now(), files: sendingFiles, error: null });
+    for (const [name, blob] of blobs) active.chosen.set(name, blob);
+    this.tell(active);
+    try {
+      for (const file of sendingFiles) {
+        for (const part of partsOf(file)) {
+          const blob = blobs.get(part.blob) as Blob;
+          active.sealed.set(part.blob, part.key === undefined ? blob : await (await FileCipher.of(part.key, part.size)).sealAll(blob));
+        }
+      }
+    } catch (error) {
+      this.active.delete(id);
+      this.calls.delete(key);
+      this.owner.gone(thread, id);
+      if (error instanceof MessengerError) throw error;
+      throw new MessengerError("Cannot read the file", { code: "unreadable_file", cause: error });
+    }
+    // It was cancelled meanwhile.
+    if (active.stop.signal.aborted) return;
+    try {
+      await this.store.save(active.sending, active.sealed);
+      active.sealed.clear();
+    } catch {
+      // The browser has no room: it is sent for as long as this tab is open.
+    }
+    active.retry.start();
+  }
+
+  /** The messages of a thread, oldest first. */
+  of(thread: string): Message[] {
+    return [...this.active.values()].filter(({ sending }) => sending.thread === thread).map((active) => this.shown(active));
+  }
+
+  private shown({ sending, progress }: Active): Message {
+    const { id, thread, text, replyTo, extras, at, error } = sending;
+    const message = messageToSend({ ...extras, clientSeq: 0, threadId: thread, text, at, error, files: filesOf(sending), as: { id, key: id } }, this.owner.user, this.owner.device);
+    const files = sending.files.map((file, index): Attachment => ({
+      ...(message.files[index] as Attachment),
+      id: file.file.blob,
+      progress: file.file.done === null ? (progress.get(file) ?? 0) : null,
+      error,
+    }));
+    return { ...message, replyTo, files };
+  }
+
+  private tell(active: Active): void {
+    if (this.active.has(active.sending.id)) this.owner.changed(this.shown(active));
+  }
+
+  /** Keeps how far it is. If that fails, some of it is uploaded again after a restart. */
+  private async save({ sending, sealed }: Active): Promise<void> {
+    if (sealed.size === 0 && this.active.has(sending.id)) await this.store.save(sending).catch(() => undefined);
+  }
+
+  /** One try; rejects where another may do better. */
+  private work(active: Active): Promise<void> {
+    const { sending, stop } = active;
+    const size = sending.files.reduce((sum, { file }) => sum + file.size, 0);
+    return (size < LARGE ? this.small : this.large).take(async () => {
+      if (stop.signal.aborted || sending.error !== null || !this.active.has(sending.id)) return;
+      try {
+        for (const file of sending.files) for (const part of partsOf(file)) await this.upload(active, file, part);
+        // From here on the outbox has it.
+        this.active.delete(sending.id);
+        await this.owner.ready(sending, filesOf(sending));
+      } catch (error) {
+        if (stop.signal.aborted) return;
+        this.active.set(sending.id, active);
+        const { code } = failureOf(error);
+        // A store that is full is for people to look into.
+        if (isRetryable(error) && code !== "storage_full") throw error;
+        sending.error = code;
+        await this.save(active);
+        this.tell(active);
+      }
+    });
+  }
+
+  private async upload(active: Active, file: SendingFile, part: Part): Promise<void> {
+    if (part.key === undefined && !this.owner.isReadable(active.sending.thread)) throw new MessengerError("The conversation is encrypted", { code: "kind_changed" });
+    if (part.done !== null && Date.now() - part.done < KEPT_MS) return;
+    if (part.done !== null) part.asset = part.done = null;
+    const blob = active.sealed.get(part.blob) ?? (await this.store.blob(part.blob));
+    if (blob === undefined) throw new MessengerError("The file is no longer available", { code: "unreadable_file" });
+    const source = { size: blob.size, bytes: (from: number, to: number) => Promise.resolve(blob.slice(from, to)) };
+    part.asset = await upload(this.api, source, metadataOf(file, part), {
+      id: part.asset ?? undefined,
+      signal: active.stop.signal,
+      onBegin: (id) => {
+        part.asset = id;
+        return this.save(active);
+      },
+      onProgress: (sent) => {
+        if (part !== file.file) return;
+        active.progress.set(file, sent / source.size);
+        this.tell(active);
+      },
+    });
+    part.done = Date.now();
+    await this.save(active);
+  }
+
+  /** Tries at once, as when a connection stands again. */
+  run(): void {
+    for (const { retry } of this.active.values()) retry.start();
+  }
+
+  /** Goes on with one that failed. */
+  async resend(id: string): Promise<void> {
+    const active = this.active.get(id);
+    if (active === undefined) return;
+    active.sending.error = null;
+    await this.save(active);
+    this.tell(active);
+    active.retry.start();
+  }
+
+  /** A message to be uploaded again from the copies of its files; null if one is not here any more. */
+  again({ threadId: thread, text, replyTo, files = [], ...rest }: Outgoing, copies: ReadonlyMap<string, Copy>): Sending | null {
+    const partOf = ({ id, key, size, type }: StoredFile): Part | null => {
+      const copy = copies.get(id);
+      return copy === undefined ? null : { blob: copy.blob, ...(key === undefined ? {} : { key }), size, type, asset: null, done: null };
+    };
+    const again: SendingFile[] = [];
+    for (const { id, key, size, type, thumbnail, ...about } of files) {
+      const file = partOf({ id, size, type, ...(key === undefined ? {} : { key }) });
+      const small = thumbnail === undefined ? null : partOf(thumbnail);
+      if (file === null || (small === null && thumbnail !== undefined)) return null;
+      again.push({ file, thumbnail: small, about });
+    }
+    const id = this.freshId();
+    return { id, call: id, thread, text, replyTo: replyTo ?? null, extras: extrasOf(rest), ttl: this.owner.ttl(thread), at: Date.now(), files: again, error: null };
+  }
+
+  /** It follows those of all messages that are queued. */
+  private freshId(): string {
+    this.last = Math.max(Date.now(), this.last + 1);
+    return `~${pendingId(this.last)}`;
+  }
+
+  async discard(id: string): Promise<void> {
+    const active = this.active.get(id);
+    if (active === undefined) return;
+    this.active.delete(id);
+    active.stop.abort();
+    active.retry.close();
+    this.owner.gone(active.sending.thread, id);
+    await this.store.drop(active.sending);
+    for (const { asset } of active.sending.files.flatMap(partsOf)) {
+      // What is left goes by itself after a day.
+      if (asset !== null) giveUpUpload(this.api, asset).catch(() => undefined);
+    }
+  }
+
+  /** A file of a message that is not uploaded yet, and what was chosen, if that was since this engine began. */
+  find(id: string, file: string, isThumbnail: boolean): { part: Part; blob: Blob | undefined } | undefined {
+    const active = this.active.get(id);
+    const found = active?.sending.files.find((other) => other.file.blob === file);
+    const part = isThumbnail ? found?.thumbnail : found?.file;
+    return part == null ? undefined : { part, blob: active?.chosen.get(part.blob) };
+  }
+
+  close(): void {
+    for (const { retry, stop } of this.active.values()) {
+      retry.close();
+      stop.abort();
+    }
+    this.active.clear();
+  }
+}
+
+/** The blobs of a message that was uploaded, as copies of its files. */
+export function copiesOf({ thread, files }: Sending): Copy[] {
+  return files.flatMap(partsOf).map(({ asset, blob, size }) => ({ asset: asset ?? "", blob, size, used: Date.now(), thread, message: "" }));
+}

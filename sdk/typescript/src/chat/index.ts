@@ -1,0 +1,15 @@
+/** Observable stores for a chat UI, independent of any framework. */
+export { Chat, type SendOptions } from "./chat.js";
+export { createChat, type ChatOptions, type EncryptionModule } from "./create.js";
+export { failureOf, rejectionOf } from "./failure.js";
+export { dataUrl, isClear, photo, small, square, withImage } from "./files/pixels.js";
+export { Turns } from "./files/turns.js";
+export type { TokenFunction, TokenRequest } from "./identity.js";
+export * from "./model.js";
+export { mediaStore, repliesStore } from "./stores/paged.js";
+export { place, replyCounts, rowOf, rowsOf, type Place, type Row } from "./stores/rows.js";
+export type { Store, TimelineStore } from "./stores/store.js";
+export { position, withChanges, type Timeline } from "./stores/timeline.js";
+export { CallError } from "./tabs/calls.js";
+export type { Args, BackupInfo, CallName, Calls, Command, FileToSend, ReactionInfo, RecipientInfo, Result, SafetyNumber, ThreadSettings, Version } from "./tabs/calls.js";
+export type { Failure } from "./tabs/link.js";

@@ -1,0 +1,70 @@
+// What remains of deleted messages: the ids of those that the user deleted for themselves, and the roots of deleted encrypted replies.
+//
+// Owns: their ids, erasing their local copies, and applying the deletions made on other devices.
+// Must not know: how a store keeps a message.
+// Invariant: a thread's `erased` count advances only after the copies are erased, so a crash repeats the work.
+
+import { deletedSince } from "../../messages/deletions.js";
+import type { Notes } from "../../messages/marked.js";
+import type { Engine } from "../engine.js";
+
+const HIDDEN = "hidden_messages";
+const ROOTS = "deleted_replies";
+/** Beyond this, the oldest deleted replies are displayed as deleted messages of the conversation. */
+const ROOTS_MAX = 5000;
+/** Messages that are searched for one to display in the conversation list. */
+const PREVIEW_DEPTH = 150;
+
+export class HiddenMessages {
+  private ids = new Set<string>();
+  private roots = new Map<string, string>();
+  readonly notes: Notes = {
+    isSparse: true,
+    get: (id) => this.roots.get(id),
+    set: (ids, root) => {
+      for (const id of ids) this.roots.set(id, root);
+      return this.engine.database.setValue(ROOTS, [...this.roots].slice(-ROOTS_MAX));
+    },
+  };
+
+  constructor(private readonly engine: Engine) {}
+
+  async load(): Promise<void> {
+    this.ids = new Set(await this.engine.database.value<string[]>(HIDDEN));
+    this.roots = new Map(await this.engine.database.value<[string, string][]>(ROOTS));
+  }
+
+  has(id: string): boolean {
+    return this.ids.has(id);
+  }
+
+  /** Hides messages that the server has already recorded as deleted for this user. */
+  async erase(thread: string, ids: readonly string[]): Promise<void> {
+    const { engine } = this;
+    for (const id of ids) this.ids.add(id);
+    await engine.database.setValue(HIDDEN, [...this.ids]);
+    for (const id of ids) await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
+  }
+
+  /** If a thread's last message is hidden, displays the one before it in the list. */
+  async replacePreview(thread: string): Promise<void> {
+    const { engine } = this;
+    const last = engine.thread(thread).last?.id ?? "";
+    if (!this.has(last)) return;
+    const kept = (await engine.contents.history(thread, PREVIEW_DEPTH)).findLast(({ id }) => !this.has(id));
+    if (engine.thread(thread).last?.id === last) engine.set({ ...engine.thread(thread), last: kept === undefined ? null : engine.shown(kept) });
+  }
+
+  /** Applies the deletions that the threads' settings report and this device has not applied. */
+  async sync(): Promise<void> {
+    const { engine } = this;
+    for (const { id, left, erased = 0, deletedForMe = 0 } of [...engine.threads.values()]) {
+      if (left || erased >= deletedForMe) continue;
+      for await (const page of deletedSince(engine.api, id, erased, deletedForMe)) {
+        await this.erase(id, page.message_ids);
+        engine.set({ ...engine.thread(id), erased: page.count });
+        await engine.save();
+      }
+    }
+  }
+}

@@ -1,0 +1,163 @@
+// Channels, mentions, followed reply threads and hidden messages through the engine, with a scripted server.
+
+import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
+import { MessengerError, SendFields, type Api, type FullEncryption, type KeptMessage, type LiveFrame } from "../../index.js";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { may } from "../model.js";
+import { Database } from "../storage/database.js";
+import { Engine } from "../engine.js";
+import { syncReplyThread } from "../threads/followed.js";
+import { handlersOf, type Device } from "../tabs/handlers.js";
+import { withMarks } from "./marks.js";
+import { storesOf } from "../storage/stores.js";
+import { summaryOf, threadOf } from "../threads/threads.js";
+
+const AT = "2026-01-01T00:00:00Z";
+const NOTHING = { messages: [], removed: [], recover: false };
+const SETTINGS = { muted_until: null, state: "accepted" };
+const idOf = (number: number): string => String(number).padStart(26, "0");
+const participant = (user_id: string, role = "member"): object => ({ user_id, role, joined_at: AT });
+
+const wireThread = (id: string, more: object): Parameters<typeof threadOf>[0] =>
+  ({ id, type: "GROUP", participants: [participant("me"), participant("ann", "admin"), participant("ben")], created_at: AT, updated_at: AT, last_seq: 0, last_msg_id: null, me: SETTINGS, ...more }) as never;
+const CHANNEL = { type: "CHANNEL", encryption: "server", member_count: 5000, channel: { visibility: "public", archived: false } };
+
+const msg = (number: number, more: object = {}): object => ({
+  t: "msg", id: idOf(number), thread_id: "town", seq: number, sender_id: "ben", sender_device_id: "pc", client_seq: number, created_at: AT, content: `text ${number}`, ciphertext: null,
+  edited_at: null, expires_at: null, reply_to_msg_id: null, deleted: false, attachments: [], reactions: [], ...more,
+});
+
+const engines: Engine[] = [];
+
+/** Starts the device on what it has stored. It knows the channel `town` and the encrypted group `secret`. */
+async function start() {
+  const none = (): Promise<never[]> => Promise.resolve([]);
+  const keep = { latest: none, waiting: none, history: none, unverifiedDevices: none, pinEncryption: () => Promise.resolve("server"), takeMessages: () => Promise.resolve(NOTHING), close: none };
+  const get = vi.fn<(path: string) => Promise<unknown>>((path) => (path === "/v1/users" ? Promise.resolve({ users: [] }) : Promise.reject(new Error("offline"))));
+  const database = await Database.open("messenger.test");
+  const kinds = { isReadable: (id: string) => engine.threads.get(id)?.readable === true, threads: () => [...engine.threads.values()], sawEncrypted: vi.fn(), sawContent: vi.fn() };
+  const stores = storesOf(keep as unknown as FullEncryption, kinds, database.name, vi.fn());
+  const engine: Engine = new Engine("me", "phone", { get } as unknown as Api, database, stores, () => undefined);
+  engines.push(engine);
+  await engine.load(await database.known());
+  for (const wire of [wireThread("town", CHANNEL), wireThread("secret", { rules: { mention_all: "admins" } })]) if (!engine.threads.has(wire.id)) engine.set(threadOf(wire, undefined));
+  const take = (frame: object): Promise<void> => engine.take(frame as LiveFrame);
+  return { engine, get, take, calls: handlersOf(engine, {} as Device, stores), town: () => engine.thread("town") };
+}
+
+beforeEach(() => {
+  vi.stubGlobal("window", globalThis);
+  vi.stubGlobal("indexedDB", new IDBFactory());
+  vi.stubGlobal("IDBKeyRange", IDBKeyRange);
+});
+afterEach(async () => {
+  for (const engine of engines.splice(0)) await engine.close();
+  vi.unstubAllGlobals();
+});
+
+test("a large channel counts its members without listing them, and follows roles and rules", async () => {
+  const { take, town } = await start();
+  const frame = (seq: number, more: object): object => ({ t: "thread", thread_id: "town", seq, at: AT, by: "ann", ...more });
+  const joined = frame(1, { op: "participant_added", participant: participant("cy") });
+  await take(joined);
+  await take(joined);
+  expect([town().channel?.count, town().members.length, town().notes]).toEqual([5001, 3, []]);
+  await take(frame(2, { op: "updated", rules: { post: "admins" } }));
+  expect(may(town(), "me", "post")).toBe(false);
+  await take(frame(3, { op: "updated", participant: participant("me", "admin") }));
+  expect(may(town(), "me", "post")).toBe(true);
+  await take(frame(4, { op: "updated", channel: { visibility: "private", archived: true } }));
+  expect([town().channel, may(town(), "me", "post")]).toEqual([{ public: false, archived: true, count: 5001 }, false]);
+});
+
+test("a server cannot hide a new recipient by presenting an encrypted group as a channel", async () => {
+  const { engine } = await start();
+  const before = engine.thread("secret");
+  engine.set(threadOf(wireThread("secret", { ...CHANNEL, participants: [...["me", "ann", "ben", "spy"].map((user) => participant(user))] }), before));
+  expect(engine.thread("secret")).toMatchObject({ channel: undefined, readable: false, notes: [{ kind: "added", who: "spy" }] });
+});
+
+test("@all in an encrypted group counts only if the rules allow its sender", async () => {
+  const { engine } = await start();
+  const from = (senderId: string): KeptMessage => ({ id: idOf(1), threadId: "secret", senderId, kind: "encrypted", text: "@all", mentionAll: true, createdAt: AT, reactions: [] }) as never;
+  expect(["ann", "ben"].map((sender) => engine.shown(from(sender)).mentionAll)).toEqual([true, false]);
+});
+
+test("a mention is marked until it is read, and replies are unread only in followed threads", async () => {
+  const { engine, get, take, town } = await start();
+  await take(msg(1, { mentions: ["me"] }));
+  await take(msg(2, { root_id: idOf(1), reply_number: 1 }));
+  expect([town().unread, town().mentioned, town().followed]).toEqual([1, true, undefined]);
+  expect(get.mock.calls.filter(([path]) => path.includes("reply-thread"))).toEqual([]);
+  await engine.read("town", idOf(1));
+  expect([town().unread, town().mentioned]).toEqual([0, false]);
+
+  for (const frame of [msg(3, { root_id: idOf(1), mentions: ["me"] }), msg(4, { root_id: idOf(1) }), msg(4, { root_id: idOf(1) })]) await take(frame);
+  expect([town().unread, town().mentioned, town().followed?.[idOf(1)]]).toEqual([0, true, { unread: 2, mentions: 1, read: "", last: idOf(4) }]);
+  await take({ t: "reply_thread", thread_id: "town", root_id: idOf(1), following: true, last_read_id: idOf(4), unread_count: 0, unread_mentions: 0 });
+  expect([town().mentioned, town().followed?.[idOf(1)]?.unread]).toEqual([false, 0]);
+});
+
+test("a mention under a root that the user cannot see is marked until the conversation is read", async () => {
+  const { engine, get, take, town } = await start();
+  get.mockImplementation((path) => (path === "/v1/users" ? Promise.resolve({ users: [] }) : Promise.reject(new MessengerError("Forbidden", { status: 403, code: "forbidden" }))));
+  await take(msg(2, { root_id: idOf(1), mentions: ["me"] }));
+  await vi.waitFor(() => expect(town().followed).toEqual({}));
+  expect([town().unread, town().mentioned]).toEqual([0, true]);
+  await engine.read("town", idOf(2));
+  expect(town().mentioned).toBe(false);
+
+  const summary = wireThread("town", { ...CHANNEL, last_msg_id: idOf(3), last_read_msg_id: idOf(2), unread_count: 0, unread_mentions: 1 });
+  engine.set(summaryOf(summary as never, town()));
+  expect(town().mentioned).toBe(true);
+  await take({ t: "reply_thread", thread_id: "town", root_id: idOf(2), following: true, last_reply_id: idOf(3), unread_count: 1, unread_mentions: 1 });
+  await take({ t: "reply_thread", thread_id: "town", root_id: idOf(2), following: true, last_read_id: idOf(3), unread_count: 0, unread_mentions: 0 });
+  expect(town().mentioned).toBe(false);
+});
+
+test("a late response does not undo following a reply thread", async () => {
+  const { engine, get, take, town } = await start();
+  const state = { thread_id: "town", root_id: idOf(1), following: false, unread_count: 0, unread_mentions: 0 };
+  get.mockImplementationOnce(() => Promise.resolve().then(() => take({ t: "reply_thread", ...state, following: true })).then(() => state));
+  await syncReplyThread(engine, idOf(1));
+  expect(town().followed).toHaveProperty(idOf(1));
+  get.mockResolvedValueOnce(state);
+  await syncReplyThread(engine, idOf(1));
+  expect(town().followed).toEqual({});
+});
+
+test("a late response does not undo the user's removal", async () => {
+  const { take, town } = await start();
+  await take({ t: "thread", thread_id: "town", seq: 1, at: AT, by: "ann", op: "participant_removed", user_id: "me" });
+  expect([0, 2].map((last_seq) => threadOf(wireThread("town", { ...CHANNEL, last_seq }), town()).left)).toEqual([true, false]);
+});
+
+test("a message that another device deleted for this user is erased, and stays hidden after a restart", async () => {
+  const first = await start();
+  for (const number of [1, 2]) await first.take(msg(number));
+  first.get.mockResolvedValue({ message_ids: [idOf(2)], count: 1, users: [] });
+  await first.take({ t: "me", thread_id: "town", ...SETTINGS, deleted_for_me: 1 });
+  await vi.waitFor(() => expect(first.town().erased).toBe(1));
+  await first.engine.close();
+
+  const { engine, town } = await start();
+  expect(town().last?.text).toBe("text 1");
+  expect((await engine.keep.history("town", 10)).map((kept) => [kept.text, engine.shown(kept).hidden])).toEqual([["text 1", undefined], ["", true]]);
+});
+
+test("a deleted encrypted reply keeps its root, and the server cannot give a message one", async () => {
+  let stored = { id: idOf(2), threadId: "secret", kind: "encrypted", text: "\u2063hello", replyTo: idOf(1) };
+  const keep = { history: () => Promise.resolve([stored]), take: () => Promise.resolve({ ...NOTHING, messages: [stored] }) } as unknown as FullEncryption;
+  const database = await Database.open("messenger.marks");
+  const marks = await withMarks(keep, new SendFields(), database);
+  expect((await marks.take({ t: "msg", id: idOf(2), thread_id: "secret", root_id: idOf(9) })).messages).toMatchObject([{ text: "hello", rootId: idOf(1) }]);
+  await marks.take({ t: "del", id: idOf(2), thread_id: "secret" });
+  stored = { ...stored, kind: "deleted", text: "" };
+  expect(await (await withMarks(keep, new SendFields(), database)).history("secret", 1)).toMatchObject([{ rootId: idOf(1) }]);
+  database.close();
+});
+
+test("a page cannot send the account's token outside the API", async () => {
+  const { calls } = await start();
+  await expect(calls.request({ method: "GET", path: "@example.org/v1/" })).rejects.toMatchObject({ code: "invalid_request" });
+});

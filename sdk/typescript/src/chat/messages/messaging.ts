@@ -1,0 +1,87 @@
+// Handles forwarding, deleting for oneself, the unread marker, reply threads and the gallery. Loaded on demand.
+//
+// Owns: their requests.
+// Must not know: how they are displayed.
+// Invariants: a file that is forwarded from or to an encrypted thread is uploaded again, so no file key leaves its thread; the gallery of an
+// encrypted thread sends no request.
+
+import { isSaid, type Message } from "../model.js";
+import { CallError, type FileToSend, type Handlers } from "../tabs/calls.js";
+import type { Engine } from "../engine.js";
+import { syncReplyThread } from "../threads/followed.js";
+import type { MessagingCall } from "../tabs/handlers.js";
+import type { Sends } from "./sends.js";
+import { withSettings } from "../threads/threads.js";
+import type { HistoryFilter } from "../../messages/cleartext.js";
+
+const PAGE = 100;
+/** Stored messages that one page of an encrypted thread's gallery examines. */
+const SCANNED = 1000;
+
+export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, MessagingCall> {
+  const { api, contents, isReadable, pending } = engine;
+
+  /** Stores one page of the server's filtered history, and returns it oldest first. */
+  async function filtered(thread: string, filter: HistoryFilter, cursor: string | null): Promise<{ messages: Message[]; cursor: string | null }> {
+    const query = { page_size: PAGE, ...(cursor === null ? filter : { cursor }) };
+    const page = await api.get("/v1/threads/{thread_id}/messages", { path: { thread_id: thread }, query });
+    const messages = (await engine.takeFetched(thread, page.messages)).map((kept) => engine.shown(kept)).sort((a, b) => (a.id < b.id ? -1 : 1));
+    engine.people.want(messages.map(({ sender }) => sender));
+    return { messages, cursor: page.next_cursor };
+  }
+
+  async function copiesOf({ thread, id: message, files }: Message): Promise<FileToSend[]> {
+    const store = await engine.files();
+    const copies: FileToSend[] = [];
+    for (const { id, name, type, width, height, duration, voice, waveform, preview, hasThumbnail } of files) {
+      const blob = await store.file({ thread, message, id, thumbnail: false });
+      const thumbnail = hasThumbnail ? await store.file({ thread, message, id, thumbnail: true }).catch(() => null) : null;
+      copies.push({ blob, thumbnail, name, type, width, height, duration, voice, waveform, preview });
+    }
+    return copies;
+  }
+
+  return {
+    async forward({ from, id, to, key }) {
+      const kept = await contents.message(from, id);
+      const message = kept && engine.shown(kept);
+      if (message === undefined || !isSaid(message)) throw new CallError("message_deleted", "the message is no longer available");
+      await engine.prepareSend(to);
+      const { text } = message;
+      const files = kept?.files ?? [];
+      const extras = { forwarded: true };
+      if (files.length === 0 || (isReadable(from) && isReadable(to))) await sends.once({ key, thread: to, text }, () => pending.add(to, text, null, { files }, extras));
+      else await (await engine.files()).send({ thread: to, key, text, replyTo: null, files: await copiesOf(message), extras });
+      return null;
+    },
+    async deleteForMe({ thread, ids }) {
+      await api.post("/v1/threads/{thread_id}/deleted-for-me", { path: { thread_id: thread }, body: { message_ids: ids } });
+      await engine.hidden.erase(thread, ids);
+      return null;
+    },
+    async markUnread({ thread, on, onlyMarker }) {
+      const { newest, unread, markedUnread = false } = engine.thread(thread);
+      if (!on && !onlyMarker && unread > 0) await engine.read(thread, (await contents.readUpTo(thread, newest)) ?? "", newest);
+      if (on === markedUnread) return null;
+      const me = await api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { marked_unread: on } });
+      engine.set(withSettings(engine.thread(thread), me));
+      await engine.save();
+      return null;
+    },
+    async replyThread({ root, following, readUpTo }) {
+      const change = { ...(following !== undefined && { following }), ...(readUpTo !== undefined && { read_up_to_msg_id: readUpTo }) };
+      await syncReplyThread(engine, root, Object.keys(change).length === 0 ? undefined : change);
+      return null;
+    },
+    replies: ({ thread, root, cursor }) => filtered(thread, { root_id: root }, cursor),
+    async media({ thread, cursor }) {
+      const withFiles = (messages: Message[]): Message[] => messages.filter(({ files }) => files.length > 0);
+      if (isReadable(thread)) {
+        const page = await filtered(thread, { media: true }, cursor);
+        return { ...page, messages: withFiles(page.messages) };
+      }
+      const kept = await contents.history(thread, SCANNED, cursor ?? undefined);
+      return { messages: withFiles(kept.map((message) => engine.shown(message))), cursor: kept.length < SCANNED ? null : (kept[0]?.id ?? null) };
+    },
+  };
+}

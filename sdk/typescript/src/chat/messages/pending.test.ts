@@ -1,0 +1,75 @@
+import { problemOf, type FullEncryption, type KeptMessage } from "../../index.js";
+import { expect, test, vi } from "vitest";
+import { Outbox } from "./pending.js";
+
+/** An outbox whose deliveries go as `fate` says, and the texts that were sent. */
+function outboxOf(fate: (text: string) => void): { outbox: Outbox; sent: string[] } {
+  const texts: string[] = [];
+  const sent: string[] = [];
+  const keep = {
+    queue: (_thread: string, text: string) => Promise.resolve(texts.push(text) - 1),
+    deliver: async (clientSeq: number) => {
+      await Promise.resolve();
+      const text = texts[clientSeq] as string;
+      fate(text);
+      return { text } as KeptMessage;
+    },
+  };
+  const outbox = new Outbox(keep as unknown as FullEncryption, {
+    user: "me",
+    device: "d",
+    members: () => Promise.resolve([]),
+    isAbandoned: () => false,
+    queued: () => Promise.resolve(),
+    saveFailures: () => Promise.resolve(),
+    changed: () => undefined,
+    gone: () => undefined,
+    sent: ({ text }) => Promise.resolve(void sent.push(text)),
+  });
+  return { outbox, sent };
+}
+
+test("a message that can't go yet holds up its own conversation alone", async () => {
+  let hasDevice = false;
+  const { outbox, sent } = outboxOf((text) => {
+    if (text === "to nobody" && !hasDevice) throw Object.assign(new Error("nobody has a device"), { retryable: true });
+  });
+  await outbox.add("new", "to nobody", null);
+  await outbox.add("new", "after it", null);
+  await outbox.add("old", "one", null);
+  await outbox.add("old", "two", null);
+  await vi.waitFor(() => expect(sent).toEqual(["one", "two"]));
+
+  hasDevice = true;
+  outbox.run();
+  await vi.waitFor(() => expect(sent).toEqual(["one", "two", "to nobody", "after it"]));
+  outbox.close();
+});
+
+test("a message that will be retried says why it waits, unless the connection is lost", async () => {
+  let code = "changing";
+  const { outbox } = outboxOf(() => {
+    throw Object.assign(new Error("not now"), { code, retryable: true });
+  });
+  await outbox.add("t", "later", null);
+  await vi.waitFor(() => expect(outbox.of("t")).toMatchObject([{ outgoing: "waiting", error: "changing" }]));
+  code = "unreachable";
+  outbox.run();
+  await vi.waitFor(() => expect(outbox.of("t")).toMatchObject([{ outgoing: "waiting", error: null }]));
+  outbox.close();
+});
+
+test("a rejected message has the server's reason", async () => {
+  const problems: Record<string, object> = {
+    secret: { code: "forbidden", detail: "It contains a password." },
+    "/deploy": { code: "invalid_request", errors: [{ field: "content", message: "use /deploy@a or /deploy@b" }] },
+    late: { code: "not_a_member", detail: "not translated" },
+  };
+  const { outbox } = outboxOf((text) => {
+    throw problemOf(403, JSON.stringify(problems[text]));
+  });
+  for (const text of Object.keys(problems)) await outbox.add("t", text, null);
+  await vi.waitFor(() => expect(outbox.of("t").map(({ outgoing }) => outgoing)).toEqual(["failed", "failed", "failed"]));
+  expect(outbox.of("t").map(({ reason }) => reason)).toEqual(["It contains a password.", "use /deploy@a or /deploy@b", undefined]);
+  outbox.close();
+});

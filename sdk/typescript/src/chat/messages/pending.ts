@@ -1,0 +1,144 @@
+// The local echo of the messages in the outbox.
+//
+// Owns: how unsent messages are displayed, which of them have failed, and their lifetimes.
+// Must not know: when a message is retried.
+// Invariant: a failed message is sent again only at the user's request, also after a restart.
+
+import type { KeptMessage, MessageFile, QueuedMessage } from "../../encryption/types.js";
+import { isRetryable } from "../../errors.js";
+import type { Engine } from "../engine.js";
+import { failureOf, rejectionOf } from "../failure.js";
+import type { Extras, Message } from "../model.js";
+import { CallError } from "../tabs/calls.js";
+import { keyOf, messageToSend, writtenAt, type Outgoing } from "./messages.js";
+
+/** The error code of each failed message, by `clientSeq`. */
+const FAILURES = "failures";
+const lifetimeKey = (clientSeq: number): string => `lifetime.${clientSeq}`;
+
+/** The state of a message whose files were uploaded first. */
+export interface Uploaded {
+  files: readonly MessageFile[];
+  ttl: number;
+  as: { id: string; key: string };
+}
+
+export class Pending {
+  /** The keys of messages that were displayed before they had a number. */
+  readonly keys = new Map<string, string>();
+  readonly #waiting = new Map<number, Outgoing>();
+  #isStarted = false;
+
+  constructor(private readonly engine: Engine) {}
+
+  async load(): Promise<void> {
+    const failures = await this.engine.database.value<Record<number, string>>(FAILURES);
+    for (const queued of await this.engine.contents.waiting()) {
+      this.#waiting.set(queued.clientSeq, { ...queued, at: Math.floor(writtenAt(queued.clientSeq) / 1000), error: failures?.[queued.clientSeq] ?? null });
+    }
+  }
+
+  /** Passes the stored messages to the outbox, or retries them immediately. */
+  run(): void {
+    const { outbox } = this.engine.core;
+    if (!this.#isStarted) for (const outgoing of this.#waiting.values()) if (outgoing.error === null) outbox.add(outgoing);
+    this.#isStarted = true;
+    outbox.wake();
+  }
+
+  /** Returns the unsent messages of a thread, oldest first. */
+  of(thread: string): Message[] {
+    return [...this.#waiting.values()].filter(({ threadId }) => threadId === thread).map((outgoing) => this.#shown(outgoing));
+  }
+
+  find(thread: string, id: string): Outgoing | undefined {
+    return [...this.#waiting.values()].find((outgoing) => outgoing.threadId === thread && this.#shown(outgoing).id === id);
+  }
+
+  /** Stores a message, and returns its `clientSeq`. */
+  async add(threadId: string, text: string, replyTo: string | null, { files = [], ttl, as }: Partial<Uploaded> = {}, extras: Extras = {}): Promise<number> {
+    const { contents, device } = this.engine;
+    const options = { ...extras, ...(replyTo !== null && { replyTo }), ...(files.length > 0 && { files }) };
+    const clientSeq = await ((await contents.encryptionOf(threadId)) ?? contents.plain).queue(threadId, text, options);
+    const outgoing = { ...options, clientSeq, threadId, text, at: Date.now(), error: null, as };
+    await this.#lifetime(outgoing, ttl);
+    if (as !== undefined) this.keys.set(keyOf(device, clientSeq), as.key);
+    this.#waiting.set(clientSeq, outgoing);
+    this.resend(outgoing);
+    return clientSeq;
+  }
+
+  resend(outgoing: Outgoing): void {
+    this.#setError(outgoing, null);
+    this.run();
+    this.engine.core.outbox.add(outgoing);
+  }
+
+  /** Returns whether there was such a message. */
+  async discard(thread: string, id: string): Promise<boolean> {
+    const outgoing = this.find(thread, id);
+    if (outgoing === undefined) return false;
+    await this.engine.contents.giveUp(outgoing.clientSeq);
+    this.#forget(outgoing);
+    this.engine.gone(thread, id);
+    this.run();
+    return true;
+  }
+
+  /** Makes one attempt for the outbox. */
+  async deliver({ clientSeq }: QueuedMessage): Promise<KeptMessage | null> {
+    const { engine } = this;
+    const outgoing = this.#waiting.get(clientSeq);
+    if (outgoing === undefined) return null;
+    try {
+      const ttlSeconds = await this.#lifetime(outgoing);
+      const kept = await engine.contents.deliver({ ...outgoing, ...(ttlSeconds > 0 && { ttlSeconds }) });
+      this.#forget(outgoing);
+      if (kept === null) engine.gone(outgoing.threadId, this.#shown(outgoing).id);
+      else await engine.sent(kept);
+      return kept;
+    } catch (error) {
+      const failure = failureOf(error);
+      // A message that needs a newer cluster version must not delay the following ones until the upgrade ends.
+      if (!isRetryable(error) || failure.code === "not_activated") throw failure;
+      const thread = engine.threads.get(outgoing.threadId);
+      if (failure.code === "nobody" && thread?.group === false && thread.members.some(({ id }) => engine.people.known.get(id)?.deleted)) {
+        throw new CallError("user_deleted", "the recipient has deleted their account");
+      }
+      // The `connection` store already reports a lost connection.
+      const delay = failure.code === "offline" ? undefined : failure.code;
+      if (delay !== outgoing.delay && this.#waiting.has(clientSeq)) engine.waits(this.#shown(Object.assign(outgoing, { delay })));
+      throw error;
+    }
+  }
+
+  failed({ clientSeq }: QueuedMessage, error: unknown): void {
+    const outgoing = this.#waiting.get(clientSeq);
+    if (outgoing !== undefined) this.#setError(outgoing, failureOf(error).code, rejectionOf(error));
+  }
+
+  #setError(outgoing: Outgoing, error: string | null, reason?: string): void {
+    const isChanged = error !== outgoing.error;
+    this.engine.waits(this.#shown(Object.assign(outgoing, { error, reason, delay: undefined })));
+    if (!isChanged) return;
+    const failures = [...this.#waiting.values()].flatMap(({ clientSeq, error }) => (error === null ? [] : [[clientSeq, error]]));
+    // If this fails, the messages are tried again at the next start.
+    this.engine.database.setValue(FAILURES, Object.fromEntries(failures)).catch(() => undefined);
+  }
+
+  /** Returns a message's lifetime in seconds, or 0. The first result is stored, because all attempts must have the same body. */
+  async #lifetime(outgoing: Outgoing, ttl = this.engine.threads.get(outgoing.threadId)?.ttl ?? 0): Promise<number> {
+    const stored = await this.engine.database.value<number>(lifetimeKey(outgoing.clientSeq));
+    if (stored === undefined) await this.engine.database.setValue(lifetimeKey(outgoing.clientSeq), ttl);
+    return stored ?? ttl;
+  }
+
+  #forget({ clientSeq }: Outgoing): void {
+    this.#waiting.delete(clientSeq);
+    this.engine.database.setValue(lifetimeKey(clientSeq), undefined).catch(() => undefined);
+  }
+
+  #shown(outgoing: Outgoing): Message {
+    return messageToSend(outgoing, this.engine.user, this.engine.device);
+  }
+}

@@ -1,0 +1,59 @@
+// Sends each message once, even if its call is repeated because the tab that ran the engine was closed.
+//
+// Owns: the record of recent `send` calls.
+// Must not know: how a message is delivered.
+// Invariant: a call is recorded before its message is queued, and calls run one at a time.
+
+import type { Contents } from "../../messages/contents.js";
+import type { Millis } from "../model.js";
+import type { Database } from "../storage/database.js";
+import { writtenAt } from "./messages.js";
+
+const SENDS = "sends";
+/** Calls that are remembered, and messages that are searched for an interrupted one. A tab repeats a call within seconds. */
+const REMEMBERED = 100;
+/** The clocks of a page and its worker may be rounded differently. */
+const SLACK_MS = 1_000;
+
+interface Send {
+  key: string;
+  at: Millis;
+  /** Set once the message is known to be queued. */
+  clientSeq?: number;
+}
+
+export class Sends {
+  private last: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private readonly database: Database,
+    private readonly contents: Contents,
+    private readonly device: string,
+  ) {}
+
+  /** Calls `queue`, which returns the message's `clientSeq`, unless a call with the same key has already queued the message. */
+  once(message: { key: string; thread: string; text: string }, queue: () => Promise<number>): Promise<void> {
+    const done = this.last.then(async () => {
+      const { key, thread, text } = message;
+      const sends = (await this.database.value<Send[]>(SENDS)) ?? [];
+      const earlier = sends.find((send) => send.key === key);
+      if (earlier?.clientSeq !== undefined) return;
+      const send = earlier ?? { key, at: Date.now() };
+      const others = sends.filter((other) => other !== earlier).slice(-REMEMBERED);
+      let clientSeq: number | undefined;
+      if (earlier === undefined) await this.database.setValue(SENDS, [...others, send]);
+      else {
+        // The queue is in another store, so the engine may have stopped between the two writes.
+        const queued = (await this.contents.waiting()).filter(({ threadId }) => threadId === thread);
+        const sent = (await this.contents.history(thread, REMEMBERED)).filter(({ senderDeviceId }) => senderDeviceId === this.device);
+        const isNew = (number: number): boolean => writtenAt(number) >= (send.at - SLACK_MS) * 1000 && !others.some((other) => other.clientSeq === number);
+        clientSeq = [...queued, ...sent].find((found) => found.text === text && isNew(found.clientSeq))?.clientSeq;
+      }
+      clientSeq ??= await queue();
+      // The message is queued, so the call must not fail. A repeat would find the message.
+      await this.database.setValue(SENDS, [...others, { ...send, clientSeq }]).catch(() => undefined);
+    });
+    this.last = done.catch(() => undefined);
+    return done;
+  }
+}

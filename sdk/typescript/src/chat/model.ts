@@ -1,0 +1,359 @@
+// What the engine tells the pages, as plain data: it crosses tabs, and is what the local store holds.
+
+import type { NotificationPreferences } from "../index.js";
+
+/** Milliseconds since 1970. */
+export type Millis = number;
+
+export interface Person {
+  id: string;
+  /** What to call them: never empty. */
+  name: string;
+  username: string | null;
+  about: string | null;
+  picture: string | null;
+  /** Whether the account was deleted. */
+  deleted?: boolean;
+}
+
+/** A result of the people search. */
+export interface FoundPerson extends Person {
+  /** The number of contacts that this user shares with them; 0 if it is unknown. */
+  mutual: number;
+}
+
+export interface Presence {
+  status: "online" | "away" | "offline";
+  lastSeen: Millis | null;
+}
+
+export interface Member {
+  id: string;
+  admin: boolean;
+  joined: Millis;
+}
+
+export interface Reaction {
+  emoji: string;
+  by: string[];
+}
+
+/** A file of a message. */
+export interface Attachment {
+  /** As the cluster names it; until the message is sent an id of this device's own. */
+  id: string;
+  name: string | null;
+  /** As its sender says: not to be trusted. */
+  type: string;
+  size: number;
+  width: number | null;
+  height: number | null;
+  duration: Millis | null;
+  /** Recorded for the message, as opposed to music. */
+  voice: boolean;
+  /** Loudness, 0 to 255 each. */
+  waveform: number[] | null;
+  /** A `data:` URL of a few pixels. */
+  preview: string | null;
+  hasThumbnail: boolean;
+  /** How much of it is uploaded, 0 to 1; null once all is. */
+  progress: number | null;
+  /** Why it is not, as an error code. */
+  error: string | null;
+}
+
+/** How a message can be read: `plain` came unencrypted, `absent` was not meant for this device. */
+export type Content = "plain" | "encrypted" | "unreadable" | "absent" | "deleted" | "expired";
+
+export interface Extras {
+  /** The root of the reply thread that the message belongs to. */
+  rootId?: string;
+  forwarded?: boolean;
+}
+
+export interface Message extends Extras {
+  /** A ULID, in the thread's order. One that is still to be sent has an id that follows all of them ({@link pendingId}). */
+  id: string;
+  thread: string;
+  /** The thread's event number; 0 while it is to be sent. */
+  seq: number;
+  sender: string;
+  /** The same before and after it was sent. */
+  key: string;
+  at: Millis;
+  content: Content;
+  /** With files their caption, which may be empty. */
+  text: string;
+  files: Attachment[];
+  edited: Millis | null;
+  expires: Millis | null;
+  replyTo: string | null;
+  /** The users that it mentions by name. */
+  mentions?: readonly string[];
+  mentionAll?: boolean;
+  /** The user deleted it for themselves. It is not displayed. */
+  hidden?: boolean;
+  reactions: Reaction[];
+  /** Own ones that are not in the thread yet. */
+  outgoing: "waiting" | "failed" | null;
+  /** Why it failed, as an error code. For a waiting message, why it is delayed: `nobody` means that no recipient has a device yet. */
+  error: string | null;
+  /** The server's explanation of why it rejected the message. Display it only in a readable thread. */
+  reason?: string | undefined;
+}
+
+/** A range of a message's text, in UTF-16 code units. */
+export interface Highlight {
+  start: number;
+  end: number;
+}
+
+/** A message that matches a search. */
+export interface Hit {
+  message: Message;
+  highlights: Highlight[];
+}
+
+/** The kind of a thread, as the API names it: end-to-end encrypted, or readable by the server. */
+export type Kind = "e2e" | "server";
+
+/** How far somebody got: message ids. */
+export interface Mark {
+  delivered: string;
+  read: string;
+}
+
+/** Something that happened to a group. */
+export interface Note {
+  /** The thread's event number. One event may leave two notes. */
+  seq: number;
+  at: Millis;
+  kind: "added" | "removed" | "title" | "about" | "picture" | "admin" | "dismissed" | "rules";
+  /** The user who made the change, or empty if no frame announced it. Users who add or remove themselves join or leave. */
+  by: string;
+  /** Whom it is about. */
+  who: string;
+  /** The new title, or the address of the new picture; empty if there is none now. */
+  title: string;
+  /** For a change that no frame announced: the time of the newest message when it was detected. */
+  after?: Millis;
+}
+
+export interface Channel {
+  /** Whether anyone can find and join it. */
+  public: boolean;
+  /** The number of members. `Thread.members` lists only this user and some admins. */
+  count: number;
+  /** An archived channel is read-only. */
+  archived: boolean;
+}
+
+/** The state of a reply thread that this user follows. */
+export interface Followed {
+  unread: number;
+  /** How many unread replies mention this user. */
+  mentions: number;
+  /** The last reply that was read. */
+  read: string;
+  /** The newest reply that is counted. */
+  last: string;
+}
+
+export type Action = "post" | "add_members" | "pin" | "edit_details" | "mention_all";
+
+export interface Thread {
+  id: string;
+  /** Also set for a channel. */
+  group: boolean;
+  channel?: Channel | undefined;
+  /** Who may do what, as the API reports it. Use {@link may}. */
+  rules?: Partial<Record<Action, string>> | undefined;
+  /** An unread message mentions this user. */
+  mentioned?: boolean;
+  /** A reply under a root that this user cannot see mentions them, until the conversation is read up to this message. */
+  orphanMention?: string;
+  /** The followed reply threads, by root. */
+  followed?: Record<string, Followed>;
+  /** The user marked the thread as unread. */
+  markedUnread?: boolean;
+  /** Whether the server can read the messages. Absent if the thread was stored by an earlier release, which means that it is encrypted. */
+  readable?: boolean;
+  /** The server has presented the thread both as encrypted and as readable. It is treated as encrypted. */
+  disputed?: boolean;
+  title: string | null;
+  about: string | null;
+  /** The address of a group's picture. */
+  picture: string | null;
+  members: Member[];
+  /** Absent if the thread was stored by an earlier release. */
+  created?: Millis;
+  /** When something last happened. */
+  active: Millis;
+  last: Message | null;
+  /** The newest message that was heard of. */
+  newest: string;
+  unread: number;
+  /** Up to where this user has read. */
+  read: string;
+  /** The newest displayed message, if `read` was held back before a message that may still be recovered. */
+  seen?: string;
+  marks: Record<string, Mark>;
+  mutedUntil: Millis | null;
+  archived: boolean;
+  favourite: boolean;
+  hidden: boolean;
+  state: "accepted" | "requested" | "declined";
+  /** This user is no longer in it. */
+  left: boolean;
+  pins: string[];
+  /** What this device heard of in a group, oldest first. */
+  notes: Note[];
+  /** What was typed and not sent. */
+  draft: string;
+  /** The same for replies, by the id of their root. */
+  replyDrafts?: Record<string, string>;
+  /** Seconds after which what is written here disappears; 0 = never. */
+  ttl: number;
+}
+
+/** The draft of a thread, or of a reply under `root`. */
+export function draftOf(thread: Thread, root: string | undefined): string {
+  return root === undefined ? thread.draft : (thread.replyDrafts?.[root] ?? "");
+}
+
+/** A device of this person that asks for messages. */
+export interface AskingDevice {
+  device: string;
+  /** As `Firefox`. */
+  type: string | null;
+  /** As `Linux`. */
+  platform: string | null;
+}
+
+/** A device of this user that receives their messages, but was neither linked nor approved. The server supplies its description. */
+export interface UnverifiedDevice extends AskingDevice {
+  /** The name of the app or the API key. */
+  name: string | null;
+  signedIn: Millis | null;
+}
+
+/**
+ * What this device is told of earlier messages: it is `new` and may get them; there is a `backup` that it can't open; another
+ * backup has `replaced` its own, or its own was `ended`; or there is none after some days of use, and one is `suggested`.
+ */
+export type Offer = "new" | "backup" | "replaced" | "ended" | "suggested" | null;
+
+/**
+ * How long the browser keeps this device's messages: permanently (`durable`), until it needs the space or the site is unused (`evictable`),
+ * until a `private` window closes, or until the page closes, because it has only `memory` or the page is `insecure` (plain HTTP).
+ */
+export type Durability = "durable" | "evictable" | "private" | "memory" | "insecure";
+
+/**
+ * The chat reconnects by itself while it is `offline`. It waits for `Chat.resume` after another client with the same device id has
+ * `replaced` it, or the server has `refused` it.
+ */
+export type Connection = "connecting" | "online" | "offline" | "replaced" | "refused";
+
+export interface Snapshot {
+  me: Person;
+  device: string;
+  connection: Connection;
+  durability: Durability;
+  /** The users that this user has blocked. */
+  blocks: string[];
+  threads: Thread[];
+  people: Person[];
+  presence: [string, Presence][];
+  offer: Offer;
+  asking: AskingDevice[];
+  unverified: UnverifiedDevice[];
+  keyNews: KeyNews[];
+}
+
+/** Something new about somebody's keys. */
+export interface KeyNews {
+  kind: "new_device" | "new_keys" | "gone" | "not_believed" | "joined" | "resend_held";
+  user: string;
+  device: string;
+  at: Millis;
+}
+
+export type Change =
+  /** What was known when this device was last open, for as long as the engine starts. */
+  | { t: "known"; me: Person; threads: Thread[]; people: Person[] }
+  | { t: "connection"; state: Connection }
+  | { t: "thread"; thread: Thread }
+  /** A frame changed something about a thread that pages request themselves, such as a channel's members. */
+  | { t: "event"; thread: string; op: string }
+  | { t: "message"; message: Message }
+  | { t: "message_gone"; thread: string; id: string }
+  | { t: "person"; person: Person }
+  | { t: "presence"; user: string; presence: Presence }
+  | { t: "typing"; thread: string; user: string; until: Millis }
+  /** All warnings that were not dismissed: the latest for each device. */
+  | { t: "keys"; news: KeyNews[] }
+  | { t: "offer"; offer: Offer }
+  | { t: "durability"; durability: Durability }
+  | { t: "blocks"; users: string[] }
+  | { t: "asking"; devices: AskingDevice[] }
+  | { t: "unverified"; devices: UnverifiedDevice[] }
+  /** Earlier messages came: what pages have of conversations is old. */
+  | { t: "restored" }
+  | { t: "imported"; thread: string }
+  /** What this person wants to be notified of. */
+  | { t: "wanted"; wanted: NotificationPreferences }
+  | { t: "signed_out"; reason: string };
+
+/** The id of a message that is still to be sent: `~` follows every character of a ULID. */
+export function pendingId(number: number): string {
+  return `~${number.toString(36).padStart(11, "0")}`;
+}
+
+export function isPending(id: string): boolean {
+  return id.startsWith("~");
+}
+
+/** Whether there is something to read, hear or look at. */
+export function isSaid({ content }: Message): boolean {
+  return content === "plain" || content === "encrypted";
+}
+
+/** Whether a user joined a group after its creation. Messages from before then are not available to that user. */
+export function joinedLate({ group, channel, members, created }: Thread, user: string | undefined): boolean {
+  const joined = members.find((member) => member.id === user)?.joined;
+  return group && channel === undefined && joined !== undefined && joined > (created ?? Math.min(...members.map((member) => member.joined)));
+}
+
+/** Whether the thread's rules allow a user to do something. The server enforces them. */
+export function may({ group, channel, rules, members }: Thread, user: string | undefined, action: Action): boolean {
+  if (channel?.archived) return false;
+  const isForAdmins = group && (rules?.[action] ?? (action === "add_members" || action === "edit_details" ? "admins" : "everyone")) === "admins";
+  return !isForAdmins || members.some(({ id, admin }) => id === user && admin);
+}
+
+/** When a user joined a channel; 0 in any other thread. The earlier history of a channel is never unread. */
+export function unreadSince({ channel, members }: Thread, user: string | undefined): Millis {
+  return (channel && members.find(({ id }) => id === user)?.joined) ?? 0;
+}
+
+export function unreadReplies(thread: Thread | undefined): number {
+  return Object.values(thread?.followed ?? {}).reduce((sum, { unread }) => sum + unread, 0);
+}
+
+export function isMentioned({ sender, mentions, mentionAll }: Message, user: string | undefined): boolean {
+  return sender !== user && (mentionAll === true || mentions?.includes(user ?? "") === true);
+}
+
+/** The other user of a direct conversation. */
+export function partnerOf({ group, members }: Thread, user: string | undefined): string | null {
+  return group ? null : ((members.find(({ id }) => id !== user) ?? members[0])?.id ?? null);
+}
+
+export function isMuted({ mutedUntil }: Thread): boolean {
+  return mutedUntil !== null && mutedUntil > Date.now();
+}
+
+export function isUnread(thread: Thread): boolean {
+  return thread.unread > 0 || thread.markedUnread === true || unreadReplies(thread) > 0;
+}

@@ -1,0 +1,80 @@
+// The local store of an account for what the cluster knows anyway: threads and people. Messages are in the encryption's own.
+
+import type { Member, Millis, Person, Thread } from "../model.js";
+import type { Hole } from "../messages/holes.js";
+import { rowsIn, type Databases, type Tables } from "../../storage/tables.js";
+
+export interface StoredThread extends Thread {
+  /** Where messages may be missing on this device. */
+  holes: Hole[];
+  /** When messages of it disappear. */
+  expiring: Record<string, Millis>;
+  /** The cluster may not know yet how far this user has read. */
+  isReadUntold?: boolean;
+  /** How many displayed messages follow the read marker, which stays before a message that may still be recovered. */
+  held?: number;
+  /** The conversation has an unread mention until this message is read. */
+  mentionedUntil?: string;
+  /** How many messages the user has deleted for themselves, and how many of those this device has erased. */
+  deletedForMe?: number;
+  erased?: number;
+  /** The memberships that this device has ended, until a frame or a response confirms it. */
+  ended?: (Member & { isOwn: boolean })[];
+  /** The newest event that was heard of. */
+  seq: number;
+}
+
+export type StoreName = "threads" | "people" | "values";
+
+export interface Stores {
+  threads: StoredThread;
+  people: Person;
+}
+
+/** All that it holds of threads and people. */
+export interface Known {
+  threads: StoredThread[];
+  people: Person[];
+}
+
+/** Deletes the databases of an account. Its encrypted store is separate. */
+export async function deleteDatabases(databases: Databases, account: string): Promise<void> {
+  await Promise.all(["", ".files", ".pictures", ".readable"].map((part) => databases.delete(`messenger.${account}${part}`)));
+}
+
+export class Database {
+  readonly tables: Tables<StoreName>;
+
+  constructor(
+    private readonly databases: Databases,
+    readonly account: string,
+  ) {
+    this.tables = this.open("", { threads: "id", people: "id", values: null });
+  }
+
+  /** Opens one of the account's databases by the suffix of its name. */
+  readonly open: Databases["open"] = (suffix, schema) => this.databases.open(`messenger.${this.account}${suffix}`, schema);
+
+  async value<T>(key: string): Promise<T | undefined> {
+    return (await this.tables.get<T>("values", [key]))[0];
+  }
+
+  /** `undefined` deletes the value. */
+  setValue(key: string, value: unknown): Promise<void> {
+    return this.tables.write([["values", key, value]]);
+  }
+
+  async known(): Promise<Known> {
+    const [threads, people] = await Promise.all([rowsIn<StoredThread>(this.tables, "threads"), rowsIn<Person>(this.tables, "people")]);
+    // Earlier releases stored threads without notes and pictures.
+    return { threads: threads.map((thread) => Object.assign({ notes: [], picture: null }, thread)), people };
+  }
+
+  put<N extends keyof Stores>(store: N, rows: readonly Stores[N][]): Promise<void> {
+    return this.tables.write(rows.map((row) => [store, row.id, row]));
+  }
+
+  close(): void {
+    this.tables.close();
+  }
+}

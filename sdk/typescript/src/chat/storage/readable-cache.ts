@@ -1,0 +1,73 @@
+// This device's copy of the messages in server-readable threads.
+//
+// Owns: merging pages, responses and frames, which can arrive in any order.
+// Must not know: how messages are sent.
+// Invariant: an outdated response never undoes an edit or a deletion.
+
+import type { KeptMessage } from "../../encryption/types.js";
+import { apply, hasLaterEdit, isGone, type ChangeFrame, type ClearText, type PlainCache, type Queued } from "../../messages/cleartext.js";
+import { rowsIn, type RowChange, type Tables } from "../../storage/tables.js";
+import { Turns } from "../files/turns.js";
+import { END } from "../messages/holes.js";
+import type { Database } from "./database.js";
+
+/** Changes of unknown messages that are remembered. Only pages that are in flight can be older than they are. */
+const EARLY_MAX = 1000;
+
+const keyOf = ({ threadId, id }: KeptMessage): [string, string] => [threadId, id];
+const rowOf = (message: KeptMessage): RowChange<"messages"> => ["messages", keyOf(message), message];
+
+export class ReadableCache implements PlainCache {
+  /** `values` holds the unsent messages, so that they are deleted with the cache. */
+  readonly tables: Tables<"messages" | "queue" | "values">;
+  readonly #writers = new Turns(1);
+  /** Changes that arrived before their message was stored, oldest first. */
+  #early: ChangeFrame[] = [];
+
+  constructor(database: Database) {
+    this.tables = database.open(".readable", { messages: null, queue: "clientSeq", values: null });
+  }
+
+  /** Moves the unsent messages of earlier releases to the outbox. They keep their numbers, so the server recognizes a repeated send. */
+  async migrateQueue(plain: ClearText): Promise<void> {
+    for (const queued of await rowsIn<Queued>(this.tables, "queue")) {
+      await plain.put(queued);
+      await this.tables.write([["queue", queued.clientSeq]], true);
+    }
+  }
+
+  async store(messages: readonly KeptMessage[], isResponse = false): Promise<KeptMessage[]> {
+    if (messages.length === 0) return [];
+    return this.#writers.take(async () => {
+      const known = await this.tables.get<KeptMessage>("messages", messages.map(keyOf));
+      const stored = messages.map((message, index) => {
+        const before = known[index];
+        if (!before) return this.#early.filter(({ id, thread_id }) => id === message.id && thread_id === message.threadId).reduce(apply, message);
+        if (isGone(before) || (!isGone(message) && hasLaterEdit(before, message.editedAt))) return before;
+        // Reactions may have arrived on the stream since the server wrote the response.
+        return isResponse ? { ...message, reactions: before.reactions } : message;
+      });
+      await this.tables.write(stored.map(rowOf), true);
+      return stored;
+    });
+  }
+
+  change(frame: ChangeFrame): Promise<KeptMessage | undefined> {
+    return this.#writers.take(async () => {
+      const [before] = await this.tables.get<KeptMessage>("messages", [[frame.thread_id, frame.id]]);
+      const after = before && apply(before, frame);
+      if (after) await this.tables.write([rowOf(after)], true);
+      else this.#early = [...this.#early, frame].slice(-EARLY_MAX);
+      return after;
+    });
+  }
+
+  async history(thread: string, count: number, beforeId = END): Promise<KeptMessage[]> {
+    return (await this.tables.last<KeptMessage>("messages", [thread], count, beforeId)).reverse();
+  }
+
+  /** Returns the latest message of each thread. */
+  latest(threads: readonly string[]): Promise<KeptMessage[]> {
+    return this.tables.last("messages", threads, 1, END);
+  }
+}

@@ -1,0 +1,261 @@
+// Readable threads through the engine's calls, with a scripted server and a scripted encrypted store.
+
+import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
+import { MessengerError, type Api, type CallCluster, type FullEncryption, type KeptMessage, type LiveFrame } from "../../index.js";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { Handlers } from "../tabs/calls.js";
+import { Database } from "./database.js";
+import { Engine } from "../engine.js";
+import { handlersOf, type Device } from "../tabs/handlers.js";
+import { storesOf } from "./stores.js";
+import { threadOf } from "../threads/threads.js";
+
+const time = (second: number): string => new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString();
+const idOf = (number: number): string => String(number).padStart(26, "0");
+const NOTHING = { messages: [], removed: [], recover: false };
+
+const wireThread = (id: string, encryption: string | undefined): Parameters<typeof threadOf>[0] =>
+  ({ id, encryption, type: "GROUP", participants: [], created_at: time(0), updated_at: time(0), last_seq: 0, last_msg_id: null, me: { muted_until: null, state: "accepted" } }) as never;
+
+const wireMessage = (thread: string, number: number, content: string, more: object = {}): object => ({
+  id: idOf(number), thread_id: thread, seq: number, sender_id: "ben", sender_device_id: "pc", client_seq: number, created_at: time(0), content, ciphertext: null,
+  edited_at: null, expires_at: null, reply_to_msg_id: null, deleted: false, attachments: [], reactions: [], ...more,
+});
+
+const kept = (thread: string, text: string, editedAt?: string): KeptMessage =>
+  ({ id: idOf(1), threadId: thread, kind: "encrypted", text, createdAt: time(0), reactions: [], ...(editedAt === undefined ? {} : { editedAt }) }) as never;
+
+const engines: Engine[] = [];
+
+/** Starts the device on what it has stored. It knows the readable thread `open` and the encrypted thread `secret`. */
+async function start() {
+  const keep = {
+    latest: vi.fn(() => Promise.resolve<KeptMessage[]>([])),
+    history: vi.fn(() => Promise.resolve<KeptMessage[]>([])),
+    versions: vi.fn(() => Promise.resolve<KeptMessage[]>([])),
+    search: vi.fn(() => Promise.resolve<KeptMessage[]>([])),
+    pinEncryption: vi.fn(() => Promise.resolve("server")),
+    queue: vi.fn(() => Promise.resolve(1)),
+    take: vi.fn(() => Promise.resolve(NOTHING)),
+    takeMessages: () => Promise.resolve(NOTHING),
+    deliver: () => Promise.resolve(null),
+    waiting: () => Promise.resolve([]),
+    pinMembers: () => Promise.resolve(),
+    unverifiedDevices: () => Promise.resolve([]),
+    close: () => Promise.resolve(),
+  };
+  const get = vi.fn<(path: string) => Promise<unknown>>(() => Promise.resolve({ users: [] }));
+  const post = vi.fn<() => Promise<unknown>>();
+  const call = vi.fn<CallCluster>(() => Promise.reject(new MessengerError("No response", { code: "unreachable", retryable: true })));
+  const database = await Database.open("messenger.test");
+  const stores = storesOf(keep as unknown as FullEncryption, {
+    isReadable: (id) => engine.threads.get(id)?.readable === true,
+    threads: () => [...engine.threads.values()],
+    sawEncrypted: (id) => engine.sawEncrypted(id),
+    sawContent: (id) => engine.dispute(id),
+  }, database.name, call);
+  const engine: Engine = new Engine("me", "phone", { get, post } as unknown as Api, database, stores, () => undefined);
+  engines.push(engine);
+  await engine.load(await database.known());
+  for (const [id, kind] of [["open", "server"], ["secret", "e2e"]] as const) if (!engine.threads.has(id)) engine.set(threadOf(wireThread(id, kind), undefined));
+  const calls: Handlers = handlersOf(engine, {} as Device, stores);
+  const take = (frame: object): Promise<void> => engine.take(frame as LiveFrame);
+  return { engine, stores, calls, keep, get, post, call, take };
+}
+
+const send = (thread: string): Parameters<Handlers["send"]>[0] => ({ thread, key: thread, text: "hello", replyTo: null });
+
+beforeEach(() => {
+  vi.stubGlobal("window", globalThis);
+  vi.stubGlobal("indexedDB", new IDBFactory());
+  vi.stubGlobal("IDBKeyRange", IDBKeyRange);
+});
+afterEach(async () => {
+  for (const engine of engines.splice(0)) await engine.close();
+  vi.unstubAllGlobals();
+});
+
+test("a readable message survives a restart, and is repeated with the same request", async () => {
+  const first = await start();
+  await first.calls.send(send("open"));
+  await vi.waitFor(() => expect(first.call).toHaveBeenCalled());
+  await first.engine.close();
+
+  const { engine, call, keep } = await start();
+  call.mockResolvedValue({ status: 202, body: JSON.stringify(wireMessage("open", 1, "hello")) });
+  engine.outbox.run();
+  await vi.waitFor(() => expect(engine.thread("open").last).toMatchObject({ text: "hello", content: "plain" }));
+  expect(call.mock.calls).toEqual([first.call.mock.calls[0]]);
+  expect(JSON.parse(call.mock.calls[0]?.[0].body ?? "")).toEqual({ client_seq: expect.any(Number) as number, content: "hello" });
+  expect([keep.queue.mock.calls, await engine.keep.waiting()]).toEqual([[], []]);
+});
+
+test("a thread that was encrypted stays so after a restart, whatever the server reports", async () => {
+  const first = await start();
+  await first.engine.close();
+  const { engine, calls, keep, call } = await start();
+  engine.set(threadOf(wireThread("secret", "server"), engine.thread("secret")));
+  expect(engine.thread("secret")).toMatchObject({ readable: false, disputed: true });
+  await calls.send(send("secret"));
+  expect([keep.queue.mock.calls.length, call.mock.calls.length]).toEqual([1, 0]);
+});
+
+test("a thread without a kind is encrypted, and so is one that the user created as encrypted", async () => {
+  const { engine, calls, post } = await start();
+  expect(threadOf(wireThread("old", undefined), undefined).readable).toBe(false);
+  post.mockResolvedValue(wireThread("new", "server"));
+  await calls.group({ key: "k", title: "Trip", members: [], readable: false });
+  expect(engine.thread("new")).toMatchObject({ readable: false, disputed: true });
+});
+
+test("content in an encrypted thread is dropped and reported", async () => {
+  const { engine, keep, take } = await start();
+  await take({ t: "msg", ...wireMessage("secret", 1, "forged") });
+  await take({ t: "edit", thread_id: "secret", id: idOf(1), content: "forged", edited_at: time(1) });
+  expect(keep.take).not.toHaveBeenCalled();
+  expect(engine.thread("secret")).toMatchObject({ disputed: true, last: null });
+});
+
+test("restored encrypted messages override the server, and a waiting message is not sent", async () => {
+  const { engine, calls, keep, call } = await start();
+  await calls.send(send("open"));
+  await vi.waitFor(() => expect(call).toHaveBeenCalledTimes(1));
+  // The server can make the newest restored message a plain one.
+  keep.latest.mockResolvedValue([{ ...kept("open", "from the server"), kind: "plain" }]);
+  keep.pinEncryption.mockResolvedValue("e2e");
+  await engine.restored();
+  expect(engine.thread("open")).toMatchObject({ readable: false, disputed: true });
+  await vi.waitFor(() => (engine.outbox.run(), expect(engine.outbox.of("open")).toMatchObject([{ outgoing: "failed", error: "kind_changed" }])));
+  expect(call).toHaveBeenCalledTimes(1);
+});
+
+test("the encrypted store's pin is checked before a send", async () => {
+  const { calls, keep, call } = await start();
+  keep.pinEncryption.mockResolvedValue("e2e");
+  await calls.send(send("open"));
+  expect([keep.queue.mock.calls.length, call.mock.calls.length]).toEqual([1, 0]);
+});
+
+test("a thread that is listed after a restore is checked before its content is displayed", async () => {
+  const { engine, keep, take } = await start();
+  keep.pinEncryption.mockResolvedValue("e2e");
+  await take({ t: "msg", ...wireMessage("open", 1, "forged") });
+  expect(engine.thread("open")).toMatchObject({ readable: false, disputed: true, last: null });
+});
+
+test("a quoted or pinned message cannot come from another thread", async () => {
+  const { calls, get } = await start();
+  get.mockResolvedValueOnce(wireMessage("open", 1, "forged"));
+  expect(await calls.message({ thread: "secret", id: idOf(1) })).toBeNull();
+});
+
+test("a response about another thread does not move a draft there", async () => {
+  const { engine, calls, get, post } = await start();
+  await calls.draft({ thread: "secret", text: "private" });
+  get.mockResolvedValueOnce(wireThread("open", "server"));
+  await expect(engine.meet("secret")).rejects.toThrow();
+  post.mockResolvedValueOnce(wireThread("open", "server"));
+  await expect(calls.addMembers({ thread: "secret", users: ["ben"] })).rejects.toThrow();
+  expect(engine.thread("open")).toMatchObject({ draft: "", readable: true });
+});
+
+test("changes that overtake a page of history are applied to it", async () => {
+  const { stores, take } = await start();
+  await take({ t: "edit", thread_id: "open", id: idOf(1), content: "uno", edited_at: time(1) });
+  await take({ t: "del", thread_id: "open", id: idOf(2), reason: "sender" });
+  await stores.takeMessages([wireMessage("open", 1, "one"), wireMessage("open", 2, "two")]);
+  expect(await stores.history("open", 9)).toMatchObject([{ text: "uno" }, { kind: "deleted", text: "" }]);
+});
+
+test.each([["hello", []], ["another text", [{ outgoing: "failed" }]]])("a duplicate number counts as sent only for the same text: %s", async (text, waiting) => {
+  const { engine, calls, call } = await start();
+  call.mockResolvedValue({ status: 409, body: JSON.stringify({ code: "duplicate_client_seq", ...wireMessage("open", 1, text) }) });
+  await calls.send(send("open"));
+  await vi.waitFor(() => expect(engine.outbox.of("open")).toMatchObject(waiting));
+});
+
+test("an outdated page undoes neither an edit nor a deletion", async () => {
+  const { engine, stores, take } = await start();
+  const page = [wireMessage("open", 1, "one"), wireMessage("open", 2, "two")];
+  await stores.takeMessages(page);
+  await take({ t: "msg", ...page[1] });
+  expect(engine.thread("open").unread).toBe(1);
+  await take({ t: "edit", thread_id: "open", id: idOf(1), content: "uno", edited_at: time(1) });
+  await take({ t: "del", thread_id: "open", id: idOf(2), reason: "sender" });
+  await stores.takeMessages(page);
+  expect(await stores.history("open", 9)).toMatchObject([{ text: "uno" }, { kind: "deleted", text: "" }]);
+  expect(await stores.history("open", 9, idOf(2))).toMatchObject([{ text: "uno" }]);
+  expect(await stores.latest()).toMatchObject([{ id: idOf(2) }]);
+});
+
+/** Serves a readable thread of 300 messages, and returns the queries for its history. */
+function serveHistory(get: Awaited<ReturnType<typeof start>>["get"]): object[] {
+  const queries: object[] = [];
+  const newest = Array.from({ length: 100 }, (_, index) => wireMessage("open", 300 - index, "text"));
+  const summary = { ...wireThread("open", "server"), last_seq: 300, last_msg_id: idOf(300), last_message: newest[0], unread_count: 0 };
+  get.mockImplementation((path, options?: { query: object }) => {
+    if (path === "/v1/threads") return Promise.resolve({ threads: [summary], next_cursor: null });
+    if (!path.endsWith("/messages")) return Promise.resolve({ users: [], blocks: [] });
+    queries.push(options?.query ?? {});
+    return Promise.resolve({ messages: newest, next_cursor: "changed_since" in (options?.query ?? {}) ? null : "older" });
+  });
+  return queries;
+}
+
+test("a new device shows the latest page without a hole while the stream still replays the oldest messages", async () => {
+  const { engine, get, take } = await start();
+  serveHistory(get);
+  await engine.catchUp();
+  expect(engine.thread("open").last?.id).toBe(idOf(300));
+  await take({ t: "msg", ...wireMessage("open", 1, "text") });
+  const { messages, more } = await engine.history("open", null);
+  expect([messages.length, messages[0]?.id, more]).toEqual([100, idOf(201), true]);
+});
+
+test("a new device does not download a long readable history until it is displayed", async () => {
+  const { engine, get, take } = await start();
+  const queries = serveHistory(get);
+  await take({ t: "gap", thread_id: "open", after_seq: 0, after_id: null, before_id: idOf(301) });
+  expect(queries).toEqual([]);
+  expect((await engine.history("open", null)).messages.length).toBe(100);
+});
+
+test("imported history is fetched when it is displayed, and does not count as unread", async () => {
+  const { engine, get, take } = await start();
+  await take({ t: "msg", ...wireMessage("open", 1, "text") });
+  engine.set({ ...engine.thread("open"), holes: [], read: idOf(1), unread: 0 });
+  const queries = serveHistory(get);
+  const serve = get.getMockImplementation();
+  const answers: Record<string, object> = { "/v1/messages/{message_id}": wireMessage("open", 300, "text"), "/v1/threads/{thread_id}/pins": { pins: [{ message_id: idOf(250) }] } };
+  get.mockImplementation(async (...request) => answers[request[0]] ?? (await serve?.(...request)));
+  await take({ t: "thread", op: "updated", thread_id: "open", seq: 301, at: "2026-01-01T00:00:00Z", by: "me", imported: { after_id: idOf(1), last_id: idOf(300) } });
+  expect([engine.thread("open").last?.id, engine.thread("open").pins, queries]).toEqual([idOf(300), [idOf(250)], []]);
+  await take({ t: "msg", ...wireMessage("open", 302, "text") });
+  expect([engine.thread("open").unread, engine.thread("open").read]).toEqual([1, idOf(300)]);
+  expect((await engine.history("open", null)).messages.length).toBe(101);
+});
+
+test("a search in an encrypted thread sends no request, and the server's results for it are dropped", async () => {
+  const { calls, get, keep, stores } = await start();
+  keep.search.mockResolvedValue([kept("secret", "my lunch plan")]);
+  await stores.takeMessages([wireMessage("open", 2, "Plan for LUNCH"), wireMessage("open", 3, "lunch")]);
+  expect(await calls.searchServer({ query: "lunch", thread: "secret", cursor: null })).toEqual({ hits: [], cursor: null, partial: false });
+  expect(await calls.findMessages({ query: "plan lunch", thread: null })).toMatchObject([{ message: { thread: "open" } }, { message: { thread: "secret" } }]);
+  expect(get).not.toHaveBeenCalled();
+
+  const results = [wireMessage("secret", 1, "forged"), wireMessage("open", 3, "lunch")].map((message) => ({ message, highlights: [] }));
+  get.mockResolvedValueOnce({ results, next_cursor: null, partial: true });
+  expect(await calls.searchServer({ query: "lunch", thread: null, cursor: null })).toMatchObject({ hits: [{ message: { text: "lunch" } }], partial: true });
+});
+
+test("the versions of an encrypted message get their texts only from this device", async () => {
+  const { calls, get, keep } = await start();
+  keep.history.mockResolvedValue([kept("secret", "fourth", time(3))]);
+  keep.versions.mockResolvedValue([kept("secret", "first"), kept("secret", "third", time(2))]);
+  get.mockResolvedValueOnce({ versions: [0, 1, 3].map((second) => ({ content: "forged", edited_at: time(second), edit_reason: second === 3 ? "typo" : null })) });
+  const { versions, isComplete } = await calls.versions({ thread: "secret", id: idOf(1) });
+  expect([isComplete, ...versions.map(({ text, reason }) => [text, reason])]).toEqual([true, ["first", null], [null, null], ["third", null], ["fourth", "typo"]]);
+
+  get.mockRejectedValueOnce(new MessengerError("No response", { code: "unreachable" }));
+  expect(await calls.versions({ thread: "secret", id: idOf(1) })).toMatchObject({ isComplete: false, versions: [{ text: "first" }, { text: "third" }, { text: "fourth" }] });
+});

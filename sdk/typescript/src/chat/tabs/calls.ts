@@ -1,0 +1,211 @@
+// What pages can ask of the engine. Arguments and results are plain data, since they cross tabs. A call may be made twice, when
+// the tab that runs the engine closes in the midst of it: those that make something carry a key of their own.
+
+import type { Call, KeyRequest, RawAnswer } from "../../index.js";
+import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, Message, Millis, Presence, Snapshot } from "../model.js";
+
+export interface RecipientInfo {
+  user: string;
+  state: "sent" | "delivered" | "read" | "failed";
+  at: Millis | null;
+}
+
+export interface ReactionInfo {
+  emoji: string;
+  user: string;
+  /** Null if the server did not record the time. */
+  at: Millis | null;
+}
+
+/** One version of an edited message. */
+export interface Version {
+  at: Millis;
+  /** Null if this device never decrypted the version. */
+  text: string | null;
+  reason: string | null;
+}
+
+export interface SafetyNumber {
+  /** Sixty digits in groups of five, or null while the other has no device. */
+  number: string | null;
+  verified: boolean;
+  /** Whether the user verified a different number earlier. */
+  changed: boolean;
+  /** How many of the other user's devices are not signed by their account key. */
+  unsigned: number;
+}
+
+export interface BackupInfo {
+  /** What opens the backup, if this device has it. */
+  key: string | null;
+  /** Whether there is a backup. */
+  exists: boolean;
+  /** Whether all messages that this device had a while ago are in it. */
+  isWhole: boolean;
+  /** Why it lacks something for now, as an error code. */
+  problem: string | null;
+}
+
+/** A slash command of a conversation. */
+export interface Command {
+  /** The start of a message that invokes it, such as `/deploy`. */
+  invocation: string;
+  description: string | null;
+  usage: string | null;
+  bot: string;
+}
+
+export interface ThreadSettings {
+  mutedUntil?: Millis | null;
+  archived?: boolean;
+  favourite?: boolean;
+  hidden?: boolean;
+  state?: "accepted" | "declined";
+}
+
+/** A file as pages hand it over. */
+export interface FileToSend {
+  blob: Blob;
+  name: string | null;
+  type: string;
+  width: number | null;
+  height: number | null;
+  duration: Millis | null;
+  voice: boolean;
+  /** Loudness, 0 to 255 each, 64 at most. */
+  waveform: number[] | null;
+  /** A `data:` URL of a few pixels, 1,024 bytes at most. */
+  preview: string | null;
+  thumbnail: Blob | null;
+}
+
+export interface Calls {
+  snapshot(args: Record<string, never>): Snapshot;
+  /** Sends an authenticated request for `Chat.api`. */
+  request(args: Omit<Call, "signal" | "isStream" | "isFinal">): Omit<RawAnswer, "headers" | "stream"> & { headers: [string, string][] };
+  /** Fetches a thread again, for example after a page has created, joined or changed it with a request. */
+  syncThread(args: { thread: string }): null;
+  /** Loads the profiles of users that a page displays. */
+  wantPeople(args: { users: string[] }): null;
+  /** Messages before one, oldest first; `more` says whether there are older ones. `downTo` asks for all from there on. */
+  history(args: { thread: string; before: string | null; downTo?: string }): { messages: Message[]; more: boolean };
+  message(args: { thread: string; id: string }): Message | null;
+  send(args: { thread: string; key: string; text: string; replyTo: string | null; files?: FileToSend[]; extras?: Extras }): null;
+  forward(args: { from: string; id: string; to: string; key: string }): null;
+  /** Deletes up to 100 messages on all of this user's devices. */
+  deleteForMe(args: { thread: string; ids: string[] }): null;
+  /** Clearing the marker also marks the thread as read, unless `onlyMarker` is set. */
+  markUnread(args: { thread: string; on: boolean; onlyMarker?: boolean }): null;
+  /** Applies the given changes to a reply thread, and updates `Thread.followed`. */
+  replyThread(args: { root: string; following?: boolean; readUpTo?: string }): null;
+  /** A page of replies from the server, oldest first. `cursor` continues with older ones. */
+  replies(args: { thread: string; root: string; cursor: string | null }): { messages: Message[]; cursor: string | null };
+  /** A page of messages with files, like {@link Calls.replies}. It may be empty and still have a cursor. */
+  media(args: { thread: string; cursor: string | null }): { messages: Message[]; cursor: string | null };
+  /** A file of a message, or its thumbnail, opened. What this device has sent or shown is there without a connection, too. */
+  file(args: { thread: string; message: string; id: string; thumbnail: boolean }): Blob;
+  /** Bytes of a file from one place to another, without the rest of it. */
+  part(args: { thread: string; message: string; id: string; from: number; to: number }): Blob;
+  /** Sends a failed one again; its files go on where they broke off. */
+  resend(args: { thread: string; id: string }): null;
+  /** Forgets one that waits or failed, with its files. */
+  discard(args: { thread: string; id: string }): null;
+  /** The server can read `reason` in both kinds of thread. It is empty if the user gave none. */
+  edit(args: { thread: string; id: string; text: string; reason: string }): null;
+  /** The versions of a message, oldest first. If the server's list is unavailable, only those on this device, and `isComplete` is false. */
+  versions(args: { thread: string; id: string }): { versions: Version[]; isComplete: boolean };
+  /** The reactions to a message, newest first. */
+  reactions(args: { id: string }): ReactionInfo[];
+  remove(args: { thread: string; id: string }): null;
+  react(args: { thread: string; id: string; emoji: string; on: boolean }): null;
+  pin(args: { thread: string; id: string; on: boolean }): null;
+  read(args: { thread: string; upTo: string }): null;
+  /** Safe to call on every keystroke. */
+  typing(args: { thread: string; stop: boolean }): null;
+  /** Whether a window of this device is looked at. */
+  active(args: { on: boolean }): null;
+  /** Opens or closes the socket. See `Chat.suspend`. */
+  connect(args: { on: boolean }): null;
+  /** With `root`, the draft is that of a reply. */
+  draft(args: { thread: string; root?: string | undefined; text: string }): null;
+  disappear(args: { thread: string; seconds: number }): null;
+  settings(args: { thread: string; change: ThreadSettings }): null;
+  /** The kinds of thread that the server allows users to create. */
+  kinds(args: Record<string, never>): Kind[];
+  direct(args: { user: string; readable: boolean }): { thread: string };
+  group(args: { key: string; title: string; members: string[]; readable: boolean }): { thread: string };
+  /** A `picture` that is null is removed; without it the one that is there stays. */
+  rename(args: { thread: string; title: string | null; about: string | null; picture?: Blob | null | undefined }): null;
+  addMembers(args: { thread: string; users: string[] }): null;
+  removeMember(args: { thread: string; user: string }): null;
+  leave(args: { thread: string }): null;
+  members(args: { thread: string }): Member[];
+  recipients(args: { thread: string; id: string }): RecipientInfo[];
+  findPeople(args: { query: string }): FoundPerson[];
+  /** Matching messages that this device holds, of one thread or all, newest first. */
+  findMessages(args: { query: string; thread: string | null }): Hit[];
+  /** One page of the server's matches in readable threads. Sends no request if the search covers no readable thread. */
+  searchServer(args: { query: string; thread: string | null; cursor: string | null }): { hits: Hit[]; cursor: string | null; partial: boolean };
+  presence(args: { user: string }): Presence | null;
+  /** For `picture` see {@link Calls.rename}. */
+  saveProfile(args: { name: string; about: string; picture?: Blob | null | undefined }): null;
+  /** A small copy of a picture that a profile or group names, as a `data:` URL; null if it is not there any more. */
+  picture(args: { id: string }): string | null;
+  /** Deletes one of the user's devices, whether or not it has a session. */
+  removeDevice(args: { device: string }): null;
+  /** Confirms that an unverified device belongs to the user. */
+  approveDevice(args: { device: string }): null;
+  hasAccountKey(args: Record<string, never>): boolean;
+  resetAccountKey(args: Record<string, never>): null;
+  commands(args: { thread: string }): Command[];
+  blocks(args: Record<string, never>): string[];
+  block(args: { user: string; on: boolean }): null;
+  report(args: { user: string | null; thread: string | null; message: string | null; reason: string }): null;
+  safety(args: { user: string }): SafetyNumber;
+  /** Resends the messages that one user's devices requested with new keys. */
+  sendAgain(args: { user: string }): null;
+  verified(args: { user: string; number: string }): null;
+  /** What is new about somebody's keys was looked at. */
+  dismissKeys(args: { user: string }): null;
+  backup(args: Record<string, never>): BackupInfo;
+  /** The recovery key of the backup, which is the same at a second call. */
+  beginBackup(args: Record<string, never>): string;
+  endBackup(args: Record<string, never>): null;
+  /** How many messages came. */
+  restore(args: { key: string }): number;
+  /** Leaves earlier messages where they are. */
+  decline(args: Record<string, never>): null;
+  /** Asks this person's other devices for their messages; then {@link Calls.asked} says how far that is. */
+  askForMessages(args: Record<string, never>): null;
+  asked(args: Record<string, never>): KeyRequest;
+  /** Reports whether the other device accepted `code`, according to the user. */
+  confirmLink(args: { code: string; accepted: boolean }): null;
+  /** The devices that are requesting this device's messages. */
+  asking(args: Record<string, never>): AskingDevice[];
+  /** Has one of them show a code; then {@link Calls.isShown} says whether it does. */
+  offerMessages(args: { device: string }): null;
+  isShown(args: Record<string, never>): boolean;
+  /** Hands over all messages if this is the code; whether it was. */
+  giveMessages(args: { code: string }): boolean;
+  signOut(args: Record<string, never>): null;
+}
+
+export type CallName = keyof Calls;
+export type Args<N extends CallName> = Parameters<Calls[N]>[0];
+export type Result<N extends CallName> = ReturnType<Calls[N]>;
+
+/** The implementations of a set of calls. */
+export type HandlersOf<C> = { [N in keyof C]: C[N] extends (args: infer A) => infer R ? (args: A) => Promise<R> | R : never };
+export type Handlers = HandlersOf<Calls>;
+
+/** What went wrong, by the code of the API; `offline` if nobody answered. `field` is what was wrong in a form, if that is known. */
+export class CallError extends Error {
+  constructor(
+    readonly code: string,
+    detail: string,
+    readonly field = "",
+  ) {
+    super(detail);
+    this.name = "CallError";
+  }
+}

@@ -1,0 +1,194 @@
+// Answers what pages ask of the engine.
+
+import { draftOf, type Mark } from "../model.js";
+import { CallError, type Handlers, type RecipientInfo } from "./calls.js";
+import type { Engine } from "../engine.js";
+import { failureOf } from "../failure.js";
+import { Sends } from "../messages/sends.js";
+import { NOTHING } from "../../messages/cleartext.js";
+import { Turns } from "../files/turns.js";
+import { historyOf } from "../messages/history.js";
+import { withDraft, withMark, withSettings } from "../threads/threads.js";
+
+// The handlers of these calls are loaded on first use.
+const DEVICES = [
+  "safety", "verified", "removeDevice", "approveDevice", "hasAccountKey", "resetAccountKey", "sendAgain", "dismissKeys", "backup", "beginBackup",
+  "endBackup", "restore", "decline", "askForMessages", "asked", "confirmLink", "asking", "offerMessages", "isShown", "giveMessages",
+] as const;
+const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions"] as const;
+const MANAGEMENT = ["direct", "group", "addMembers", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report"] as const;
+const MESSAGING = ["forward", "deleteForMe", "markUnread", "replyThread", "replies", "media"] as const;
+export type DeviceCall = (typeof DEVICES)[number];
+export type LookupCall = (typeof LOOKUPS)[number];
+export type ManagementCall = (typeof MANAGEMENT)[number];
+export type MessagingCall = (typeof MESSAGING)[number];
+
+/** Returns handlers that load their implementation when they are called. */
+export function onDemand<H, N extends keyof H>(names: readonly N[], load: () => Promise<H>): Pick<H, N> {
+  const handlers = names.map((name) => [name, async (args: never): Promise<unknown> => ((await load())[name] as (args: never) => unknown)(args)]);
+  return Object.fromEntries(handlers) as Pick<H, N>;
+}
+
+/** The owner of the credentials adds `signOut`. */
+export function handlersOf(engine: Engine): Omit<Handlers, "signOut"> {
+  const { api, contents, core, people, pending, user } = engine;
+  const connecting = new Turns(1);
+  const handlers: Omit<Handlers, "signOut"> = {
+    ...onDemand(DEVICES, async () => (await import("../devices/handlers.js")).deviceHandlers(engine)),
+    ...onDemand(LOOKUPS, async () => (await import("../messages/lookups.js")).lookupHandlers(engine)),
+    ...onDemand(MANAGEMENT, async () => (await import("../threads/management.js")).managementHandlers(engine)),
+    ...onDemand(MESSAGING, async () => (await import("../messages/messaging.js")).messagingHandlers(engine, sends)),
+
+    snapshot: () => engine.snapshot(),
+    async request(call) {
+      // The path is appended to a server's origin, and the token must not be sent anywhere else.
+      if (!call.path.startsWith("/v1/")) throw new CallError("invalid_request", "the path must start with /v1/");
+      // A feature that awaits `cluster finalize` does not become available within the deadline.
+      const { headers, ...response } = await api.answer({ ...call, isFinal: (error) => failureOf(error).code === "not_activated" });
+      return { ...response, headers: [...headers] };
+    },
+    syncThread: async ({ thread }) => (await engine.meet(thread), null),
+    wantPeople: ({ users }) => (people.want(users), null),
+    history: ({ thread, before, downTo }) => historyOf(engine, thread, before, downTo),
+    async message({ thread, id }) {
+      const kept = await contents.message(thread, id);
+      if (kept !== undefined) return engine.shown(kept);
+      const wire = await api.get("/v1/messages/{message_id}", { path: { message_id: id } });
+      const [taken] = await engine.takeFetched(thread, [wire]);
+      return taken === undefined ? null : engine.shown(taken);
+    },
+    async send({ thread, key, text: typed, replyTo, files = [], extras = {} }) {
+      const known = engine.threads.get(thread);
+      const draft = known && draftOf(known, extras.rootId);
+      core.typing.sent(thread);
+      const text = await prepared(thread, typed);
+      if (files.length === 0) await sends.once({ key, thread, text }, () => pending.add(thread, text, replyTo, {}, extras));
+      else await (await engine.files()).send({ thread, key, text, replyTo, files, extras });
+      const before = engine.thread(thread);
+      if (before.state === "requested") engine.set({ ...before, state: "accepted" });
+      // The user may have started the next message in the meantime.
+      if (draftOf(before, extras.rootId) === draft) engine.set(withDraft(engine.thread(thread), extras.rootId, ""));
+      await engine.save();
+      return null;
+    },
+    file: async (args) => (await engine.files()).file(args),
+    part: async (args) => (await engine.files()).part(args),
+    async resend({ thread, id }) {
+      const queued = pending.find(thread, id);
+      const lacksFiles = queued?.error === "not_found" && queued.files !== undefined && queued.files.length > 0;
+      if (queued === undefined || lacksFiles) await (await engine.files()).resend(id, queued);
+      else pending.resend(queued);
+      return null;
+    },
+    async discard({ thread, id }) {
+      if (!(await pending.discard(thread, id))) await (await engine.files()).discard(id);
+      return null;
+    },
+    async edit({ thread, id, text: typed, reason }) {
+      const kept = await contents.edit(thread, id, await prepared(thread, typed), reason || undefined, true);
+      if (kept !== null) await engine.took({ ...NOTHING, messages: [kept] });
+      return null;
+    },
+    async remove({ thread, id }) {
+      await api.delete("/v1/messages/{message_id}", { path: { message_id: id } });
+      await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
+      return null;
+    },
+    async react({ thread, id, emoji, on }) {
+      if (on) await api.post("/v1/messages/{message_id}/reactions", { path: { message_id: id }, body: { emoji } });
+      else await api.delete("/v1/messages/{message_id}/reactions/{emoji}", { path: { message_id: id, emoji } });
+      await engine.apply({ t: "reaction", thread_id: thread, id, emoji, by: user, op: on ? "added" : "removed" });
+      return null;
+    },
+    async pin({ thread, id, on }) {
+      if (on) await api.post("/v1/threads/{thread_id}/pins", { path: { thread_id: thread }, body: { message_id: id } });
+      else await api.delete("/v1/threads/{thread_id}/pins/{message_id}", { path: { thread_id: thread, message_id: id } });
+      const before = engine.thread(thread);
+      const others = before.pins.filter((pin) => pin !== id);
+      engine.set({ ...before, pins: on ? [...others, id] : others });
+      return null;
+    },
+    async read({ thread, upTo }) {
+      await engine.read(thread, (await contents.readUpTo(thread, upTo)) ?? "", upTo);
+      return null;
+    },
+    typing: ({ thread, stop }) => (core.typing[stop ? "stopped" : "typed"](thread), null),
+    active: ({ on }) => (core.live?.presence(on ? "online" : "away"), null),
+    connect: ({ on }) =>
+      connecting.take(async () => {
+        if (!on) await core.disconnect().then(() => engine.save());
+        else if (core.live) core.wake();
+        else if (!engine.isClosed) core.connect();
+        return null;
+      }),
+    async draft({ thread, root, text }) {
+      engine.set(withDraft(engine.thread(thread), root, text));
+      await engine.save();
+      return null;
+    },
+    async settings({ thread, change }) {
+      const { mutedUntil, ...rest } = change;
+      const until = mutedUntil === undefined ? {} : { muted_until: mutedUntil === null ? null : new Date(mutedUntil).toISOString() };
+      const me = await api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { ...rest, ...until } });
+      engine.set(withSettings(engine.thread(thread), me));
+      await engine.save();
+      return null;
+    },
+    async members({ thread }) {
+      // Marks and pins that this device did not hear of, as one that is new.
+      const before = engine.thread(thread);
+      people.want(before.members.map((member) => member.id), !before.group);
+      // No frame reports a block that was changed on another device.
+      if (!before.group) void engine.loadBlocks().catch(() => undefined);
+      if (before.left || before.state !== "accepted") return before.members;
+      const { pins } = await api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: thread } });
+      engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id) });
+      const own = (await contents.history(thread, 100)).findLast((message) => message.senderId === user && message.kind !== "deleted");
+      const isKnown = (mark: Mark | undefined): boolean => mark !== undefined && mark.read >= (own?.id ?? "");
+      if (own !== undefined && before.channel === undefined && !before.members.every((member) => member.id === user || isKnown(before.marks[member.id]))) await recipients(thread, own.id);
+      await engine.save();
+      return before.members;
+    },
+    recipients: ({ thread, id }) => recipients(thread, id),
+    presence: ({ user: other }) => people.look(other),
+    picture: async ({ id }) => (await engine.pictures()).picture(id),
+  };
+
+  const sends = new Sends(engine.database, contents, engine.device);
+
+  /** The latest preparation in each thread. A message must not overtake one that is waiting for a request. */
+  const preparing = new Map<string, Promise<unknown>>();
+
+  /** Checks the thread, and turns typed usernames into mentions. */
+  function prepared(thread: string, text: string): Promise<string> {
+    const lookup = engine.prepareSend(thread).then(() => {
+      if (!/@(?!\[)/.test(text)) return text;
+      return import("../messages/usernames.js").then((it) => it.withMembersMentioned(engine, thread, text)).catch(() => text);
+    });
+    const turn = Promise.allSettled([lookup, preparing.get(thread)]);
+    preparing.set(thread, turn);
+    void turn.then(() => preparing.get(thread) === turn && preparing.delete(thread));
+    return turn.then(() => lookup);
+  }
+
+  async function recipients(id: string, message: string): Promise<RecipientInfo[]> {
+    const answer = await api.get("/v1/messages/{message_id}/recipients", { path: { message_id: message } });
+    let thread = engine.thread(id);
+    for (const recipient of answer.recipients) {
+      if (recipient.state === "READ") thread = withMark(thread, recipient.recipient_id, "read", message);
+      if (recipient.state === "DELIVERED") thread = withMark(thread, recipient.recipient_id, "delivered", message);
+    }
+    engine.set(thread);
+    people.want(answer.recipients.map((recipient) => recipient.recipient_id));
+    return answer.recipients.map((recipient) => {
+      const at = recipient.read_at ?? recipient.delivered_at;
+      return {
+        user: recipient.recipient_id,
+        state: recipient.state.toLowerCase() as RecipientInfo["state"],
+        at: at === null ? null : Date.parse(at),
+      };
+    });
+  }
+
+  return handlers;
+}

@@ -1,0 +1,97 @@
+// The reply threads that this user follows, and their unread counts.
+//
+// Owns: `Thread.followed`. The server's counts are loaded after each connection, and replies are counted as they arrive.
+// Must not know: the text of a reply.
+// Invariant: a reply causes a request only on the devices of users who start following because of it.
+
+import { isInaccessible, MessengerError } from "../../errors.js";
+import type { MsgFrame, ReplyThread, ReplyThreadChange } from "../../generated/schema.js";
+import type { Engine } from "../engine.js";
+import { failureOf } from "../failure.js";
+import type { Followed } from "../model.js";
+
+const ROUTE = "/v1/messages/{message_id}/reply-thread";
+const PAGE = 100;
+/** Pages of the most recently active reply threads that are loaded. An older one is loaded when it is opened. */
+const PAGES_MAX = 5;
+/** Reply threads that one conversation remembers. */
+const KEPT_MAX = 500;
+
+function setFollowed(engine: Engine, id: string, root: string, state: Followed | undefined): void {
+  const thread = engine.threads.get(id);
+  if (thread === undefined || JSON.stringify(thread.followed?.[root]) === JSON.stringify(state)) return;
+  const entries = Object.entries(thread.followed ?? {}).filter(([other]) => other !== root);
+  if (state !== undefined) entries.push([root, state]);
+  engine.set({ ...thread, followed: Object.fromEntries(entries.sort(([, a], [, b]) => (a.last < b.last ? 1 : -1)).slice(0, KEPT_MAX)) });
+}
+
+/** Applies a response or a `reply_thread` frame. */
+export function takeReplyThread(engine: Engine, wire: ReplyThread): void {
+  const { thread_id: thread, root_id: root } = wire;
+  const before = engine.threads.get(thread)?.followed?.[root];
+  const read = wire.last_read_id ?? "";
+  const last = wire.last_reply_id === undefined ? (before?.last ?? read) : (wire.last_reply_id ?? "");
+  if (!wire.following) return setFollowed(engine, thread, root, undefined);
+  // A reply or a read marker overtook the response.
+  if (before !== undefined && (before.last > last || before.read > read)) return;
+  // The thread list counted this mention before the root was known to be followed.
+  if (wire.unread_mentions > (before?.mentions ?? 0) && engine.threads.get(thread)?.orphanMention) engine.set({ ...engine.thread(thread), orphanMention: "" });
+  setFollowed(engine, thread, root, { unread: wire.unread_count, mentions: wire.unread_mentions, read, last });
+}
+
+/** Requests a reply thread's state, after applying `change` if it is given. */
+export async function syncReplyThread(engine: Engine, root: string, change?: ReplyThreadChange): Promise<void> {
+  const wasFollowed = [...engine.threads.values()].some(({ followed }) => followed?.[root] !== undefined);
+  const path = { message_id: root };
+  const wire = await (change ? engine.api.patch(ROUTE, { path, body: change }) : engine.api.get(ROUTE, { path }));
+  // The user may have started to follow since the server responded.
+  if (!wire.following && !wasFollowed && change?.following === undefined) return;
+  takeReplyThread(engine, wire);
+  await engine.save();
+}
+
+/** Counts the reply of a `msg` frame, by the server's rules for following. */
+export async function countReply(engine: Engine, { id, thread_id: thread, root_id: root, sender_id: sender, ...frame }: MsgFrame): Promise<void> {
+  if (!root || frame.deleted) return;
+  const { user } = engine;
+  const isNamed = frame.mentions?.includes(user) === true;
+  const isOwnRoot = async (): Promise<boolean> => (await engine.contents.message(thread, root))?.senderId === user;
+  const starts = sender === user || isNamed || (frame.reply_number === 1 && (!engine.thread(thread).group || (await isOwnRoot())));
+  const before = engine.thread(thread).followed?.[root];
+  if (before === undefined ? !starts : id <= before.last) return;
+  const { unread = 0, mentions = 0, read = "" } = before ?? {};
+  const isRead = sender === user || id <= read;
+  setFollowed(engine, thread, root, isRead ? { unread: 0, mentions: 0, read: id > read ? id : read, last: id } : { unread: unread + 1, mentions: mentions + (isNamed || frame.mention_all ? 1 : 0), read, last: id });
+  // The frame may be a replay from before the user unfollowed. If this fails, the next connection corrects it.
+  if (before !== undefined) return;
+  syncReplyThread(engine, root).catch((error: unknown) => {
+    const known = engine.threads.get(thread);
+    if (known === undefined || !isInaccessible(error)) return;
+    // The user cannot see the root, as after joining a group, and so cannot follow it.
+    if (isNamed) engine.set({ ...known, orphanMention: id });
+    setFollowed(engine, thread, root, undefined);
+  });
+}
+
+/** Replaces the followed reply threads with the server's list. No frame reports the changes made while this device was offline. */
+export async function loadFollowed(engine: Engine): Promise<void> {
+  const known = [...engine.threads.values()].flatMap(({ id, followed = {} }) => Object.entries(followed).map(([root, state]) => ({ id, root, state })));
+  const listed: ReplyThread[] = [];
+  try {
+    for (let pages = 0, hasMore = true; hasMore && pages < PAGES_MAX; pages++) {
+      const before = listed.at(-1)?.last_reply_id;
+      const page = await engine.api.get("/v1/reply-threads", { query: { page_size: PAGE, ...(before && { before }) } });
+      listed.push(...page.reply_threads);
+      hasMore = page.has_more;
+    }
+  } catch (error) {
+    // The cluster has no reply threads yet.
+    if ((error instanceof MessengerError && error.status === 404) || failureOf(error).code === "not_activated") return;
+    throw error;
+  }
+  for (const { id, root, state } of known) {
+    if (engine.threads.get(id)?.followed?.[root] === state && !listed.some(({ root_id }) => root_id === root)) setFollowed(engine, id, root, undefined);
+  }
+  for (const wire of listed) takeReplyThread(engine, wire);
+  await engine.save();
+}

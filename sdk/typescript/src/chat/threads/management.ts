@@ -1,0 +1,114 @@
+// Handles the calls that create and change conversations, and that find, block and report people. Loaded on demand.
+//
+// Owns: what a response to the creation of a thread may decide.
+// Must not know: how messages are sent and received.
+// Invariant: a thread that the user requested as encrypted is encrypted, regardless of the response.
+
+import type { UserPage } from "../../index.js";
+import type { FoundPerson } from "../model.js";
+import { CallError, type Handlers } from "../tabs/calls.js";
+import type { Engine } from "../engine.js";
+import type { ManagementCall } from "../tabs/handlers.js";
+import { personOf } from "../users/people.js";
+import { threadOf, withoutMember } from "./threads.js";
+
+/** The field is omitted for an encrypted thread, because a node of an earlier release does not know it. */
+const kindOf = (readable: boolean): { encryption?: "server" } => (readable ? { encryption: "server" } : {});
+
+export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCall> {
+  const { api, people, user } = engine;
+
+  /** What to change of a picture. */
+  const pictured = async (picture: Blob | null | undefined): Promise<{ picture?: string | null }> => {
+    if (picture === undefined) return {};
+    return { picture: picture === null ? null : await (await engine.pictures()).upload(picture) };
+  };
+
+  async function remove(thread: string, removed: string): Promise<null> {
+    const member = engine.thread(thread).members.find(({ id }) => id === removed);
+    await api.delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: thread, user_id: removed } });
+    engine.set(withoutMember(engine.thread(thread), member, user));
+    await engine.save();
+    return null;
+  }
+
+  return {
+    async direct({ user: other, readable }) {
+      if (!readable) engine.requireEncryption();
+      const wire = await api.post("/v1/threads", { body: { type: "1_TO_1", participants: [other], ...kindOf(readable) } });
+      // The user chose one person, whatever the response lists.
+      const known = engine.threads.get(wire.id);
+      if (known !== undefined && (known.group || known.members.some(({ id }) => id !== user && id !== other))) {
+        throw new CallError("unexpected_recipient", "the server returned another conversation");
+      }
+      if (!readable) engine.sawEncrypted(wire.id);
+      if (!readable || wire.encryption !== "server") await engine.encryption?.pinMembers(wire.id, [user, other], true);
+      const participants = wire.participants.filter(({ user_id }) => user_id === user || user_id === other);
+      engine.set(threadOf({ ...wire, type: "1_TO_1", participants }, known));
+      people.want([other]);
+      await engine.save();
+      return { thread: wire.id };
+    },
+    async group({ key, title, members, readable }) {
+      if (!readable) engine.requireEncryption();
+      const wire = await api.post("/v1/threads", { key, body: { type: "GROUP", participants: members, title, ...kindOf(readable) } });
+      if (!readable) engine.sawEncrypted(wire.id);
+      // The invited members come first, so that anyone else in the response is shown as added.
+      const participants = wire.participants.filter(({ user_id }) => user_id === user || members.includes(user_id));
+      if (participants.length < wire.participants.length) engine.set(threadOf({ ...wire, participants }, engine.threads.get(wire.id)));
+      engine.set(threadOf(wire, engine.threads.get(wire.id)));
+      await engine.save();
+      return { thread: wire.id };
+    },
+    async addMembers({ thread, users }) {
+      const wire = await api.post("/v1/threads/{thread_id}/participants", { path: { thread_id: thread }, body: { user_ids: users } });
+      engine.set(threadOf(wire, engine.thread(thread)));
+      await engine.save();
+      return null;
+    },
+    removeMember: ({ thread, user: other }) => remove(thread, other),
+    leave: ({ thread }) => remove(thread, user),
+    async disappear({ thread, seconds }) {
+      engine.set({ ...engine.thread(thread), ttl: seconds });
+      await engine.save();
+      return null;
+    },
+    async findPeople({ query }) {
+      const found: FoundPerson[] = [];
+      let cursor: string | null = null;
+      do {
+        const page: UserPage = await api.get("/v1/users/search", { query: { q: query, page_size: 20, ...(cursor === null ? {} : { cursor }) } });
+        found.push(...page.users.map((wire) => ({ ...personOf(wire), mutual: wire.mutual_contacts ?? 0 })));
+        await people.keep(page.users.map(personOf));
+        cursor = page.next_cursor;
+      } while (cursor !== null && found.length < 20);
+      return found.filter((person) => person.id !== user);
+    },
+    async saveProfile({ name, about, picture }) {
+      const body = { display_name: name || null, status_message: about || null, ...(await pictured(picture)) };
+      await people.keep([personOf(await api.patch("/v1/users/me", { body }))]);
+      return null;
+    },
+    async rename({ thread, title, about, picture }) {
+      const body = { title, description: about, ...(await pictured(picture)) };
+      engine.set(threadOf(await api.patch("/v1/threads/{thread_id}", { path: { thread_id: thread }, body }), engine.thread(thread)));
+      return null;
+    },
+    async blocks() {
+      const blocks = await engine.loadBlocks();
+      people.want(blocks);
+      return blocks;
+    },
+    async block({ user: other, on }) {
+      const path = { path: { user_id: other } };
+      await (on ? api.put("/v1/users/me/blocks/{user_id}", path) : api.delete("/v1/users/me/blocks/{user_id}", path));
+      await engine.setBlocks([...engine.blocks.filter((user) => user !== other), ...(on ? [other] : [])]);
+      return null;
+    },
+    async report({ user: other, thread, message, reason }) {
+      const about = message !== null ? { message_id: message } : thread !== null ? { thread_id: thread } : { user_id: other };
+      await api.post("/v1/reports", { body: { ...about, reason: reason as "spam" } });
+      return null;
+    },
+  };
+}

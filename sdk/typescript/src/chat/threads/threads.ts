@@ -1,0 +1,255 @@
+// What a device knows of its threads, and how events change it. Pure.
+
+import type { KeptMessage, MeFrame, OwnThreadSettings, Participant, Thread as WireThread, ThreadFrame, ThreadSummary } from "../../index.js";
+import { isMentioned, isMuted, unreadSince, type Member, type Message, type Millis, type Note } from "../model.js";
+import type { StoredThread } from "../storage/database.js";
+import { behind, streamed, UNKNOWN } from "../messages/holes.js";
+import { withNote } from "./members.js";
+import { successorOf } from "../../messages/ids.js";
+
+/** The cluster says so as well by then, and the encryption keeps it. */
+const EXPIRED_KEPT_MS = 30 * 86_400_000;
+/** A larger channel has no notes about other users joining and leaving. */
+const ANNOUNCED_MAX = 100;
+/** The device id of imported messages, which never count as unread. */
+const IMPORT_DEVICE = "~import";
+
+function memberOf(participant: Participant): Member {
+  return { id: participant.user_id, admin: participant.role === "admin", joined: Date.parse(participant.joined_at) };
+}
+
+const isSameMembership = (a: Member, b: Member): boolean => a.id === b.id && a.joined === b.joined;
+
+/** Applies a removal that this device requested. It has no effect if a frame has removed the member since, or added them again. */
+export function withoutMember(thread: StoredThread, member: Member | undefined, me: string): StoredThread {
+  if (member === undefined || !thread.members.some((other) => isSameMembership(member, other))) return thread;
+  const isOwn = member.id === me;
+  const members = thread.members.filter(({ id }) => id !== member.id);
+  return { ...thread, members, left: thread.left || isOwn, ended: [...(thread.ended ?? []), { ...member, isOwn }] };
+}
+
+function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "archived" | "favourite" | "hidden" | "state" | "markedUnread" | "deletedForMe"> {
+  return {
+    mutedUntil: me.muted_until === null ? null : Date.parse(me.muted_until),
+    archived: me.archived,
+    favourite: me.favourite,
+    hidden: me.hidden,
+    state: me.state,
+    markedUnread: me.marked_unread === true,
+    deletedForMe: me.deleted_for_me ?? 0,
+  };
+}
+
+function channelOf({ channel }: WireThread | ThreadFrame, count: number): StoredThread["channel"] {
+  return channel ? { public: channel.visibility === "public", archived: channel.archived, count } : undefined;
+}
+
+/** A thread as REST and `created` have it, with what only this device knows of it. */
+export function threadOf(wire: WireThread, before: StoredThread | undefined, id = before?.id ?? wire.id): StoredThread {
+  // Otherwise the server could move the draft of an encrypted thread into a readable one.
+  if (wire.id !== id) throw new Error("the server returned another conversation");
+  const newest = wire.last_msg_id ?? "";
+  const known = before?.newest ?? "";
+  const isOvertaken = before !== undefined && wire.last_seq < before.seq;
+  const listed = wire.participants.map(memberOf);
+  // A response can predate a removal whose frame has not arrived yet. A user who was added again has another joining time.
+  const ended = (before?.ended ?? []).filter((member) => isOvertaken || listed.some((other) => isSameMembership(member, other)));
+  const hasEnded = (member: Member): boolean => ended.some((other) => isSameMembership(member, other));
+  // A user who returns to a channel can read what was written meanwhile, but the stream does not deliver it.
+  const missed = wire.channel && before?.left && newest > known ? [{ after: "", before: successorOf(newest) }] : [];
+  return {
+    last: null,
+    unread: 0,
+    read: "",
+    marks: {},
+    pins: [],
+    notes: [],
+    expiring: {},
+    draft: "",
+    ttl: 0,
+    ...before,
+    id: wire.id,
+    group: wire.type !== "1_TO_1",
+    channel: isOvertaken ? before.channel : channelOf(wire, wire.member_count ?? 0),
+    rules: isOvertaken ? before.rules : (wire.rules ?? undefined),
+    readable: wire.encryption === "server",
+    title: isOvertaken ? before.title : wire.title,
+    about: isOvertaken ? before.about : wire.description,
+    picture: isOvertaken ? before.picture : (wire.picture ?? null),
+    // A response that was overtaken by a frame would undo the frame's change, and leave a false note.
+    members: isOvertaken ? before.members : listed.filter((member) => !hasEnded(member)),
+    ended,
+    created: Date.parse(wire.created_at),
+    active: Math.max(Date.parse(wire.updated_at), before?.active ?? 0),
+    ...settingsOf(wire.me),
+    left: before?.left === true && (isOvertaken || ended.some(({ isOwn }) => isOwn)),
+    seq: Math.max(wire.last_seq, before?.seq ?? 0),
+    newest: newest > known ? newest : known,
+    holes: before === undefined ? [...UNKNOWN] : newest > known ? [...behind(before.holes, known), ...missed] : before.holes,
+  };
+}
+
+export function summaryOf(wire: ThreadSummary, before: StoredThread | undefined): StoredThread {
+  const thread = threadOf(wire, before);
+  const read = wire.last_read_msg_id ?? "";
+  // A read mark that is still under way is further on than what the cluster says.
+  const isAhead = thread.read > read;
+  if (isAhead) return thread;
+  // The server also counts the messages that were displayed here behind its marker.
+  const held = read < (thread.seen ?? "") ? (thread.held ?? 0) : 0;
+  // The server's count includes the mentions in followed reply threads.
+  const hasMention = (wire.unread_mentions ?? 0) > mentionsInReplies(thread);
+  const mentionedUntil = hasMention ? thread.newest : "";
+  return { ...thread, read, held, unread: Math.max(0, wire.unread_count - held), mentionedUntil, orphanMention: wire.unread_count === 0 ? mentionedUntil : "" };
+}
+
+function mentionsInReplies({ followed = {} }: StoredThread): number {
+  return Object.values(followed).reduce((sum, { mentions }) => sum + mentions, 0);
+}
+
+/** Derives `mentioned` from the read markers. */
+export function withMentioned(thread: StoredThread): StoredThread {
+  const { mentionedUntil: before = "" } = thread;
+  const mentionedUntil = thread.unread > 0 && before > thread.read ? before : "";
+  const mentioned = mentionedUntil !== "" || (thread.orphanMention ?? "") > thread.read || mentionsInReplies(thread) > 0;
+  return mentionedUntil === before && mentioned === (thread.mentioned ?? false) ? thread : { ...thread, mentionedUntil, mentioned };
+}
+
+/** Counts the unread messages among the `recent` ones. Messages that were displayed are not unread, even if the read marker is before them. */
+export function withUnread(thread: StoredThread, recent: readonly KeptMessage[], me: string): StoredThread {
+  const since = unreadSince(thread, me);
+  const isEarlier = ({ createdAt, senderDeviceId }: KeptMessage): boolean => Date.parse(createdAt) < since || senderDeviceId === IMPORT_DEVICE;
+  const counted = recent.filter((kept) => kept.id > thread.read && kept.senderId !== me && kept.kind !== "deleted" && kept.rootId === undefined && !isEarlier(kept));
+  const held = counted.filter(({ id }) => id <= (thread.seen ?? "")).length;
+  return { ...thread, held, unread: counted.length - held };
+}
+
+/** A message came out of the stream's order: as an answer, or because it changed. */
+export function withPreview(thread: StoredThread, message: Message): StoredThread {
+  return (thread.last?.id ?? "") <= message.id ? { ...thread, last: message, active: Math.max(thread.active, message.at) } : thread;
+}
+
+/** Records that messages may be missing between the last one on this device and `id`. */
+export function withHole(thread: StoredThread, id: string): StoredThread {
+  const after = thread.last?.id ?? "";
+  return after < id ? { ...thread, holes: [...thread.holes, { after, before: id }] } : thread;
+}
+
+/** An import has added messages up to `last`. They are fetched when they are displayed, together with the new reply counts of older ones. */
+export function withImport(thread: StoredThread, last: string): StoredThread {
+  const read = thread.unread === 0 && last > thread.read ? last : thread.read;
+  return { ...thread, read, newest: last > thread.newest ? last : thread.newest, holes: [...thread.holes, { after: "", before: successorOf(last) }] };
+}
+
+/** A message disappears at some time; what is over by now is forgotten. */
+export function withExpiry(thread: StoredThread, id: string, at: Millis): StoredThread {
+  const kept = Object.entries(thread.expiring).filter(([, time]) => time > Date.now() - EXPIRED_KEPT_MS);
+  return { ...thread, expiring: { ...Object.fromEntries(kept), [id]: at } };
+}
+
+/** A message came in its place in the stream. */
+export function withMessage(thread: StoredThread, message: Message, me: string): StoredThread {
+  const isNews = message.id > thread.newest;
+  const isOwn = message.sender === me;
+  const counts = isNews && !isOwn && message.id > thread.read && message.content !== "deleted" && message.rootId === undefined;
+  return {
+    ...thread,
+    newest: isNews ? message.id : thread.newest,
+    holes: streamed(thread.holes, message.id),
+    active: isNews ? Math.max(thread.active, message.at) : thread.active,
+    unread: counts ? Math.min(thread.unread + 1, 999) : thread.unread,
+    ...(counts && isMentioned(message, me) && { mentionedUntil: message.id }),
+    last: (thread.last?.id ?? "") <= message.id ? message : thread.last,
+    // The next message brings a thread back; no frame says so.
+    archived: thread.archived && (!isNews || isMuted(thread)),
+    hidden: thread.hidden && !isNews,
+  };
+}
+
+/** Adds or replaces a member. A channel keeps only this user and the admins. */
+function withMember({ members, channel, ended = [] }: StoredThread, member: Member, me: string): Member[] {
+  if (ended.some((other) => isSameMembership(member, other))) return members;
+  const others = members.filter(({ id }) => id !== member.id);
+  return channel === undefined || member.admin || member.id === me ? [...others, member] : others;
+}
+
+export function withFrame(thread: StoredThread, frame: ThreadFrame, me: string): StoredThread {
+  const counted = (step: number): StoredThread["channel"] => thread.channel && { ...thread.channel, count: thread.channel.count + step };
+  const seq = Math.max(thread.seq, frame.seq);
+  switch (frame.op) {
+    case "participant_added": {
+      if (frame.participant === undefined) return { ...thread, seq };
+      return { ...thread, seq, channel: counted(1), members: withMember(thread, memberOf(frame.participant), me) };
+    }
+    case "participant_removed": {
+      const members = thread.members
+        .filter((member) => member.id !== frame.user_id)
+        .map((member) => (member.id === frame.promoted ? { ...member, admin: true } : member));
+      const ended = (thread.ended ?? []).filter(({ id }) => id !== frame.user_id);
+      return { ...thread, seq, members, ended, channel: counted(-1), left: thread.left || frame.user_id === me };
+    }
+    case "updated":
+      return {
+        ...thread,
+        seq,
+        title: frame.title === undefined ? thread.title : frame.title,
+        about: frame.description === undefined ? thread.about : frame.description,
+        picture: frame.picture === undefined ? thread.picture : frame.picture,
+        rules: frame.rules ?? thread.rules,
+        channel: thread.channel && (channelOf(frame, thread.channel.count) ?? thread.channel),
+        members: frame.participant ? withMember(thread, memberOf(frame.participant), me) : thread.members,
+      };
+    case "pinned":
+      return { ...thread, seq, pins: [...thread.pins.filter((id) => id !== frame.message_id), frame.message_id ?? ""] };
+    case "unpinned":
+      return { ...thread, seq, pins: thread.pins.filter((id) => id !== frame.message_id) };
+    case "created":
+      return { ...thread, seq };
+  }
+}
+
+function notesOf(frame: ThreadFrame): Note[] {
+  const note = { seq: frame.seq, at: Date.parse(frame.at), by: frame.by, who: frame.user_id ?? frame.participant?.user_id ?? "", title: frame.title ?? "" };
+  switch (frame.op) {
+    case "participant_added":
+      return [{ ...note, kind: "added" }];
+    case "participant_removed":
+      return [{ ...note, kind: "removed" }, ...(frame.promoted == null ? [] : [{ ...note, kind: "admin" as const, who: frame.promoted }])];
+    case "updated":
+      return [
+        ...(frame.title === undefined ? [] : [{ ...note, kind: "title" as const }]),
+        ...(frame.description === undefined ? [] : [{ ...note, kind: "about" as const }]),
+        ...(frame.picture === undefined ? [] : [{ ...note, kind: "picture" as const, title: frame.picture ?? "" }]),
+        ...(frame.participant ? [{ ...note, kind: frame.participant.role === "admin" ? ("admin" as const) : ("dismissed" as const) }] : []),
+        ...(frame.rules ? [{ ...note, kind: "rules" as const }] : []),
+      ];
+    default:
+      return [];
+  }
+}
+
+/** Notes what happened to a group. Frames may come again, and later than what the cluster's list says of the thread. */
+export function withNotes(thread: StoredThread, frame: ThreadFrame): StoredThread {
+  if ((thread.channel?.count ?? 0) > ANNOUNCED_MAX && frame.op !== "updated") return thread;
+  const added = thread.group && !thread.notes.some((note) => note.seq === frame.seq && note.by !== "") ? notesOf(frame) : [];
+  return added.reduce(withNote, thread);
+}
+
+export function withDraft(thread: StoredThread, root: string | undefined, text: string): StoredThread {
+  if (root === undefined) return { ...thread, draft: text };
+  const drafts = Object.entries({ ...thread.replyDrafts, [root]: text });
+  return { ...thread, replyDrafts: Object.fromEntries(drafts.filter(([, draft]) => draft !== "")) };
+}
+
+export function withSettings(thread: StoredThread, me: MeFrame | OwnThreadSettings): StoredThread {
+  return { ...thread, ...settingsOf(me) };
+}
+
+/** Somebody received or read everything up to a message. */
+export function withMark(thread: StoredThread, user: string, kind: "delivered" | "read", id: string): StoredThread {
+  const before = thread.marks[user] ?? { delivered: "", read: "" };
+  const later = (mark: string): string => (mark > id ? mark : id);
+  const after = { delivered: later(before.delivered), read: kind === "read" ? later(before.read) : before.read };
+  if (after.delivered === before.delivered && after.read === before.read) return thread;
+  return { ...thread, marks: { ...thread.marks, [user]: after } };
+}

@@ -1,0 +1,96 @@
+// Names, pictures and presence of people.
+
+import type { Api, PresenceFrame, User, UserFrame } from "../../index.js";
+import type { Change, Person, Presence } from "../model.js";
+import type { Database } from "../storage/database.js";
+
+/** What one request may ask for. */
+const BATCH = 100;
+
+export function personOf(user: User | UserFrame): Person {
+  const full = [user.first_name, user.last_name].filter((part) => part !== null && part !== "").join(" ");
+  const name = [user.display_name, full, user.username].find((text) => (text ?? "").trim() !== "");
+  return { id: user.user_id, name: name ?? user.user_id, username: user.username, about: user.status_message, picture: user.picture, ...(user.deleted ? { deleted: true } : {}) };
+}
+
+/** Somebody whose profile is not known. */
+export const unnamed = (id: string): Person => ({ id, name: id, username: null, about: null, picture: null });
+
+export class People {
+  readonly known = new Map<string, Person>();
+  readonly presence = new Map<string, Presence>();
+  private readonly wanted = new Set<string>();
+  private asking: Promise<void> | null = null;
+
+  constructor(
+    private readonly api: Api,
+    private readonly database: Database,
+    private readonly push: (change: Change) => void,
+  ) {}
+
+  load(people: readonly Person[]): void {
+    for (const person of people) this.known.set(person.id, person);
+  }
+
+  /** Learns who these are, soon; those known already too where `again` is set. */
+  want(users: Iterable<string>, again = false): void {
+    for (const user of users) if (again || !this.known.has(user)) this.wanted.add(user);
+    if (this.wanted.size > 0) this.asking ??= this.ask().finally(() => (this.asking = null));
+  }
+
+  private async ask(): Promise<void> {
+    // Those of one burst of frames go into one request.
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    while (this.wanted.size > 0) {
+      const ids = [...this.wanted].slice(0, BATCH);
+      for (const id of ids) this.wanted.delete(id);
+      const before = new Map(ids.map((id) => [id, this.known.get(id)]));
+      try {
+        const { users } = await this.api.get("/v1/users", { query: { ids: ids.join(",") } });
+        // A profile that changed during the request may be newer than the response, so it is requested again.
+        const changed = ids.filter((id) => this.known.get(id) !== before.get(id));
+        for (const id of changed) this.wanted.add(id);
+        await this.keep(users.map(personOf).filter(({ id }) => !changed.includes(id)));
+      } catch {
+        // They are called by their ids until they are wanted again.
+        return;
+      }
+    }
+  }
+
+  async keep(people: readonly Person[]): Promise<void> {
+    const news = people.filter((person) => JSON.stringify(this.known.get(person.id)) !== JSON.stringify(person));
+    for (const person of news) {
+      this.known.set(person.id, person);
+      this.push({ t: "person", person });
+    }
+    await this.database.put("people", news);
+  }
+
+  /** Asks whether somebody is there: the connection only tells of those who come and go from then on. */
+  async look(user: string): Promise<Presence | null> {
+    try {
+      const { status, last_seen } = await this.api.get("/v1/users/{user_id}/presence", { path: { user_id: user } });
+      const presence = { status, lastSeen: last_seen === null ? null : Date.parse(last_seen) };
+      this.setPresence(user, presence);
+      return presence;
+    } catch {
+      // Hidden, or nobody answers: it is not shown.
+      return null;
+    }
+  }
+
+  seen(frame: PresenceFrame): void {
+    this.setPresence(frame.user_id, { status: frame.status, lastSeen: frame.last_seen === null ? null : Date.parse(frame.last_seen) });
+  }
+
+  setPresence(user: string, presence: Presence): void {
+    this.presence.set(user, presence);
+    this.push({ t: "presence", user, presence });
+  }
+
+  /** While nobody tells, nobody is known to be there. */
+  disconnected(): void {
+    for (const [user, { status }] of this.presence) if (status !== "offline") this.setPresence(user, { status: "offline", lastSeen: null });
+  }
+}

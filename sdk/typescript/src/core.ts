@@ -1,0 +1,182 @@
+/**
+ * The part of a device that `Messenger` and the chat stores share.
+ *
+ * Owns: the connection, the outbox, the upkeep of keys, and the order in which they start and stop.
+ * Must not know: events, the list of threads, and how messages are displayed.
+ */
+import { Api } from "./api.js";
+import type { DeviceNews, Encryption, EncryptionOptions, KeptMessage, QueuedMessage } from "./encryption/types.js";
+import { MessengerError } from "./errors.js";
+import { Contents, type ContentsOptions } from "./messages/contents.js";
+import { SendFields } from "./messages/marks.js";
+import { Outbox, type OutboxOptions } from "./messages/outbox.js";
+import { GapReader } from "./realtime/gap.js";
+import { Live, type LiveFrame, type LiveState } from "./realtime/live.js";
+import { isSendResponse, SendingApi } from "./realtime/sending.js";
+import { Typing } from "./realtime/typing.js";
+import type { Servers } from "./servers.js";
+import type { TokenSource } from "./token.js";
+import { Upkeep, type UpkeepHandlers } from "./upkeep.js";
+
+export interface Identity {
+  readonly userId: string;
+  readonly deviceId: string;
+  readonly tokens: TokenSource;
+}
+
+/** A device's means of reaching the cluster. */
+export interface Access<E extends Encryption = Encryption> extends Identity {
+  readonly api: Api;
+  readonly sending: SendingApi;
+  readonly sends: SendFields;
+  readonly encryption: E | undefined;
+}
+
+export async function openAccess<E extends Encryption>(
+  servers: Servers,
+  { userId, deviceId, tokens }: Identity,
+  open: ((options: EncryptionOptions) => Promise<E>) | undefined,
+  onNews: (news: DeviceNews) => void,
+): Promise<Access<E>> {
+  const sending = new SendingApi({ servers, tokens });
+  const sends = new SendFields();
+  const encryption = await open?.({
+    userId,
+    deviceId,
+    onNews,
+    call: (call) => {
+      const { method, path, idempotencyKey, body } = sends.call(call);
+      return sending.answer({ method, path, key: idempotencyKey, body });
+    },
+  });
+  return { userId, deviceId, tokens, api: new Api({ servers, tokens }), sending, sends, encryption };
+}
+
+export interface CoreOptions extends Omit<ContentsOptions, keyof Access>, Pick<OutboxOptions, "onFailed">, UpkeepHandlers {
+  readonly sendOverSocket?: boolean | undefined;
+  /** Makes one attempt to send. Default: `Contents.deliver`. */
+  readonly deliver?: (message: QueuedMessage) => Promise<KeptMessage | null>;
+  readonly onSent?: OutboxOptions["onSent"];
+  /** The frame is acknowledged when this resolves. */
+  readonly onFrame: (frame: LiveFrame) => Promise<void>;
+  readonly onState: (state: LiveState) => void;
+  readonly onWake: () => void;
+}
+
+export class Core {
+  readonly contents: Contents;
+  readonly outbox: Outbox;
+  readonly upkeep: Upkeep | undefined;
+  readonly gaps: GapReader;
+  readonly typing = new Typing((threadId, stop) => this.live?.typing(threadId, stop));
+  live: Live | undefined;
+
+  readonly #access: Access;
+  readonly #options: CoreOptions;
+  #greeted: Promise<void> = Promise.resolve();
+  #unlisten: (() => void) | undefined;
+
+  constructor(access: Access, options: CoreOptions) {
+    const { api, sending, sends, encryption } = access;
+    this.#access = access;
+    this.#options = options;
+    this.gaps = new GapReader(api);
+    this.contents = new Contents({ ...options, api: sending, sends, encryption });
+    this.upkeep =
+      encryption &&
+      new Upkeep(encryption, { ...options, onReadable: async (taken) => options.onReadable(await this.contents.converted(taken)) });
+    this.outbox = new Outbox({
+      deliver: options.deliver ?? ((message) => this.contents.deliver(message)),
+      limitedFor: () => sending.limitedFor,
+      onFailed: options.onFailed,
+      onSent: (clientSeq, message) => {
+        this.live?.expect();
+        options.onSent?.(clientSeq, message);
+      },
+    });
+  }
+
+  connect(): void {
+    if (this.live) return;
+    const { api, sending, tokens } = this.#access;
+    const live = new Live({
+      servers: api.servers,
+      tokens,
+      onArrival: this.#options.sendOverSocket === false ? undefined : sending.receive.bind(sending),
+      onFrame: (frame) => this.take(frame),
+      onState: (state) => {
+        if (state.state === "ended" && this.live === live) this.#forgetLive();
+        this.setState(state);
+      },
+    });
+    this.live = live;
+    this.#unlisten = onPageActive(() => {
+      this.wake();
+    });
+  }
+
+  setState(state: LiveState): void {
+    if (state.state === "online") {
+      this.#greeted = this.contents.connected();
+      // The next frame reports a failure.
+      this.#greeted.catch(() => undefined);
+      this.upkeep?.connected();
+      this.outbox.wake();
+      this.#options.onWake();
+    }
+    this.#options.onState(state);
+  }
+
+  async take(frame: LiveFrame): Promise<void> {
+    // The response was processed on arrival. It is queued only so that it is acknowledged in order.
+    if (isSendResponse(frame)) return;
+    await this.#greeted;
+    if (frame.t === "prekeys_low") this.upkeep?.publish();
+    else await this.#options.onFrame(frame);
+    // A message may be waiting for a user's first device.
+    if (frame.t === "device") this.outbox.wake();
+  }
+
+  /** Retries pending work immediately, and checks the connection. */
+  wake(): void {
+    this.live?.wake();
+    this.outbox.wake();
+    this.#options.onWake();
+  }
+
+  /** Closes the socket. The outbox continues over REST. */
+  async disconnect(): Promise<void> {
+    await this.live?.close();
+    this.#forgetLive();
+  }
+
+  async close(): Promise<void> {
+    this.outbox.close(closedError());
+    this.upkeep?.close();
+    await this.disconnect();
+    await this.contents.close();
+  }
+
+  #forgetLive(): void {
+    this.#unlisten?.();
+    this.live = undefined;
+  }
+}
+
+export function closedError(): MessengerError {
+  return new MessengerError("The client was closed", { code: "closed" });
+}
+
+/** Calls `wake` when the network returns or the page becomes visible. Returns a function that stops listening. */
+function onPageActive(wake: () => void): (() => void) | undefined {
+  if (typeof document === "undefined") return undefined;
+  const check = (): void => {
+    if (document.visibilityState === "visible") wake();
+  };
+  window.addEventListener("online", wake);
+  document.addEventListener("visibilitychange", check);
+  return () => {
+    window.removeEventListener("online", wake);
+    document.removeEventListener("visibilitychange", check);
+  };
+}

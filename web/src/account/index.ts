@@ -1,0 +1,156 @@
+// Runs the SDK's chat for an account of this browser, and adds what happens when its session ends.
+
+import { Retry } from "#sdk/chat/retry";
+import { startEngine } from "#sdk/chat/start";
+import { Database, deleteDatabases } from "#sdk/chat/storage/database";
+import type { Handlers, HandlersOf } from "#sdk/chat/tabs/calls";
+import { handlersOf, onDemand } from "#sdk/chat/tabs/handlers";
+import type { Running } from "#sdk/chat/tabs/link";
+import { Api, Servers, tokensOf } from "messenger-sdk";
+import { CallError, Chat, type Change } from "messenger-sdk/chat";
+import { openEncryption } from "messenger-sdk/encryption";
+import type { AccountCalls } from "./calls";
+import { databases, keepInMemory } from "./databases";
+import { identityOf, storageOf, TOKEN } from "./identity";
+import { serversOf } from "./servers";
+
+const DELETED = "account_deleted";
+const REVOKED = "device_revoked";
+
+/** The account's calls that are not repeated if the tab that accepted them has closed. */
+const ONCE = ["changePassword", "changeEmail", "verifyEmail", "deleteAccount", "export", "endSession", "endApp"] as const;
+const ON_DEMAND = [
+  ...ONCE, "sessions", "account", "apps", "exportState", "exported", "privacy", "savePrivacy", "wake", "wanted", "want", "copies", "removeDevice",
+  "exportChat", "chatExport", "cancelExport", "webhooks", "createWebhook", "revokeWebhook",
+] as const;
+
+const startWorker = (): Worker => new Worker(new URL("../../../sdk/typescript/src/encryption/worker.ts", import.meta.url), { type: "module" });
+
+/** The node that served this page, and the others that it named. All that use the list move on together. */
+const named = document.querySelector<HTMLMetaElement>("meta[name=servers]");
+export const SERVERS = new Servers(serversOf(location.origin, named?.content ?? ""));
+
+/** What wakes this device while no page is open. */
+const subscription = (): Promise<typeof import("../push/subscription")> => import("../push/subscription");
+
+/** Keeps the messages of a device whose session has ended. */
+const retention = (): Promise<typeof import("./retained")> => import("./retained");
+
+/** Asks the browser not to evict messages and keys, and returns whether it agreed. Firefox responds only after the user has decided. */
+async function keepStorage(): Promise<boolean> {
+  const storage = navigator.storage as Partial<StorageManager> | undefined;
+  return (await storage?.persist?.().catch(() => false)) ?? false;
+}
+
+/** Locks the messages of an account whose session the server has ended, and returns whether there were any to lock. */
+async function retain(account: string): Promise<boolean> {
+  // The session is deleted first, so that the next start repeats an interrupted attempt.
+  await databases.delete(`messenger.${account}.session`);
+  const database = new Database(databases, account);
+  try {
+    return await (await retention()).retain(database);
+  } finally {
+    database.close();
+  }
+}
+
+/** `isInMemory` is set if the browser has no working IndexedDB. */
+export function chatOf(account: string, isInMemory?: boolean): Chat {
+  const start = (push: (changes: Change[]) => void): Promise<Running> => startAccount(account, push, isInMemory);
+  return new Chat({ servers: SERVERS, device: () => Promise.resolve({ sharedAs: account, start, once: ONCE }) });
+}
+
+export async function startAccount(account: string, push: (changes: Change[]) => void, isInMemory = false): Promise<Running> {
+  if (isInMemory) await keepInMemory();
+  const identity = await identityOf(account, SERVERS).catch(async (error: unknown) => {
+    // A sign-in that could not be read is there all the same, and so are the messages.
+    if (error instanceof CallError && error.code === "token_expired") {
+      await retain(account);
+      push([{ t: "signed_out", reason: error.code }]);
+    }
+    throw error;
+  });
+  const { userId: user, deviceId: device } = identity;
+  const isProtected = keepStorage();
+  const api = new Api({ servers: SERVERS, tokens: identity.tokens });
+  const database = new Database(databases, account);
+  if ((await database.tables.keys("values")).length === 0) await (await retention()).resume(api, database, user, device);
+  const engine = await startEngine({
+    servers: SERVERS,
+    identity,
+    database,
+    isInMemory,
+    isProtected,
+    push,
+    openEncryption: (options) => openEncryption({ ...options, startWorker }),
+    onState(state) {
+      if (state.state === "online" && engine.encryption?.isPersistent) preparing.start();
+      else if (state.state === "ended" && state.reason === "signed_out") void signedOut();
+    },
+  });
+  const preparing = new Retry(async () => (await retention()).prepare(api, database, user, device));
+
+  let closing: Promise<void> | undefined;
+  const close = async (): Promise<void> => {
+    preparing.close();
+    await engine.close();
+  };
+  let ending: Promise<void> = Promise.resolve();
+  /** Why the user ended the session on this device. The server then closes the connection too. */
+  let chosen: string | null = null;
+  /** The user's request to end the session. The connection can close before its response arrives, which is not a revocation. */
+  let leaving: Promise<unknown> = Promise.resolve();
+  const leave = (request: Promise<unknown>, reason: string): Promise<unknown> => (leaving = request.then(() => (chosen = reason)));
+  // Tabs delete the account's databases as soon as they are notified, so the messages are locked first.
+  const signedOut = (): Promise<void> => {
+    ending = ending.then(async () => {
+      await leaving.catch(() => undefined);
+      await (closing ??= close()).catch(() => undefined);
+      const isRetained = chosen === null && (await retain(account).catch(() => false));
+      if (!isRetained) await retention().then(({ discard }) => discard(user, device)).catch(() => undefined);
+      push([{ t: "signed_out", reason: chosen ?? REVOKED }]);
+    });
+    return ending;
+  };
+  const stop = async (): Promise<void> => {
+    await (closing ??= close());
+    await ending;
+  };
+  const base = handlersOf(engine);
+  const deleting = (request: Promise<unknown>): Promise<void> => leave(request, DELETED).then(() => void signedOut());
+  const handlers: Handlers & HandlersOf<AccountCalls> = {
+    ...base,
+    ...onDemand(ON_DEMAND, async () => (await import("./handlers")).accountHandlers(engine, base, deleting)),
+    async unconfirmedEmail() {
+      const { email, verified, can_verify } = await api.get("/v1/auth/email");
+      return can_verify && !verified ? email : null;
+    },
+    async signOut() {
+      await subscription().then(({ signOut }) => signOut(engine)).catch(() => undefined);
+      // Without a secret, nothing is retained even if this tab is closed in the middle of the sign-out.
+      await (await retention()).withdraw(api, database, user, device);
+      await leave(identity.signOut(), "").catch((error: unknown) => {
+        if (engine.encryption?.isPersistent) preparing.start();
+        throw error;
+      });
+      await signedOut();
+      return null;
+    },
+  };
+  engine.core.connect();
+  return { handlers, stop };
+}
+
+/** Keeps a token that somebody pasted, after the cluster has accepted it. */
+export async function adoptToken(account: string, token: string): Promise<string> {
+  const user = await new Api({ servers: SERVERS, tokens: tokensOf(() => token) }).get("/v1/users/me");
+  await storageOf(account).set(TOKEN, token);
+  return user.display_name ?? user.username ?? user.user_id;
+}
+
+/** Deletes what this device keeps of an account. */
+export async function forget(account: string): Promise<void> {
+  const stores = [deleteDatabases(databases, account), databases.delete(`messenger.${account}.session`)];
+  const pushes = subscription().then(({ forgetWoken }) => forgetWoken(account));
+  await Promise.all([...stores, pushes.catch(() => undefined)]);
+}

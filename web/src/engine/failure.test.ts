@@ -1,9 +1,0 @@
-import { MessengerError } from "messenger-sdk";
-import { expect, test } from "vitest";
-import { failureOf } from "./failure";
-
-test("a feature that awaits the end of an upgrade is not reported as a lost connection", () => {
-  const unavailable = (detail: string) => failureOf(new MessengerError("Unavailable", { code: "unavailable", status: 503, detail })).code;
-  expect(unavailable("An operator must upgrade all nodes and run `messenger cluster finalize`.")).toBe("not_activated");
-  expect(unavailable("No leader.")).toBe("offline");
-});
