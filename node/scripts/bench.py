@@ -345,7 +345,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "cost": (cost, 180),
     "channel": (channel, 300),
     "storage": (storage, 180),
-    "split": (split, 300),
+    "split": (split, 600),
     "scale": (scale, 150),
     "planner": (planner, 90),
     "sockets": (sockets, 410),

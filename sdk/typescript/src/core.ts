@@ -105,7 +105,9 @@ export class Core {
       onArrival: this.#options.sendOverSocket === false ? undefined : sending.receive.bind(sending),
       onFrame: (frame) => this.take(frame),
       onState: (state) => {
-        if (state.state === "ended" && this.live === live) this.#forgetLive();
+        // A connection that was slow to close can end after its successor has started.
+        if (this.live && this.live !== live) return;
+        if (state.state === "ended") this.#forgetLive();
         this.setState(state);
       },
     });
@@ -168,7 +170,7 @@ export function closedError(): MessengerError {
 }
 
 /** Calls `wake` when the network returns or the page becomes visible. Returns a function that stops listening. */
-function onPageActive(wake: () => void): (() => void) | undefined {
+export function onPageActive(wake: () => void): (() => void) | undefined {
   if (typeof document === "undefined") return undefined;
   const check = (): void => {
     if (document.visibilityState === "visible") wake();

@@ -33,6 +33,8 @@ export type ClientErrorCode =
   | "passkey_not_used"
   /** The authenticator already has a passkey for this account. */
   | "passkey_exists"
+  /** The platform lacks a required feature, such as partial downloads in React Native. */
+  | "unsupported"
   /** File encryption is unavailable because the page was loaded over plain HTTP from another host. */
   | "insecure";
 

@@ -134,3 +134,24 @@ void test("the outbox waits for Retry-After up to five minutes", async (t) => {
   }
   assert.deepEqual(counts, [1, 1, 2]);
 });
+
+void test("a reconnect does not shorten a rate limit, even if the error does not state it", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  let attempts = 0;
+  const limited = new MessengerError("", { code: "rate_limited", retryable: true });
+  const outbox = new Outbox({
+    deliver: ({ text }) => (++attempts === 1 ? Promise.reject(limited) : Promise.resolve(sentAs(text))),
+    limitedFor: () => 60,
+    onSent: () => undefined,
+    onFailed: () => undefined,
+  });
+  outbox.add({ clientSeq: 1, threadId: "one", text: "a" });
+  const counts = [];
+  for (const milliseconds of [0, 59_999, 1]) {
+    t.mock.timers.tick(milliseconds);
+    outbox.wake();
+    await new Promise(setImmediate);
+    counts.push(attempts);
+  }
+  assert.deepEqual(counts, [1, 1, 2]);
+});

@@ -21,5 +21,8 @@ export function withTables<N extends string, T>(name: string, schema: Schema<N>,
 }
 
 export function hasIndexedDb(): Promise<boolean> {
-  return withTables("messenger-probe", { probe: null }, (tables) => tables.write([["probe", 0, 0]])).then(() => true, () => false);
+  return withTables("messenger-probe", { probe: null }, (tables) => tables.write([["probe", 0, 0]])).then(
+    () => true,
+    () => false,
+  );
 }

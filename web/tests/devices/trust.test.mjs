@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { composer, idOf, message, programOf, send, shared, signIn, signUp, stage, test, writeTo } from "../harness.mjs";
+import { sendOverRest } from "../support/sends.mjs";
 
 const all = stage();
 
@@ -166,6 +167,7 @@ test("a direct conversation is never encrypted for a third user, and a send or a
   assert.equal(await composer(page).inputValue(), "still between us");
   await composer(page).press("Escape");
 
+  await sendOverRest(page);
   await send(page, "a secret");
   await message(page, "a secret").getByText(reason).waitFor();
   assert.ok(!bodies.some((body) => body.includes(eve.id)), "no request has an envelope for Eve");

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { message, send, signUp, stage, test, writeTo } from "../harness.mjs";
+import { sendOverRest } from "../support/sends.mjs";
 
 const all = stage();
 
@@ -18,6 +19,7 @@ test("a message carries its lifetime, and is gone for both when it is over", asy
   await ann.page.getByRole("dialog", { name: "Disappearing messages" }).waitFor({ state: "hidden" });
   await ann.page.keyboard.press("Escape");
   await ann.page.getByRole("dialog").waitFor({ state: "hidden" });
+  await sendOverRest(ann.page);
   const sent = ann.page.waitForRequest((request) => request.method() === "POST" && /threads\/[^/]+\/messages/.test(request.url()));
   await send(ann.page, "this goes");
   assert.equal(JSON.parse((await sent).postData()).ttl_seconds, 3600);

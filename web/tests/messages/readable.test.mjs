@@ -7,6 +7,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { attach, composer, idOf, message, photo, programOf, send, shared, signIn, signUp, stage, test, WAIT_MS, writeTo } from "../harness.mjs";
 import { violationsOf } from "../support/axe.mjs";
+import { sendOverRest } from "../support/sends.mjs";
 
 const all = stage({ microphone: true });
 
@@ -239,6 +240,7 @@ test("a server that presents an encrypted chat as readable gets no plain text, a
   await row(ben.page, "Ann Smith", "End-to-end encrypted").click();
   await send(ben.page, "replaced on the way");
   await message(ben.page, "replaced on the way").getByRole("img", { name: /^(Delivered|Read)/ }).waitFor();
+  await sendOverRest(page);
   const request = page.waitForRequest((request) => request.method() === "POST" && request.url().endsWith(`${secret}/messages`));
   await send(page, "still private");
   assert.doesNotMatch((await request).postData(), /still private|"content"/);

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { composer, message, PASSWORD, programOf, send, shared, signUp, stage, test, writeTo } from "../harness.mjs";
+import { sendOverRest } from "../support/sends.mjs";
 
 const all = stage();
 let ann, ben;
@@ -53,6 +54,7 @@ test("a failed message gives the reason, and stays above newer messages", async 
   const { page } = ann;
   await chatWith(ben);
   const problem = { status: 409, code: "a_new_code", title: "Conflict", retryable: false };
+  await sendOverRest(page);
   await page.route("**/v1/threads/*/messages", (route) => (route.request().method() === "POST" ? route.fulfill({ status: 409, json: problem }) : route.fallback()));
   await send(page, "rejected");
   await message(page, "rejected").getByRole("img", { name: "Not sent" }).waitFor();

@@ -6,7 +6,7 @@ import net from "node:net";
 import { extname, join, normalize } from "node:path";
 
 /** MESSENGER_WEB_DIST selects a build in another directory. */
-const DIST = process.env.MESSENGER_WEB_DIST ?? new URL("../../dist/", import.meta.url).pathname;
+export const DIST = process.env.MESSENGER_WEB_DIST ?? new URL("../../dist/", import.meta.url).pathname;
 const TYPES = { ".html": "text/html; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml", ".png": "image/png", ".webmanifest": "application/manifest+json", ".wasm": "application/wasm" };
 
 /** What a browser may do with the page; nodes send the same. */
@@ -18,6 +18,7 @@ const PERMISSIONS = "camera=(self), microphone=(self), display-capture=(), geolo
 /** `nodes` are ports on this machine; one that does not answer is passed over. */
 export async function serve(nodes, port = 0) {
   let favourite = 0;
+  let dist = DIST;
   const sockets = new Set();
   const moveOn = (node) => {
     if (nodes[favourite] === node) favourite = (favourite + 1) % nodes.length;
@@ -28,7 +29,7 @@ export async function serve(nodes, port = 0) {
     const path = normalize(decodeURIComponent(new URL(request.url, "http://x").pathname));
     const name = path === "/" ? "index.html" : path.slice(1);
     try {
-      const body = await readFile(join(DIST, name));
+      const body = await readFile(join(dist, name));
       response.writeHead(200, { "Content-Type": TYPES[extname(name)] ?? "application/octet-stream", "Content-Security-Policy": POLICY, "Permissions-Policy": PERMISSIONS, "Cache-Control": "no-cache", "X-Content-Type-Options": "nosniff" });
       response.end(body);
     } catch {
@@ -76,6 +77,8 @@ export async function serve(nodes, port = 0) {
   await new Promise((resolve) => server.listen(port, "127.0.0.1", resolve));
   return {
     url: `http://127.0.0.1:${server.address().port}/`,
+    /** Serves the build in another directory, or the current build again. */
+    deploy: (directory = DIST) => void (dist = directory),
     /** Breaks every connection and lets none come, until it is told otherwise. */
     cut(on) {
       isCut = on;

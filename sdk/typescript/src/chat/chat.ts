@@ -8,9 +8,20 @@
 
 import { batch, computed, signal, type Signal } from "@preact/signals-core";
 import { Api, freshKey, type Call, type RawAnswer } from "../api.js";
+import { onPageActive } from "../core.js";
 import type { Servers } from "../servers.js";
 import { failureOf } from "./failure.js";
-import { isMuted, isUnread, type Change, type Message, type Millis, type Person, type Presence, type Snapshot, type Thread } from "./model.js";
+import {
+  isMuted,
+  isUnread,
+  type Change,
+  type Message,
+  type Millis,
+  type Person,
+  type Presence,
+  type Snapshot,
+  type Thread,
+} from "./model.js";
 import { Retry } from "./retry.js";
 import { ConversationTimeline } from "./stores/conversation.js";
 import type { Store, TimelineStore } from "./stores/store.js";
@@ -88,12 +99,17 @@ export class Chat {
 
   /** The threads to list, most recently active first. */
   readonly conversations: Store<readonly Thread[]> = computed(() =>
-    [...this.threads.value.values()].filter(({ hidden, state }) => !hidden && state !== "declined").sort((a, b) => b.active - a.active || (a.id < b.id ? 1 : -1)),
+    [...this.threads.value.values()]
+      .filter(({ hidden, state }) => !hidden && state !== "declined")
+      .sort((a, b) => b.active - a.active || (a.id < b.id ? 1 : -1)),
   );
 
   /** The number of unread conversations. Muted and archived ones count only if they mention the user. */
   readonly unreadTotal: Store<number> = computed(
-    () => this.conversations.value.filter((thread) => thread.state === "accepted" && (thread.mentioned || (isUnread(thread) && !thread.archived && !isMuted(thread)))).length,
+    () =>
+      this.conversations.value.filter(
+        (thread) => thread.state === "accepted" && (thread.mentioned || (isUnread(thread) && !thread.archived && !isMuted(thread))),
+      ).length,
   );
 
   /** The REST API, authenticated as the user. A request cannot be aborted or streamed, because it may run in another tab. */
@@ -107,6 +123,7 @@ export class Chat {
   #linking: Promise<Link> | undefined;
   #link: Link | undefined;
   #closing: Promise<void> | undefined;
+  #unlisten: (() => void) | undefined;
   #users = 0;
 
   /** Use `createChat`. */
@@ -135,12 +152,14 @@ export class Chat {
     this.#opening = opening;
     this.#set({ signedOut: null });
     opening.start();
+    this.#unlisten = onPageActive(() => opening.start());
     globalThis.document?.addEventListener("visibilitychange", this.#reportVisibility);
   }
 
   /** Disconnects and empties the stores. Unsent messages stay on the device, and another open tab takes over the connection. */
   async close(): Promise<void> {
     globalThis.document?.removeEventListener("visibilitychange", this.#reportVisibility);
+    this.#unlisten?.();
     this.#opening?.close();
     this.#closing = this.#link?.close() ?? this.#closing;
     this.#opening = this.#linking = this.#link = undefined;
@@ -161,14 +180,16 @@ export class Chat {
 
   /** Closes the chat in all tabs, and deletes the user's messages and keys from this device. */
   async signOut(): Promise<void> {
-    // The call fails if the engine has already stopped.
+    // Only an open chat can reach the engine of another tab. The call fails if the session has already ended.
+    this.open();
     await this.call("signOut", {}).catch(() => undefined);
     this.#set({ signedOut: "" });
-    await this.close();
-    await this.#source.erase?.();
+    const erasing = this.close().then(() => this.#source.erase?.());
+    this.#closing = erasing.catch(() => undefined);
+    await erasing;
   }
 
-  /** Closes the socket until {@link resume}, for example while a mobile app is in the background. The stores keep their values. */
+  /** Closes the socket of all tabs until {@link resume}, for example while a mobile app is in the background. The stores keep their values. */
   suspend(): void {
     this.call("connect", { on: false }).catch(() => undefined);
   }
@@ -192,17 +213,24 @@ export class Chat {
       const file = "blob" in given ? given : { blob: given };
       return { ...PLAIN_FILE, name: (file.blob as Partial<File>).name ?? null, type: file.blob.type, ...file };
     });
-    await this.call("send", { thread, key: freshKey(), text, replyTo: replyTo ?? null, files: described, extras: rootId ? { rootId } : {} });
+    await this.call("send", {
+      thread,
+      key: freshKey(),
+      text,
+      replyTo: replyTo ?? null,
+      files: described,
+      extras: rootId ? { rootId } : {},
+    });
   }
 
   /** Performs an action, such as `react` or `read`. Rejects with a `CallError`. */
   async call<N extends CallName>(name: N, args: Args<N>): Promise<Result<N>> {
     // The effects of a child component run just before its provider opens the chat.
     if (!this.#linking) await Promise.resolve();
-    const link = await this.#linking?.catch((error: unknown) => Promise.reject(failureOf(error)));
+    const link = this.#link ?? (await this.#linking?.catch((error: unknown) => Promise.reject(failureOf(error))));
     const result = await link?.call(name, args);
-    // The chat may belong to another user by now.
-    if (!link || link !== this.#link) throw new CallError("closed", "the chat is closed");
+    // The chat may belong to another user by now, who must not receive the data.
+    if (!link || (link !== this.#link && result !== null)) throw new CallError("closed", "the chat is closed");
     return result as Result<N>;
   }
 
@@ -245,7 +273,13 @@ export class Chat {
   async #refresh(): Promise<void> {
     const snapshot = await this.call("snapshot", {}).catch(() => undefined);
     if (snapshot === undefined) return;
-    this.#set({ ...snapshot, threads: byId(snapshot.threads), people: byId(snapshot.people), presence: new Map(snapshot.presence), ready: true });
+    this.#set({
+      ...snapshot,
+      threads: byId(snapshot.threads),
+      people: byId(snapshot.people),
+      presence: new Map(snapshot.presence),
+      ready: true,
+    });
     for (const timeline of this.#timelines.values()) {
       if (timeline.store.peek().ready) timeline.reload();
       else void timeline.resume();
@@ -262,7 +296,8 @@ export class Chat {
     };
     const messages = new Map<string, Message[]>();
     for (const change of changes) {
-      if (change.t === "known" && !state.ready) Object.assign(state, { me: change.me, threads: byId(change.threads), people: byId(change.people) });
+      if (change.t === "known" && !state.ready)
+        Object.assign(state, { me: change.me, threads: byId(change.threads), people: byId(change.people) });
       else if (change.t === "thread") put("threads", change.thread.id, change.thread);
       else if (change.t === "person") put("people", change.person.id, change.person);
       else if (change.t === "presence") put("presence", change.user, change.presence);
@@ -281,7 +316,10 @@ export class Chat {
         const users = new Map(state.typing.get(thread));
         if (until > Date.now()) {
           put("typing", thread, users.set(user, until));
-          setTimeout(() => this.typing.peek().get(thread)?.get(user) === until && this.#take([{ ...change, until: 0 }]), until - Date.now());
+          setTimeout(
+            () => this.typing.peek().get(thread)?.get(user) === until && this.#take([{ ...change, until: 0 }]),
+            until - Date.now(),
+          );
         } else if (users.delete(user)) put("typing", thread, users);
       }
     }
@@ -299,7 +337,8 @@ export class Chat {
     if (change.t === "message_gone") this.#timelines.get(change.thread)?.update((timeline) => without(timeline, change.id));
     else if (change.t === "imported") this.#timelines.get(change.thread)?.reload();
     else if (change.t === "restored") void this.#refresh();
-    else if (change.t === "connection" && change.state === "online") for (const timeline of this.#timelines.values()) void timeline.resume();
+    else if (change.t === "connection" && change.state === "online")
+      for (const timeline of this.#timelines.values()) void timeline.resume();
     else if (change.t === "thread") {
       const { id, channel, left } = change.thread;
       if (!before.threads.has(id)) void this.#timelines.get(id)?.resume();

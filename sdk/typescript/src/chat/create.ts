@@ -64,9 +64,13 @@ export function createChat({ server, token, session, user, encryption, storage, 
     if (encryption && typeof WebAssembly === "undefined") {
       throw new CallError("encryption_unavailable", "the encryption option requires WebAssembly, which this platform lacks");
     }
-    home ??= await (storage ? homeIn(databasesIn(storage), name) : homeIn(indexedDatabases, name).catch(() => homeIn(databasesIn(memoryStorage()), name, true)));
+    home ??= await (storage
+      ? homeIn(databasesIn(storage), name)
+      : homeIn(indexedDatabases, name).catch(() => homeIn(databasesIn(memoryStorage()), name, true)));
     const { databases, deviceId, isInMemory } = home;
-    const own = (identity = session ? { userId: session.userId, deviceId: session.deviceId, tokens: session } : await identify(token as TokenFunction, deviceId, user));
+    const own = (identity = session
+      ? { userId: session.userId, deviceId: session.deviceId, tokens: session }
+      : await identify(token as TokenFunction, deviceId, user));
     return {
       sharedAs: databases === indexedDatabases ? accountOf(own) : undefined,
       async start(push) {
@@ -79,10 +83,15 @@ export function createChat({ server, token, session, user, encryption, storage, 
           database: new Database(databases, accountOf(own)),
           isInMemory,
           openEncryption: encryption && (async (options) => (await encryption()).openEncryption(options)),
-          isProtected: Promise.resolve(storage !== undefined || (globalThis.navigator?.storage?.persisted?.().catch(() => false) ?? false)),
+          // Only encrypted history, which cannot be fetched again, justifies a prompt.
+          isProtected: Promise.resolve(
+            storage !== undefined ||
+              (globalThis.navigator?.storage?.[encryption ? "persist" : "persisted"]?.().catch(() => false) ?? false),
+          ),
           push,
           // The data is kept, because a misconfigured backend must not cost users their keys.
-          onState: (state) => void (state.state === "ended" && state.reason === "signed_out" && end(state.detail || "the token was rejected")),
+          onState: (state) =>
+            void (state.state === "ended" && state.reason === "signed_out" && end(state.detail || "the token was rejected")),
         });
         engine.core.connect();
         return { handlers: { ...handlersOf(engine), signOut: () => end("") }, stop };

@@ -1,8 +1,8 @@
-import { MessengerError, type Api, type FullEncryption, type KeptMessage, type LiveFrame } from "../index.js";
+import { MessengerError, type KeptMessage, type LiveFrame } from "../index.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Message } from "./model.js";
-import type { Database } from "./storage/database.js";
-import { Engine } from "./engine.js";
+import { engineOf, goOnline, inMemory } from "../../test/support/engine.js";
+import type { Engine } from "./engine.js";
 import { managementHandlers } from "./threads/management.js";
 import { threadOf } from "./threads/threads.js";
 
@@ -22,18 +22,12 @@ const WIRE = {
 type Asked = (path: string, options?: { body?: unknown }) => Promise<unknown>;
 
 /** What is stored for good, and a cluster that answers as each test says. */
-function place({ isPersistent = true, values = new Map<string, unknown>() } = {}): {
+function place({ isPersistent = true, values = inMemory() } = {}): {
   engine: Engine;
   keep: Record<"publish" | "publishIfGone", ReturnType<typeof vi.fn<() => Promise<void>>>>;
   get: ReturnType<typeof vi.fn<Asked>>;
   post: ReturnType<typeof vi.fn<Asked>>;
 } {
-  const database = {
-    value: (key: string) => Promise.resolve(values.get(key)),
-    setValue: (key: string, value: unknown) => Promise.resolve(void values.set(key, value)),
-    put: () => Promise.resolve(),
-    close: () => undefined,
-  };
   const get = vi.fn<Asked>((path) => Promise.resolve(path === "/v1/threads" ? { threads: [], next_cursor: null } : { users: [], blocks: [] }));
   const post = vi.fn<Asked>(() => Promise.resolve(null));
   const nothing = (): Promise<null> => Promise.resolve(null);
@@ -57,29 +51,24 @@ function place({ isPersistent = true, values = new Map<string, unknown>() } = {}
     deliver: () => Promise.reject(offline),
     giveUp: nothing,
   };
-  const engine = new Engine(ME, "phone", { get, post } as unknown as Api, database as unknown as Database, encryption as unknown as FullEncryption, () => undefined);
-  engines.push(engine);
+  const engine = engineOf({ api: { get, post }, encryption, databases: values });
   return { engine, keep, get, post };
 }
 
-const engines: Engine[] = [];
 const offline = new MessengerError("No answer", { code: "unreachable", retryable: true });
 
 beforeEach(() => {
   vi.useFakeTimers();
-  vi.stubGlobal("window", globalThis);
 });
-afterEach(async () => {
-  for (const engine of engines.splice(0)) await engine.close();
+afterEach(() => {
   vi.useRealTimers();
-  vi.unstubAllGlobals();
 });
 
 test("keys are published, and conversations listed, by the same connection after failures", async () => {
   const { engine, keep, get } = place();
   keep.publish.mockRejectedValueOnce(offline).mockRejectedValueOnce(offline);
   get.mockRejectedValueOnce(offline).mockResolvedValueOnce({ threads: [WIRE], next_cursor: null });
-  engine.connected();
+  goOnline(engine);
   await vi.advanceTimersByTimeAsync(10_000);
   expect(keep.publish).toHaveBeenCalledTimes(3);
   expect([...engine.threads.keys()]).toEqual(["t1"]);
@@ -96,11 +85,11 @@ test("what was read without a connection is told once there is one, after a rest
 
   const next = place();
   if (stored !== undefined) next.engine.threads.set("t1", stored);
-  next.engine.connected();
+  goOnline(next.engine);
   await vi.advanceTimersByTimeAsync(0);
   const mark = ["/v1/threads/{thread_id}/read", { path: { thread_id: "t1" }, body: { up_to_msg_id: "m4" } }];
   expect(next.post.mock.calls).toEqual([mark]);
-  next.engine.connected();
+  goOnline(next.engine);
   await vi.advanceTimersByTimeAsync(0);
   expect(next.post.mock.calls).toEqual([mark]);
 });
@@ -108,9 +97,9 @@ test("what was read without a connection is told once there is one, after a rest
 test("a list shows what waits to be sent, until something newer is there or it was given up", async () => {
   const { engine } = place();
   const last = (): string | undefined => engine.snapshot().threads[0]?.last?.text;
-  const came = (text: string): void => engine.set({ ...engine.thread("t1"), last: { ...(engine.outbox.of("t1")[0] as Message), id: "m6", at: Date.now(), text, outgoing: null } });
+  const came = (text: string): void => engine.set({ ...engine.thread("t1"), last: { ...(engine.pending.of("t1")[0] as Message), id: "m6", at: Date.now(), text, outgoing: null } });
   engine.set(threadOf(WIRE, undefined));
-  await engine.outbox.add("t1", "on my way", null);
+  await engine.pending.add("t1", "on my way", null);
   expect(last()).toBe("on my way");
   expect(engine.snapshot().threads[0]?.active).toBe(Date.now());
   came("at the same time");
@@ -120,25 +109,25 @@ test("a list shows what waits to be sent, until something newer is there or it w
   expect(last()).toBe("where are you?");
   engine.set({ ...engine.thread("t1"), last: null });
   expect(last()).toBe("on my way");
-  await engine.outbox.discard("t1", engine.outbox.of("t1")[0]?.id ?? "");
+  await engine.pending.discard("t1", engine.pending.of("t1")[0]?.id ?? "");
   expect(last()).toBeUndefined();
 });
 
 test("keys that only memory has are published with each start, and once in it", async () => {
-  const values = new Map<string, unknown>();
+  const values = inMemory();
   // The first persistent store after one in memory must replace the published keys too.
   for (const [isPersistent, expected] of [[false, [1, 1]], [false, [1, 1]], [true, [1, 1]], [true, [0, 2]]] as const) {
     const { engine, keep } = place({ isPersistent, values });
-    engine.connected();
+    goOnline(engine);
     await vi.advanceTimersByTimeAsync(0);
-    engine.connected();
+    goOnline(engine);
     await vi.advanceTimersByTimeAsync(0);
     expect([keep.publish.mock.calls.length, keep.publishIfGone.mock.calls.length]).toEqual(expected);
   }
 });
 
 test("a warning of changed keys is there until it is dismissed, whatever restarts", async () => {
-  const values = new Map<string, unknown>();
+  const values = inMemory();
   const shown = async (): Promise<[Engine, string[]]> => {
     const { engine } = place({ values });
     await engine.load({ threads: [], people: [] });
@@ -148,6 +137,7 @@ test("a warning of changed keys is there until it is dismissed, whatever restart
   first.heard({ type: "new_keys", userId: "ann", deviceId: "a" });
   first.heard({ type: "new_device", userId: "bob", deviceId: "b" });
   first.heard({ type: "gone", userId: "bob", deviceId: "c" });
+  await first.close();
   const [second, warnings] = await shown();
   expect(warnings).toEqual(["ann new_keys", "bob new_device"]);
   await second.dismissKeys("ann");
@@ -169,13 +159,13 @@ test.each(["not_a_member", "not_found"] as const)("what comes of a conversation 
 
 test("a displayed message that cannot be decrypted is not unread, and is unread again when it is recovered", async () => {
   const { engine, get, post } = place();
-  const kept = (id: string, kind: string): KeptMessage => ({ id, kind, threadId: "t1", senderId: "ann", reactions: [] }) as unknown as KeptMessage;
+  const kept = (id: string, kind: string): KeptMessage => ({ id, kind, threadId: "t1", senderId: "ann", text: "", reactions: [] }) as unknown as KeptMessage;
   const unread = (): number => engine.thread("t1").unread;
   const listed = async (unread_count: number): Promise<void> => {
     get.mockResolvedValueOnce({ threads: [{ ...WIRE, last_read_msg_id: null, unread_count }], next_cursor: null });
     await engine.catchUp();
   };
-  Object.assign(engine.keep, { history: () => Promise.resolve([kept("m4", "unreadable"), kept("m5", "encrypted")]) });
+  Object.assign(engine.encryption!, { history: () => Promise.resolve([kept("m4", "unreadable"), kept("m5", "encrypted")]) });
   await listed(2);
   await engine.read("t1", "", "m5");
   expect(unread()).toBe(0);
@@ -185,7 +175,7 @@ test("a displayed message that cannot be decrypted is not unread, and is unread 
   await listed(3);
   expect(unread()).toBe(1);
 
-  Object.assign(engine.keep, { readUpTo: () => Promise.resolve("m5") });
+  Object.assign(engine.encryption!, { readUpTo: () => Promise.resolve("m5") });
   await engine.took({ messages: [kept("m4", "encrypted")], removed: [], recover: false });
   expect(unread()).toBe(2);
 });
@@ -201,7 +191,7 @@ test("linking a contact's device removes the warning about that device only", ()
 });
 
 test("an unverified own device is listed until a check succeeds without it, also after a restart", async () => {
-  const values = new Map<string, unknown>();
+  const values = inMemory();
   const { engine, get } = place({ values });
   const news = { type: "not_believed", userId: ME, deviceId: "x", reason: "signature" } as const;
   // Each check reports the same news again.
@@ -210,7 +200,7 @@ test("an unverified own device is listed until a check succeeds without it, also
     engine.heard(news);
     return ["tablet"];
   });
-  Object.assign(engine.keep, { unverifiedDevices });
+  Object.assign(engine.encryption!, { unverifiedDevices });
   get.mockRejectedValue(offline);
   engine.heard({ type: "new_device", userId: ME, deviceId: "tablet" });
   await vi.advanceTimersByTimeAsync(1000);
@@ -218,9 +208,9 @@ test("an unverified own device is listed until a check succeeds without it, also
   expect(engine.snapshot()).toMatchObject({ unverified: [{ device: "tablet" }], keyNews: [] });
 
   const { engine: next } = place({ values });
-  Object.assign(next.keep, { unverifiedDevices: vi.fn().mockRejectedValueOnce(offline).mockResolvedValue([]) });
+  Object.assign(next.encryption!, { unverifiedDevices: vi.fn().mockRejectedValueOnce(offline).mockResolvedValue([]) });
   await next.load({ threads: [], people: [] });
-  next.connected();
+  goOnline(next);
   await vi.advanceTimersByTimeAsync(0);
   expect(next.snapshot().unverified).toHaveLength(1);
   await vi.advanceTimersByTimeAsync(1000);
@@ -230,11 +220,11 @@ test("an unverified own device is listed until a check succeeds without it, also
 test("a link is confirmed only for the code that the user saw", async () => {
   const { engine } = place();
   const confirmLink = vi.fn(() => Promise.resolve());
-  Object.assign(engine.keep, { confirmLink, asked: () => Promise.resolve({ state: "code", code: "2222 2222", answered: true }) });
-  await engine.backup.asked();
-  await engine.backup.confirm("1111 1111", true);
+  Object.assign(engine.encryption!, { confirmLink, asked: () => Promise.resolve({ state: "code", code: "2222 2222", answered: true }) });
+  await engine.backup?.asked();
+  await engine.backup?.confirm("1111 1111", true);
   expect(confirmLink).not.toHaveBeenCalled();
-  await engine.backup.confirm("2222 2222", true);
+  await engine.backup?.confirm("2222 2222", true);
   expect(confirmLink.mock.calls).toEqual([[true]]);
 });
 
@@ -294,12 +284,12 @@ test("a direct conversation keeps its two users, and pins them before the first 
   const { engine, list, frame } = threadWithAnn("1_TO_1");
   const calls: unknown[][] = [];
   const record = (...args: unknown[]): Promise<null> => (calls.push(args), Promise.resolve(null));
-  Object.assign(engine.keep, { pinMembers: record, deliver: record });
+  Object.assign(engine.encryption!, { pinMembers: record, deliver: record });
   list(4, ["eve"]);
   list(5, ["ann", "eve"], "GROUP");
   await frame(6, "added", "eve");
   expect(engine.thread("t1")).toMatchObject({ group: false, members: [{ id: ME }, { id: "ann" }] });
-  await engine.outbox.add("t1", "hello", null);
+  await engine.pending.add("t1", "hello", null);
   await vi.advanceTimersByTimeAsync(0);
   expect(calls).toEqual([["t1", [ME, "ann"], true], [1, [ME, "ann"]]]);
 });
@@ -308,11 +298,11 @@ test("group keys are fetched before a resend is requested, and the messages that
   const { engine } = threadWithAnn("GROUP");
   const message = { id: "m6", kind: "encrypted", threadId: "t1", senderId: "ann", text: "unlocked", reactions: [] };
   const shown: unknown[] = [];
-  Object.assign(engine.keep, {
+  Object.assign(engine.encryption!, {
     fetchKeys: () => Promise.resolve({ messages: [message], removed: [], recover: true }),
     recover: () => (shown.push(engine.thread("t1").last?.text), Promise.resolve(null)),
   });
-  engine.recover();
+  engine.core.upkeep?.recover();
   await vi.advanceTimersByTimeAsync(0);
   expect(shown).toEqual(["unlocked"]);
 });

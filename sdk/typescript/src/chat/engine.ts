@@ -13,7 +13,7 @@ import { OwnDevices } from "./devices/own-devices.js";
 import type { DeviceFiles } from "./files/index.js";
 import { HiddenMessages } from "./messages/hidden.js";
 import { PAGE } from "./messages/history.js";
-import { streamed } from "./messages/holes.js";
+import { streamed, UNKNOWN } from "./messages/holes.js";
 import { takeImport } from "./messages/imported.js";
 import { messageOf } from "./messages/messages.js";
 import { Pending } from "./messages/pending.js";
@@ -76,7 +76,7 @@ export class Engine {
   private openingPictures: Promise<Pictures> | undefined;
   private readonly cache: ReadableCache;
   private readonly pinning: Pinning;
-  private connection: Connection = "connecting";
+  connection: Connection = "connecting";
   private changes: Change[] = [];
   private lastFlush = 0;
   private flushing: ReturnType<typeof setTimeout> | undefined;
@@ -268,7 +268,10 @@ export class Engine {
     this.flushing = setTimeout(() => this.flush(), wait);
   }
 
-  private flush(): void {
+  /** Publishes the waiting changes now. */
+  flush(): void {
+    if (this.changes.length === 0) return;
+    clearTimeout(this.flushing);
     this.flushing = undefined;
     this.lastFlush = Date.now();
     const changes = this.changes;
@@ -508,6 +511,7 @@ export class Engine {
             throw error;
           }
         }
+        if (await this.skips(frame.thread_id)) return;
         if (frame.expires_at !== null) {
           this.set(withExpiry(this.thread(frame.thread_id), frame.id, Date.parse(frame.expires_at)));
           await this.save();
@@ -604,15 +608,26 @@ export class Engine {
     await this.save();
   }
 
+  /** Without encryption, an encrypted thread's messages are skipped. They are marked as missing, for a later start with encryption. */
+  private async skips(id: string): Promise<boolean> {
+    if (this.encryption || this.isReadable(id)) return false;
+    this.set({ ...this.thread(id), holes: [...UNKNOWN] });
+    await this.save();
+    return true;
+  }
+
   /** What a stream left out, because it was too much. */
   private async readGap(frame: GapFrame): Promise<void> {
     const id = frame.thread_id;
     try {
       if (!this.threads.has(id)) await this.meet(id);
+      if (await this.skips(id)) return;
       await this.pin(id);
       // If no stored message can be outdated, a readable history is fetched only as far as it is displayed.
-      if (this.thread(id).readable && !this.held.has(id)) this.set({ ...this.thread(id), holes: [...this.thread(id).holes, { after: "", before: frame.before_id }] });
-      else if (this.isReadable(id) || this.encryption) for await (const messages of this.core.gaps.pages(frame)) await this.took(await this.contents.takeMessages(messages));
+      if (this.isReadable(id) && !this.held.has(id)) {
+        this.set({ ...this.thread(id), holes: [...this.thread(id).holes, { after: "", before: frame.before_id }] });
+        this.push({ t: "imported", thread: id });
+      } else for await (const messages of this.core.gaps.pages(frame)) await this.took(await this.contents.takeMessages(messages));
     } catch (error) {
       if (isOver(error)) return;
       throw error;

@@ -11,5 +11,18 @@ export { place, replyCounts, rowOf, rowsOf, type Place, type Row } from "./store
 export type { Store, TimelineStore } from "./stores/store.js";
 export { position, withChanges, type Timeline } from "./stores/timeline.js";
 export { CallError } from "./tabs/calls.js";
-export type { Args, BackupInfo, CallName, Calls, Command, FileToSend, ReactionInfo, RecipientInfo, Result, SafetyNumber, ThreadSettings, Version } from "./tabs/calls.js";
+export type {
+  Args,
+  BackupInfo,
+  CallName,
+  Calls,
+  Command,
+  FileToSend,
+  ReactionInfo,
+  RecipientInfo,
+  Result,
+  SafetyNumber,
+  ThreadSettings,
+  Version,
+} from "./tabs/calls.js";
 export type { Failure } from "./tabs/link.js";

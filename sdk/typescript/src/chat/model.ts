@@ -1,4 +1,4 @@
-// What the engine tells the pages, as plain data: it crosses tabs, and is what the local store holds.
+// The values of the stores. They are plain data, because they are sent between tabs and stored on the device.
 
 import type { NotificationPreferences } from "../index.js";
 
@@ -7,7 +7,7 @@ export type Millis = number;
 
 export interface Person {
   id: string;
-  /** What to call them: never empty. */
+  /** The name to display. It is never empty. */
   name: string;
   username: string | null;
   about: string | null;
@@ -40,10 +40,10 @@ export interface Reaction {
 
 /** A file of a message. */
 export interface Attachment {
-  /** As the cluster names it; until the message is sent an id of this device's own. */
+  /** The asset id, or a local id until the file is uploaded. */
   id: string;
   name: string | null;
-  /** As its sender says: not to be trusted. */
+  /** The media type. The sender sets it, so it must not be trusted. */
   type: string;
   size: number;
   width: number | null;
@@ -56,9 +56,9 @@ export interface Attachment {
   /** A `data:` URL of a few pixels. */
   preview: string | null;
   hasThumbnail: boolean;
-  /** How much of it is uploaded, 0 to 1; null once all is. */
+  /** The upload progress from 0 to 1, or `null` once the upload is complete. */
   progress: number | null;
-  /** Why it is not, as an error code. */
+  /** The error code of a failed upload. */
   error: string | null;
 }
 
@@ -94,7 +94,7 @@ export interface Message extends Extras {
   /** The user deleted it for themselves. It is not displayed. */
   hidden?: boolean;
   reactions: Reaction[];
-  /** Own ones that are not in the thread yet. */
+  /** The state of an unsent message, or `null` once it is committed. */
   outgoing: "waiting" | "failed" | null;
   /** Why it failed, as an error code. For a waiting message, why it is delayed: `nobody` means that no recipient has a device yet. */
   error: string | null;
@@ -117,7 +117,7 @@ export interface Hit {
 /** The kind of a thread, as the API names it: end-to-end encrypted, or readable by the server. */
 export type Kind = "e2e" | "server";
 
-/** How far somebody got: message ids. */
+/** The ids of the latest messages that a member has received and read. */
 export interface Mark {
   delivered: string;
   read: string;
@@ -190,10 +190,10 @@ export interface Thread {
   /** When something last happened. */
   active: Millis;
   last: Message | null;
-  /** The newest message that was heard of. */
+  /** The id of the newest known message. */
   newest: string;
   unread: number;
-  /** Up to where this user has read. */
+  /** The id of the last message that this user has read. */
   read: string;
   /** The newest displayed message, if `read` was held back before a message that may still be recovered. */
   seen?: string;
@@ -206,7 +206,7 @@ export interface Thread {
   /** This user is no longer in it. */
   left: boolean;
   pins: string[];
-  /** What this device heard of in a group, oldest first. */
+  /** The group's changes that this device has seen, oldest first. */
   notes: Note[];
   /** What was typed and not sent. */
   draft: string;
@@ -271,7 +271,7 @@ export interface Snapshot {
   keyNews: KeyNews[];
 }
 
-/** Something new about somebody's keys. */
+/** A change of another user's devices or keys. */
 export interface KeyNews {
   kind: "new_device" | "new_keys" | "gone" | "not_believed" | "joined" | "resend_held";
   user: string;

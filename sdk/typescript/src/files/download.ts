@@ -33,6 +33,10 @@ function broke(detail: string, cause?: unknown): MessengerError {
   return new MessengerError("The download was interrupted", { code: "unreachable", retryable: true, detail, cause });
 }
 
+/** React Native's `Blob` can neither be streamed nor be created from bytes. */
+const hasBlobStreams = (): boolean => "stream" in Blob.prototype;
+const unsupported = (): MessengerError => new MessengerError("This platform can download only whole files", { code: "unsupported" });
+
 type Reader = ReadableStreamDefaultReader<Uint8Array>;
 
 /** The next bytes; rejects if none come for too long, or when the signal says so. */
@@ -57,6 +61,7 @@ function next(reader: Reader, signal: AbortSignal | undefined): ReturnType<Reade
 
 /** Streams a file's stored bytes, without decrypting them, from `from` up to `to`. An interrupted download resumes on another node. */
 export function storedBytes(api: Api, id: string, from = 0, to = Infinity, signal?: AbortSignal): ReadableStream<Uint8Array> {
+  if (typeof ReadableStream === "undefined") throw unsupported();
   const path = `/v1/assets/${encodeURIComponent(id)}`;
   const backoff = new Backoff(USUAL_PAUSE, api.servers.count);
   let reader: Reader | undefined;
@@ -157,6 +162,7 @@ function between(from: number, to: number): TransformStream<Uint8Array, Uint8Arr
 
 /** Collects a stream into a `Blob`. Browsers keep large blobs on disk. */
 export async function blobOf(stream: ReadableStream<Uint8Array>, type: string, onBytes?: (count: number) => void): Promise<Blob> {
+  if (!hasBlobStreams()) return stream.cancel().then(() => Promise.reject(unsupported()));
   const GATHERED = 4 * 1024 * 1024;
   const parts: Blob[] = [];
   let gathered: Uint8Array<ArrayBuffer>[] = [];
@@ -183,6 +189,14 @@ export async function blobOf(stream: ReadableStream<Uint8Array>, type: string, o
 
 /** Downloads an attachment or its thumbnail. */
 export async function downloadFile(api: Api, file: StoredFile, { signal, onProgress }: DownloadOptions = {}): Promise<Blob> {
+  if (!hasBlobStreams() && file.key === undefined) {
+    // The transfer may take 20 ms per kB.
+    const extra = Math.ceil(file.size / 50);
+    const limit = AbortSignal.any([AbortSignal.timeout(30_000 + extra), ...(signal ? [signal] : [])]);
+    const answer = await api.answer({ method: "GET", path: `/v1/assets/${encodeURIComponent(file.id)}`, isFile: true, extra, signal: limit });
+    if (!answer.file) throw problemOf(answer.status, answer.body, answer.retryAfter);
+    return answer.file.slice(0, answer.file.size, safeType(file.type));
+  }
   const stream = await fileStream(api, file, signal === undefined ? {} : { signal });
   return blobOf(stream, safeType(file.type), (count) => onProgress?.(count, file.size));
 }

@@ -7,24 +7,25 @@
 /** Matches `@[Display name](user-id)`. The sender chooses the name, so display the name from the user's profile instead. */
 export const MENTION = /@\[([^[\]\n]{1,128})\]\(([\w.~-]{1,64})\)/g;
 
+/** The parts are strings, because React Native's Babel preset removes group names from the `source` of a literal. */
 const TOKEN = new RegExp(
   [
-    /\\[\\`@]/,
+    "\\\\[\\\\`@]",
     // A fence on a separate line, also in a quote or a list. Its block ends at the next fence, or with the text.
-    /(?=[`~])(?<=^[ \t>*+.)\d-]{0,32})(?<fence>(?<c>[`~])\k<c>{2,})(?: ?(?<language>[\w+#.-]{1,20}))?[ \t\r]*\n(?<body>[^]*?)/.source +
-      "(?:(?<!\\k<c>)(?<end>\\k<fence>\\k<c>*(?=[ \\t]*$)|(?<!\\S )\\k<fence>\\k<c>*(?= ))|(?![^]))",
+    "(?=[`~])(?<=^[ \\t>*+.)\\d-]{0,32})(?<fence>(?<c>[`~])\\k<c>{2,})(?: ?(?<language>[\\w+#.-]{1,20}))?[ \\t\\r]*\\n" +
+      "(?<body>[^]*?)(?:(?<!\\k<c>)(?<end>\\k<fence>\\k<c>*(?=[ \\t]*$)|(?<!\\S )\\k<fence>\\k<c>*(?= ))|(?![^]))",
     // Three backticks enclose code anywhere, and one or two enclose it within a line.
-    /(?<ticks>`{3,})(?!`)(?<block>[^]*?)(?<!`)\k<ticks>`*/,
-    /(?=```)(?<=^[ \t>]{0,32})`+(?=[^`\n]*\n\s*\S)(?<unclosed>[^]*)/,
-    /(?<tick>``?)(?!`)(?<span>[^\n]*?)(?<!`)\k<tick>(?!`)|`+/,
+    "(?<ticks>`{3,})(?!`)(?<block>[^]*?)(?<!`)\\k<ticks>`*",
+    "(?=```)(?<=^[ \\t>]{0,32})`+(?=[^`\\n]*\\n\\s*\\S)(?<unclosed>[^]*)",
+    "(?<tick>``?)(?!`)(?<span>[^\\n]*?)(?<!`)\\k<tick>(?!`)|`+",
     // A URL, from the first characters that identify it.
-    /(?::\/\/|\bmailto:|\bwww\.|\w\.[a-z]{2,24}(?::\d+)?[/?#])(?:(?!\]\()[^\s<>"`、。，])*/,
-    /@\[(?<name>[^[\]\n]{1,128})\]\((?<user>[\w.~-]{1,64})\)/,
+    "(?:://|\\bmailto:|\\bwww\\.|\\w\\.[a-z]{2,24}(?::\\d+)?[/?#])(?:(?!\\]\\()[^\\s<>\"`、。，])*",
+    "@\\[(?<name>[^[\\]\\n]{1,128})\\]\\((?<user>[\\w.~-]{1,64})\\)",
     // An `@` that starts a word, unlike that of an email address.
-    /(?<![\p{L}\p{N}]_{0,3}|[@/=])(?<at>@)(?<everyone>(?:all|here|channel)(?![_-]*[\p{L}\p{N}@]|\.\w))?/u,
+    "(?<![\\p{L}\\p{N}]_{0,3}|[@/=])(?<at>@)(?<everyone>(?:all|here|channel)(?![_-]*[\\p{L}\\p{N}@]|\\.\\w))?",
     // With these, the search for the next token never leaves the line.
-    /[@\n]/,
-  ].map((part) => (typeof part === "string" ? part : part.source)).join("|"),
+    "[@\\n]",
+  ].join("|"),
   "gmu",
 );
 

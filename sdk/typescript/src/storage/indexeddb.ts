@@ -16,7 +16,12 @@ export const indexedDatabases: Databases = {
   delete: (name) =>
     new Promise((resolve) => {
       const request = indexedDB.deleteDatabase(name);
-      request.onsuccess = request.onerror = request.onblocked = () => { resolve(); };
+      request.onsuccess =
+        request.onerror =
+        request.onblocked =
+          () => {
+            resolve();
+          };
     }),
 };
 
@@ -26,7 +31,12 @@ function openTables<N extends string>(name: string, schema: Schema<N>, isRecreat
   let isClosed = false;
 
   const disconnect = (): void => {
-    opening?.then((database) => { database.close(); }, () => undefined);
+    opening?.then(
+      (database) => {
+        database.close();
+      },
+      () => undefined,
+    );
     opening = undefined;
   };
 
@@ -36,7 +46,9 @@ function openTables<N extends string>(name: string, schema: Schema<N>, isRecreat
       request.onupgradeneeded = () => {
         for (const [table, keyPath] of Object.entries<string | null>(schema)) request.result.createObjectStore(table, { keyPath });
       };
-      request.onerror = () => { reject(request.error ?? new Error("IndexedDB failed")); };
+      request.onerror = () => {
+        reject(request.error ?? new Error("IndexedDB failed"));
+      };
       request.onsuccess = () => {
         request.result.onversionchange = () => {
           isClosed ||= !isRecreated;
@@ -56,10 +68,19 @@ function openTables<N extends string>(name: string, schema: Schema<N>, isRecreat
       try {
         database = await used;
         const transaction = durability ? database.transaction(tables, "readwrite", { durability }) : database.transaction(tables);
-        const result = act(transaction);
+        let result: T;
+        try {
+          result = act(transaction);
+        } catch (error) {
+          // The earlier requests of the batch would be committed otherwise.
+          transaction.abort();
+          throw error;
+        }
         await new Promise((resolve, reject) => {
           transaction.oncomplete = resolve;
-          transaction.onabort = () => { reject(transaction.error ?? new Error("the transaction was aborted")); };
+          transaction.onabort = () => {
+            reject(transaction.error ?? new Error("the transaction was aborted"));
+          };
         });
         return result;
       } catch (cause) {

@@ -13,7 +13,10 @@ export function databasesIn(storage: Storage): Databases {
         (await storage.entries(keyOf(table, prefix))).map(([key, text]) => [key.slice(keyOf(table).length), parse(text)]);
       const last = async (prefix: string, before: string, count: number): Promise<readonly string[]> =>
         storage.last?.(prefix, before, count) ??
-        (await storage.entries(prefix)).flatMap(([key, text]) => (key < before ? text : [])).slice(-count).reverse();
+        (await storage.entries(prefix))
+          .flatMap(([key, text]) => (key < before ? text : []))
+          .slice(-count)
+          .reverse();
       return {
         get: (table, keys) => Promise.all(keys.map(async (key) => parse(await storage.get(keyOf(table, key))))),
         entries,
@@ -25,7 +28,9 @@ export function databasesIn(storage: Storage): Databases {
         async write(changes) {
           if (changes.some(([, , value]) => value instanceof Blob)) throw new MessengerError("Cannot store files", { code: "storage" });
           if (changes.length === 0) return;
-          await storage.write(changes.map(([table, key, value]) => (value === undefined ? [keyOf(table, key)] : [keyOf(table, key), JSON.stringify(value)])));
+          await storage.write(
+            changes.map(([table, key, value]) => (value === undefined ? [keyOf(table, key)] : [keyOf(table, key), JSON.stringify(value)])),
+          );
         },
         close: () => undefined,
       };

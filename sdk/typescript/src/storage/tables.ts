@@ -36,7 +36,11 @@ export async function rowsIn<T, N extends string = string>(tables: Tables<N>, ta
 
 /** Presents the table `values` as a `Storage`. */
 export function storageIn(tables: Tables<"values">): Storage {
-  const write: Storage["write"] = (batch) => tables.write(batch.map((change) => ["values", ...change]), true);
+  const write: Storage["write"] = (batch) =>
+    tables.write(
+      batch.map((change) => ["values", ...change]),
+      true,
+    );
   return {
     get: async (key) => (await tables.get<string>("values", [key]))[0],
     set: (key, value) => write([[key, value]]),
@@ -45,4 +49,3 @@ export function storageIn(tables: Tables<"values">): Storage {
     write,
   };
 }
-

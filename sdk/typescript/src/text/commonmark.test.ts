@@ -1,10 +1,12 @@
 // Checks the parser against the examples of the CommonMark specification (John MacFarlane, CC BY-SA 4.0), from `commonmark-spec`.
 
-import specification from "commonmark-spec/spec.txt?raw";
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { BOLD, ITALIC } from "./emphasis.js";
 import type { Inline } from "./inline.js";
 import { parse, plainText, type Block } from "./parse.js";
+
+const specification = readFileSync(new URL("../../node_modules/commonmark-spec/spec.txt", import.meta.url), "utf8");
 
 interface Example {
   markdown: string;

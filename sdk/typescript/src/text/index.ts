@@ -4,4 +4,5 @@ export type { Inline, Link } from "./inline.js";
 export { excerptOf, type Piece } from "./matches.js";
 export { fromTyped, labelFor, toTyped, usernameKey, type Labels } from "./mentions.js";
 export { isEmojiOnly, markersOf, parse, printable, summary, type Align, type Block, type Item } from "./parse.js";
+export { isShownReaction } from "./reactions.js";
 export { fit } from "./search.js";

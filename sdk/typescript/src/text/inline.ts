@@ -19,15 +19,16 @@ export type Inline = ({ t: "text" | "code" | "emoji" } | Link | { t: "mention"; 
 /** A part, and the length of its source. */
 type Parsed = [Inline | Run, number];
 
+/** The parts are strings, because React Native's Babel preset removes group names from the `source` of a literal. */
 const SPECIAL = new RegExp(
   [
     // A shrug and a name such as `__init__` are displayed as typed.
-    /(?<literal>¯\\{1,2}_(?:\S{1,12}?_\/)?|\\_\([^\s\\]{1,8}\)_\/|\b__[a-z]+(?:_[a-z]+)*__\b)/,
-    /<(?<enclosed>(?:https?:\/\/|mailto:)[^\s<>]+)>/,
-    /(?<![a-z\d])(?<url>https?:\/\/(?:(?!\]\()[^\s<>"`、。，\ufffd])+)/,
-    /(?<![\p{L}\p{N}@/])(?<emoji>:[a-z\d_-]{2,32}:)/u,
-    /(?<run>\*+|_+|~+)|[\\`@[\]\n]/,
-  ].map(({ source }) => source).join("|"),
+    "(?<literal>¯\\\\{1,2}_(?:\\S{1,12}?_/)?|\\\\_\\([^\\s\\\\]{1,8}\\)_/|\\b__[a-z]+(?:_[a-z]+)*__\\b)",
+    "<(?<enclosed>(?:https?://|mailto:)[^\\s<>]+)>",
+    "(?<![a-z\\d])(?<url>https?://(?:(?!\\]\\()[^\\s<>\"`、。，\\ufffd])+)",
+    "(?<![\\p{L}\\p{N}@/])(?<emoji>:[a-z\\d_-]{2,32}:)",
+    "(?<run>\\*+|_+|~+)|[\\\\`@[\\]\\n]",
+  ].join("|"),
   "giu",
 );
 /** The destination and the title that follow a link's label. */

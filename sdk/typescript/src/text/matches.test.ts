@@ -47,7 +47,7 @@ test("for any text and highlights, an excerpt is a part of the text and splits n
     expect(own.length === terms.length, `${round}`).toBe(hasAll(text, terms));
     const pieces = excerptOf(text, [...own, { start: below(400) - 20, end: below(400) }]).map((piece) => piece.text);
     expect(plainText(parse(text), true), `${round}`).toContain(pieces.join("").replace(/^…/, ""));
-    expect(pieces.every((piece) => piece.isWellFormed()), `${round}`).toBe(true);
+    expect(pieces.every((piece) => !/\p{Surrogate}/u.test(piece)), `${round}`).toBe(true);
   }
 });
 

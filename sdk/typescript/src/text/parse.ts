@@ -6,6 +6,7 @@
 
 import { tokensIn } from "../index.js";
 import { inline, matchAt, type Inline } from "./inline.js";
+import { EMOJI } from "./reactions.js";
 
 export interface Item {
   /** A bullet, or the number as it was typed. */
@@ -141,7 +142,9 @@ let emojiOnly: RegExp | undefined;
 /** One to three emoji and nothing else, which are shown large. */
 export function isEmojiOnly(text: string): boolean {
   if (text.length > 64 || /[A-Za-z]/.test(text)) return false;
-  return (emojiOnly ??= new RegExp("^(?:\\p{RGI_Emoji}\\s*){1,3}$", "v")).test(text.trim());
+  // Hermes lacks the `v` flag.
+  const [emoji, flag] = "unicodeSets" in RegExp.prototype ? ["\\p{RGI_Emoji}", "v"] : [EMOJI, "u"];
+  return (emojiOnly ??= new RegExp(`^(?:(?:${emoji})\\s*){1,3}$`, flag)).test(text.trim());
 }
 
 /** Returns the markers to display. A list with a `+` keeps its signs, because they may mean "for" and "against". */

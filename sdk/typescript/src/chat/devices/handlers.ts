@@ -17,13 +17,13 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
   const { api, database } = engine;
   const { backup, encryption, ownDevices } = engine.requireEncryption();
   return {
-async removeDevice({ device: other }) {
+    async removeDevice({ device: other }) {
       const path = { path: { device_id: other } };
       // A device with a token of another issuer has no session. If neither exists, the device was already removed.
       const isDeleted = await api.delete("/v1/users/me/sessions/{device_id}", path).then(() => true, unlessNotFound);
       if (!isDeleted) await api.delete("/v1/users/me/devices/{device_id}", path).catch(unlessNotFound);
       ownDevices.check();
-return null;
+      return null;
     },
     async approveDevice({ device: other }) {
       await encryption.approveDevice(other);
@@ -48,7 +48,7 @@ return null;
       return null;
     },
 
-async sendAgain({ user: other }) {
+    async sendAgain({ user: other }) {
       await encryption.agreeToResend(other);
       engine.core.upkeep?.recover();
       return null;

@@ -196,7 +196,7 @@ test("a message whose files the cluster deleted before it was sent is uploaded a
   const files = ready.get("late") as [MessageFile];
   const copies = new Map([...sending.values()].flatMap(copiesOf).map((copy) => [copy.asset, copy]));
   cluster.assets.clear();
-  const queued = { clientSeq: 1, thread: "t", text: "late", replyTo: null, files, at: 0, error: "not_found" };
+  const queued = { clientSeq: 1, threadId: "t", text: "late", files, at: 0, error: "not_found" };
   expect(uploads.again(queued, new Map([...copies].slice(1)))).toBeNull();
   const again = uploads.again(queued, copies) as Sending;
   ready.clear();

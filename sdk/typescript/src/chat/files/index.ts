@@ -3,7 +3,7 @@
 // Owns: where a file comes from, and how long a copy stays. It is loaded when a file is first needed.
 // Invariants: a copy has the same bytes as the upload, so it is encrypted unless its thread is readable. It is deleted with its message.
 
-import { blobOf, fileStream, openStored, safeType, storedBytes, type KeptMessage, type MessageFile, type StoredFile } from "../../index.js";
+import { blobOf, downloadFile, fileStream, openStored, safeType, type KeptMessage, type MessageFile, type StoredFile } from "../../index.js";
 import type { Message } from "../model.js";
 import { CallError, type Args } from "../tabs/calls.js";
 import type { Engine } from "../engine.js";
@@ -93,7 +93,8 @@ export class DeviceFiles {
   async resend(id: string, queued?: Outgoing): Promise<void> {
     if (queued === undefined) return this.uploads.resend(id);
     const { pending } = this.engine;
-    const copies = new Map((await this.store.copies()).map((copy) => [copy.asset, copy]));
+    const blobs = await this.store.tables.keys("blobs");
+    const copies = new Map((await this.store.copies()).filter(({ blob }) => blobs.includes(blob)).map((copy) => [copy.asset, copy]));
     const sending = this.uploads.again(queued, copies);
     if (sending === null) return pending.resend(queued);
     await this.store.again(sending);
@@ -164,8 +165,8 @@ export class DeviceFiles {
     if (known !== undefined) return known;
     const download = this.turns
       .take(async () => {
-        const sealed = await blobOf(storedBytes(this.engine.api, file.id), "");
-        const opened = await open(sealed, file);
+        const sealed = await downloadFile(this.engine.api, { id: file.id, size: file.size, type: "" });
+        const opened = file.key === undefined ? sealed.slice(0, sealed.size, safeType(file.type)) : await open(sealed, file);
         // Without room for a copy it is loaded again next time.
         await this.keepCopy({ asset: file.id, blob: file.id, size: sealed.size, used: Date.now(), thread, message }, sealed).catch(() => undefined);
         return opened;
@@ -182,7 +183,7 @@ export class DeviceFiles {
   }
 
   private async most(): Promise<number> {
-    const { quota = Infinity } = await navigator.storage.estimate();
+    const { quota = Infinity } = (await globalThis.navigator?.storage?.estimate()) ?? {};
     return Math.min(COPIES_MAX, quota * COPIES_SHARE);
   }
 

@@ -63,7 +63,8 @@ type Name = "blobs" | "copies" | "sending";
 type Row = RowChange<Name>;
 
 const rowOf = (copy: Copy): Row => ["copies", copy.asset, copy];
-const blobsOf = ({ files }: Sending): string[] => files.flatMap(({ file, thumbnail }) => (thumbnail ? [file.blob, thumbnail.blob] : file.blob));
+const blobsOf = ({ files }: Sending): string[] =>
+  files.flatMap(({ file, thumbnail }) => (thumbnail ? [file.blob, thumbnail.blob] : file.blob));
 
 export class FileStore {
   readonly tables: Tables<Name>;
@@ -118,7 +119,12 @@ export class FileStore {
   }
 
   forget(copies: readonly Copy[]): Promise<void> {
-    return this.tables.write(copies.flatMap(({ asset, blob }): Row[] => [["copies", asset], ["blobs", blob]]));
+    return this.tables.write(
+      copies.flatMap(({ asset, blob }): Row[] => [
+        ["copies", asset],
+        ["blobs", blob],
+      ]),
+    );
   }
 }
 

@@ -12,61 +12,69 @@ const REST_PAGE = 100;
 const ENOUGH = 40;
 
 /** A page of a thread without holes, from this device and, for what it lacks, from the cluster. */
-  export async function historyOf(engine: Engine, id: string, before: string | null, downTo?: string): Promise<{ messages: Message[]; more: boolean }> {
-    await engine.requireThread(id);
-const high = before ?? END;
-    for (let tries = 0; ; tries++) {
-      const kept = await local(engine, id, high, downTo);
-      const newest = kept.at(-1)?.id ?? "";
-      const known = engine.thread(id);
-      // Something newer is known of than what is here.
-      if (tries === 0 && high === END && newest < known.newest) engine.set({ ...known, holes: behind(known.holes, newest) });
-      const low = kept.length < PAGE && downTo === undefined ? "" : (downTo ?? kept[0]?.id ?? "");
-      const hole = between(engine.thread(id).holes, low, high);
-      const whole = hole === undefined ? kept : kept.filter((message) => message.id >= hole.before);
-      const isEnough = hole === undefined || (downTo === undefined && whole.length >= ENOUGH) || tries > 100;
-      if (!isEnough) {
-        try {
-          await fill(engine, id, hole.before);
-          continue;
-        } catch (error) {
-          // Without a server, what is here has to do.
-          if (kept.length === 0) throw error;
-        }
+export async function historyOf(
+  engine: Engine,
+  id: string,
+  before: string | null,
+  downTo?: string,
+): Promise<{ messages: Message[]; more: boolean }> {
+  await engine.requireThread(id);
+  const high = before ?? END;
+  for (let tries = 0; ; tries++) {
+    const kept = await local(engine, id, high, downTo);
+    const newest = kept.at(-1)?.id ?? "";
+    const known = engine.thread(id);
+    // The thread has messages that are newer than the stored ones.
+    if (tries === 0 && high === END && newest < known.newest) engine.set({ ...known, holes: behind(known.holes, newest) });
+    const low = kept.length < PAGE && downTo === undefined ? "" : (downTo ?? kept[0]?.id ?? "");
+    const hole = between(engine.thread(id).holes, low, high);
+    const whole = hole === undefined ? kept : kept.filter((message) => message.id >= hole.before);
+    const isEnough = hole === undefined || (downTo === undefined && whole.length >= ENOUGH) || tries > 100;
+    if (!isEnough && (engine.connection !== "offline" || kept.length === 0)) {
+      try {
+        await fill(engine, id, hole.before);
+        continue;
+      } catch (error) {
+        // The stored messages are returned instead, if there are any.
+        if (kept.length === 0) throw error;
       }
-      const shown = isEnough ? whole : kept;
-      const first = shown[0]?.id;
-      const older = first === undefined ? [] : await engine.contents.history(id, 1, first);
-      const more = older.length > 0 || between(engine.thread(id).holes, "", first ?? high) !== undefined;
-      const waiting = before === null ? engine.toSend(id) : [];
-      return { messages: [...shown.map((kept) => engine.shown(kept)), ...waiting], more };
     }
+    const shown = isEnough ? whole : kept;
+    const first = shown[0]?.id;
+    const older = first === undefined ? [] : await engine.contents.history(id, 1, first);
+    const more = older.length > 0 || between(engine.thread(id).holes, "", first ?? high) !== undefined;
+    const messages = shown.map((kept) => engine.shown(kept));
+    // A message whose response was lost can be both committed and queued.
+    const waiting = before === null ? engine.toSend(id).filter(({ key }) => !messages.some((other) => other.key === key)) : [];
+    return { messages: [...messages, ...waiting], more };
   }
+}
 
-  async function local(engine: Engine, id: string, high: string, downTo: string | undefined): Promise<KeptMessage[]> {
-    if (downTo === undefined) return engine.contents.history(id, PAGE, high === END ? undefined : high);
-    let kept: KeptMessage[] = [];
-    for (let count = PAGE; ; count = 1000) {
-      const page: KeptMessage[] = await engine.contents.history(id, count, kept[0]?.id ?? (high === END ? undefined : high));
-      kept = [...page, ...kept];
-      if (page.length < count || (kept[0]?.id ?? "") <= downTo) return kept;
-    }
+async function local(engine: Engine, id: string, high: string, downTo: string | undefined): Promise<KeptMessage[]> {
+  if (downTo === undefined) return engine.contents.history(id, PAGE, high === END ? undefined : high);
+  let kept: KeptMessage[] = [];
+  for (let count = PAGE; ; count = 1000) {
+    const page: KeptMessage[] = await engine.contents.history(id, count, kept[0]?.id ?? (high === END ? undefined : high));
+    kept = [...page, ...kept];
+    if (page.length < count || (kept[0]?.id ?? "") <= downTo) return kept;
   }
+}
 
-  async function fill(engine: Engine, id: string, before: string): Promise<void> {
-    let cursor: string | null = null;
-    for (;;) {
-      const query: { page_size: number; before?: string; cursor?: string } = { page_size: REST_PAGE, ...(cursor === null ? (before === END ? {} : { before }) : { cursor }) };
-      const page: MessagePage = await engine.api.get("/v1/threads/{thread_id}/messages", { path: { thread_id: id }, query });
-      cursor = page.next_cursor;
-      const lowest = page.messages.at(-1)?.id ?? null;
-      // A page may be empty and still have a next one.
-      if (lowest === null && cursor !== null) continue;
-      await engine.takeFetched(id, page.messages);
-      const thread = engine.thread(id);
-      engine.set({ ...thread, holes: fetched(thread.holes, before, cursor === null ? null : lowest) });
-      return engine.save();
-    }
+async function fill(engine: Engine, id: string, before: string): Promise<void> {
+  let cursor: string | null = null;
+  for (;;) {
+    const query: { page_size: number; before?: string; cursor?: string } = {
+      page_size: REST_PAGE,
+      ...(cursor === null ? (before === END ? {} : { before }) : { cursor }),
+    };
+    const page: MessagePage = await engine.api.get("/v1/threads/{thread_id}/messages", { path: { thread_id: id }, query });
+    cursor = page.next_cursor;
+    const lowest = page.messages.at(-1)?.id ?? null;
+    // A page may be empty and still have a next one.
+    if (lowest === null && cursor !== null) continue;
+    await engine.takeFetched(id, page.messages);
+    const thread = engine.thread(id);
+    engine.set({ ...thread, holes: fetched(thread.holes, before, cursor === null ? null : lowest) });
+    return engine.save();
   }
-
-  
+}

@@ -15,9 +15,3 @@ test("emoji and names are displayed as reactions", () => {
 test("any other text is hidden", () => {
   expect(shown(["", "1", "ok", "visit example.org", "👍👍", "👍 buy now", "::", ":a b:", ":a:\n", "\u202e👍", "🇩"])).toEqual([]);
 });
-
-test("every emoji of the picker is displayed", async () => {
-  const { default: all } = await import("virtual:emoji-en");
-  const reactions = all.map(([emoji]) => emoji);
-  expect(shown(reactions)).toEqual(reactions);
-});

@@ -1,16 +1,14 @@
 // Channels, mentions, followed reply threads and hidden messages through the engine, with a scripted server.
 
 import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
-import { MessengerError, SendFields, type Api, type FullEncryption, type KeptMessage, type LiveFrame } from "../../index.js";
+import { MessengerError, type KeptMessage, type LiveFrame } from "../../index.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { may } from "../model.js";
-import { Database } from "../storage/database.js";
-import { Engine } from "../engine.js";
 import { syncReplyThread } from "../threads/followed.js";
-import { handlersOf, type Device } from "../tabs/handlers.js";
-import { withMarks } from "./marks.js";
-import { storesOf } from "../storage/stores.js";
+import { handlersOf } from "../tabs/handlers.js";
 import { summaryOf, threadOf } from "../threads/threads.js";
+import { engineOf } from "../../../test/support/engine.js";
+import { indexedDatabases } from "../../storage/indexeddb.js";
 
 const AT = "2026-01-01T00:00:00Z";
 const NOTHING = { messages: [], removed: [], recover: false };
@@ -27,31 +25,23 @@ const msg = (number: number, more: object = {}): object => ({
   edited_at: null, expires_at: null, reply_to_msg_id: null, deleted: false, attachments: [], reactions: [], ...more,
 });
 
-const engines: Engine[] = [];
-
 /** Starts the device on what it has stored. It knows the channel `town` and the encrypted group `secret`. */
-async function start() {
+async function start(more = {}) {
   const none = (): Promise<never[]> => Promise.resolve([]);
   const keep = { latest: none, waiting: none, history: none, unverifiedDevices: none, pinEncryption: () => Promise.resolve("server"), takeMessages: () => Promise.resolve(NOTHING), close: none };
   const get = vi.fn<(path: string) => Promise<unknown>>((path) => (path === "/v1/users" ? Promise.resolve({ users: [] }) : Promise.reject(new Error("offline"))));
-  const database = await Database.open("messenger.test");
-  const kinds = { isReadable: (id: string) => engine.threads.get(id)?.readable === true, threads: () => [...engine.threads.values()], sawEncrypted: vi.fn(), sawContent: vi.fn() };
-  const stores = storesOf(keep as unknown as FullEncryption, kinds, database.name, vi.fn());
-  const engine: Engine = new Engine("me", "phone", { get } as unknown as Api, database, stores, () => undefined);
-  engines.push(engine);
-  await engine.load(await database.known());
+  const engine = engineOf({ api: { get }, encryption: { ...keep, ...more }, databases: indexedDatabases });
+  await engine.load(await engine.database.known());
   for (const wire of [wireThread("town", CHANNEL), wireThread("secret", { rules: { mention_all: "admins" } })]) if (!engine.threads.has(wire.id)) engine.set(threadOf(wire, undefined));
   const take = (frame: object): Promise<void> => engine.take(frame as LiveFrame);
-  return { engine, get, take, calls: handlersOf(engine, {} as Device, stores), town: () => engine.thread("town") };
+  return { engine, get, take, calls: handlersOf(engine), town: () => engine.thread("town") };
 }
 
 beforeEach(() => {
-  vi.stubGlobal("window", globalThis);
   vi.stubGlobal("indexedDB", new IDBFactory());
   vi.stubGlobal("IDBKeyRange", IDBKeyRange);
 });
-afterEach(async () => {
-  for (const engine of engines.splice(0)) await engine.close();
+afterEach(() => {
   vi.unstubAllGlobals();
 });
 
@@ -142,19 +132,17 @@ test("a message that another device deleted for this user is erased, and stays h
 
   const { engine, town } = await start();
   expect(town().last?.text).toBe("text 1");
-  expect((await engine.keep.history("town", 10)).map((kept) => [kept.text, engine.shown(kept).hidden])).toEqual([["text 1", undefined], ["", true]]);
+  expect((await engine.contents.history("town", 10)).map((kept) => [kept.text, engine.shown(kept).hidden])).toEqual([["text 1", undefined], ["", true]]);
 });
 
 test("a deleted encrypted reply keeps its root, and the server cannot give a message one", async () => {
   let stored = { id: idOf(2), threadId: "secret", kind: "encrypted", text: "\u2063hello", replyTo: idOf(1) };
-  const keep = { history: () => Promise.resolve([stored]), take: () => Promise.resolve({ ...NOTHING, messages: [stored] }) } as unknown as FullEncryption;
-  const database = await Database.open("messenger.marks");
-  const marks = await withMarks(keep, new SendFields(), database);
-  expect((await marks.take({ t: "msg", id: idOf(2), thread_id: "secret", root_id: idOf(9) })).messages).toMatchObject([{ text: "hello", rootId: idOf(1) }]);
-  await marks.take({ t: "del", id: idOf(2), thread_id: "secret" });
+  const keep = { history: () => Promise.resolve([stored]), take: () => Promise.resolve({ ...NOTHING, messages: [stored] }) };
+  const marks = (await start(keep)).engine.contents;
+  expect((await marks.take({ t: "msg", id: idOf(2), thread_id: "secret", root_id: idOf(9) } as LiveFrame)).messages).toMatchObject([{ text: "hello", rootId: idOf(1) }]);
+  await marks.take({ t: "del", id: idOf(2), thread_id: "secret" } as LiveFrame);
   stored = { ...stored, kind: "deleted", text: "" };
-  expect(await (await withMarks(keep, new SendFields(), database)).history("secret", 1)).toMatchObject([{ rootId: idOf(1) }]);
-  database.close();
+  expect(await (await start(keep)).engine.contents.history("secret", 1)).toMatchObject([{ rootId: idOf(1) }]);
 });
 
 test("a page cannot send the account's token outside the API", async () => {

@@ -1,9 +1,10 @@
-import { problemOf, type FullEncryption, type KeptMessage } from "../../index.js";
+import { MessengerError, problemOf, type KeptMessage } from "../../index.js";
 import { expect, test, vi } from "vitest";
-import { Outbox } from "./pending.js";
+import { engineOf } from "../../../test/support/engine.js";
+import type { Pending } from "./pending.js";
 
 /** An outbox whose deliveries go as `fate` says, and the texts that were sent. */
-function outboxOf(fate: (text: string) => void): { outbox: Outbox; sent: string[] } {
+function outboxOf(fate: (text: string) => void): { outbox: Pending; sent: string[] } {
   const texts: string[] = [];
   const sent: string[] = [];
   const keep = {
@@ -15,18 +16,9 @@ function outboxOf(fate: (text: string) => void): { outbox: Outbox; sent: string[
       return { text } as KeptMessage;
     },
   };
-  const outbox = new Outbox(keep as unknown as FullEncryption, {
-    user: "me",
-    device: "d",
-    members: () => Promise.resolve([]),
-    isAbandoned: () => false,
-    queued: () => Promise.resolve(),
-    saveFailures: () => Promise.resolve(),
-    changed: () => undefined,
-    gone: () => undefined,
-    sent: ({ text }) => Promise.resolve(void sent.push(text)),
-  });
-  return { outbox, sent };
+  const engine = engineOf({ encryption: { ...keep, close: vi.fn() } });
+  engine.sent = ({ text }) => Promise.resolve(void sent.push(text));
+  return { outbox: engine.pending, sent };
 }
 
 test("a message that can't go yet holds up its own conversation alone", async () => {
@@ -43,20 +35,18 @@ test("a message that can't go yet holds up its own conversation alone", async ()
   hasDevice = true;
   outbox.run();
   await vi.waitFor(() => expect(sent).toEqual(["one", "two", "to nobody", "after it"]));
-  outbox.close();
 });
 
 test("a message that will be retried says why it waits, unless the connection is lost", async () => {
   let code = "changing";
   const { outbox } = outboxOf(() => {
-    throw Object.assign(new Error("not now"), { code, retryable: true });
+    throw new MessengerError("not now", { code, retryable: true });
   });
   await outbox.add("t", "later", null);
   await vi.waitFor(() => expect(outbox.of("t")).toMatchObject([{ outgoing: "waiting", error: "changing" }]));
   code = "unreachable";
   outbox.run();
   await vi.waitFor(() => expect(outbox.of("t")).toMatchObject([{ outgoing: "waiting", error: null }]));
-  outbox.close();
 });
 
 test("a rejected message has the server's reason", async () => {
@@ -71,5 +61,4 @@ test("a rejected message has the server's reason", async () => {
   for (const text of Object.keys(problems)) await outbox.add("t", text, null);
   await vi.waitFor(() => expect(outbox.of("t").map(({ outgoing }) => outgoing)).toEqual(["failed", "failed", "failed"]));
   expect(outbox.of("t").map(({ reason }) => reason)).toEqual(["It contains a password.", "use /deploy@a or /deploy@b", undefined]);
-  outbox.close();
 });

@@ -34,7 +34,11 @@ export class Pending {
   async load(): Promise<void> {
     const failures = await this.engine.database.value<Record<number, string>>(FAILURES);
     for (const queued of await this.engine.contents.waiting()) {
-      this.#waiting.set(queued.clientSeq, { ...queued, at: Math.floor(writtenAt(queued.clientSeq) / 1000), error: failures?.[queued.clientSeq] ?? null });
+      this.#waiting.set(queued.clientSeq, {
+        ...queued,
+        at: Math.floor(writtenAt(queued.clientSeq) / 1000),
+        error: failures?.[queued.clientSeq] ?? null,
+      });
     }
   }
 
@@ -56,12 +60,19 @@ export class Pending {
   }
 
   /** Stores a message, and returns its `clientSeq`. */
-  async add(threadId: string, text: string, replyTo: string | null, { files = [], ttl, as }: Partial<Uploaded> = {}, extras: Extras = {}): Promise<number> {
+  async add(
+    threadId: string,
+    text: string,
+    replyTo: string | null,
+    { files = [], ttl, as }: Partial<Uploaded> = {},
+    extras: Extras = {},
+  ): Promise<number> {
     const { contents, device } = this.engine;
     const options = { ...extras, ...(replyTo !== null && { replyTo }), ...(files.length > 0 && { files }) };
     const clientSeq = await ((await contents.encryptionOf(threadId)) ?? contents.plain).queue(threadId, text, options);
     const outgoing = { ...options, clientSeq, threadId, text, at: Date.now(), error: null, as };
-    await this.#lifetime(outgoing, ttl);
+    // The message is queued, so the call must not fail. The first attempt stores a missing lifetime.
+    await this.#lifetime(outgoing, ttl).catch(() => undefined);
     if (as !== undefined) this.keys.set(keyOf(device, clientSeq), as.key);
     this.#waiting.set(clientSeq, outgoing);
     this.resend(outgoing);
@@ -99,6 +110,8 @@ export class Pending {
       return kept;
     } catch (error) {
       const failure = failureOf(error);
+      // The message stays queued for the next session.
+      if (failure.code === "signed_out") throw Object.assign(failure, { retryable: true });
       // A message that needs a newer cluster version must not delay the following ones until the upgrade ends.
       if (!isRetryable(error) || failure.code === "not_activated") throw failure;
       const thread = engine.threads.get(outgoing.threadId);

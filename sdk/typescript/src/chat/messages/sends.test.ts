@@ -1,17 +1,18 @@
-import "fake-indexeddb/auto";
-import type { FullEncryption, QueuedMessage } from "../../index.js";
+import type { QueuedMessage } from "../../index.js";
 import { expect, test } from "vitest";
 import { Database } from "../storage/database.js";
 import { Sends } from "./sends.js";
+import { inMemory } from "../../../test/support/engine.js";
+import type { Contents } from "../../messages/contents.js";
 
 test.each(["before queueing", "after queueing", "after delivery"])("a repeated call sends once if the first engine stopped %s", async (moment) => {
-  const database = await Database.open(moment);
+  const database = new Database(inMemory(), "test");
   const messages: QueuedMessage[] = [];
   const isSent = moment === "after delivery";
   const keep = {
     waiting: () => Promise.resolve(isSent ? [] : messages),
     history: () => Promise.resolve(isSent ? messages.map((message) => ({ ...message, senderDeviceId: "d" })) : []),
-  } as unknown as FullEncryption;
+  } as unknown as Contents;
   const queue = (): Promise<number> => {
     const clientSeq = Date.now() * 1000 + messages.length;
     messages.push({ clientSeq, threadId: "t", text: "ok" });

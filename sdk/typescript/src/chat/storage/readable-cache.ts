@@ -42,7 +42,8 @@ export class ReadableCache implements PlainCache {
       const known = await this.tables.get<KeptMessage>("messages", messages.map(keyOf));
       const stored = messages.map((message, index) => {
         const before = known[index];
-        if (!before) return this.#early.filter(({ id, thread_id }) => id === message.id && thread_id === message.threadId).reduce(apply, message);
+        if (!before)
+          return this.#early.filter(({ id, thread_id }) => id === message.id && thread_id === message.threadId).reduce(apply, message);
         if (isGone(before) || (!isGone(message) && hasLaterEdit(before, message.editedAt))) return before;
         // Reactions may have arrived on the stream since the server wrote the response.
         return isResponse ? { ...message, reactions: before.reactions } : message;

@@ -1,14 +1,16 @@
 // Readable threads through the engine's calls, with a scripted server and a scripted encrypted store.
 
 import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
-import { MessengerError, type Api, type CallCluster, type FullEncryption, type KeptMessage, type LiveFrame } from "../../index.js";
+import { MessengerError, type CallCluster, type KeptMessage, type LiveFrame, type Message } from "../../index.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Handlers } from "../tabs/calls.js";
-import { Database } from "./database.js";
-import { Engine } from "../engine.js";
-import { handlersOf, type Device } from "../tabs/handlers.js";
-import { storesOf } from "./stores.js";
+import { handlersOf } from "../tabs/handlers.js";
 import { threadOf } from "../threads/threads.js";
+import { engineOf } from "../../../test/support/engine.js";
+import { indexedDatabases } from "../../storage/indexeddb.js";
+import { historyOf } from "../messages/history.js";
+import type { Args } from "../tabs/calls.js";
+import { Database } from "./database.js";
+import { ReadableCache } from "./readable-cache.js";
 
 const time = (second: number): string => new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString();
 const idOf = (number: number): string => String(number).padStart(26, "0");
@@ -17,15 +19,13 @@ const NOTHING = { messages: [], removed: [], recover: false };
 const wireThread = (id: string, encryption: string | undefined): Parameters<typeof threadOf>[0] =>
   ({ id, encryption, type: "GROUP", participants: [], created_at: time(0), updated_at: time(0), last_seq: 0, last_msg_id: null, me: { muted_until: null, state: "accepted" } }) as never;
 
-const wireMessage = (thread: string, number: number, content: string, more: object = {}): object => ({
+const wireMessage = (thread: string, number: number, content: string, more: object = {}): Message => ({
   id: idOf(number), thread_id: thread, seq: number, sender_id: "ben", sender_device_id: "pc", client_seq: number, created_at: time(0), content, ciphertext: null,
   edited_at: null, expires_at: null, reply_to_msg_id: null, deleted: false, attachments: [], reactions: [], ...more,
-});
+}) as never;
 
 const kept = (thread: string, text: string, editedAt?: string): KeptMessage =>
   ({ id: idOf(1), threadId: thread, kind: "encrypted", text, createdAt: time(0), reactions: [], ...(editedAt === undefined ? {} : { editedAt }) }) as never;
-
-const engines: Engine[] = [];
 
 /** Starts the device on what it has stored. It knows the readable thread `open` and the encrypted thread `secret`. */
 async function start() {
@@ -47,31 +47,23 @@ async function start() {
   const get = vi.fn<(path: string) => Promise<unknown>>(() => Promise.resolve({ users: [] }));
   const post = vi.fn<() => Promise<unknown>>();
   const call = vi.fn<CallCluster>(() => Promise.reject(new MessengerError("No response", { code: "unreachable", retryable: true })));
-  const database = await Database.open("messenger.test");
-  const stores = storesOf(keep as unknown as FullEncryption, {
-    isReadable: (id) => engine.threads.get(id)?.readable === true,
-    threads: () => [...engine.threads.values()],
-    sawEncrypted: (id) => engine.sawEncrypted(id),
-    sawContent: (id) => engine.dispute(id),
-  }, database.name, call);
-  const engine: Engine = new Engine("me", "phone", { get, post } as unknown as Api, database, stores, () => undefined);
-  engines.push(engine);
-  await engine.load(await database.known());
+  const answer = ({ method, path, key, body }: never): unknown => call({ method, path, idempotencyKey: key, body });
+  const engine = engineOf({ api: { get, post }, answer, encryption: keep, databases: indexedDatabases });
+  const stores = engine.contents;
+  await engine.load(await engine.database.known());
   for (const [id, kind] of [["open", "server"], ["secret", "e2e"]] as const) if (!engine.threads.has(id)) engine.set(threadOf(wireThread(id, kind), undefined));
-  const calls: Handlers = handlersOf(engine, {} as Device, stores);
+  const calls = handlersOf(engine);
   const take = (frame: object): Promise<void> => engine.take(frame as LiveFrame);
   return { engine, stores, calls, keep, get, post, call, take };
 }
 
-const send = (thread: string): Parameters<Handlers["send"]>[0] => ({ thread, key: thread, text: "hello", replyTo: null });
+const send = (thread: string): Args<"send"> => ({ thread, key: thread, text: "hello", replyTo: null });
 
 beforeEach(() => {
-  vi.stubGlobal("window", globalThis);
   vi.stubGlobal("indexedDB", new IDBFactory());
   vi.stubGlobal("IDBKeyRange", IDBKeyRange);
 });
-afterEach(async () => {
-  for (const engine of engines.splice(0)) await engine.close();
+afterEach(() => {
   vi.unstubAllGlobals();
 });
 
@@ -83,11 +75,11 @@ test("a readable message survives a restart, and is repeated with the same reque
 
   const { engine, call, keep } = await start();
   call.mockResolvedValue({ status: 202, body: JSON.stringify(wireMessage("open", 1, "hello")) });
-  engine.outbox.run();
+  engine.pending.run();
   await vi.waitFor(() => expect(engine.thread("open").last).toMatchObject({ text: "hello", content: "plain" }));
   expect(call.mock.calls).toEqual([first.call.mock.calls[0]]);
   expect(JSON.parse(call.mock.calls[0]?.[0].body ?? "")).toEqual({ client_seq: expect.any(Number) as number, content: "hello" });
-  expect([keep.queue.mock.calls, await engine.keep.waiting()]).toEqual([[], []]);
+  expect([keep.queue.mock.calls, await engine.contents.waiting()]).toEqual([[], []]);
 });
 
 test("a thread that was encrypted stays so after a restart, whatever the server reports", async () => {
@@ -125,7 +117,7 @@ test("restored encrypted messages override the server, and a waiting message is 
   keep.pinEncryption.mockResolvedValue("e2e");
   await engine.restored();
   expect(engine.thread("open")).toMatchObject({ readable: false, disputed: true });
-  await vi.waitFor(() => (engine.outbox.run(), expect(engine.outbox.of("open")).toMatchObject([{ outgoing: "failed", error: "kind_changed" }])));
+  await vi.waitFor(() => (engine.pending.run(), expect(engine.pending.of("open")).toMatchObject([{ outgoing: "failed", error: "kind_changed" }])));
   expect(call).toHaveBeenCalledTimes(1);
 });
 
@@ -171,7 +163,7 @@ test.each([["hello", []], ["another text", [{ outgoing: "failed" }]]])("a duplic
   const { engine, calls, call } = await start();
   call.mockResolvedValue({ status: 409, body: JSON.stringify({ code: "duplicate_client_seq", ...wireMessage("open", 1, text) }) });
   await calls.send(send("open"));
-  await vi.waitFor(() => expect(engine.outbox.of("open")).toMatchObject(waiting));
+  await vi.waitFor(() => expect(engine.pending.of("open")).toMatchObject(waiting));
 });
 
 test("an outdated page undoes neither an edit nor a deletion", async () => {
@@ -185,7 +177,7 @@ test("an outdated page undoes neither an edit nor a deletion", async () => {
   await stores.takeMessages(page);
   expect(await stores.history("open", 9)).toMatchObject([{ text: "uno" }, { kind: "deleted", text: "" }]);
   expect(await stores.history("open", 9, idOf(2))).toMatchObject([{ text: "uno" }]);
-  expect(await stores.latest()).toMatchObject([{ id: idOf(2) }]);
+  expect(await new ReadableCache(engine.database).latest(["open"])).toMatchObject([{ id: idOf(2) }]);
 });
 
 /** Serves a readable thread of 300 messages, and returns the queries for its history. */
@@ -208,7 +200,7 @@ test("a new device shows the latest page without a hole while the stream still r
   await engine.catchUp();
   expect(engine.thread("open").last?.id).toBe(idOf(300));
   await take({ t: "msg", ...wireMessage("open", 1, "text") });
-  const { messages, more } = await engine.history("open", null);
+  const { messages, more } = await historyOf(engine, "open", null);
   expect([messages.length, messages[0]?.id, more]).toEqual([100, idOf(201), true]);
 });
 
@@ -217,7 +209,7 @@ test("a new device does not download a long readable history until it is display
   const queries = serveHistory(get);
   await take({ t: "gap", thread_id: "open", after_seq: 0, after_id: null, before_id: idOf(301) });
   expect(queries).toEqual([]);
-  expect((await engine.history("open", null)).messages.length).toBe(100);
+  expect((await historyOf(engine, "open", null)).messages.length).toBe(100);
 });
 
 test("imported history is fetched when it is displayed, and does not count as unread", async () => {
@@ -232,7 +224,7 @@ test("imported history is fetched when it is displayed, and does not count as un
   expect([engine.thread("open").last?.id, engine.thread("open").pins, queries]).toEqual([idOf(300), [idOf(250)], []]);
   await take({ t: "msg", ...wireMessage("open", 302, "text") });
   expect([engine.thread("open").unread, engine.thread("open").read]).toEqual([1, idOf(300)]);
-  expect((await engine.history("open", null)).messages.length).toBe(101);
+  expect((await historyOf(engine, "open", null)).messages.length).toBe(101);
 });
 
 test("a search in an encrypted thread sends no request, and the server's results for it are dropped", async () => {
@@ -258,4 +250,30 @@ test("the versions of an encrypted message get their texts only from this device
 
   get.mockRejectedValueOnce(new MessengerError("No response", { code: "unreachable" }));
   expect(await calls.versions({ thread: "secret", id: idOf(1) })).toMatchObject({ isComplete: false, versions: [{ text: "first" }, { text: "third" }, { text: "fourth" }] });
+});
+
+test("a message in the queue of an earlier release is sent with its number and lifetime", async () => {
+  await (await start()).engine.close();
+  const database = new Database(indexedDatabases, "test");
+  await new ReadableCache(database).tables.write([["queue", 500, { clientSeq: 500, threadId: "open", text: "hello", key: "k" }]]);
+  await database.setValue("lifetime.500", 60);
+  const { engine, call } = await start();
+  call.mockResolvedValue({ status: 202, body: JSON.stringify(wireMessage("open", 1, "hello")) });
+  engine.pending.run();
+  await vi.waitFor(() => expect(engine.thread("open").last?.id).toBe(idOf(1)));
+  expect(call.mock.calls.map(([{ body }]) => JSON.parse(body ?? "") as object)).toEqual([{ client_seq: 500, content: "hello", ttl_seconds: 60 }]);
+  expect((await start()).engine.pending.of("open")).toEqual([]);
+});
+
+test("without encryption, nothing is sent to an encrypted thread or displayed from it", async () => {
+  const engine = engineOf({});
+  engine.set(threadOf(wireThread("secret", "e2e"), undefined));
+  const calls = handlersOf(engine);
+  const unavailable = { code: "encryption_unavailable" };
+  await expect(calls.send(send("secret"))).rejects.toMatchObject(unavailable);
+  await expect(calls.edit({ thread: "secret", id: idOf(1), text: "hello", reason: "" })).rejects.toMatchObject(unavailable);
+  await expect(calls.history({ thread: "secret", before: null })).rejects.toMatchObject(unavailable);
+  await expect(calls.direct({ user: "ben", readable: false })).rejects.toMatchObject(unavailable);
+  await engine.take({ t: "msg", ...wireMessage("secret", 1, "forged") } as LiveFrame);
+  expect([engine.thread("secret").last, await engine.contents.waiting()]).toEqual([null, []]);
 });

@@ -23,6 +23,8 @@ export class ConversationTimeline {
   #missed: Update[] | undefined;
   #older: Promise<void> | undefined;
   #isWatched = false;
+  /** A reload failed, or a page was read offline and may have holes. */
+  #isStale = false;
 
   constructor(
     private readonly chat: Chat,
@@ -40,7 +42,8 @@ export class ConversationTimeline {
 
   update(update: Update): void {
     this.#missed?.push(update);
-    if (!this.store.peek().ready) return;
+    // After a failed load, new and unsent messages are still displayed.
+    if (!this.store.peek().ready && !this.store.peek().error) return;
     const timeline = update(this.store.peek());
     this.store.value = this.#isWatched || this.#missed ? timeline : trimmed(timeline, KEPT);
   }
@@ -49,6 +52,7 @@ export class ConversationTimeline {
   async resume(): Promise<void> {
     const { chat } = this;
     if (!this.#isWatched) return;
+    if (this.#isStale) this.reload();
     if (!this.store.peek().ready || this.store.peek().error) await this.store.loadOlder();
     const thread = chat.threads.peek().get(this.thread);
     const user = thread && partnerOf(thread, chat.me.peek()?.id);
@@ -57,6 +61,7 @@ export class ConversationTimeline {
 
   /** Reads the loaded messages again, because changes may have been missed. */
   reload(): void {
+    this.#isStale = false;
     void this.#load(true);
   }
 
@@ -64,17 +69,21 @@ export class ConversationTimeline {
     const { store, thread } = this;
     return this.#loads.take(async () => {
       const { messages, more, ready, error } = store.peek();
-      const oldest = messages.find(({ id }) => !isPending(id))?.id;
+      const oldest = ready ? messages.find(({ id }) => !isPending(id))?.id : undefined;
       if (isReload ? !ready : !more || (wanted && oldest && oldest <= wanted)) return;
       const downTo = isReload ? oldest : wanted;
       const missed: Update[] = (this.#missed = []);
+      const withMissed: Update = (loaded) => missed.reduce((timeline, update) => update(timeline), loaded);
       if (error) store.value = { messages, more, ready };
       try {
         const page = await this.chat.call("history", { thread, before: isReload ? null : (oldest ?? null), ...(downTo && { downTo }) });
-        store.value = missed.reduce((timeline, update) => update(timeline), withOlder(isReload ? EMPTY : store.peek(), page.messages, page.more));
+        store.value = withMissed(withOlder(isReload || !ready ? EMPTY : store.peek(), page.messages, page.more));
       } catch (cause) {
-        if (!isReload) store.value = { ...store.peek(), error: failureOf(cause) };
+        const error = failureOf(cause);
+        if (isReload) this.#isStale = true;
+        else if (error.code !== "closed") store.value = { ...(ready ? store.peek() : withMissed(store.peek())), error };
       }
+      this.#isStale ||= this.chat.connection.peek() === "offline";
       this.#missed = undefined;
     });
   }

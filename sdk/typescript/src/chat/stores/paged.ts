@@ -12,7 +12,12 @@ const merged = (messages: readonly Message[], changed: readonly Message[]): read
   withChanges({ messages, more: false, ready: true }, changed).messages;
 
 /** `belongs` selects the new messages to add. The first page is loaded once `isNeeded` returns true. */
-function paged(chat: Chat, page: (cursor: string | null) => Promise<Result<"replies">>, belongs: (message: Message) => boolean, isNeeded: () => boolean): TimelineStore {
+function paged(
+  chat: Chat,
+  page: (cursor: string | null) => Promise<Result<"replies">>,
+  belongs: (message: Message) => boolean,
+  isNeeded: () => boolean,
+): TimelineStore {
   let cursor: string | null = null;
   let loading: Promise<void> | undefined;
   let stops: (() => void)[] = [];
@@ -21,7 +26,9 @@ function paged(chat: Chat, page: (cursor: string | null) => Promise<Result<"repl
     if (!store.peek().more) return;
     store.value = { ...store.peek(), error: undefined };
     try {
-      const loaded = await page(cursor);
+      const requested = cursor;
+      const loaded = await page(requested);
+      if (requested !== cursor) return;
       cursor = loaded.cursor;
       // A change that arrived during the request is newer than the page.
       store.value = { messages: merged(loaded.messages, store.peek().messages), more: cursor !== null, ready: true };
@@ -33,15 +40,26 @@ function paged(chat: Chat, page: (cursor: string | null) => Promise<Result<"repl
 
   const take = (changed: readonly Message[]): void => {
     const { messages } = store.peek();
-    const taken = changed.filter((message) => message.outgoing === null && (belongs(message) || messages.some(({ id }) => id === message.id)));
+    const taken = changed.filter(
+      (message) => message.outgoing === null && (belongs(message) || messages.some(({ id }) => id === message.id)),
+    );
     if (taken.length > 0) store.value = { ...store.peek(), messages: merged(messages, taken) };
   };
+  const reset = (): void => {
+    cursor = null;
+    store.value = EMPTY;
+  };
   const start = (): void => {
-    // Reading the connection repeats a failed attempt after a reconnect.
-    if (isNeeded() && chat.connection.value) queueMicrotask(() => void (store.peek().ready || loadOlder()));
+    if (!chat.ready.value) {
+      // The chat may be opened for another user next.
+      reset();
+    } else if (isNeeded() && chat.connection.value) {
+      // Reading the connection repeats a failed attempt after a reconnect.
+      queueMicrotask(() => void (store.peek().ready || loadOlder()));
+    }
   };
   const store = signal<Timeline>(EMPTY, {
-    watched: () => (stops = [chat.onMessages(take), effect(start)]),
+    watched: () => (stops = [chat.onMessages(take), effect(start), reset]),
     unwatched: () => stops.forEach((stop) => stop()),
   });
   return Object.assign(store, { loadOlder });
@@ -50,7 +68,12 @@ function paged(chat: Chat, page: (cursor: string | null) => Promise<Result<"repl
 /** Creates a store of a thread's messages that have files. */
 export function mediaStore(chat: Chat, thread: string): TimelineStore {
   const belongs = (message: Message): boolean => message.thread === thread && message.files.length > 0;
-  return paged(chat, (cursor) => chat.call("media", { thread, cursor }), belongs, () => true);
+  return paged(
+    chat,
+    (cursor) => chat.call("media", { thread, cursor }),
+    belongs,
+    () => true,
+  );
 }
 
 /** Creates a store of the replies under a root message, including unsent ones. */
@@ -59,7 +82,12 @@ export function repliesStore(chat: Chat, thread: string, root: string): Timeline
   const isReply = (message: Message): boolean => message.thread === thread && message.rootId === root;
   // A timeline has no holes, so it has all replies of the roots that it has.
   const isPartial = computed(() => timeline.value.ready && timeline.value.more && root < (timeline.value.messages[0]?.id ?? ""));
-  const older = paged(chat, (cursor) => chat.call("replies", { thread, root, cursor }), isReply, () => isPartial.value);
+  const older = paged(
+    chat,
+    (cursor) => chat.call("replies", { thread, root, cursor }),
+    isReply,
+    () => isPartial.value,
+  );
   const store = computed((): Timeline => {
     const messages = merged(older.value.messages, timeline.value.messages.filter(isReply)).filter(isReply);
     return isPartial.value ? { ...older.value, messages } : { ...timeline.value, messages, more: !timeline.value.ready };

@@ -50,7 +50,7 @@ export function withChanges(timeline: Timeline, changed: readonly Message[]): Ti
         if (other.outgoing === null) break;
         if (other.key === message.key) messages.splice(index, 1);
       }
-    }
+    } else if (messages.findLast(({ key }) => key === message.key)?.outgoing === null) continue;
     const index = position(messages, message.id);
     if (messages[index]?.id === message.id) messages[index] = message;
     else messages.splice(index, 0, message);

@@ -1,5 +1,5 @@
-// What pages can ask of the engine. Arguments and results are plain data, since they cross tabs. A call may be made twice, when
-// the tab that runs the engine closes in the midst of it: those that make something carry a key of their own.
+// The actions of `Chat.call`. Arguments and results are plain data, because they are sent between tabs. A call is repeated if the tab that
+// runs the engine closes during it, so calls that create something have a unique `key`.
 
 import type { Call, KeyRequest, RawAnswer } from "../../index.js";
 import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, Message, Millis, Presence, Snapshot } from "../model.js";
@@ -198,7 +198,7 @@ export type Result<N extends CallName> = ReturnType<Calls[N]>;
 export type HandlersOf<C> = { [N in keyof C]: C[N] extends (args: infer A) => infer R ? (args: A) => Promise<R> | R : never };
 export type Handlers = HandlersOf<Calls>;
 
-/** What went wrong, by the code of the API; `offline` if nobody answered. `field` is what was wrong in a form, if that is known. */
+/** A failed call. `code` is the API's error code, or `offline` if no server responded. `field` names an invalid field, if it is known. */
 export class CallError extends Error {
   constructor(
     readonly code: string,

@@ -47,7 +47,7 @@ export function handlersOf(engine: Engine): Omit<Handlers, "signOut"> {
       const { headers, ...response } = await api.answer({ ...call, isFinal: (error) => failureOf(error).code === "not_activated" });
       return { ...response, headers: [...headers] };
     },
-    syncThread: async ({ thread }) => (await engine.meet(thread), null),
+    syncThread: async ({ thread }) => (await engine.meet(thread), engine.flush(), null),
     wantPeople: ({ users }) => (people.want(users), null),
     history: ({ thread, before, downTo }) => historyOf(engine, thread, before, downTo),
     async message({ thread, id }) {
@@ -123,6 +123,8 @@ export function handlersOf(engine: Engine): Omit<Handlers, "signOut"> {
       }),
     async draft({ thread, root, text }) {
       engine.set(withDraft(engine.thread(thread), root, text));
+      // A controlled text field displays the store again when the call returns.
+      engine.flush();
       await engine.save();
       return null;
     },

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { CallName, Handlers } from "./calls.js";
-import { connect, startFailure, type Link, type Running, type Start } from "./link.js";
+import { connect as connectTo, type Failure, type Link, type Running, type Start } from "./link.js";
+import type { Change } from "../model.js";
 
 /** Web Locks: one holder at a time, in order. */
 function locks(): Pick<LockManager, "request"> {
@@ -20,6 +21,9 @@ function engineOf(asked: string[], answer: () => Promise<unknown>): Running {
 }
 
 const ignore = (): void => undefined;
+const startFailure: { value: Failure | null } = { value: null };
+const connect = (sharedAs: string, start: Start, onChanges: (changes: Change[]) => void, onStart: () => void): Link =>
+  connectTo({ sharedAs, start }, { onChanges, onStart, onFailure: (failure) => (startFailure.value = failure) });
 let links: Link[] = [];
 beforeEach(() => vi.stubGlobal("navigator", { locks: locks() }));
 afterEach(async () => {
@@ -53,10 +57,10 @@ test("the next engine is asked again, but not for what must not happen twice", a
   links.push(follower);
   await vi.waitFor(() => expect(greeted).toHaveBeenCalled());
 
-  const change = follower.call("changePassword", { current: "a", next: "b" });
+  const change = follower.call("leave", { thread: "t" });
   const blocks = follower.call("blocks", {});
   const refused = expect(change).rejects.toMatchObject({ code: "interrupted" });
-  await vi.waitFor(() => expect(first).toEqual(["changePassword", "blocks"]));
+  await vi.waitFor(() => expect(first).toEqual(["leave", "blocks"]));
   await leader.close();
   await refused;
   expect(await blocks).toBeNull();
@@ -72,4 +76,14 @@ test("other tabs receive a sign-out that makes the leading tab close its link", 
 
   start.mock.calls[0]?.[0]([{ t: "signed_out", reason: "device_revoked" }]);
   await vi.waitFor(() => expect(received).toHaveBeenCalledWith([{ t: "signed_out", reason: "device_revoked" }]));
+});
+
+test("a link that is closed while its engine starts stops the engine and releases the lock", async () => {
+  const engine = { ...engineOf([], () => Promise.resolve(null)), stop: vi.fn(() => Promise.resolve()) };
+  const first: Link = connect("early", () => first.close().then(() => engine), ignore, ignore);
+  await expect(first.call("blocks", {})).rejects.toMatchObject({ code: "closed" });
+  const second = connect("early", () => Promise.resolve(engineOf([], () => Promise.resolve(["ann"]))), ignore, ignore);
+  links.push(second);
+  expect(await second.call("blocks", {})).toEqual(["ann"]);
+  expect(engine.stop).toHaveBeenCalledOnce();
 });

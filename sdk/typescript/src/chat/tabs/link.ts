@@ -10,7 +10,17 @@ import type { Change } from "../model.js";
 import { CallError, type Args, type CallName, type Handlers, type Result } from "./calls.js";
 
 /** Calls that are not repeated if the tab that accepted them has closed, because it may have executed them. */
-const ONCE: readonly CallName[] = ["report", "leave", "restore", "askForMessages", "confirmLink", "resetAccountKey", "offerMessages", "giveMessages", "signOut"];
+const ONCE: readonly CallName[] = [
+  "report",
+  "leave",
+  "restore",
+  "askForMessages",
+  "confirmLink",
+  "resetAccountKey",
+  "offerMessages",
+  "giveMessages",
+  "signOut",
+];
 
 /** An engine that runs in this tab. */
 export interface Running {

@@ -1,15 +1,10 @@
 import type { Api } from "../../index.js";
 import { expect, test, vi } from "vitest";
+import { inMemory } from "../../../test/support/engine.js";
+import { Database } from "../storage/database.js";
 
-const rows = new Map<string, string>();
-vi.mock("../storage/database.js", () => ({
-  Connection: class {
-    run(_stores: unknown, _mode: unknown, act: (tables: unknown) => unknown): Promise<unknown> {
-      const pictures = { get: (id: string) => rows.get(id), put: (copy: string, id: string) => rows.set(id, copy), delete: (id: string) => rows.delete(id), getAllKeys: () => [...rows.keys()].sort() };
-      return Promise.resolve(act({ pictures }));
-    }
-  },
-}));
+const database = new Database(inMemory(), "test");
+vi.stubGlobal("document", {});
 vi.mock("../files/pixels.js", () => ({
   isClear: () => false,
   withImage: async (blob: Blob) => {
@@ -37,7 +32,7 @@ function server(files: Record<string, Blob>): { api: Api; asked: string[]; answe
 test("pictures are downloaded once, and a few at a time", async () => {
   const ids = ["a", "b", "c", "d", "e"];
   const { api, asked, answer } = server(Object.fromEntries(ids.map((id) => [id, new Blob([id])])));
-  const pictures = Pictures.open("x", api, () => true);
+  const pictures = Pictures.open(database, api, () => true);
   const shown = Promise.all([...ids, ...ids].map((id) => pictures.picture(id)));
   await vi.waitFor(() => expect(asked).toEqual(["a", "b", "c"]));
   answer();
@@ -48,13 +43,13 @@ test("pictures are downloaded once, and a few at a time", async () => {
   expect(asked).toEqual(ids);
 
   // The next start forgets those that nobody has any more.
-  Pictures.open("x", api, (id) => id === "b");
-  await vi.waitFor(() => expect([...rows.keys()]).toEqual(["b"]));
+  Pictures.open(database, api, (id) => id === "b");
+  await vi.waitFor(async () => expect(await database.open(".pictures", { pictures: null }).keys("pictures")).toEqual(["b"]));
 });
 
 test("what is gone, no picture or too large is none, and only what is gone is asked for again", async () => {
   const { api, asked, answer } = server({ notes: new Blob(["notes"]), large: new Blob([new Uint8Array(10_000_001)]) });
-  const pictures = Pictures.open("x", api, () => true);
+  const pictures = Pictures.open(database, api, () => true);
   const shown = Promise.all(["gone", "notes", "large"].map((id) => pictures.picture(id)));
   await vi.waitFor(() => expect(asked).toHaveLength(3));
   answer();

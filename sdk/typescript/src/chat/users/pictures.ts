@@ -2,7 +2,7 @@
 //
 // Owns: where such a picture comes from, and how many are kept. It is loaded when the first one is shown or chosen.
 
-import { upload, type Api } from "../../index.js";
+import { safeType, upload, type Api } from "../../index.js";
 import { dataUrl, isClear, square, withImage } from "../files/pixels.js";
 import type { Tables } from "../../storage/tables.js";
 import type { Database } from "../storage/database.js";
@@ -18,12 +18,16 @@ const WITHIN_MS = 60_000;
 const BYTES_MAX = 10_000_000;
 const PIXELS_MAX = 50_000_000;
 
+/** Without a canvas, a picture is stored unscaled. */
+const UNSCALED_MAX = 1_000_000;
+
 const STORE = "pictures";
 /** The copy of what can't be shown: it never changes, and is not downloaded again. */
 const NONE = "";
 
 /** Fails if it is no picture. */
 async function copyOf(whole: Blob): Promise<string> {
+  if (typeof document === "undefined") return whole.size <= UNSCALED_MAX && safeType(whole.type).startsWith("image/") ? dataUrl(whole) : NONE;
   // A browser looks itself what it is, and runs nothing under this name.
   const image = whole.slice(0, whole.size, "image/jpeg");
   return dataUrl(await withImage(image, (image) => square(image, isClear(whole.type), SIDE), PIXELS_MAX));
