@@ -1,4 +1,4 @@
-/** Compiles the runner, its tests and the TypeScript driver into .build/, with the sources and the tools of the TypeScript SDK. */
+/** Compiles the runner, its tests and the TypeScript drivers into .build/, with the sources and the tools of the TypeScript SDK. */
 import { cp } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
@@ -10,6 +10,8 @@ await build({
   entryPoints: {
     runner: at("runner/main.ts"),
     driver: at("typescript/driver.ts"),
+    chat: at("chat/driver.ts"),
+    "display.test": at("chat/display.test.ts"),
     "checks.test": at("runner/checks.test.ts"),
     "scenario.test": at("runner/scenario.test.ts"),
   },

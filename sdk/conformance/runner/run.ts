@@ -9,7 +9,7 @@ import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { KeptMessage } from "messenger-sdk";
-import { successorOf } from "../../typescript/src/messages/history.js";
+import { successorOf } from "../../typescript/src/messages/ids.js";
 import { checkAttempts, checkEqual, checkNoPlainText, checkObserved, receivedTexts } from "./checks.js";
 import { Driver } from "./driver.js";
 import { Journal } from "./journal.js";

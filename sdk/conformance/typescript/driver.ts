@@ -1,29 +1,13 @@
 /** Executes the runner's commands with the TypeScript SDK. The README describes the protocol. */
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { Messenger, MessengerError, type MessengerOptions, type Storage } from "messenger-sdk";
-import { openEncryption } from "messenger-sdk/encryption";
-import { fileStorage } from "messenger-sdk/node";
-import type { Command, DriverEvent, Location } from "../runner/protocol.js";
+import type { Command, Location } from "../runner/protocol.js";
+import { codeOf, deviceAt, serve, write } from "./serve.js";
 
 let opened: Messenger | undefined;
 
-function write(line: DriverEvent | { ok: object } | { error: object }): void {
-  process.stdout.write(`${JSON.stringify(line)}\n`);
-}
-
-function codeOf(error: unknown): string {
-  return error instanceof Error && "code" in error ? String(error.code) : "unknown";
-}
-
-function optionsOf({ servers, store }: Location): MessengerOptions & { storage: Storage } {
-  return {
-    servers,
-    storage: fileStorage(join(store, "storage.json")),
-    encryption: (options) => openEncryption({ ...options, directory: join(store, "encryption") }),
-    allowReadable: true,
-  };
+function optionsOf(location: Location): MessengerOptions & { storage: Storage } {
+  return { ...deviceAt(location), allowReadable: true };
 }
 
 function adopt(messenger: Messenger | undefined): object {
@@ -74,13 +58,4 @@ async function execute(command: Command): Promise<object> {
   }
 }
 
-for await (const line of createInterface({ input: process.stdin })) {
-  try {
-    write({ ok: await execute(JSON.parse(line) as Command) });
-  } catch (error) {
-    write({ error: { code: codeOf(error), message: String(error) } });
-  }
-}
-await opened?.close();
-// Idle HTTP connections would keep the process alive for a few more seconds.
-process.exit(0);
+await serve(execute, () => opened?.close());
