@@ -45,20 +45,31 @@ export class Backoff {
 }
 
 /** Waits; rejects with the signal's reason as soon as it is aborted. */
-export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    if (signal?.aborted) {
-      reject(signal.reason as Error);
-      return;
-    }
-    const abort = (): void => {
-      clearTimeout(timer);
-      reject(signal?.reason as Error);
-    };
-    const timer = setTimeout(() => {
-      signal?.removeEventListener("abort", abort);
-      resolve();
-    }, milliseconds);
-    signal?.addEventListener("abort", abort, { once: true });
-  });
+export async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+  if (!signal?.aborted) await new Pauses().wait(milliseconds, signal);
+  if (signal?.aborted) throw signal.reason as Error;
+}
+
+/** Pauses that {@link wake} ends early. */
+export class Pauses {
+  readonly #ends = new Set<() => void>();
+
+  /** Also ends when `signal` aborts. */
+  wait(milliseconds: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        clearTimeout(timer);
+        signal?.removeEventListener("abort", end);
+        this.#ends.delete(end);
+        resolve();
+      };
+      const timer = setTimeout(end, milliseconds);
+      signal?.addEventListener("abort", end);
+      this.#ends.add(end);
+    });
+  }
+
+  wake(): void {
+    for (const end of this.#ends) end();
+  }
 }

@@ -1,5 +1,5 @@
 /** Keeps a device's published keys in order, and asks again for what could not be read. */
-import { Backoff, type Pause } from "./backoff.js";
+import { Backoff, Pauses, type Pause } from "./backoff.js";
 import type { Encryption, Taken } from "./encryption/types.js";
 import { isRetryable } from "./errors.js";
 
@@ -20,7 +20,7 @@ export interface UpkeepHandlers {
 export class Upkeep {
   readonly #encryption: Encryption;
   readonly #handlers: UpkeepHandlers;
-  readonly #timers = new Set<ReturnType<typeof setTimeout>>();
+  readonly #retries = new Pauses();
   #working: Promise<void> = Promise.resolve();
   #isPublished = false;
   #recovery: ReturnType<typeof setTimeout> | undefined;
@@ -63,7 +63,7 @@ export class Upkeep {
   close(): void {
     this.#closing.abort();
     clearTimeout(this.#recovery);
-    for (const timer of this.#timers) clearTimeout(timer);
+    this.#retries.wake();
   }
 
   async #fetchKeys(): Promise<void> {
@@ -93,11 +93,9 @@ export class Upkeep {
           this.#handlers.onError(error);
           return;
         }
-        const timer = setTimeout(() => {
-          this.#timers.delete(timer);
+        void this.#retries.wait(backoff.next()).then(() => {
           this.#do(work, backoff);
-        }, backoff.next());
-        this.#timers.add(timer);
+        });
       }
     });
   }

@@ -18,11 +18,8 @@ const DELETED = "account_deleted";
 const REVOKED = "device_revoked";
 
 /** The account's calls that are not repeated if the tab that accepted them has closed. */
-const ONCE = ["changePassword", "changeEmail", "verifyEmail", "deleteAccount", "export", "endSession", "endApp"] as const;
-const ON_DEMAND = [
-  ...ONCE, "sessions", "account", "apps", "exportState", "exported", "privacy", "savePrivacy", "wake", "wanted", "want", "copies", "removeDevice",
-  "exportChat", "chatExport", "cancelExport", "webhooks", "createWebhook", "revokeWebhook",
-] as const;
+const ONCE = ["changePassword", "changeEmail", "verifyEmail", "deleteAccount"] as const;
+const ON_DEMAND = [...ONCE, "wake", "want", "copies", "removeDevice"] as const;
 
 const startWorker = (): Worker => new Worker(new URL("../../../sdk/typescript/src/encryption/worker.ts", import.meta.url), { type: "module" });
 
@@ -121,10 +118,6 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
   const handlers: Handlers & HandlersOf<AccountCalls> = {
     ...base,
     ...onDemand(ON_DEMAND, async () => (await import("./handlers")).accountHandlers(engine, base, deleting)),
-    async unconfirmedEmail() {
-      const { email, verified, can_verify } = await api.get("/v1/auth/email");
-      return can_verify && !verified ? email : null;
-    },
     async signOut() {
       await subscription().then(({ signOut }) => signOut(engine)).catch(() => undefined);
       // Without a secret, nothing is retained even if this tab is closed in the middle of the sign-out.

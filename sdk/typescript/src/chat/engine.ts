@@ -177,33 +177,34 @@ export class Engine {
     await this.took(await this.contents.take({ seq: 0, ...change } as ChangeFrame));
   }
 
-  /** Returns the latest stored message of each thread. A thread with encrypted messages stops being readable. */
-  private async latest(): Promise<KeptMessage[]> {
+  /** Sets each thread's last message from the stores. A thread with encrypted messages stops being readable. */
+  private async loadPreviews(): Promise<void> {
     const { encrypted } = this.contents;
     const latest = encrypted ? await encrypted.displayed(await encrypted.module.latest()) : [];
     for (const { threadId } of latest) await this.kinds.confirm(threadId);
     const plain = await this.cache.latest([...this.threads.keys()].filter(this.isReadable));
-    return [...latest.filter(({ threadId }) => !this.isReadable(threadId)), ...plain];
+    for (const kept of [...latest.filter(({ threadId }) => !this.isReadable(threadId)), ...plain]) {
+      const thread = this.threads.get(kept.threadId);
+      if (thread === undefined) continue;
+      this.threads.set(thread.id, { ...thread, last: this.shown(kept) });
+      await this.hidden.replacePreview(thread.id);
+    }
   }
 
   /** From what is on this device, before anything was heard. */
   async load({ threads, people }: Known): Promise<void> {
     this.people.load(people);
     for (const thread of threads) this.threads.set(thread.id, thread);
-    const keyNews = this.database.value<KeyNews[]>(KEY_NEWS);
-    const hasFiles = this.database.value<boolean>(HAS_FILES);
-    const outbox = this.cache.migrateQueue(this.contents.plain).then(() => this.pending.load());
-    const [latest, news = [], blocks = []] = await Promise.all([this.hidden.load().then(() => this.latest()), keyNews, this.database.value<string[]>(BLOCKS), outbox, this.ownDevices?.load()]);
-    this.blocks = blocks;
-    // What was not uploaded yet goes on, and comes to the pages when it does.
-    this.hasFiles = (await hasFiles) === true;
+    const { database } = this;
+    [this.keyNews = [], this.blocks = [], this.hasFiles = false] = await Promise.all([
+      database.value<KeyNews[]>(KEY_NEWS),
+      database.value<string[]>(BLOCKS),
+      database.value<boolean>(HAS_FILES),
+      this.cache.migrateQueue(this.contents.plain).then(() => this.pending.load()),
+      this.hidden.load().then(() => this.loadPreviews()),
+      this.ownDevices?.load(),
+    ]);
     this.runFiles();
-    this.keyNews = news;
-    for (const kept of latest) {
-      const thread = this.threads.get(kept.threadId);
-      if (thread !== undefined) thread.last = this.shown(kept);
-      if (thread !== undefined && this.hidden.has(kept.id)) await this.hidden.replacePreview(thread.id);
-    }
   }
 
   /** The files of messages; what deals with them is loaded when it is first needed. */
@@ -404,6 +405,13 @@ export class Engine {
     });
   }
 
+  /** Changes a thread and stores it. Returns the result of a call that has no value. */
+  async commit(changed: StoredThread): Promise<null> {
+    this.set(changed);
+    await this.save();
+    return null;
+  }
+
   async save(): Promise<void> {
     clearTimeout(this.saving);
     this.saving = undefined;
@@ -513,8 +521,7 @@ export class Engine {
         }
         if (await this.skips(frame.thread_id)) return;
         if (frame.expires_at !== null) {
-          this.set(withExpiry(this.thread(frame.thread_id), frame.id, Date.parse(frame.expires_at)));
-          await this.save();
+          await this.commit(withExpiry(this.thread(frame.thread_id), frame.id, Date.parse(frame.expires_at)));
         }
         await this.pin(frame.thread_id);
         await countReply(this, frame);
@@ -611,8 +618,7 @@ export class Engine {
   /** Without encryption, an encrypted thread's messages are skipped. They are marked as missing, for a later start with encryption. */
   private async skips(id: string): Promise<boolean> {
     if (this.encryption || this.isReadable(id)) return false;
-    this.set({ ...this.thread(id), holes: [...UNKNOWN] });
-    await this.save();
+    await this.commit({ ...this.thread(id), holes: [...UNKNOWN] });
     return true;
   }
 
@@ -676,11 +682,8 @@ export class Engine {
   /** Earlier messages are on this device now, and so may be the account key. */
   async restored(): Promise<void> {
     this.ownDevices?.check();
-    for (const kept of await this.latest()) {
-      const thread = this.threads.get(kept.threadId);
-      if (thread !== undefined) this.set({ ...thread, last: this.shown(kept) });
-      if (thread !== undefined) await this.hidden.replacePreview(thread.id);
-    }
+    await this.loadPreviews();
+    this.flush();
     await this.save();
     this.push({ t: "restored" });
   }

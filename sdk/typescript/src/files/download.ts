@@ -193,7 +193,13 @@ export async function downloadFile(api: Api, file: StoredFile, { signal, onProgr
     // The transfer may take 20 ms per kB.
     const extra = Math.ceil(file.size / 50);
     const limit = AbortSignal.any([AbortSignal.timeout(30_000 + extra), ...(signal ? [signal] : [])]);
-    const answer = await api.answer({ method: "GET", path: `/v1/assets/${encodeURIComponent(file.id)}`, isFile: true, extra, signal: limit });
+    const answer = await api.answer({
+      method: "GET",
+      path: `/v1/assets/${encodeURIComponent(file.id)}`,
+      isFile: true,
+      extra,
+      signal: limit,
+    });
     if (!answer.file) throw problemOf(answer.status, answer.body, answer.retryAfter);
     return answer.file.slice(0, answer.file.size, safeType(file.type));
   }

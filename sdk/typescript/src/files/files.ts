@@ -1,8 +1,8 @@
 /** Files of messages: uploaded, encrypted or not, and downloaded. */
 import type { Api } from "../api.js";
-import { Backoff, sleep, type Pause } from "../backoff.js";
+import { Backoff, Pauses, type Pause } from "../backoff.js";
 import type { MessageFile } from "../encryption/types.js";
-import { MessengerError } from "../errors.js";
+import { isRetryable, MessengerError } from "../errors.js";
 import { downloadFile, fileStream, type DownloadOptions, type StoredFile } from "./download.js";
 import { cleanFileName } from "./name.js";
 import { FileCipher, freshFileKey, toBase64, type Bytes } from "./sealed.js";
@@ -123,6 +123,31 @@ async function uploadPart(api: Api, part: Part): Promise<{ readonly id: string; 
   return { id, ...key };
 }
 
+type Description = Omit<MessageFile, "id" | "key" | "size" | "type" | "thumbnail">;
+
+/** Returns the fields of an attachment that describe its content, without the empty ones. */
+export function descriptionOf(file: { readonly [K in keyof Description]: FileToSend[K] | null | undefined }): Description {
+  const { name, width, height, durationMs, voice, preview, waveform } = file;
+  const all = { name, width, height, durationMs, voice, preview, waveform: waveform && toBase64(Uint8Array.from(waveform)) };
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => value != null));
+}
+
+/** Returns the metadata for the upload of an unencrypted file. */
+export function aboutOf(
+  file: Pick<MessageFile, "type" | "width" | "height" | "durationMs"> & { name?: string | undefined },
+  thumbnail_id?: string,
+): About {
+  const { name, type, width, height, durationMs } = file;
+  return {
+    file_name: name && cleanFileName(name),
+    file_type: type || "application/octet-stream",
+    width,
+    height,
+    duration_ms: durationMs,
+    thumbnail_id,
+  };
+}
+
 /** Uploads a file and returns its attachment descriptor. Rejects if no server responds. After a retryable error, pass `state` to resume. */
 export async function uploadFile(
   api: Api,
@@ -135,7 +160,6 @@ export async function uploadFile(
   const givenName = file.name ?? ("name" in data ? String(data.name) : undefined);
   const name = givenName === undefined ? undefined : cleanFileName(givenName);
   const type = (file.type ?? data.type) || "application/octet-stream";
-  const { width, height, durationMs, voice, waveform, preview } = file;
   let state = options.state ?? {};
   const keep = async (change: UploadState): Promise<void> => {
     state = { ...state, ...change };
@@ -154,7 +178,7 @@ export async function uploadFile(
     size: picture.size,
     type: picture.type,
   };
-  const about = { file_name: name, file_type: type, width, height, duration_ms: durationMs, thumbnail_id: thumbnail?.id };
+  const about = aboutOf({ ...file, name, type }, thumbnail?.id);
   const uploaded = await uploadPart(api, {
     data,
     isEncrypted,
@@ -165,21 +189,19 @@ export async function uploadFile(
     onProgress: (share) => onProgress?.(Math.round(share * data.size), data.size),
     onState: (file) => keep({ file }),
   });
-  const said = { name, width, height, durationMs, voice, preview, waveform: waveform && toBase64(Uint8Array.from(waveform)), thumbnail };
-  const given = Object.entries(said).filter(([, value]) => value !== undefined);
-  return { ...uploaded, size: data.size, type, ...Object.fromEntries(given) };
+  return { ...uploaded, size: data.size, type, ...descriptionOf({ ...file, name }), ...(thumbnail && { thumbnail }) };
 }
 
-/** Whether a try of the same may succeed soon: a store that is full is for people to look into. */
-function passes(error: unknown): boolean {
-  return error instanceof MessengerError && error.retryable && error.code !== "storage_full";
+/** Whether an upload should be retried. A full store needs an operator. */
+export function isTransient(error: unknown): boolean {
+  return isRetryable(error) && (error as MessengerError).code !== "storage_full";
 }
 
 /** A client's file transfers, available as `messenger.files`. */
 export class Files {
   readonly #api: Api;
   readonly #isEncrypted: boolean;
-  readonly #pauses = new Set<AbortController>();
+  readonly #pauses = new Pauses();
   #closing = new AbortController();
 
   constructor(api: Api, isEncrypted: boolean) {
@@ -210,9 +232,9 @@ export class Files {
       try {
         return await uploadFile(this.#api, file, isEncrypted, { ...options, state, onState, signal });
       } catch (error) {
-        if (!passes(error)) throw error;
+        if (!isTransient(error)) throw error;
       }
-      await this.#pause(backoff.next(), signal);
+      await this.#pauses.wait(backoff.next(), signal);
     }
   }
 
@@ -231,24 +253,12 @@ export class Files {
 
   /** Immediately retries uploads that are waiting for their next attempt. */
   wake(): void {
-    for (const pause of this.#pauses) pause.abort();
+    this.#pauses.wake();
   }
 
   /** Aborts all uploads in progress. */
   close(): void {
     this.#closing.abort();
     this.#closing = new AbortController();
-  }
-
-  async #pause(milliseconds: number, signal: AbortSignal): Promise<void> {
-    const pause = new AbortController();
-    const end = (): void => {
-      pause.abort();
-    };
-    this.#pauses.add(pause);
-    signal.addEventListener("abort", end, { once: true });
-    await sleep(milliseconds, pause.signal).catch(() => undefined);
-    signal.removeEventListener("abort", end);
-    this.#pauses.delete(pause);
   }
 }

@@ -1,5 +1,5 @@
 /** Sends what waits: in order, one at a time for each thread, again until it is committed or refused for good. */
-import { Backoff, requiredPause, type Pause } from "../backoff.js";
+import { Backoff, Pauses, requiredPause, type Pause } from "../backoff.js";
 import type { KeptMessage, QueuedMessage } from "../encryption/types.js";
 import { isRetryable } from "../errors.js";
 
@@ -26,7 +26,9 @@ export class Outbox {
   readonly #options: OutboxOptions;
   readonly #lanes = new Map<string, QueuedMessage[]>();
   readonly #waiters = new Map<number, Waiter>();
-  readonly #sleepers = new Set<() => void>();
+  readonly #retries = new Pauses();
+  /** A new connection does not lift a rate limit, so only {@link close} ends these early. */
+  readonly #limits = new Pauses();
   /** Why nothing is sent now. */
   #closed: Error | undefined;
 
@@ -63,7 +65,7 @@ export class Outbox {
 
   /** Tries at once what waits for its next try. */
   wake(): void {
-    for (const wake of this.#sleepers) wake();
+    this.#retries.wake();
   }
 
   /** Sends no more, for this reason. */
@@ -72,6 +74,7 @@ export class Outbox {
     this.#lanes.clear();
     for (const { reject } of this.#waiters.values()) reject(error);
     this.#waiters.clear();
+    this.#limits.wake();
     this.wake();
   }
 
@@ -91,47 +94,27 @@ export class Outbox {
       try {
         const sent = await this.#options.deliver(message);
         if (sent) this.#options.onSent(message.clientSeq, sent);
-        this.#settle(message, ({ resolve }) => {
-          resolve(sent);
-        });
+        this.#takeWaiter(message)?.resolve(sent);
         return;
       } catch (error) {
         // It was closed meanwhile: the message goes on waiting where it is kept.
         if (this.#lanes.get(message.threadId) !== lane) return;
         if (!isRetryable(error)) {
           this.#options.onFailed(message, error);
-          this.#settle(message, ({ reject }) => {
-            reject(error);
-          });
+          this.#takeWaiter(message)?.reject(error);
           return;
         }
         const { code, retryAfter } = error as { code?: string; retryAfter?: number };
         const isLimited = code === "rate_limited";
         const required = requiredPause(retryAfter ?? (isLimited ? this.#options.limitedFor?.() : 0));
-        await this.#pause(Math.max(backoff.next(), required), isLimited);
+        await (isLimited ? this.#limits : this.#retries).wait(Math.max(backoff.next(), required));
       }
     }
   }
 
-  #settle({ clientSeq }: QueuedMessage, how: (waiter: Waiter) => void): void {
+  #takeWaiter({ clientSeq }: QueuedMessage): Waiter | undefined {
     const waiter = this.#waiters.get(clientSeq);
     this.#waiters.delete(clientSeq);
-    if (waiter) how(waiter);
-  }
-
-  /** A new connection does not lift a rate limit, so only {@link close} ends that pause early. */
-  #pause(milliseconds: number, isLimited: boolean): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        clearTimeout(timer);
-        this.#sleepers.delete(wake);
-        resolve();
-      };
-      const wake = (): void => {
-        if (!isLimited || this.#closed) end();
-      };
-      const timer = setTimeout(end, milliseconds);
-      this.#sleepers.add(wake);
-    });
+    return waiter;
   }
 }

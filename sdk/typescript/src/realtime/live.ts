@@ -1,6 +1,6 @@
 /** A device's realtime connection, which survives reconnects. */
 import { openSocket } from "#websocket";
-import { Backoff, requiredPause, USUAL_PAUSE, type Pause } from "../backoff.js";
+import { Backoff, Pauses, requiredPause, USUAL_PAUSE, type Pause } from "../backoff.js";
 import { Connection, type Link, type Over } from "./connection.js";
 import { MessengerError } from "../errors.js";
 import type { AuthenticatedFrame, HelloFrame, MsgFrame, PingFrame, ServerFrame } from "../generated/schema.js";
@@ -87,7 +87,7 @@ export class Live {
   #refused: string | undefined;
   /** Refusals of tokens in a row. */
   #refusals = 0;
-  #wake: () => void = () => undefined;
+  readonly #pauses = new Pauses();
   readonly #running: Promise<void>;
 
   constructor(options: LiveOptions) {
@@ -120,7 +120,7 @@ export class Live {
 
   /** Reconnects immediately, or checks that the connection is alive. Call it when the network returns or the machine wakes up. */
   wake(): void {
-    this.#wake();
+    this.#pauses.wake();
     this.#connection?.probe();
   }
 
@@ -138,7 +138,7 @@ export class Live {
     await within(CLOSE_LIMIT, this.#taking);
     this.#connection?.flush();
     this.#connection?.end({ code: 1000, reason: "closed" });
-    this.#wake();
+    this.#pauses.wake();
     await within(CLOSE_LIMIT, this.#running);
   }
 
@@ -159,20 +159,8 @@ export class Live {
       this.#servers.moveOn(at);
       const retryIn = Math.max(this.#backoff.next(), requiredPause(over.problem?.retryAfter));
       this.#tell({ state: "offline", reason: over.reason, retryIn });
-      await this.#pause(retryIn);
+      await this.#pauses.wait(retryIn);
     }
-  }
-
-  /** Waits, until somebody wakes it. */
-  async #pause(milliseconds: number): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, milliseconds);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
-    this.#wake = () => undefined;
   }
 
   /** Connects, and serves the connection until it is over. */
@@ -295,10 +283,7 @@ function versionOf({ edited_at, deleted, reactions }: MsgFrame): string {
 
 /** Waits for something for so many milliseconds at most. */
 async function within(limit: number, done: Promise<void>): Promise<void> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const over = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, limit);
-  });
-  await Promise.race([done, over]);
-  clearTimeout(timer);
+  const pauses = new Pauses();
+  await Promise.race([done, pauses.wait(limit)]);
+  pauses.wake();
 }

@@ -2,26 +2,49 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { AccountInfo, AppInfo, ExportInfo } from "../../account/calls";
+import { MessengerError, type App, type Task } from "messenger-sdk";
+import { api } from "../../state/api";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { t2 } from "../../i18n/two-factor";
-import { attempt, call, explain, say } from "../../state/store";
+import { call, explain, say } from "../../state/store";
 import { unconfirmedEmail } from "../chat-list/email-reminder";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { Choices, Entry } from "../shared/entries";
 import { PasswordField, typed, useForm, Wrong } from "../shared/form";
-import { Icon, IconButton } from "../shared/icons";
-import { saveFile } from "../shared/save-file";
+import { Icon, IconButton } from "#react/shared/icons";
+import { saveFile } from "#react/shared/save-file";
 import { openTwoFactor } from "../two-factor/settings";
 
 /** Between two questions for how far an export is. */
 const PAUSE_MS = 1_000;
 
+interface AccountInfo {
+  /** Whether the user signs in at this cluster, and not with tokens of another issuer. */
+  isOwn: boolean;
+  providers: string[];
+  email: string | null;
+  /** The current or the next address, if its code has not been entered yet. */
+  unconfirmed: string | null;
+}
+
+async function loadAccount(): Promise<AccountInfo> {
+  try {
+    const asked = [api.get("/v1/users/me/identities"), api.get("/v1/auth/providers"), api.get("/v1/auth/email")] as const;
+    const [{ identities }, { providers }, { email, verified, next_email }] = await Promise.all(asked);
+    const nameOf = (id: string | null): string | undefined => providers.find(({ provider }) => provider === id)?.name;
+    const names = identities.map(({ provider, issuer }) => nameOf(provider) ?? issuer);
+    return { isOwn: true, providers: names, email, unconfirmed: next_email ?? (verified ? null : email) };
+  } catch (error) {
+    if (error instanceof MessengerError && error.code === "not_found") return { isOwn: false, providers: [], email: null, unconfirmed: null };
+    throw error;
+  }
+}
+
 export function AccountPage(): JSX.Element {
   const [info, setInfo] = useState<AccountInfo | null>(null);
   const [wrong, setWrong] = useState("");
-  useEffect(() => void call("account", {}).then(setInfo, (error: unknown) => setWrong(explain(error))), []);
+  useEffect(() => void loadAccount().then(setInfo, (error: unknown) => setWrong(explain(error))), []);
   const isSure = info?.providers.length === 0;
   const page = (content: JSX.Element) => (): void => openDialog(content);
   return (
@@ -113,24 +136,25 @@ export function Email({ info, isSure }: { info: AccountInfo; isSure: boolean }):
 }
 
 function Apps(): JSX.Element {
-  const [apps, setApps] = useState<readonly AppInfo[] | null>(null);
+  const [apps, setApps] = useState<readonly App[] | null>(null);
   const [wrong, setWrong] = useState("");
-  const load = (): void => void call("apps", {}).then(setApps, (error: unknown) => setWrong(explain(error)));
+  const load = (): void => void api.get("/v1/users/me/apps").then((page) => setApps(page.apps), (error: unknown) => setWrong(explain(error)));
   useEffect(load, []);
-  const end = ({ id, name }: AppInfo): void => ask(`${td().endApp(name)}?`, td().endAppHint, td().disconnect, () => void attempt("endApp", { id }).then(load));
+  const remove = ({ client_id }: App): void => void api.delete("/v1/users/me/apps/{client_id}", { path: { client_id } }).then(load, (error: unknown) => say(explain(error)));
+  const end = (app: App): void => ask(`${td().endApp(app.name ?? app.client_id)}?`, td().endAppHint, td().disconnect, () => remove(app));
   return (
     <Dialog title={td().apps}>
       {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
       {apps?.length === 0 && <p class="quiet">{td().noApps}</p>}
       <ul class="entries">
         {apps?.map((app) => (
-          <li key={app.id} class="entry">
+          <li key={app.client_id} class="entry">
             <Icon name="apps" />
             <span class="lines">
-              <bdi class="clip">{app.name}</bdi>
-              <span class="quiet small">{app.canWrite ? td().appWrites : td().appReads} · {td().lastUsed(when(app.lastUsed))}</span>
+              <bdi class="clip">{app.name ?? app.client_id}</bdi>
+              <span class="quiet small">{app.scopes.includes("chat.write") ? td().appWrites : td().appReads} · {td().lastUsed(when(Date.parse(app.last_used_at)))}</span>
             </span>
-            <IconButton icon="close" label={td().endApp(app.name)} onClick={() => end(app)} />
+            <IconButton icon="close" label={td().endApp(app.name ?? app.client_id)} onClick={() => end(app)} />
           </li>
         ))}
       </ul>
@@ -139,27 +163,27 @@ function Apps(): JSX.Element {
 }
 
 function Export(): JSX.Element {
-  const [state, setState] = useState<ExportInfo | null>(null);
+  const [state, setState] = useState<Task | null>(null);
   const form = useForm(async () => {
-    if (state?.ready !== true) {
-      setState(await call("export", {}));
+    if (state?.state !== "ready") {
+      setState(await api.post("/v1/exports"));
       return;
     }
-    saveFile(await call("exported", { id: state.id }), `messenger-${state.id}.ndjson`);
+    saveFile(await api.download("/v1/exports/{task_id}", { path: { task_id: state.id } }), `messenger-${state.id}.ndjson`);
   });
-  const isRunning = state !== null && !state.ready;
+  const isRunning = state !== null && state.state === "running";
   useEffect(() => {
     if (!isRunning) return undefined;
-    const timer = setInterval(() => void call("exportState", { id: state.id }).then(setState, () => undefined), PAUSE_MS);
+    const timer = setInterval(() => void api.get("/v1/tasks/{task_id}", { path: { task_id: state.id } }).then(setState, () => undefined), PAUSE_MS);
     return () => clearInterval(timer);
   }, [isRunning]);
   return (
     <Dialog title={td().export}>
       <form class="stack" onSubmit={form.submit}>
         <p class="quiet">{td().exportHint}</p>
-        <p role="status">{isRunning ? td().preparing(state.done, state.of) : state?.ready === true && td().exportReady}</p>
+        <p role="status">{isRunning ? td().preparing(state.progress.done, state.progress.total) : state?.state === "ready" && td().exportReady}</p>
         <Wrong form={form} />
-        <button class="button main" disabled={form.busy || isRunning}>{state?.ready !== true ? td().prepare : form.busy ? t().downloading : t().download}</button>
+        <button class="button main" disabled={form.busy || isRunning}>{state?.state !== "ready" ? td().prepare : form.busy ? t().downloading : t().download}</button>
       </form>
     </Dialog>
   );

@@ -2,25 +2,27 @@
 
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Privacy, SessionInfo } from "../../account/calls";
+import type { Sessions as SessionList } from "messenger-sdk";
+import { api } from "../../state/api";
 import { LANGUAGES, t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { addAccount, openAccount } from "../../state/accounts";
 import { preference } from "../../state/preferences";
-import { account, attempt, call, durability, explain, me, nameOf, say, unverified } from "../../state/store";
+import { account, attempt, call, durability, explain, me, nameOf, say, unverified, ui } from "../../state/store";
 import { AdminEntry } from "../admin/entry";
 import { AccountPage } from "./account";
-import { Avatar, initials } from "../shared/avatar";
+import { Avatar, initials } from "#react/shared/avatar";
 import { Choices, Entry, Switch } from "../shared/entries";
 import { BackupPage } from "./backup";
 import { closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { AccountKey } from "./device-trust";
 import { AskingDevices } from "../restore/hand-over";
-import { Icon, IconButton } from "../shared/icons";
+import { Icon, IconButton } from "#react/shared/icons";
 import { Notifications } from "./notifications";
 import { SignOut } from "./sign-out";
-import { deviceName } from "../restore/asking-banner";
+import { deviceName } from "#react/security/device-warning";
 import { explainPicture, PictureField, type Choice } from "../shared/picture-field";
+import { loadPrivacy, savePrivacy, type Privacy } from "./privacy";
 
 /** The browser's offer to install the page, while there is one. */
 interface InstallPrompt extends Event {
@@ -150,7 +152,7 @@ function PrivacyPage(): JSX.Element {
   const [blocked, setBlocked] = useState<readonly string[]>([]);
   const [wrong, setWrong] = useState("");
   useEffect(() => {
-    Promise.all([call("privacy", {}), call("blocks", {})]).then(
+    Promise.all([loadPrivacy(), call("blocks", {})]).then(
       ([loaded, users]) => {
         setPrivacy(loaded);
         setBlocked(users);
@@ -164,8 +166,8 @@ function PrivacyPage(): JSX.Element {
     const turn = ++changes.current;
     // The server may change a related setting too, so its state replaces the displayed one after the last change.
     saving.current = saving.current.then(async () => {
-      const isSaved = (await attempt("savePrivacy", next)) !== undefined;
-      const stored = await call("privacy", {}).catch(() => (isSaved ? null : privacy));
+      const isSaved = await savePrivacy(next).then(() => true, (error: unknown) => (say(explain(error)), false));
+      const stored = await loadPrivacy().catch(() => (isSaved ? null : privacy));
       if (stored !== null && turn === changes.current) setPrivacy(stored);
     });
   };
@@ -198,9 +200,9 @@ function PrivacyPage(): JSX.Element {
 }
 
 function Sessions(): JSX.Element {
-  const [sessions, setSessions] = useState<readonly SessionInfo[]>([]);
+  const [sessions, setSessions] = useState<SessionList["sessions"]>([]);
   const [wrong, setWrong] = useState("");
-  const load = (): void => void call("sessions", {}).then(setSessions, (error: unknown) => setWrong(explain(error)));
+  const load = (): void => void api.get("/v1/users/me/sessions").then((page) => setSessions(page.sessions), (error: unknown) => setWrong(explain(error)));
   useEffect(load, []);
   return (
     <Dialog title={td().sessions}>
@@ -208,14 +210,14 @@ function Sessions(): JSX.Element {
       {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
       <ul class="entries">
         {sessions.map((session) => (
-          <li key={session.device} class="entry">
+          <li key={session.device_id} class="entry">
             <Icon name={session.kind === "app" || session.kind === "api_key" ? "apps" : "device"} />
             <span class="lines">
-              <bdi class="clip">{session.name ?? deviceName(session) ?? session.device}</bdi>
-              <span class="quiet small">{session.kind === "app" && `${td().appDevice} · `}{session.kind === "api_key" && `${td().keyDevice} · `}{session.current ? td().thisDevice : td().lastUsed(when(session.lastUsed))}</span>
-              {unverified.value.some(({ device }) => device === session.device) && <span class="danger small">{td().unverifiedDevice}</span>}
+              <bdi class="clip">{session.name ?? deviceName(ui.value, { device: session.device_id, type: session.device_type, platform: session.platform }) ?? session.device_id}</bdi>
+              <span class="quiet small">{session.kind === "app" && `${td().appDevice} · `}{session.kind === "api_key" && `${td().keyDevice} · `}{session.current ? td().thisDevice : td().lastUsed(when(Date.parse(session.last_used_at)))}</span>
+              {unverified.value.some(({ device }) => device === session.device_id) && <span class="danger small">{td().unverifiedDevice}</span>}
             </span>
-            {!session.current && <IconButton icon="leave" label={td().endSession} onClick={() => void attempt("endSession", { device: session.device }).then(load)} />}
+            {!session.current && <IconButton icon="leave" label={td().endSession} onClick={() => void attempt("removeDevice", { device: session.device_id }).then(load)} />}
           </li>
         ))}
       </ul>

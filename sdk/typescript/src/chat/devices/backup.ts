@@ -9,6 +9,8 @@ import type { BackupInfo } from "../tabs/calls.js";
 import type { Database } from "../storage/database.js";
 import { failureOf } from "../failure.js";
 import { isRetryable } from "../../errors.js";
+import { Turns } from "../files/turns.js";
+import { describeDevices } from "./own-devices.js";
 
 /** After a change, so that a burst goes together. */
 const SOON_MS = 3_000;
@@ -47,7 +49,8 @@ export class Backup {
   private request = WAITING;
   /** Messages that came since then, for what broke off went on by itself. */
   private came: number | null = null;
-  private restores: Promise<unknown> = Promise.resolve();
+  /** Restores run one at a time, so that each reports its own count. */
+  private readonly restores = new Turns(1);
 
   constructor(
     private readonly user: string,
@@ -121,13 +124,6 @@ export class Backup {
     return (await this.keep.backupState()).state !== "none";
   }
 
-  /** Restores one after the other, so that each says what came. */
-  private alone<T>(restore: () => Promise<T>): Promise<T> {
-    const restored = this.restores.then(restore);
-    this.restores = restored.catch(() => undefined);
-    return restored;
-  }
-
   /** The device has published its first keys: it has nothing from before. */
   arrived(): Promise<void> {
     return this.remember("new");
@@ -137,7 +133,7 @@ export class Backup {
   async connected(): Promise<boolean> {
     this.schedule(SOON_MS);
     void this.look().catch(() => undefined);
-    const isRestored = await this.alone(async () => {
+    const isRestored = await this.restores.take(async () => {
       const messages = await this.keep.resumeRestore();
       if (messages === null) return false;
       this.came = messages;
@@ -200,7 +196,7 @@ export class Backup {
   }
 
   restore(key: string): Promise<number> {
-    return this.alone(async () => {
+    return this.restores.take(async () => {
       const messages = await this.keep.restoreBackup(key);
       await this.restored();
       return messages;
@@ -221,7 +217,7 @@ export class Backup {
 
   /** How far the request of this device is. After a wrong code it asks anew by itself. */
   asked(): Promise<KeyRequest> {
-    return this.alone(async () => {
+    return this.restores.take(async () => {
       if (this.came !== null) return { state: "restored", messages: this.came };
       try {
         if (this.request.state === "refused") await this.ask();
@@ -237,7 +233,7 @@ export class Backup {
 
   /** Passes on the user's reply. It applies only to the code that the user saw, because a request can restart at any time. */
   confirm(code: string, accepted: boolean): Promise<void> {
-    return this.alone(async () => {
+    return this.restores.take(async () => {
       const { request } = this;
       if (request.state === "code" && request.code === code && request.answered === true) await this.keep.confirmLink(accepted);
     });
@@ -259,11 +255,6 @@ export class Backup {
     }
   }
 
-  /** Hands over all messages, for which a backup begins if there is none. */
-  give(code: string): Promise<boolean> {
-    return this.keep.giveKey(code);
-  }
-
   /** This person's devices are others now: one that is new may ask soon. */
   devicesChanged(): void {
     this.lookUntil = Date.now() + ASKED_WITHIN_MS;
@@ -276,12 +267,7 @@ export class Backup {
     try {
       const devices = await this.keep.askingDevices();
       if (devices.join() !== this.asking.map(({ device }) => device).join()) {
-        // Whoever signs in with tokens of another issuer has no sessions, and so no names of devices.
-        const sessions = devices.length === 0 ? [] : await this.api.get("/v1/users/me/sessions").then((answer) => answer.sessions, () => []);
-        this.asking = devices.map((device) => {
-          const session = sessions.find((other) => other.device_id === device);
-          return { device, type: session?.device_type ?? null, platform: session?.platform ?? null };
-        });
+        this.asking = await describeDevices(this.api, devices);
         this.push({ t: "asking", devices: this.asking });
       }
       return this.asking;

@@ -73,6 +73,6 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
     asking: () => backup.look(),
     offerMessages: async ({ device: other }) => (await backup.offerTo(other), null),
     isShown: () => backup.isShown(),
-    giveMessages: ({ code }) => backup.give(code),
+    giveMessages: ({ code }) => encryption.giveKey(code),
   };
 }

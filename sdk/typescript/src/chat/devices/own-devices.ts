@@ -11,6 +11,17 @@ import { Retry } from "../retry.js";
 
 const UNVERIFIED = "unverified_devices";
 
+function descriptionIn(known: readonly UnverifiedDevice[], device: string): UnverifiedDevice {
+  return known.find((other) => other.device === device) ?? { device, name: null, type: null, platform: null, signedIn: null };
+}
+
+/** Describes devices by their sessions. Users with tokens of another issuer have none. */
+export async function describeDevices(api: Api, ids: readonly string[], known: readonly UnverifiedDevice[] = []): Promise<UnverifiedDevice[]> {
+  const sessions = ids.length === 0 ? [] : await api.get("/v1/users/me/sessions").then((response) => response.sessions, () => []);
+  const listed = sessions.map(({ device_id: device, name, device_type: type, platform, created_at }) => ({ device, name, type, platform, signedIn: Date.parse(created_at) }));
+  return ids.map((device) => descriptionIn([...listed, ...known], device));
+}
+
 export class OwnDevices {
   unverified: UnverifiedDevice[] = [];
   private readonly checking = new Retry(() => this.refresh());
@@ -47,16 +58,11 @@ export class OwnDevices {
       this.newsOfLastCheck = news;
       this.news = null;
     });
-    // The warning does not wait for the descriptions. Users with tokens of another issuer have no sessions, and so no descriptions.
-    const known = ids.map((device) => this.unverified.find((other) => other.device === device) ?? { device, name: null, type: null, platform: null, signedIn: null });
+    // The warning does not wait for the descriptions.
+    const known = ids.map((device) => descriptionIn(this.unverified, device));
     await this.set(known);
     if (known.every(({ signedIn }) => signedIn !== null)) return;
-    const sessions = await this.api.get("/v1/users/me/sessions").then((response) => response.sessions, () => []);
-    const described = known.map((device) => {
-      const session = sessions.find(({ device_id }) => device_id === device.device);
-      return session === undefined ? device : { ...device, name: session.name, type: session.device_type, platform: session.platform, signedIn: Date.parse(session.created_at) };
-    });
-    await this.set(described);
+    await this.set(await describeDevices(this.api, ids, known));
   }
 
   private async set(devices: UnverifiedDevice[]): Promise<void> {

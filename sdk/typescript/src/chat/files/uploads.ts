@@ -4,7 +4,6 @@
 // Invariants: a message is kept before it is said to be sent, and goes on after a restart where it broke off.
 
 import { FileCipher, freshFileKey, giveUpUpload, MessengerError, upload, type About, type Api, type MessageFile, type StoredFile } from "../../index.js";
-import { cleanFileName } from "../../files/name.js";
 import { pendingId, type Attachment, type Extras, type Message } from "../model.js";
 import type { FileToSend } from "../tabs/calls.js";
 import { failureOf } from "../failure.js";
@@ -12,8 +11,7 @@ import { extrasOf, messageToSend, type Outgoing } from "../messages/messages.js"
 import { Retry } from "../retry.js";
 import type { Copy, FileStore, Part, Sending, SendingFile } from "./store.js";
 import { Turns } from "./turns.js";
-import { isRetryable } from "../../errors.js";
-import { toBase64 } from "../../files/sealed.js";
+import { aboutOf, descriptionOf, isTransient } from "../../files/files.js";
 
 /** Bytes of a message's files from which it waits for other large ones alone: photos don't wait for films. */
 const LARGE = 8_000_000;
@@ -53,19 +51,6 @@ interface Active {
   readonly progress: Map<SendingFile, number>;
 }
 
-function aboutOf({ name, width, height, duration, voice, waveform, preview }: FileToSend): SendingFile["about"] {
-  const known = {
-    name,
-    width,
-    height,
-    durationMs: duration,
-    voice: voice || null,
-    waveform: waveform === null ? null : toBase64(Uint8Array.from(waveform)),
-    preview: preview?.slice(preview.indexOf(",") + 1),
-  };
-  return Object.fromEntries(Object.entries(known).filter(([, value]) => value != null));
-}
-
 function partsOf({ file, thumbnail }: SendingFile): Part[] {
   // The larger one last: what goes wrong shows early.
   return thumbnail === null ? [file] : [thumbnail, file];
@@ -78,10 +63,7 @@ function storedOf({ asset, key, size, type }: Part): StoredFile {
 /** Returns the metadata of an upload request. An encrypted file has none. */
 function metadataOf({ file, thumbnail, about }: SendingFile, part: Part): About {
   if (part.key !== undefined) return { encrypted: true };
-  const file_type = part.type || "application/octet-stream";
-  if (part !== file) return { file_type };
-  const file_name = about.name === undefined ? undefined : cleanFileName(about.name);
-  return { file_type, file_name, width: about.width, height: about.height, duration_ms: about.durationMs, thumbnail_id: thumbnail?.asset ?? undefined };
+  return part === file ? aboutOf({ ...about, ...file }, thumbnail?.asset ?? undefined) : aboutOf(part);
 }
 
 /** What a message says of its files. */
@@ -141,7 +123,7 @@ export class Uploads {
     const sendingFiles = files.map((file, index) => ({
       file: partOf(file.blob, `${id}.${index}`, file.type),
       thumbnail: file.thumbnail === null ? null : partOf(file.thumbnail, `${id}.${index}.thumbnail`, file.thumbnail.type),
-      about: aboutOf(file),
+      about: descriptionOf({ ...file, durationMs: file.duration, voice: file.voice || null, preview: file.preview?.split(",").at(-1) }),
     }));
     const active = this.begin({ id, call: key, thread, text, replyTo, extras, ttl: this.owner.ttl(thread), at: Date.now(), files: sendingFiles, error: null });
     for (const [name, blob] of blobs) active.chosen.set(name, blob);
@@ -211,10 +193,8 @@ export class Uploads {
       } catch (error) {
         if (stop.signal.aborted) return;
         this.active.set(sending.id, active);
-        const { code } = failureOf(error);
-        // A store that is full is for people to look into.
-        if (isRetryable(error) && code !== "storage_full") throw error;
-        sending.error = code;
+        if (isTransient(error)) throw error;
+        sending.error = failureOf(error).code;
         await this.save(active);
         this.tell(active);
       }

@@ -62,8 +62,7 @@ export class HiddenMessages {
       if (left || erased >= deletedForMe) continue;
       for await (const page of deletedSince(engine.api, id, erased, deletedForMe)) {
         await this.erase(id, page.message_ids);
-        engine.set({ ...engine.thread(id), erased: page.count });
-        await engine.save();
+        await engine.commit({ ...engine.thread(id), erased: page.count });
       }
     }
   }

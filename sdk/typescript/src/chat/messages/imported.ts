@@ -7,8 +7,7 @@ import { withImport } from "../threads/threads.js";
 export async function takeImport(engine: Engine, id: string, last: string): Promise<void> {
   const before = engine.threads.get(id);
   if (before === undefined || before.left || !before.readable) return;
-  engine.set(withImport(before, last));
-  await engine.save();
+  await engine.commit(withImport(before, last));
   if ((before.last?.id ?? "") < last) {
     // If a request fails, its result appears when the thread is opened.
     const [message, answer] = await Promise.all([

@@ -64,9 +64,7 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
       if (!on && !onlyMarker && unread > 0) await engine.read(thread, (await contents.readUpTo(thread, newest)) ?? "", newest);
       if (on === markedUnread) return null;
       const me = await api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { marked_unread: on } });
-      engine.set(withSettings(engine.thread(thread), me));
-      await engine.save();
-      return null;
+      return engine.commit(withSettings(engine.thread(thread), me));
     },
     async replyThread({ root, following, readUpTo }) {
       const change = { ...(following !== undefined && { following }), ...(readUpTo !== undefined && { read_up_to_msg_id: readUpTo }) };

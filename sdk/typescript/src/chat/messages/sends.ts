@@ -8,6 +8,7 @@ import type { Contents } from "../../messages/contents.js";
 import type { Millis } from "../model.js";
 import type { Database } from "../storage/database.js";
 import { writtenAt } from "./messages.js";
+import { Turns } from "../files/turns.js";
 
 const SENDS = "sends";
 /** Calls that are remembered, and messages that are searched for an interrupted one. A tab repeats a call within seconds. */
@@ -23,7 +24,7 @@ interface Send {
 }
 
 export class Sends {
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly turns = new Turns(1);
 
   constructor(
     private readonly database: Database,
@@ -33,7 +34,7 @@ export class Sends {
 
   /** Calls `queue`, which returns the message's `clientSeq`, unless a call with the same key has already queued the message. */
   once(message: { key: string; thread: string; text: string }, queue: () => Promise<number>): Promise<void> {
-    const done = this.last.then(async () => {
+    return this.turns.take(async () => {
       const { key, thread, text } = message;
       const sends = (await this.database.value<Send[]>(SENDS)) ?? [];
       const earlier = sends.find((send) => send.key === key);
@@ -53,7 +54,5 @@ export class Sends {
       // The message is queued, so the call must not fail. A repeat would find the message.
       await this.database.setValue(SENDS, [...others, { ...send, clientSeq }]).catch(() => undefined);
     });
-    this.last = done.catch(() => undefined);
-    return done;
   }
 }

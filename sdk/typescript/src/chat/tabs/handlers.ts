@@ -132,9 +132,7 @@ export function handlersOf(engine: Engine): Omit<Handlers, "signOut"> {
       const { mutedUntil, ...rest } = change;
       const until = mutedUntil === undefined ? {} : { muted_until: mutedUntil === null ? null : new Date(mutedUntil).toISOString() };
       const me = await api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { ...rest, ...until } });
-      engine.set(withSettings(engine.thread(thread), me));
-      await engine.save();
-      return null;
+      return engine.commit(withSettings(engine.thread(thread), me));
     },
     async members({ thread }) {
       // Marks and pins that this device did not hear of, as one that is new.

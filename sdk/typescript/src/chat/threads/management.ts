@@ -27,9 +27,7 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
   async function remove(thread: string, removed: string): Promise<null> {
     const member = engine.thread(thread).members.find(({ id }) => id === removed);
     await api.delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: thread, user_id: removed } });
-    engine.set(withoutMember(engine.thread(thread), member, user));
-    await engine.save();
-    return null;
+    return engine.commit(withoutMember(engine.thread(thread), member, user));
   }
 
   return {
@@ -56,22 +54,17 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
       // The invited members come first, so that anyone else in the response is shown as added.
       const participants = wire.participants.filter(({ user_id }) => user_id === user || members.includes(user_id));
       if (participants.length < wire.participants.length) engine.set(threadOf({ ...wire, participants }, engine.threads.get(wire.id)));
-      engine.set(threadOf(wire, engine.threads.get(wire.id)));
-      await engine.save();
+      await engine.commit(threadOf(wire, engine.threads.get(wire.id)));
       return { thread: wire.id };
     },
     async addMembers({ thread, users }) {
       const wire = await api.post("/v1/threads/{thread_id}/participants", { path: { thread_id: thread }, body: { user_ids: users } });
-      engine.set(threadOf(wire, engine.thread(thread)));
-      await engine.save();
-      return null;
+      return engine.commit(threadOf(wire, engine.thread(thread)));
     },
     removeMember: ({ thread, user: other }) => remove(thread, other),
     leave: ({ thread }) => remove(thread, user),
     async disappear({ thread, seconds }) {
-      engine.set({ ...engine.thread(thread), ttl: seconds });
-      await engine.save();
-      return null;
+      return engine.commit({ ...engine.thread(thread), ttl: seconds });
     },
     async findPeople({ query }) {
       const found: FoundPerson[] = [];

@@ -70,27 +70,22 @@ export class People {
   /** Asks whether somebody is there: the connection only tells of those who come and go from then on. */
   async look(user: string): Promise<Presence | null> {
     try {
-      const { status, last_seen } = await this.api.get("/v1/users/{user_id}/presence", { path: { user_id: user } });
-      const presence = { status, lastSeen: last_seen === null ? null : Date.parse(last_seen) };
-      this.setPresence(user, presence);
-      return presence;
+      return this.seen({ ...(await this.api.get("/v1/users/{user_id}/presence", { path: { user_id: user } })), user_id: user });
     } catch {
       // Hidden, or nobody answers: it is not shown.
       return null;
     }
   }
 
-  seen(frame: PresenceFrame): void {
-    this.setPresence(frame.user_id, { status: frame.status, lastSeen: frame.last_seen === null ? null : Date.parse(frame.last_seen) });
-  }
-
-  setPresence(user: string, presence: Presence): void {
+  seen({ user_id: user, status, last_seen }: Pick<PresenceFrame, "user_id" | "status" | "last_seen">): Presence {
+    const presence = { status, lastSeen: last_seen === null ? null : Date.parse(last_seen) };
     this.presence.set(user, presence);
     this.push({ t: "presence", user, presence });
+    return presence;
   }
 
   /** While nobody tells, nobody is known to be there. */
   disconnected(): void {
-    for (const [user, { status }] of this.presence) if (status !== "offline") this.setPresence(user, { status: "offline", lastSeen: null });
+    for (const [user, { status }] of this.presence) if (status !== "offline") this.seen({ user_id: user, status: "offline", last_seen: null });
   }
 }
