@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 use std::{fs, io};
 
 /// What the build reads, relative to the root of the repository.
-const SOURCES: [&str; 3] = ["web", "sdk/typescript", "node/admin/src/console/tokens.css"];
+const SOURCES: [&str; 4] = ["web", "sdk/typescript", "sdk/react", "node/admin/src/console/tokens.css"];
 /// The oldest Node.js that the build tools support.
 const NODE_MIN: (u32, u32) = (20, 19);
 

@@ -3,8 +3,8 @@
 //! Owns: the list of origins, what a preflight is told, and which headers a page may see.
 //! Must not know: what a route does.
 //! Invariants: a preflight from a listed origin succeeds for every path and method, so that the page can read the 404 or 405
-//! that follows; an origin is let in if it is on the list, byte for byte; no answer says `*` or lets credentials of the
-//! browser's own through: tokens are sent by scripts.
+//! that follows; an origin is allowed if it is on the list, byte for byte; no API response allows `*` or the browser's
+//! credentials, because scripts send tokens.
 
 use crate::{GatewayState, routes};
 use arc_swap::ArcSwap;
@@ -89,6 +89,10 @@ impl Visit {
 
     /// Adds what the browser wants to be told.
     pub(crate) fn answer(self, headers: &mut HeaderMap) {
+        // A public file already allows every origin, so shared caches need only one copy of it.
+        if headers.contains_key(header::ACCESS_CONTROL_ALLOW_ORIGIN) {
+            return;
+        }
         if self.varies {
             headers.append(header::VARY, HeaderValue::from_static("Origin"));
         }

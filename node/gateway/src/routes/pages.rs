@@ -24,6 +24,8 @@ const PERMISSIONS: &str = "camera=(self), microphone=(self), display-capture=(),
 const INDEX: &str = "index.html";
 /// The folder of files whose names have their digests.
 const DIGESTED: &str = "assets/";
+/// The folder of the `<messenger-chat>` element. A page of any origin may load its files.
+const EMBED: &str = "embed/";
 /// Ends the name of the same file, compressed.
 const BROTLI: &str = ".br";
 
@@ -86,15 +88,19 @@ impl Pages {
     pub(crate) fn answer(&self, path: &str, asked: &HeaderMap) -> Option<Response> {
         let name = if path == "/" { INDEX } else { path.strip_prefix('/')? };
         let named = self.named.load();
-        let page = named.index.as_ref().filter(|_| name == INDEX).or_else(|| self.files.get(name))?;
-        let is_digested = name.starts_with(DIGESTED);
+        let embedded = name.strip_prefix(EMBED);
+        let is_digested = embedded.unwrap_or(name).starts_with(DIGESTED);
+        // The element's build omits the assets that the web client also has, such as the WebAssembly module.
+        let shared = embedded.filter(|_| is_digested).and_then(|asset| self.files.get(asset));
+        let page = named.index.as_ref().filter(|_| name == INDEX).or_else(|| self.files.get(name)).or(shared)?;
+        let resource_policy = if embedded.is_some() { "cross-origin" } else { "same-origin" };
         let told: [(HeaderName, &'static str); 7] = [
             (header::CONTENT_TYPE, page.kind),
             (header::CACHE_CONTROL, if is_digested { "public, max-age=31536000, immutable" } else { "no-cache" }),
             (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
             (header::REFERRER_POLICY, "no-referrer"),
             (HeaderName::from_static("cross-origin-opener-policy"), "same-origin"),
-            (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
+            (HeaderName::from_static("cross-origin-resource-policy"), resource_policy),
             (HeaderName::from_static("permissions-policy"), PERMISSIONS),
         ];
         let brotli = page.brotli.clone().filter(|_| takes_brotli(asked));
@@ -109,6 +115,9 @@ impl Pages {
             headers.insert(name, HeaderValue::from_static(value));
         }
         headers.insert(header::CONTENT_SECURITY_POLICY, named.policy.clone());
+        if embedded.is_some() {
+            headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+        }
         if let Some(tag) = page.tag.header() {
             headers.insert(header::ETAG, tag);
         }
@@ -159,12 +168,14 @@ mod tests {
     use super::*;
     use http_body_util::BodyExt;
 
-    const FILES: [(&str, &[u8]); 5] = [
+    const FILES: [(&str, &[u8]); 7] = [
         ("index.html", b"<!doctype html><head></head>"),
         ("index.html.br", b"br"),
         ("assets/a-1f.js", b"let a"),
         ("assets/a-1f.js.br", b"br"),
         ("sw.js", b""),
+        ("embed/messenger-chat.js", b"let entry"),
+        ("embed/assets/b-2e.js", b"let b"),
     ];
 
     fn asked(headers: &[(HeaderName, &str)]) -> HeaderMap {
@@ -224,6 +235,32 @@ mod tests {
         pages.name_servers(&[]);
         let page = get("/", &[(header::IF_NONE_MATCH, &tag)]);
         assert_eq!((page.status(), connects(&page)), (StatusCode::NOT_MODIFIED, "'self'".into()));
+    }
+
+    #[tokio::test]
+    async fn other_origins_may_load_only_the_files_below_embed() {
+        let pages = Pages::new(&FILES);
+        let get = |path: &str| pages.answer(path, &HeaderMap::new());
+        let immutable = "public, max-age=31536000, immutable";
+        for (path, caching, content) in [
+            ("/embed/messenger-chat.js", "no-cache", "let entry"),
+            ("/embed/assets/b-2e.js", immutable, "let b"),
+            ("/embed/assets/a-1f.js", immutable, "let a"),
+        ] {
+            let response = get(path).unwrap();
+            assert_eq!(response.headers()[header::ACCESS_CONTROL_ALLOW_ORIGIN], "*", "{path}");
+            assert_eq!(response.headers()["cross-origin-resource-policy"], "cross-origin", "{path}");
+            assert_eq!(response.headers()[header::CACHE_CONTROL], caching, "{path}");
+            assert_eq!(body(response).await, content.as_bytes(), "{path}");
+        }
+        for path in ["/", "/sw.js", "/assets/a-1f.js"] {
+            let response = get(path).unwrap();
+            assert!(!response.headers().contains_key(header::ACCESS_CONTROL_ALLOW_ORIGIN), "{path}");
+            assert_eq!(response.headers()["cross-origin-resource-policy"], "same-origin", "{path}");
+        }
+        for path in ["/embed/", "/embed/index.html", "/embed/sw.js", "/assets/b-2e.js"] {
+            assert!(get(path).is_none(), "{path}");
+        }
     }
 
     #[tokio::test]
