@@ -1,0 +1,5 @@
+import { Alert } from "react-native";
+
+export function showError(error: unknown): void {
+  Alert.alert("Error", error instanceof Error ? error.message : String(error));
+}
