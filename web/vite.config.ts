@@ -3,45 +3,48 @@ import { readdir, readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { build, type Plugin, type Rolldown } from "vite";
 import { defineConfig } from "vitest/config";
+import { emojiModule } from "../sdk/react/scripts/emoji.js";
 
 const path = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
 /** A node of a cluster, for `vite` and `vite preview`. */
 const NODE = process.env["MESSENGER_SERVER"] ?? "http://127.0.0.1:7401";
 const proxy = { "/v1": { target: NODE, ws: true, changeOrigin: true, rewriteWsOrigin: true } };
 
-interface EmojiData {
-  unicode: string;
-  label: string;
-  tags?: string[];
-  group?: number;
-}
-
-/** The form that keyboards type: without a selector that changes nothing. */
-function plain(emoji: string): string {
-  const bare = emoji.replaceAll("\ufe0f", "");
-  return /^\p{RGI_Emoji}$/v.test(bare) ? bare : emoji;
-}
-
 /** Emojibase's data, cut down to what the picker needs. */
-function emoji(): Plugin {
+export function emoji(): Plugin {
   const NAME = /^virtual:emoji-(\w+)$/;
   return {
     name: "emoji",
     resolveId: (id) => (NAME.test(id) ? `\0${id}` : undefined),
-    async load(id) {
+    load(id) {
       const language = NAME.exec(id.slice(1))?.[1];
       if (!id.startsWith("\0") || language === undefined) return undefined;
-      const data = JSON.parse(await readFile(path(`node_modules/emojibase-data/${language}/compact.json`), "utf8")) as EmojiData[];
-      const rows = data
-        .filter((emoji) => emoji.group !== undefined && emoji.group !== 2)
-        .map((emoji) => [plain(emoji.unicode), [emoji.label, ...(emoji.tags ?? [])].join("|").toLowerCase(), emoji.group]);
-      return `export default JSON.parse(${JSON.stringify(JSON.stringify(rows))})`;
+      return emojiModule(path(`node_modules/emojibase-data/${language}/compact.json`));
+    },
+  };
+}
+
+/** Loads the styles of the components' on-demand modules with those modules. */
+function chunkStyles(): Plugin {
+  return {
+    name: "chunk-styles",
+    transform(code, id) {
+      const name = /\/sdk\/react\/src\/(extras|files)(?:\/index)?\.ts$/.exec(id)?.[1];
+      return name && { code: `${code}\nimport "#react/styles/${name}.css";`, map: null };
     },
   };
 }
 
 /** From their source, so that nothing has to be built first. */
-const alias = {
+export const alias = {
+  "react/jsx-runtime": "preact/jsx-runtime",
+  "react/jsx-dev-runtime": "preact/jsx-runtime",
+  react: "preact/compat",
+  "messenger-react/styles.css?inline": `${path("../sdk/react/src/styles/index.css")}?inline`,
+  "messenger-react/styles.css": path("../sdk/react/src/styles/index.css"),
+  "messenger-react/hooks": path("../sdk/react/src/hooks/index.ts"),
+  "messenger-react": path("../sdk/react/src/index.ts"),
+  "#react": path("../sdk/react/src"),
   "messenger-sdk/encryption": path("../sdk/typescript/src/encryption/browser.ts"),
   "messenger-sdk/chat": path("../sdk/typescript/src/chat/index.ts"),
   "messenger-sdk/text": path("../sdk/typescript/src/text/index.ts"),
@@ -52,17 +55,23 @@ const alias = {
 };
 
 /** The SDK's sources use this package's copies. */
-const dedupe = ["@preact/signals-core"];
+export const dedupe = ["@preact/signals-core", "preact"];
 
 /** Browsers that can run the client. */
-const target = ["chrome123", "firefox125", "safari17.5"];
+export const target = ["chrome123", "firefox125", "safari17.5"];
 
 /** The service worker's part in notifications, as one script: not all of these browsers have service workers that are modules. */
 async function notifications(): Promise<string> {
   const output = { format: "iife", name: "notifications" } as const;
   // The encryption is given its file, and looks for none beside a module.
   const rolldownOptions = { input: path("src/push/worker.ts"), output, transform: { define: { "import.meta": "{}" } } };
-  const result = await build({ configFile: false, logLevel: "warn", publicDir: false, resolve: { alias, dedupe }, build: { target, rolldownOptions, write: false, assetsInlineLimit: 0 } });
+  const result = await build({
+    configFile: false,
+    logLevel: "warn",
+    publicDir: false,
+    resolve: { alias, dedupe },
+    build: { target, rolldownOptions, write: false, assetsInlineLimit: 0 },
+  });
   const [{ output: files }] = [result].flat() as [Rolldown.RolldownOutput];
   return files[0].code;
 }
@@ -90,7 +99,7 @@ function serviceWorker(): Plugin {
 }
 
 export default defineConfig({
-  plugins: [emoji(), serviceWorker()],
+  plugins: [emoji(), chunkStyles(), serviceWorker()],
   // The page works below any path of a proxy.
   base: "./",
   resolve: { alias, dedupe },
@@ -98,13 +107,13 @@ export default defineConfig({
     target,
     // Inlined files would need a looser policy.
     assetsInlineLimit: 0,
+    // "use client" matters only to React servers.
+    rolldownOptions: { onLog: (level, log, report) => (log.code === "MODULE_LEVEL_DIRECTIVE" ? undefined : report(level, log)) },
     modulePreload: { polyfill: false },
   },
   worker: { format: "es" },
   server: { proxy, fs: { allow: [path("..")] } },
   preview: { proxy },
-  // A photo that tests read.
-  assetsInclude: ["**/*.heic"],
   // The default timeout of five seconds is too short for the tests with random input on a busy machine.
   test: { include: ["src/**/*.test.ts"], testTimeout: 60_000 },
 });

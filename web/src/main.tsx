@@ -1,8 +1,8 @@
 // Starts the client.
 
 import "../../node/admin/src/console/tokens.css";
-import "./styles/base.css";
-import "./styles/chat.css";
+import "#react/styles/core.css";
+import "./styles/app.css";
 import { effect } from "@preact/signals";
 import { render } from "preact";
 import { language, speak } from "./i18n";

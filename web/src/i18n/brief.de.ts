@@ -2,10 +2,12 @@
 
 import type { Brief } from "./brief.en";
 
-export const n = (count: number, one: string, many: string): string => (count === 1 ? one : many.replace("#", count.toLocaleString("de")));
+import { brief as shared } from "#react/strings/brief.de";
+
+export { n } from "#react/strings/brief.de";
 
 export const brief: Brief = {
-  appName: "Messenger", newMessage: "Neue Nachricht", newGroup: "Neue Gruppe",
+  ...shared,
+  appName: "Messenger", newMessage: "Neue Nachricht",
   noticeRead: "Auf einem anderen Gerät gelesen", noticeDeleted: "Nachricht gelöscht", noticeUpdated: "Unterhaltungen aktualisiert",
-  photos: (count) => n(count, "Foto", "# Fotos"), files: (count) => n(count, "Datei", "# Dateien"), video: "Video", voiceMessage: "Sprachnachricht",
 };

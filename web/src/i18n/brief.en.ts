@@ -1,11 +1,13 @@
 // English of notifications, which the service worker writes without a page.
 
-export const n = (count: number, one: string, many: string): string => (count === 1 ? one : many.replace("#", count.toLocaleString("en")));
+import { brief as shared } from "#react/strings/brief.en";
+
+export { n } from "#react/strings/brief.en";
 
 export const brief = {
-  appName: "Messenger", newMessage: "New message", newGroup: "New group",
+  ...shared,
+  appName: "Messenger", newMessage: "New message",
   noticeRead: "Read on another device", noticeDeleted: "Message deleted", noticeUpdated: "Conversations updated",
-  photos: (count: number) => n(count, "Photo", "# photos"), files: (count: number) => n(count, "File", "# files"), video: "Video", voiceMessage: "Voice message",
 };
 
 export type Brief = typeof brief;

@@ -1,10 +1,13 @@
 // Strings that only dialogs and banners use, in each language. They are loaded with the dialogs, which keeps the first visit small.
 
-import { language } from ".";
+import { computed } from "@preact/signals";
+import { wordsOf } from "#react/strings/words";
+import { language, t } from ".";
 import { n as nDe } from "./brief.de";
 import { n } from "./brief.en";
 
 const en = {
+  choosePicture: "Choose picture", removePicture: "Remove picture", noPicture: (name: string) => `${name} isn’t an image this browser can open. Choose a JPEG or PNG.`,
   messageInfo: "Message details", readBy: "Read by", deliveredTo: "Delivered to", sentTo: "Sent to", failedFor: "Not delivered to",
   addPeople: "Add people", leave: "Leave group", leaveAsk: "Leave this group?", leaveHint: "You’ll keep your chat history, but won’t receive new messages.", groupName: "Group name", groupAbout: "Description", admin: "Admin",
   removeAsk: (name: string) => `Remove ${name} from the group?`, clear: "Delete conversation", clearAsk: "Delete this conversation?", clearHint: "All messages will be deleted for you. The other person will keep their copy.",
@@ -21,11 +24,7 @@ const en = {
   currentVersion: "Current version", earlierVersion: "Earlier version", originalVersion: "Original", reasonLabel: "Reason:", noText: "No text", versionMissing: "This version isn’t available on this device.",
   versionsIncomplete: "The history couldn’t be loaded from the server. Only the versions on this device are shown.",
   versionsHint: "Earlier texts are available only on devices that received them. Times and reasons come from the server and aren’t encrypted.",
-  safetyNumber: "Safety number", safetyHint: (name: string) => `Compare this number with ${name}, in person or on a call. If the numbers match, no one is intercepting your messages.`,
-  safetyStays: (name: string) => `The number stays the same when you or ${name} link a new device.`,
-  safetyUnsigned: (name: string, count: number) => `${name} has ${n(count, "1 device that isn’t", "# devices that aren’t")} linked to their account key. Such devices receive your messages too, and linking or removing one changes the number.`,
-  safetyChanged: "This isn’t the number that you verified. It changes when one of you has an unlinked device or a new account key, and once when you both update to a version with account keys. Compare it again.",
-  scan: "Scan their code", scanMatch: "The numbers match.", scanDiffers: "The numbers don’t match. One of you may have a new device, or someone may be intercepting your messages.", noDevice: (name: string) => `${name} hasn’t set up encryption on any device yet.`, markVerified: "Mark as verified", verified: "Verified",
+  scan: "Scan their code", scanMatch: "The numbers match.", scanDiffers: "The numbers don’t match. One of you may have a new device, or someone may be intercepting your messages.",
   profile: "Profile", about: "Status message", aboutHint: "A few words about you", appearance: "Appearance", theme: "Theme", themes: { system: "System default", light: "Light", dark: "Dark" }, language: "Language",
   notifications: "Notifications", notify: "Notify me on this device", notifyDenied: "Notifications are blocked for this site. Allow them in your browser settings.",
   notifyOpenOnly: "In this browser, notifications only work while Messenger is open.", notifyAbout: "Notify me about", notifyAbouts: { all: "All messages", direct: "Direct messages only", groups: "Groups only", none: "Nothing" },
@@ -34,8 +33,6 @@ const en = {
   readReceipts: "Send read receipts", readReceiptsHint: "If you turn this off, others see their messages as delivered, but not as read.", findable: "Let people find me by name", contactFrom: "Who can start a conversation with me", contactFroms: { everyone: "Everyone", known: "People I share a conversation with", nobody: "No one" }, blocked: "Blocked people", noneBlocked: "You haven’t blocked anyone.",
 
   offers: { backup: "You have a backup. Restore it to get your earlier messages on this device.", replaced: "Your backup was replaced on another device. Restore the new backup to keep backing up this device.", ended: "Backup was turned off on another device.", suggested: "Your messages aren’t backed up. If you lose this device, you may lose them too." },
-  requestOf: (name: string) => `${name} wants to message you`, requestGroup: (name: string) => `${name} added you to this group`,
-  requestHint: "They won’t know you’ve read their messages until you accept.",
   backupHint: "Back up your messages to this server so you can restore them on a new device. The backup is encrypted with your recovery key, so even the server’s administrators can’t read it.",
   beginBackup: "Turn on backup", isBackedUp: "Your messages are backed up.", backingUp: "Backing up your messages…", recoveryKey: "Recovery key", backupBegun: "Backup is on",
   keyHint: "Write this key down or save it somewhere other than this device. If you lose your devices, it’s the only way to restore your messages. Don’t share it with anyone.", keptKey: "I’ve saved my key", copyKey: "Copy",
@@ -72,12 +69,7 @@ const en = {
   noCode: "Didn’t get an email? Your administrator can also give you a code.", newCode: "Send another code", backToSignIn: "Back to sign-in", saveAndSignIn: "Save and sign in", passwordSet: "Your password has been changed. Sign in with your new password.",
   disappearingHint: "Applies to new messages you send from this device.",
   thisDevice: "This device", lastUsed: (when: string) => `Last used ${when}`, endSession: "Sign out this device",
-  unverifiedDevice: "Unverified", removeDeviceAsk: "Remove this device?", approveDeviceAsk: "Is this your device?", approveDevice: "Trust this device",
-  removeDeviceHints: (device: string) => [`${device} will be signed out and won’t receive new messages.`, "If you didn’t sign in on it, someone else has access to your account. Change your password in Settings > Account."],
-  approveDeviceHints: (device: string) => [
-    `Continue only if you signed in on ${device} yourself. It will be able to request the messages that you sent in the last 30 days.`,
-    "Linking is safer, because a device’s name can be forged, and it also removes the warning that your contacts see. On that device, go to Settings > Devices > Link this device.",
-  ],
+  unverifiedDevice: "Unverified",
   accountKey: "Account key", linked: "This device is linked", notLinked: "This device isn’t linked",
   linkedHint: "Your account key signs your linked devices, so your contacts need to verify you only once.",
   notLinkedHint: "Your contacts and your other devices see it as unverified. Link it from another device or with your recovery key. If you have neither, reset the account key.",
@@ -90,23 +82,11 @@ const en = {
   retained: "Your messages are still in this browser, encrypted. Sign in to the same account to read them.", discardRetained: "Delete them",
   discardRetainedAsk: "Delete the messages in this browser?", discardRetainedHint: "Messages that aren’t backed up or on another device will be lost.",
 
-  disappearing: "Disappearing messages", accept: "Accept", decline: "Decline", verify: "Verify encryption", scanHint: "Point your camera at the code on the other screen.",
-  sendAgain: "Send again",
-  keyNews: {
-    new_device: (name: string) => `${name} has a new device that isn’t linked to their other devices. The safety number changed.`,
-    new_keys: (name: string) => `${name}’s encryption keys changed. They reset a device or their account key, or someone may be impersonating them. Verify the safety number.`,
-    resend_held: (name: string) => `${name} has new encryption keys and couldn’t decrypt some of your messages. Verify the safety number, then send them again.`,
-    gone: (name: string) => `${name} removed a device.`, not_believed: (name: string) => `One of ${name}’s devices has an invalid key signature and won’t receive your messages.`, joined: (name: string) => `${name} joined the conversation and can read new messages.`,
-  },
-  unverified: {
-    title: (count: number) => n(count, "Unverified device on your account.", "# unverified devices on your account."), signedIn: (when: string) => `signed in: ${when}`,
-    receives: "receives all your new messages.", requests: "is requesting your messages. If it’s yours, select Transfer to link it.", remove: "Remove device", approve: "This is mine",
-  },
-  browserOn: (browser: string, system: string) => `${browser} on ${system}`, sessions: "Devices", protect: "Protect your history", dismiss: "Dismiss", backup: "Backup",
-  showKey: "Show recovery key", getThem: "Restore messages", asksForMessages: (device: string) => `${device} is requesting your messages`, handOver: "Transfer",
+  disappearing: "Disappearing messages", scanHint: "Point your camera at the code on the other screen.",
+  sessions: "Devices", protect: "Protect your history", dismiss: "Dismiss", backup: "Backup",
+  showKey: "Show recovery key", getThem: "Restore messages", asksForMessages: (device: string) => `${device} is requesting your messages`,
   otherDevice: "Another device",
 
-  commands: "Commands", commandCount: (count: number) => n(count, "1 command. Press Tab to insert it.", "# commands. Use the arrow keys to choose one."),
   exportChat: "Export chat", exportChatHint: "The server creates a file with the messages that you can see in this chat. It lists attachments, but doesn’t include them.",
   exportFormat: "Format", exportFormats: { html: "Web page (HTML)", jsonl: "Data for programs (JSON Lines)" },
   chatExportReady: "Your file is ready.", exportFailed: "The export failed.", tooManyExports: "You have too many exports. Try again later.",
@@ -119,6 +99,7 @@ const en = {
 };
 
 const de: typeof en = {
+  choosePicture: "Bild auswählen", removePicture: "Bild entfernen", noPicture: (name) => `${name} ist kein Bild, das dieser Browser öffnen kann. Wähl ein JPEG oder PNG.`,
   messageInfo: "Details der Nachricht", readBy: "Gelesen von", deliveredTo: "Zugestellt an", sentTo: "Gesendet an", failedFor: "Nicht bekommen",
   addPeople: "Personen hinzufügen", leave: "Gruppe verlassen", leaveAsk: "Diese Gruppe verlassen?", leaveHint: "Du behältst, was du hast, und bekommst nichts Neues.", groupName: "Name der Gruppe", groupAbout: "Beschreibung", admin: "Admin",
   removeAsk: (name) => `${name} aus der Gruppe entfernen?`, clear: "Unterhaltung löschen", clearAsk: "Diese Unterhaltung löschen?", clearHint: "Alles bisher Gesagte ist für dich weg. Die andere Person behält es.",
@@ -135,11 +116,7 @@ const de: typeof en = {
   currentVersion: "Aktuelle Version", earlierVersion: "Frühere Version", originalVersion: "Original", reasonLabel: "Grund:", noText: "Kein Text", versionMissing: "Diese Version ist auf diesem Gerät nicht verfügbar.",
   versionsIncomplete: "Der Verlauf konnte nicht vom Server geladen werden. Du siehst nur die Versionen auf diesem Gerät.",
   versionsHint: "Frühere Texte gibt es nur auf Geräten, die sie empfangen haben. Zeiten und Gründe stammen vom Server und sind nicht verschlüsselt.",
-  safetyNumber: "Sicherheitsnummer", safetyHint: (name) => `Vergleich diese Nummer mit ${name}, am Telefon oder von Angesicht zu Angesicht. Seht ihr beide dieselbe, sitzt niemand zwischen euch.`,
-  safetyStays: (name) => `Die Nummer bleibt gleich, wenn du oder ${name} ein neues Gerät verknüpft.`,
-  safetyUnsigned: (name, count) => `${name} hat ${nDe(count, "1 Gerät, das nicht mit dem Kontoschlüssel verknüpft ist", "# Geräte, die nicht mit dem Kontoschlüssel verknüpft sind")}. Auch solche Geräte erhalten deine Nachrichten. Wird eines verknüpft oder entfernt, ändert sich die Nummer.`,
-  safetyChanged: "Dies ist nicht die Nummer, die du geprüft hast. Sie ändert sich durch ein nicht verknüpftes Gerät oder einen neuen Kontoschlüssel, und einmalig, wenn ihr beide auf eine Version mit Kontoschlüsseln wechselt. Vergleicht sie erneut.",
-  scan: "Code der anderen Person scannen", scanMatch: "Die Nummern stimmen überein.", scanDiffers: "Die Nummern sind verschieden. Vielleicht sitzt jemand zwischen euch, oder jemand hat ein neues Gerät.", noDevice: (name) => `${name} hat noch kein Gerät mit Schlüsseln.`, markVerified: "Sie stimmen überein", verified: "Geprüft",
+  scan: "Code der anderen Person scannen", scanMatch: "Die Nummern stimmen überein.", scanDiffers: "Die Nummern sind verschieden. Vielleicht sitzt jemand zwischen euch, oder jemand hat ein neues Gerät.",
   profile: "Profil", about: "Statusnachricht", aboutHint: "Ein paar Worte über dich", appearance: "Aussehen", theme: "Design", themes: { system: "Wie das System", light: "Hell", dark: "Dunkel" }, language: "Sprache",
   notifications: "Benachrichtigungen", notify: "Auf diesem Gerät benachrichtigen", notifyDenied: "Dieser Browser blockiert Benachrichtigungen für diese Seite.",
   notifyOpenOnly: "Dieser Browser benachrichtigt dich nur, solange Messenger offen ist.", notifyAbout: "Benachrichtigen über", notifyAbouts: { all: "Alle Nachrichten", direct: "Nur Direktnachrichten", groups: "Nur Gruppen", none: "Nichts" },
@@ -148,8 +125,6 @@ const de: typeof en = {
   readReceipts: "Lesebestätigungen senden", readReceiptsHint: "Wenn aus, sehen andere ihre Nachrichten als zugestellt, aber nicht als gelesen.", findable: "Mich über den Namen finden lassen", contactFrom: "Wer eine Unterhaltung mit mir beginnen darf", contactFroms: { everyone: "Alle", known: "Personen, mit denen ich schon schreibe", nobody: "Niemand" }, blocked: "Blockierte Personen", noneBlocked: "Du hast niemanden blockiert.",
 
   offers: { backup: "Du hast eine Sicherung. Hol die Nachrichten, die diesem Gerät fehlen.", replaced: "Eine andere Sicherung hat die dieses Geräts ersetzt. Hol ihre Nachrichten, um damit weiterzumachen.", ended: "Die Sicherung wurde auf einem anderen Gerät ausgeschaltet.", suggested: "Deine Nachrichten sind nicht gesichert. Wenn du dieses Gerät verlierst, können auch sie verloren gehen." },
-  requestOf: (name) => `${name} möchte dir schreiben`, requestGroup: (name) => `${name} hat dich zu dieser Gruppe hinzugefügt`,
-  requestHint: "Ob du die Nachrichten gelesen hast, ist erst zu sehen, wenn du annimmst.",
   backupHint: "Bewahrt deine Nachrichten auf diesem Server auf, damit ein neues Gerät sie bekommen kann. Nur dein Wiederherstellungsschlüssel öffnet sie: Die Betreiber des Servers können sie nicht lesen.",
   beginBackup: "Sicherung einschalten", isBackedUp: "Deine Nachrichten sind gesichert.", backingUp: "Deine Nachrichten werden gesichert …", recoveryKey: "Wiederherstellungsschlüssel", backupBegun: "Die Sicherung ist an",
   keyHint: "Schreib diesen Schlüssel auf, oder speichere ihn, wo du ihn auch ohne dieses Gerät findest. Wenn du deine Geräte verlierst, öffnet nichts anderes deine Nachrichten. Zeig ihn niemandem.", keptKey: "Ich habe ihn aufbewahrt", copyKey: "Kopieren",
@@ -186,12 +161,7 @@ const de: typeof en = {
   noCode: "Keine E-Mail? Auch die Betreiber können dir einen Code geben.", newCode: "Noch einen Code schicken", backToSignIn: "Zur Anmeldung", saveAndSignIn: "Speichern und anmelden", passwordSet: "Dein Passwort ist geändert. Melde dich damit an.",
   disappearingHint: "Gilt für das, was du ab jetzt auf diesem Gerät schreibst.",
   thisDevice: "Dieses Gerät", lastUsed: (when) => `Zuletzt benutzt ${when}`, endSession: "Dieses Gerät abmelden",
-  unverifiedDevice: "Unbestätigt", removeDeviceAsk: "Dieses Gerät entfernen?", approveDeviceAsk: "Ist das dein Gerät?", approveDevice: "Diesem Gerät vertrauen",
-  removeDeviceHints: (device) => [`${device} wird abgemeldet und erhält keine neuen Nachrichten mehr.`, "Wenn du dich dort nicht angemeldet hast, hat jemand anderes Zugang zu deinem Konto. Ändere dein Passwort unter Einstellungen > Konto."],
-  approveDeviceHints: (device) => [
-    `Fahre nur fort, wenn du dich selbst auf diesem Gerät angemeldet hast: ${device}. Es kann dann die Nachrichten anfordern, die du in den letzten 30 Tagen gesendet hast.`,
-    "Verknüpfen ist sicherer, denn ein Gerätename lässt sich fälschen. Es entfernt auch die Warnung bei deinen Kontakten. Öffne dazu auf dem Gerät Einstellungen > Geräte > Dieses Gerät verknüpfen.",
-  ],
+  unverifiedDevice: "Unbestätigt",
   accountKey: "Kontoschlüssel", linked: "Dieses Gerät ist verknüpft", notLinked: "Dieses Gerät ist nicht verknüpft",
   linkedHint: "Dein Kontoschlüssel signiert deine verknüpften Geräte. Deine Kontakte müssen dich daher nur einmal prüfen.",
   notLinkedHint: "Deine Kontakte und deine anderen Geräte sehen es als unbestätigt. Verknüpfe es über ein anderes Gerät oder mit deinem Wiederherstellungsschlüssel. Wenn du beides nicht hast, setze den Kontoschlüssel zurück.",
@@ -204,23 +174,12 @@ const de: typeof en = {
   retained: "Deine Nachrichten sind noch verschlüsselt in diesem Browser gespeichert. Melde dich mit demselben Konto an, um sie zu lesen.", discardRetained: "Nachrichten löschen",
   discardRetainedAsk: "Die Nachrichten in diesem Browser löschen?", discardRetainedHint: "Nachrichten, die weder gesichert noch auf einem anderen Gerät sind, gehen verloren.",
 
-  disappearing: "Verschwindende Nachrichten", accept: "Annehmen", decline: "Ablehnen", verify: "Verschlüsselung prüfen",
-  scanHint: "Halt den anderen Bildschirm vor die Kamera.", sendAgain: "Nochmal senden",
-  keyNews: {
-    new_device: (name) => `${name} hat ein neues Gerät, das nicht mit den anderen Geräten verknüpft ist. Die Sicherheitsnummer hat sich geändert.`,
-    new_keys: (name) => `Die Schlüssel von ${name} haben sich geändert: Ein Gerät oder der Kontoschlüssel wurde zurückgesetzt, oder jemand gibt sich als diese Person aus. Vergleicht die Sicherheitsnummer.`,
-    resend_held: (name) => `${name} konnte Nachrichten von dir nicht lesen und hat neue Schlüssel. Vergleicht die Sicherheitsnummer, dann sende sie nochmal.`,
-    gone: (name) => `${name} hat ein Gerät entfernt.`, not_believed: (name) => `Ein Gerät von ${name} bekommt nichts: Seine Schlüssel sind nicht richtig unterschrieben.`, joined: (name) => `${name} ist jetzt in der Unterhaltung und liest, was ab jetzt geschrieben wird.`,
-  },
-  unverified: {
-    title: (count) => nDe(count, "Unbestätigtes Gerät in deinem Konto.", "# unbestätigte Geräte in deinem Konto."), signedIn: (when) => `angemeldet: ${when}`,
-    receives: "erhält alle deine neuen Nachrichten.", requests: "fordert deine Nachrichten an. Wenn es dir gehört, verknüpfe es mit „Übergeben“.", remove: "Gerät entfernen", approve: "Das ist meins",
-  },
-  browserOn: (browser, system) => `${browser} auf ${system}`, sessions: "Geräte", protect: "Verlauf sichern", dismiss: "Ausblenden", backup: "Sicherung",
-  showKey: "Schlüssel zeigen", getThem: "Nachrichten holen", asksForMessages: (device) => `${device} möchte deine Nachrichten`, handOver: "Übergeben",
+  disappearing: "Verschwindende Nachrichten",
+  scanHint: "Halt den anderen Bildschirm vor die Kamera.",
+  sessions: "Geräte", protect: "Verlauf sichern", dismiss: "Ausblenden", backup: "Sicherung",
+  showKey: "Schlüssel zeigen", getThem: "Nachrichten holen", asksForMessages: (device) => `${device} möchte deine Nachrichten`,
   otherDevice: "Ein anderes Gerät",
 
-  commands: "Befehle", commandCount: (count) => nDe(count, "1 Befehl. Füge ihn mit der Tabulatortaste ein.", "# Befehle. Wähle einen mit den Pfeiltasten."),
   exportChat: "Chat exportieren", exportChatHint: "Der Server erstellt eine Datei mit den Nachrichten, die du in diesem Chat sehen kannst. Anhänge werden aufgelistet, sind aber nicht enthalten.",
   exportFormat: "Format", exportFormats: { html: "Webseite (HTML)", jsonl: "Daten für Programme (JSON Lines)" },
   chatExportReady: "Deine Datei ist fertig.", exportFailed: "Der Export ist fehlgeschlagen.", tooManyExports: "Du hast zu viele Exporte. Versuche es später erneut.",
@@ -234,6 +193,8 @@ const de: typeof en = {
 
 const LANGUAGES: Record<string, typeof en> = { en, de };
 
-export function td(): typeof en {
-  return LANGUAGES[language.value] ?? en;
+const strings = computed(() => ({ ...wordsOf(t()), ...(LANGUAGES[language.value] ?? en) }));
+
+export function td(): typeof strings.value {
+  return strings.value;
 }

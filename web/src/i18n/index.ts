@@ -1,5 +1,6 @@
 // The language in use, and dates and times in it.
 
+import { datesIn } from "#react/strings/format";
 import { computed, effect, signal } from "@preact/signals";
 import { en, type Strings } from "./en";
 import { preference } from "../state/preferences";
@@ -48,55 +49,11 @@ export function sentence(code: string | null): string | undefined {
 export const today = signal(new Date().toDateString());
 setInterval(() => (today.value = new Date().toDateString()), 30_000);
 
-const formats = computed(() => {
-  // The region of the browser's own tag decides about 12 and 24 hours.
-  const tag = navigator.languages.find((tag) => tag.startsWith(language.value)) ?? language.value;
-  const make = (options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat => new Intl.DateTimeFormat(tag, options);
-  return {
-    time: make({ hour: "numeric", minute: "2-digit" }),
-    weekday: make({ weekday: "long" }),
-    short: make({ day: "numeric", month: "short" }),
-    long: make({ weekday: "long", day: "numeric", month: "long" }),
-    year: make({ day: "numeric", month: "long", year: "numeric" }),
-    number: make({ day: "2-digit", month: "2-digit", year: "2-digit" }),
-  };
-});
+/** The region of the browser's own tag selects the 12-hour or 24-hour clock. */
+export const locale = computed(() => navigator.languages.find((tag) => tag.startsWith(language.value)) ?? language.value);
+const dates = computed(() => ({ today: today.value, ...datesIn(locale.value, t()) }));
 
-function daysAgo(at: Millis): number {
-  const midnight = (time: Date): number => Date.UTC(time.getFullYear(), time.getMonth(), time.getDate());
-  return Math.round((midnight(new Date(today.value)) - midnight(new Date(at))) / 86_400_000);
-}
-
-export function time(at: Millis): string {
-  return formats.value.time.format(at);
-}
-
-/** A day, as a heading. */
-export function day(at: Millis): string {
-  const ago = daysAgo(at);
-  if (ago === 0) return t().today;
-  if (ago === 1) return t().yesterday;
-  if (ago > 1 && ago < 7) return formats.value.weekday.format(at);
-  return new Date(at).getFullYear() === new Date().getFullYear() ? formats.value.long.format(at) : formats.value.year.format(at);
-}
-
-/** A moment as short as it can be told, for lists. */
-export function moment(at: Millis): string {
-  const ago = daysAgo(at);
-  if (ago <= 0) return time(at);
-  if (ago === 1) return t().yesterday;
-  if (ago < 7) return formats.value.weekday.format(at);
-  return new Date(at).getFullYear() === new Date().getFullYear() ? formats.value.short.format(at) : formats.value.number.format(at);
-}
-
-/** A moment in full. */
-export function when(at: Millis): string {
-  return daysAgo(at) === 0 ? time(at) : `${day(at)}, ${time(at)}`;
-}
-
-export function duration(seconds: number): string {
-  const strings = t();
-  if (seconds % 604_800 === 0) return strings.weeks(seconds / 604_800);
-  if (seconds % 86_400 === 0) return strings.days(seconds / 86_400);
-  return seconds % 3600 === 0 ? strings.hours(seconds / 3600) : strings.minutes(Math.round(seconds / 60));
-}
+export const day = (at: Millis): string => dates.value.day(at);
+export const moment = (at: Millis): string => dates.value.moment(at);
+export const when = (at: Millis): string => dates.value.when(at);
+export const duration = (seconds: number): string => dates.value.duration(seconds);

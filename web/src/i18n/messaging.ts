@@ -1,20 +1,16 @@
-// The texts of reply threads, mentions, forwarding, selection, the gallery and keyboard shortcuts. Loaded on demand.
+// The texts of followed threads, forwarding, selection, the gallery and keyboard shortcuts. Loaded on demand.
 
 import { language } from ".";
 import { n } from "./brief.en";
 
 const en = {
-  thread: "Thread", closeThread: "Close thread", follow: "Follow", following: "Following", followHint: "Notify me of new replies", noReplies: "No replies yet",
-  olderReplies: "Load older replies", noFollowed: "You don’t follow any threads in this chat. You follow a thread when you start it, reply in it or are mentioned in it.",
-
-  peopleToMention: "People to mention", suggestions: (count: number) => n(count, "1 suggestion", "# suggestions"), everyone: "Notify everyone in this chat",
+  noFollowed: "You don’t follow any threads in this chat. You follow a thread when you start it, reply in it or are mentioned in it.",
 
   forwardTitle: (count: number) => n(count, "Forward message", "Forward # messages"), findChat: "Search chats", noChats: "No matching chats",
   becomesReadable: "You are forwarding from an encrypted chat. The server will be able to read the copy.", chatLimit: (most: number) => `You can forward to up to ${most} chats at once.`,
   forwarding: "Forwarding…", forwarded: (count: number) => n(count, "Forwarded", "Forwarded to # chats"),
 
   selection: "Selected messages", selected: (count: number) => `${count} selected`, endSelection: "Cancel selection",
-  deleteForMeAsk: (count: number) => n(count, "Delete this message for you?", "Delete # messages for you?"), deleteForMeHint: "This applies to all your devices. Other people are not affected.",
   deleteForAll: "Delete for everyone", deleteForAllAsk: (count: number) => n(count, "Delete this message for everyone?", "Delete # messages for everyone?"),
 
   pictures: "Photos and videos", otherFiles: "Files", noPictures: "No photos or videos in this chat", noFiles: "No files in this chat", loadMore: "Load more",
@@ -31,17 +27,13 @@ const en = {
 };
 
 const de: typeof en = {
-  thread: "Thread", closeThread: "Thread schließen", follow: "Folgen", following: "Du folgst", followHint: "Bei neuen Antworten benachrichtigen", noReplies: "Noch keine Antworten",
-  olderReplies: "Ältere Antworten laden", noFollowed: "Du folgst in diesem Chat keinem Thread. Du folgst einem Thread, wenn du ihn beginnst, darin antwortest oder erwähnt wirst.",
-
-  peopleToMention: "Personen zum Erwähnen", suggestions: (count) => n(count, "1 Vorschlag", "# Vorschläge"), everyone: "Alle in diesem Chat benachrichtigen",
+  noFollowed: "Du folgst in diesem Chat keinem Thread. Du folgst einem Thread, wenn du ihn beginnst, darin antwortest oder erwähnt wirst.",
 
   forwardTitle: (count) => n(count, "Nachricht weiterleiten", "# Nachrichten weiterleiten"), findChat: "Chats durchsuchen", noChats: "Keine passenden Chats",
   becomesReadable: "Du leitest aus einem verschlüsselten Chat weiter. Der Server kann die Kopie lesen.", chatLimit: (most) => `Du kannst an bis zu ${most} Chats gleichzeitig weiterleiten.`,
   forwarding: "Wird weitergeleitet …", forwarded: (count) => n(count, "Weitergeleitet", "An # Chats weitergeleitet"),
 
   selection: "Ausgewählte Nachrichten", selected: (count) => `${count} ausgewählt`, endSelection: "Auswahl aufheben",
-  deleteForMeAsk: (count) => n(count, "Diese Nachricht für dich löschen?", "# Nachrichten für dich löschen?"), deleteForMeHint: "Das gilt für alle deine Geräte. Für andere ändert sich nichts.",
   deleteForAll: "Für alle löschen", deleteForAllAsk: (count) => n(count, "Diese Nachricht für alle löschen?", "# Nachrichten für alle löschen?"),
 
   pictures: "Fotos und Videos", otherFiles: "Dateien", noPictures: "Keine Fotos oder Videos in diesem Chat", noFiles: "Keine Dateien in diesem Chat", loadMore: "Mehr laden",

@@ -5,7 +5,7 @@ import type { NotificationPreferences } from "messenger-sdk";
 import { language, t } from "../i18n";
 import { preference } from "./preferences";
 import { dialogs, go } from "./route";
-import { account, call, connection, unreadTotal } from "./store";
+import { account, call, chat, connection, unreadTotal } from "./store";
 
 /** The messages that already had a notification. */
 export const told = new Set<string>();
@@ -43,7 +43,7 @@ export function keepWoken(): void {
     isWoken.value = null;
     if (account.value === null || connection.value !== "online") return;
     call("wake", args).then((is) => (isWoken.value = is), () => undefined);
-    if (on) call("wanted", {}).then((preferences) => (wanted.value = preferences), () => undefined);
+    if (on) chat.peek().api.get("/v1/notifications/preferences").then((preferences) => (wanted.value = preferences), () => undefined);
   });
 }
 

@@ -8,8 +8,8 @@ import { closeThose, tell, type About, type Told } from "../push/notification";
 import { isQuiet } from "../push/quiet";
 import { open, told, wanted, worker } from "./notifications";
 import { preference } from "./preferences";
-import { preview } from "./preview";
-import { account, isMuted, me, nameOf, threads, titleOf } from "./store";
+import { preview } from "#react/text/preview";
+import { account, isMuted, me, nameOf, threads, titleOf, ui } from "./store";
 
 /** An older message is catching up, and no news. */
 const NEWS_MS = 60_000;
@@ -39,7 +39,7 @@ export function notifyOf(messages: readonly Message[]): void {
     const from = nameOf(message.sender);
     const title = thread.group ? `${from} · ${titleOf(thread)}` : from;
     const silent = isQuiet(wanted.peek().quiet_hours, Date.now());
-    show({ account: account.peek(), thread: thread.id, message: message.id, isWhole: true, title, body: preview(message), silent }).catch(() => undefined);
+    show({ account: account.peek(), thread: thread.id, message: message.id, isWhole: true, title, body: preview(ui.value, message), silent }).catch(() => undefined);
   }
 }
 
@@ -100,7 +100,7 @@ export function closeRead(): void {
 export function closeWithdrawn(changes: readonly Change[]): void {
   const ids = new Set<string>();
   for (const change of changes) {
-    if (change.t === "message_gone" || change.t === "thread_gone") ids.add(change.id);
+    if (change.t === "message_gone") ids.add(change.id);
     if (change.t === "message" && (change.message.content === "deleted" || change.message.content === "expired")) ids.add(change.message.id);
     if (change.t === "thread" && (change.thread.hidden || change.thread.left || change.thread.state === "declined")) ids.add(change.thread.id);
   }

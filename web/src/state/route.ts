@@ -3,16 +3,13 @@
 // Invariant: each open dialog or menu has an entry in the browser's history, so that "back" closes it and nothing else.
 
 import { batch, computed, effect, signal } from "@preact/signals";
-import type { VNode } from "preact";
 import { format, type Route } from "./address";
 import { currentRoute } from "./invite";
+import { overlays } from "./overlays";
 
 export const route = signal<Route>(currentRoute());
-/** Open dialogs, the uppermost last. */
-export const dialogs = signal<readonly VNode[]>([]);
-/** Closes the open menu or picker; null if there is none. */
-export const closeOpenMenu = signal<(() => void) | null>(null);
-const open = computed(() => dialogs.value.length + (closeOpenMenu.value === null ? 0 : 1));
+export const { dialogs, menu } = overlays;
+const open = computed(() => dialogs.value.length + (menu.value === null ? 0 : 1));
 
 /** What the browser's history knows of an entry. */
 interface Entry {
@@ -65,7 +62,7 @@ addEventListener("popstate", () => {
   returning = null;
   if (own === null && over() < open.peek()) {
     batch(() => {
-      closeOpenMenu.peek()?.();
+      overlays.closeMenu();
       if (over() < dialogs.peek().length) dialogs.value = dialogs.peek().slice(0, over());
     });
   }

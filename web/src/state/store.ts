@@ -1,17 +1,14 @@
 // The stores of the account that this tab has open, and its notices.
 
 import { batch, computed, signal, type ReadonlySignal } from "@preact/signals";
-import { CallError, failureOf, partnerOf, unreadReplies, type Calls, type Change, type Chat, type Store, type Thread } from "messenger-sdk/chat";
+import { CallError, failureOf, unreadReplies, type Calls, type Change, type Chat, type Store, type Thread } from "messenger-sdk/chat";
+import { createUi } from "#react/shared/context";
 import { chatOf } from "../account";
 import type { AccountCalls } from "../account/calls";
-import { sentence, t } from "../i18n";
-import { groupTitle } from "../text/brief";
+import { locale, sentence, t } from "../i18n";
 import { wanted, withNotifications } from "./notifications";
+import { overlays } from "./overlays";
 import { preference } from "./preferences";
-
-/** How long a notice is displayed. A long one gets more time. */
-const TOAST_MS = 5000;
-const TOAST_MS_PER_CHARACTER = 60;
 
 /** Which account this tab has open. */
 export const account = signal<string | null>(null);
@@ -55,18 +52,7 @@ export async function call<N extends CallName>(name: N, args: Args<N>): Promise<
   });
 }
 
-export interface Toast {
-  text: string;
-  action?: { label: string; run(): void };
-}
-export const toast = signal<Toast | null>(null);
-let toastEnds = 0;
-
-export function say(text: string, action?: Toast["action"]): void {
-  toast.value = action === undefined ? { text } : { text, action };
-  clearTimeout(toastEnds);
-  toastEnds = window.setTimeout(() => (toast.value = null), Math.max(TOAST_MS, text.length * TOAST_MS_PER_CHARACTER));
-}
+export const { say } = overlays;
 
 /** The sentence for an error. */
 export function explain(error: unknown): string {
@@ -124,26 +110,15 @@ function notify(changes: readonly Change[]): void {
   });
 }
 
-/** What to call somebody, also before their profile is known. */
-export function nameOf(user: string): string {
-  const person = people.value.get(user);
-  return person?.deleted === true ? t().deletedAccount : (person?.name ?? user);
-}
+/** The context that the components' helpers take. Reading it subscribes to everything that a name depends on. */
+export const ui = computed(() => {
+  void [me.value, people.value, blocks.value, connection.value];
+  return createUi(chat.value, t(), locale.value, overlays, true);
+});
 
-/** The other one of a 1:1 thread. */
-export function partner(thread: Thread): string | null {
-  return partnerOf(thread, me.value?.id);
-}
-
-export function titleOf(thread: Thread): string {
-  const other = partner(thread);
-  if (other !== null) return nameOf(other);
-  return groupTitle(thread, me.value?.id, nameOf, t());
-}
-
-/** Whether this user has blocked the other user of a direct conversation. */
-export function isBlocked(thread: Thread): boolean {
-  return blocks.value.includes(partner(thread) ?? "");
-}
+export const nameOf = (user: string): string => ui.value.nameOf(user);
+export const partner = (thread: Thread): string | null => ui.value.partner(thread);
+export const titleOf = (thread: Thread): string => ui.value.titleOf(thread);
+export const isBlocked = (thread: Thread): boolean => ui.value.isBlocked(thread);
 
 export { isMuted, isUnread } from "messenger-sdk/chat";

@@ -1,13 +1,17 @@
 // The page: the door, or the list and a conversation beside it.
 
+import { ChatContext } from "#react/hooks/provider";
+import { useLazy } from "#react/shared/lazy";
+import { AppearanceContext } from "#react/shared/surface";
+import { ChatSurface } from "messenger-react";
 import { useComputed } from "@preact/signals";
 import type { JSX } from "preact";
-import { t } from "../i18n";
+import { locale, t } from "../i18n";
 import { invite } from "../state/invite";
+import { overlays } from "../state/overlays";
 import { route } from "../state/route";
-import { account, ready, threads, unverified } from "../state/store";
-import { Conversation } from "./conversation/conversation";
-import { Dialogs, Menu, Toast } from "./shared/dialog";
+import { account, chat, ready, threads, unverified } from "../state/store";
+import { parts } from "./parts";
 import { Door } from "./sign-in/door";
 import { useLoaded } from "./shared/loaded";
 import { LoadedWarning } from "./shared/loaded-warning";
@@ -20,39 +24,50 @@ function Admin({ section }: { section: string }): JSX.Element | null {
   return loaded && <loaded.AdminPages section={section} />;
 }
 
-export function App(): JSX.Element {
+const conversationChunk = { load: () => import("./conversation/open-chat") };
+
+function Page(): JSX.Element {
   const open = useComputed(() => (route.value.page === "thread" && threads.value.has(route.value.thread) ? route.value.thread : ""));
   const section = route.value.page === "admin" ? route.value.section : null;
   const isInside = account.value !== null && route.value.page !== "invite" && route.value.page !== "code";
   const code = ready.value && open.value === "" && section === null ? invite.value : null;
+  // The list does not wait for the conversation's code, which is loaded right after it so that the first click is fast.
+  const conversation = useLazy(conversationChunk, ready.value || route.value.page === "thread");
+  return isInside ? (
+    <div class={`shell ${open.value === "" && code === null && section === null ? "" : "open"}`}>
+      {unverified.value.length > 0 && <LoadedWarning draw={({ DeviceWarning }) => <DeviceWarning />} />}
+      <ThreadList />
+      <main>
+        {code !== null ? (
+          <OnDemand draw={({ Invitation }) => <Invitation key={code} code={code} />} />
+        ) : section !== null ? (
+          <Admin section={section} />
+        ) : open.value === "" ? (
+          <div class="nothing">
+            <Logo size={64} />
+            <h2>{t().pickChat}</h2>
+            <p class="quiet">{t().pickChatHint}</p>
+          </div>
+        ) : (
+          conversation && <conversation.OpenChat key={open.value} id={open.value} />
+        )}
+      </main>
+    </div>
+  ) : (
+    <Door />
+  );
+}
+
+export function App(): JSX.Element {
+  const appearance = useComputed(() => ({ locale: locale.value, strings: t() }));
+  // `ChatProvider` would open the chat, but the store opens and closes it with the account.
   return (
-    <>
-      {isInside ? (
-        <div class={`shell ${open.value === "" && code === null && section === null ? "" : "open"}`}>
-          {unverified.value.length > 0 && <LoadedWarning draw={({ DeviceWarning }) => <DeviceWarning />} />}
-          <ThreadList />
-          <main>
-            {code !== null ? (
-              <OnDemand draw={({ Invitation }) => <Invitation key={code} code={code} />} />
-            ) : section !== null ? (
-              <Admin section={section} />
-            ) : open.value === "" ? (
-              <div class="nothing">
-                <Logo size={64} />
-                <h2>{t().pickChat}</h2>
-                <p class="quiet">{t().pickChatHint}</p>
-              </div>
-            ) : (
-              <Conversation key={open.value} id={open.value} />
-            )}
-          </main>
-        </div>
-      ) : (
-        <Door />
-      )}
-      <Dialogs />
-      <Menu />
-      <Toast />
-    </>
+    <ChatContext.Provider value={chat.value}>
+      <AppearanceContext.Provider value={appearance.value}>
+        <ChatSurface overlays={overlays} components={parts} fullPage>
+          <Page />
+        </ChatSurface>
+      </AppearanceContext.Provider>
+    </ChatContext.Provider>
   );
 }

@@ -1,9 +1,9 @@
 // Dialogs that nobody needs to read and write messages.
 
+import "#react/styles/extras.css";
 import "../styles/pages.css";
 import "./team/team.css";
 
-export { ApproveDevice, RemoveDevice } from "./settings/device-trust";
 export { AskingBanner } from "./restore/asking-banner";
 export { BackupPage } from "./settings/backup";
 export { BrowseChannels } from "./team/channels";
@@ -17,11 +17,9 @@ export { GetMessages } from "./restore/get-messages";
 export { HandOver } from "./restore/hand-over";
 export { Invitation } from "./team/invitation";
 export { JoinRequestsBar } from "./team/manage";
-export { KeyWarning } from "./conversation/key-warning";
 export { MessageInfo } from "./conversation/message-info";
 export { NewChat } from "./chat-list/new-chat";
 export { OfferBanner } from "./restore/offer-banner";
-export { Request } from "./conversation/request";
 export { Settings } from "./settings/settings";
 export { StorageWarning } from "./restore/storage-warning";
 export { Verify } from "./details/verify";

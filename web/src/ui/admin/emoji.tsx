@@ -1,16 +1,17 @@
 // Uploads, lists and deletes custom emoji.
 
+import { ui } from "../../state/store";
 import { CustomEmoji as EmojiApi } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { failureOf } from "messenger-sdk/chat";
 import { ta } from "../../i18n/admin";
 import { api } from "../../state/api";
-import { loadCustomEmoji } from "../../state/emoji";
-import { CustomEmoji } from "../conversation/custom-emoji";
+import { loadCustomEmoji } from "#react/emoji/custom";
+import { CustomEmoji } from "#react/emoji/custom-emoji";
 import { ask } from "../shared/dialog";
 import { useForm, Wrong } from "../shared/form";
-import { IconButton } from "../shared/icons";
+import { IconButton } from "#react/shared/icons";
 import { Progress, useValue } from "../team/loading";
 import { act } from "./parts";
 
@@ -88,7 +89,7 @@ function NewEmoji({ taken, onAdded }: { taken: readonly string[]; onAdded(): voi
 export function Emoji(): JSX.Element {
   const list = useValue(() => {
     // Updates the pictures here and in the chats.
-    loadCustomEmoji(0);
+    loadCustomEmoji(ui.value.chat, 0);
     return emoji.list();
   });
   const names = list.value?.map(({ name }) => name) ?? [];

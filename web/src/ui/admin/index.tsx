@@ -12,7 +12,7 @@ import { ta } from "../../i18n/admin";
 import { go } from "../../state/route";
 import { connection } from "../../state/store";
 import "../pages";
-import { IconButton } from "../shared/icons";
+import { IconButton } from "#react/shared/icons";
 import { Progress, useValue } from "../team/loading";
 import "./admin.css";
 import { Channels } from "./channels";
@@ -62,7 +62,7 @@ export function AdminPages({ section }: { section: string }): JSX.Element {
   return (
     <section class="admin" aria-label={ta().title}>
       <header class="bar">
-        <IconButton icon="back" class="to-list" label={t().back} onClick={() => go({ page: "list" })} />
+        <IconButton icon="back" className="to-list" label={t().back} onClick={() => go({ page: "list" })} />
         <h2>{ta().title}</h2>
       </header>
       {overview.value != null && <Sections overview={overview.value} section={section} />}

@@ -10,7 +10,7 @@ import { ta } from "../../i18n/admin";
 import { nameOf, say } from "../../state/store";
 import { ask } from "../shared/dialog";
 import { typed, useForm, Wrong } from "../shared/form";
-import { IconButton } from "../shared/icons";
+import { IconButton } from "#react/shared/icons";
 import { ListEnd, usePaged } from "../team/loading";
 import { act, admin, Chips, dateOf, DAY, loadNames, roleOptions, Secret, Select } from "./parts";
 

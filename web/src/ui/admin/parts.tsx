@@ -1,5 +1,6 @@
 // The API client and the controls that the administration pages share.
 
+import { fileSize } from "#react/files/format";
 import { Administration, type ManagedAccount } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
@@ -7,9 +8,9 @@ import { failureOf } from "messenger-sdk/chat";
 import { ta } from "../../i18n/admin";
 import { dateTime } from "../../i18n/team";
 import { api } from "../../state/api";
-import { call, explain, say } from "../../state/store";
-import { copy } from "../conversation/rich-text";
-import { Icon, IconButton } from "../shared/icons";
+import { call, explain, say, ui } from "../../state/store";
+import { copy } from "#react/shared/copy";
+import { Icon, IconButton } from "#react/shared/icons";
 
 export const DAY = 86_400;
 export const admin = new Administration(api);
@@ -41,7 +42,7 @@ export function Secret({ label, value, hint }: { label: string; value: string; h
       <span><label for={id}>{label}</label></span>
       <span class="with-button">
         <input id={id} ref={input} class="input" readOnly value={value} aria-describedby={`${id}-hint`} onFocus={(event) => event.currentTarget.select()} />
-        <IconButton icon="copy" label={`${ta().copy}: ${label}`} onClick={() => void copy(value)} />
+        <IconButton icon="copy" label={`${ta().copy}: ${label}`} onClick={() => void copy(ui.value, value)} />
       </span>
       <span id={`${id}-hint`} class="hint">{hint}</span>
     </div>
@@ -80,3 +81,5 @@ export function SearchField({ label, value, onInput }: { label: string; value: s
 }
 
 export const roleOptions = (): (readonly [ManagedAccount["role"], string])[] => (["user", "moderator", "admin"] as const).map((role) => [role, ta().roles[role]]);
+
+export const size = (bytes: number): string => fileSize(bytes, ui.value.locale);

@@ -4,13 +4,12 @@ import type { AdminOverview, StorageUse } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { language } from "../../i18n";
 import { ta } from "../../i18n/admin";
-import { size } from "../../i18n/files";
 import { tt } from "../../i18n/team";
 import { nameOf } from "../../state/store";
-import { Avatar } from "../shared/avatar";
+import { Avatar } from "#react/shared/avatar";
 import { Progress, useValue } from "../team/loading";
 import { ServerRetention } from "../team/retention";
-import { admin, loadNames } from "./parts";
+import { admin, loadNames, size } from "./parts";
 
 function Use({ use }: { use: StorageUse }): JSX.Element {
   const figures = [

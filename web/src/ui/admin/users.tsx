@@ -5,14 +5,13 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { ta } from "../../i18n/admin";
-import { size } from "../../i18n/files";
 import { me, nameOf, say } from "../../state/store";
-import { Avatar } from "../shared/avatar";
+import { Avatar } from "#react/shared/avatar";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
 import { useForm, Wrong } from "../shared/form";
 import { ListEnd, Progress, usePaged, useSettled, useValue } from "../team/loading";
-import { accountName, act, admin, Chips, dateOf, isBot, roleOptions, SearchField, Secret, Select } from "./parts";
+import { accountName, act, admin, Chips, dateOf, isBot, roleOptions, SearchField, Secret, Select, size } from "./parts";
 
 const RANK: Record<ServerRole, number> = { user: 0, moderator: 1, admin: 2 };
 

@@ -4,7 +4,7 @@ import { signal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import { preference } from "../../state/preferences";
-import { account, call, connection, me } from "../../state/store";
+import { account, chat, connection, me } from "../../state/store";
 import { useLoaded } from "../shared/loaded";
 
 /** The address that awaits its confirmation. */
@@ -17,7 +17,7 @@ export function EmailReminder(): JSX.Element | null {
   const isOnline = connection.value === "online";
   useEffect(() => void (unconfirmedEmail.value = null), [id]);
   useEffect(() => {
-    if (isWanted && isOnline) call("unconfirmedEmail", {}).then((address) => (unconfirmedEmail.value = address), () => undefined);
+    if (isWanted && isOnline) chat.peek().api.get("/v1/auth/email").then(({ email, verified, can_verify }) => (unconfirmedEmail.value = can_verify && !verified ? email : null), () => undefined);
   }, [id, isWanted, isOnline]);
   return isWanted && unconfirmedEmail.value !== null ? <Loaded address={unconfirmedEmail.value} id={id} /> : null;
 }

@@ -6,7 +6,7 @@ import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import type { Kind } from "messenger-sdk/chat";
 import { call } from "../../state/store";
-import { Icon } from "../shared/icons";
+import { Icon } from "#react/shared/icons";
 
 const KINDS: readonly Kind[] = ["e2e", "server"];
 

@@ -9,7 +9,7 @@ import type { Kind } from "messenger-sdk/chat";
 import { go } from "../../state/route";
 import { call, explain } from "../../state/store";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
-import { Icon } from "../shared/icons";
+import { Icon } from "#react/shared/icons";
 import { PeoplePicker } from "../shared/people-picker";
 import { NewChannel } from "../team/channels";
 import { useValue } from "../team/loading";

@@ -5,11 +5,11 @@ import { useEffect, useState } from "preact/hooks";
 import type { Message, Result } from "messenger-sdk/chat";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import { preview } from "../../state/preview";
-import { call, explain, threads, timelineOf } from "../../state/store";
+import { preview } from "#react/text/preview";
+import { call, chat, explain, threads, ui } from "../../state/store";
 import { printable } from "messenger-sdk/text";
 import { Dialog } from "../shared/dialog";
-import { RichText } from "./rich-text";
+import { MessageText } from "#react/message/rich-text";
 
 function Versions({ message }: { message: Message }): JSX.Element {
   const [history, setHistory] = useState<Result<"versions"> | null>(null);
@@ -31,7 +31,7 @@ function Versions({ message }: { message: Message }): JSX.Element {
             <h3 class="quiet small">
               {index === 0 ? td().currentVersion : at === message.at ? td().originalVersion : td().earlierVersion} · <time dateTime={new Date(at).toISOString()}>{when(at)}</time>
             </h3>
-            <div class="content">{text ? <RichText text={text} isReadable={isReadable} /> : <span class="gone">{text === null ? td().versionMissing : td().noText}</span>}</div>
+            <div class="content">{text ? <MessageText text={text} isReadable={isReadable} /> : <span class="gone">{text === null ? td().versionMissing : td().noText}</span>}</div>
             {reason !== null && <p class="quiet small">{td().reasonLabel} <bdi>{printable(reason)}</bdi></p>}
           </li>
         ))}
@@ -43,7 +43,7 @@ function Versions({ message }: { message: Message }): JSX.Element {
 
 export function EditHistory({ message: opened }: { message: Message }): JSX.Element {
   // The message may be edited or deleted while the dialog is open.
-  const message = timelineOf(opened.thread).value.messages.find(({ id }) => id === opened.id) ?? opened;
+  const message = chat.value.timeline(opened.thread).value.messages.find(({ id }) => id === opened.id) ?? opened;
   const isGone = message.content === "deleted" || message.content === "expired";
-  return <Dialog title={t().editHistory}>{isGone ? <p class="quiet">{preview(message)}</p> : <Versions key={message.edited} message={message} />}</Dialog>;
+  return <Dialog title={t().editHistory}>{isGone ? <p class="quiet">{preview(ui.value, message)}</p> : <Versions key={message.edited} message={message} />}</Dialog>;
 }

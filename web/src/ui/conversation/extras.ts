@@ -2,7 +2,7 @@
 
 import { dialogs, route } from "../../state/route";
 import { account, explain, say } from "../../state/store";
-import { isComposing } from "../shared/keys";
+import { hasCommand, isComposing } from "#react/shared/keys";
 
 type Extras = typeof import("./on-demand");
 
@@ -13,14 +13,7 @@ export function withExtras(use: (extras: Extras) => void): void {
 }
 
 export function openGallery(thread: string): void {
-  import("../files").then((files) => files.openGallery(thread), (error: unknown) => say(explain(error)));
-}
-
-export const IS_APPLE = /Mac|iPhone|iPad/.test(navigator.userAgent);
-
-/** Whether Command is held on an Apple device, or Control on another. AltGr is reported as Control and Alt on Windows. */
-export function hasCommand(event: KeyboardEvent): boolean {
-  return (IS_APPLE ? event.metaKey : event.ctrlKey) && !event.altKey;
+  import("./gallery").then((gallery) => gallery.openGallery(thread), (error: unknown) => say(explain(error)));
 }
 
 export type Shortcut = "switcher" | "help" | "search" | "unread" | "previous" | "next" | "previousUnread" | "nextUnread";

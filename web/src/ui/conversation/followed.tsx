@@ -5,12 +5,12 @@ import { useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { tm } from "../../i18n/messaging";
 import type { Followed } from "messenger-sdk/chat";
-import { preview } from "../../state/preview";
+import { preview } from "#react/text/preview";
 import { go } from "../../state/route";
-import { nameOf, threads } from "../../state/store";
+import { nameOf, threads, ui } from "../../state/store";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
-import { Icon } from "../shared/icons";
-import { useReferenced } from "./referenced";
+import { Icon } from "#react/shared/icons";
+import { useReferenced } from "#react/message/referenced";
 
 /** Each entry may have to request its root. */
 const PAGE = 20;
@@ -26,7 +26,7 @@ function Entry({ thread, root, state }: { thread: string; root: string; state: F
       <Icon name="thread" />
       <span class="lines">
         {message && <bdi class="clip name">{nameOf(message.sender)}</bdi>}
-        <span class="clip quiet small" dir="auto">{message ? preview(message) : message === null ? t().unavailable : t().loading}</span>
+        <span class="clip quiet small" dir="auto">{message ? preview(ui.value, message) : message === null ? t().unavailable : t().loading}</span>
       </span>
       {state.unread > 0 && <span class="count"><span aria-hidden="true">{state.mentions > 0 && "@ "}{state.unread}</span><span class="sr">{t().unreadReplies(state.unread)}</span></span>}
     </button>

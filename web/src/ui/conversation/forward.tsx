@@ -7,13 +7,13 @@ import { t } from "../../i18n";
 import { tm } from "../../i18n/messaging";
 import type { Message } from "messenger-sdk/chat";
 import { dialogs } from "../../state/route";
-import { call, explain, say, sorted, threads, titleOf } from "../../state/store";
+import { call, explain, say, sorted, threads, titleOf, ui } from "../../state/store";
 import { fit } from "messenger-sdk/text";
-import { ThreadAvatar } from "../shared/avatar";
+import { ThreadAvatar } from "#react/shared/avatar";
 import { closeDialog, Dialog, openDialog } from "../shared/dialog";
-import { Icon } from "../shared/icons";
-import { KindMark } from "../shared/kind";
-import { whyClosed } from "./closed";
+import { Icon } from "#react/shared/icons";
+import { KindMark } from "#react/shared/kind";
+import { whyClosed } from "#react/composer/closed";
 
 const CHATS_MAX = 10;
 const LISTED = 50;
@@ -29,7 +29,7 @@ function Forward({ messages, onDone }: { messages: readonly Message[]; onDone: (
   useEffect(() => void (matchMedia("(hover: hover)").matches && input.current?.focus()), []);
 
   const isReadable = (thread: string): boolean => threads.value.get(thread)?.readable === true;
-  const matches = sorted.value.filter((thread) => whyClosed(thread) === null && fit(titleOf(thread), query) > 0).slice(0, LISTED);
+  const matches = sorted.value.filter((thread) => whyClosed(ui.value, thread) === null && fit(titleOf(thread), query) > 0).slice(0, LISTED);
   const toggle = (id: string): void => {
     const next = chosen.includes(id) ? chosen.filter((other) => other !== id) : [...chosen, id];
     setWrong(next.length > CHATS_MAX ? tm().chatLimit(CHATS_MAX) : "");

@@ -6,9 +6,9 @@ import type { Message, ReactionInfo, RecipientInfo } from "messenger-sdk/chat";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { call, explain, nameOf } from "../../state/store";
-import { Avatar } from "../shared/avatar";
+import { Avatar } from "#react/shared/avatar";
 import { Dialog } from "../shared/dialog";
-import { Emoji } from "./rich-text";
+import { Emoji } from "#react/message/rich-text";
 
 function Reactions({ message }: { message: Message }): JSX.Element {
   // The device knows who reacted, and the server adds the times.

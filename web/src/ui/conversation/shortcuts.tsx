@@ -1,6 +1,6 @@
 // What the keyboard shortcuts do, the quick switcher, and the dialog that lists them.
 
-import "../../styles/commands.css";
+import { isApple } from "#react/shared/keys";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
@@ -9,12 +9,12 @@ import type { Thread } from "messenger-sdk/chat";
 import { dialogs, go, route } from "../../state/route";
 import { attempt, isUnread, partner, people, sorted, titleOf } from "../../state/store";
 import { fit } from "messenger-sdk/text";
-import { ThreadAvatar } from "../shared/avatar";
+import { ThreadAvatar } from "#react/shared/avatar";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
-import { Icon } from "../shared/icons";
-import { KindMark } from "../shared/kind";
-import { IS_APPLE, type Shortcut } from "./extras";
-import { useListbox } from "./listbox";
+import { Icon } from "#react/shared/icons";
+import { KindMark } from "#react/shared/kind";
+import type { Shortcut } from "./extras";
+import { useListbox } from "#react/composer/listbox";
 
 const LIST = "switcher";
 const LISTED = 20;
@@ -68,7 +68,7 @@ function Switcher(): JSX.Element {
 
 function Help(): JSX.Element {
   const words = tm().shortcuts;
-  const [command, alt, shift] = IS_APPLE ? ["⌘", "⌥", "⇧"] : [tm().control, "Alt", tm().shift];
+  const [command, alt, shift] = isApple() ? ["⌘", "⌥", "⇧"] : [tm().control, "Alt", tm().shift];
   const sections: [title: string, rows: [action: string, ...keys: string[]][]][] = [
     [words.navigation, [[words.switcher, command, "K"], [words.adjacent, alt, "↑ ↓"], [words.adjacentUnread, alt, shift, "↑ ↓"], [words.search, command, shift, "F"], [words.unread, alt, shift, "U"], [words.close, "Esc"], [words.help, command, "/"]]],
     [words.writing, [[words.bold, command, "B"], [words.italic, command, "I"], [words.struck, command, shift, "X"], [words.newLine, shift, "Enter"], [words.toMessages, "↑"]]],

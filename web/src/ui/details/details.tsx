@@ -7,14 +7,14 @@ import { td } from "../../i18n/dialogs";
 import { tt } from "../../i18n/team";
 import { may, type Thread } from "messenger-sdk/chat";
 import { go } from "../../state/route";
-import { attempt, call, explain, isBlocked, isMuted, me, partner, people, say, threads, titleOf } from "../../state/store";
+import { attempt, call, explain, isBlocked, isMuted, me, partner, people, say, threads, titleOf, ui } from "../../state/store";
 import { openGallery } from "../conversation/extras";
-import { initials, ThreadAvatar } from "../shared/avatar";
+import { initials, ThreadAvatar } from "#react/shared/avatar";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog, openMenu } from "../shared/dialog";
 import { Choices } from "../shared/entries";
-import { Icon, type IconName } from "../shared/icons";
+import { Icon, type IconName } from "#react/shared/icons";
 import { explainPicture, PictureField, type Choice } from "../shared/picture-field";
-import { muteItems } from "../shared/thread-actions";
+import { muteItems } from "#react/list/actions";
 import { Manage } from "../team/manage";
 import { isAdminOf, Members } from "../team/members";
 import { RetentionEntry } from "../team/retention";
@@ -132,7 +132,7 @@ export function Details({ id }: { id: string }): JSX.Element | null {
       <ul class="entries">
         {thread.group && !thread.left && may(thread, me.value?.id, "edit_details") && <Action icon="edit" label={t().edit} run={() => openDialog(<Rename thread={thread} />)} />}
         <Action icon="photo" label={t().media} run={() => openGallery(id)} />
-        {!thread.left && <Action icon={isMuted(thread) ? "muted" : "bell"} label={isMuted(thread) ? t().muted : t().mute} run={(event) => openMenu(event, muteItems(thread))} />}
+        {!thread.left && <Action icon={isMuted(thread) ? "muted" : "bell"} label={isMuted(thread) ? t().muted : t().mute} run={(event) => openMenu(event, muteItems(ui.value, thread))} />}
         <Action icon="star" label={thread.favourite ? t().unfavourite : t().favourite} run={change({ favourite: !thread.favourite })} />
         <Action icon="archive" label={thread.archived ? t().unarchive : t().archive} run={change({ archived: !thread.archived })} />
         {!thread.left && <Action icon="timer" label={td().disappearing} value={thread.ttl === 0 ? t().off : duration(thread.ttl)} run={() => openDialog(<Disappearing thread={thread} />)} />}

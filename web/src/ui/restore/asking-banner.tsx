@@ -1,20 +1,16 @@
 // Another device's request for this device's messages, and the names of devices.
 
+import { deviceName } from "#react/security/device-warning";
 import { signal } from "@preact/signals";
 import type { JSX } from "preact";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import type { AskingDevice } from "messenger-sdk/chat";
-import { asking, unverified } from "../../state/store";
+import { asking, unverified, ui } from "../../state/store";
 import { openPage } from "../open-page";
-import { Icon, IconButton } from "../shared/icons";
+import { Icon, IconButton } from "#react/shared/icons";
 
-/** What to call a device, if it says what it is. */
-export function deviceName({ type, platform }: AskingDevice): string | null {
-  return type !== null && platform !== null && platform !== "" ? td().browserOn(type, platform) : (type ?? platform);
-}
-
-export const deviceLabel = (device: AskingDevice): string => deviceName(device) ?? td().otherDevice;
+export const deviceLabel = (device: AskingDevice): string => deviceName(ui.value, device) ?? td().otherDevice;
 
 /** Devices whose question was closed in this tab. */
 const ignored = signal<readonly string[]>([]);

@@ -8,7 +8,7 @@ import { td } from "../../i18n/dialogs";
 import { call, explain } from "../../state/store";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { typed, useForm, Wrong } from "../shared/form";
-import { Icon, type IconName } from "../shared/icons";
+import { Icon, type IconName } from "#react/shared/icons";
 import { Code } from "../shared/qr";
 
 /** Before the digits in a QR code, so that it is told apart from others. */

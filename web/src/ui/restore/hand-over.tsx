@@ -9,7 +9,7 @@ import { asking, call } from "../../state/store";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { useForm, Wrong } from "../shared/form";
 import { LINK_PREFIX } from "./get-messages";
-import { Icon } from "../shared/icons";
+import { Icon } from "#react/shared/icons";
 import { deviceLabel } from "./asking-banner";
 import { canScan, Scanner } from "../shared/qr";
 

@@ -6,7 +6,7 @@ import { td } from "../../i18n/dialogs";
 import type { Offer } from "messenger-sdk/chat";
 import { attempt } from "../../state/store";
 import { openPage } from "../open-page";
-import { Icon, IconButton } from "../shared/icons";
+import { Icon, IconButton } from "#react/shared/icons";
 
 export function OfferBanner({ offered }: { offered: Exclude<Offer, "new" | null> }): JSX.Element {
   return (

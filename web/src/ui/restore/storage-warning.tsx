@@ -6,7 +6,7 @@ import { td } from "../../i18n/dialogs";
 import { preference } from "../../state/preferences";
 import type { durability } from "../../state/store";
 import { openPage } from "../open-page";
-import { Icon, IconButton } from "../shared/icons";
+import { Icon, IconButton } from "#react/shared/icons";
 
 export function StorageWarning({ kind }: { kind: Exclude<typeof durability.value, "durable"> }): JSX.Element {
   const isStored = kind === "evictable" || kind === "private";

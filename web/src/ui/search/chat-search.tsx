@@ -6,7 +6,7 @@ import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { threads } from "../../state/store";
 import { Dialog } from "../shared/dialog";
-import { Icon } from "../shared/icons";
+import { Icon } from "#react/shared/icons";
 import { Hits, useSearch } from "./messages";
 
 function Results({ text, thread }: { text: string; thread: string }): JSX.Element {

@@ -7,7 +7,7 @@ import { td } from "../../i18n/dialogs";
 import type { FoundPerson, Thread } from "messenger-sdk/chat";
 import { call, partner } from "../../state/store";
 import { writeTo } from "../chat-list/write-to";
-import { Avatar } from "../shared/avatar";
+import { Avatar } from "#react/shared/avatar";
 import { ChannelRow, useFoundChannels } from "../team/channels";
 import { Hits, TYPING_MS, useSearch } from "./messages";
 

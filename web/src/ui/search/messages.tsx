@@ -5,15 +5,15 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import { CallError, type Hit } from "messenger-sdk/chat";
 import { moment, t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import { preview } from "../../state/preview";
+import { preview } from "#react/text/preview";
 import { go } from "../../state/route";
 import { MessageSearch, type Results } from "../../state/search";
-import { call, changedMessages, connection, me, nameOf, threads, titleOf } from "../../state/store";
+import { call, chat, connection, me, nameOf, threads, titleOf, ui } from "../../state/store";
 import { excerptOf } from "messenger-sdk/text";
-import { Avatar, ThreadAvatar } from "../shared/avatar";
+import { Avatar, ThreadAvatar } from "#react/shared/avatar";
 import { closeDialogs } from "../shared/dialog";
-import { Icon } from "../shared/icons";
-import { KindMark } from "../shared/kind";
+import { Icon } from "#react/shared/icons";
+import { KindMark } from "#react/shared/kind";
 
 /** The pause in typing after which a search starts. */
 export const TYPING_MS = 200;
@@ -29,7 +29,7 @@ export interface Search extends Results {
 /** Searches all conversations, or only `thread`. */
 export function useSearch(query: string, thread: string | null): Search {
   const [attempt, setAttempt] = useState(0);
-  const isOffline = connection.value === "offline";
+  const isOffline = connection.value !== "online" && connection.value !== "connecting";
   const { search, stop } = useMemo(() => {
     let isOver = false;
     const search = new MessageSearch({
@@ -48,7 +48,7 @@ export function useSearch(query: string, thread: string | null): Search {
   }, [query, thread, isOffline, attempt]);
   useEffect(() => {
     const timer = setTimeout(() => void search.next(), TYPING_MS);
-    const unsubscribe = changedMessages.subscribe((messages) => search.update(messages));
+    const unsubscribe = chat.peek().onMessages((messages) => search.update(messages));
     return () => {
       unsubscribe();
       stop();
@@ -61,7 +61,7 @@ export function useSearch(query: string, thread: string | null): Search {
 }
 
 function excerpt({ message, highlights }: Hit): ComponentChildren {
-  if (highlights.length === 0) return preview(message);
+  if (highlights.length === 0) return preview(ui.value, message);
   return excerptOf(message.text, highlights).map(({ text, isMatch }, index) => (isMatch ? <mark key={index}>{text}</mark> : text));
 }
 

@@ -10,8 +10,8 @@ import { ask, closeDialog, Dialog, openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
 import { useForm, Wrong } from "../shared/form";
 import { GetMessages } from "../restore/get-messages";
-import { Icon } from "../shared/icons";
-import { saveFile } from "../shared/save-file";
+import { Icon } from "#react/shared/icons";
+import { saveFile } from "#react/shared/save-file";
 
 /** Between two looks how far the first backup is. */
 const PAUSE_MS = 1_000;

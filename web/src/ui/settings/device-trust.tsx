@@ -1,50 +1,14 @@
-// Dialogs that decide which devices the account trusts: removing or approving a device, and the account key.
+// The account key's state, and the ways to change it.
 
+import { Confirm } from "#react/security/device-trust";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { call, explain, say } from "../../state/store";
 import { GetMessages } from "../restore/get-messages";
-import { closeDialog, Dialog, openDialog } from "../shared/dialog";
+import { openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
-import { useForm, Wrong } from "../shared/form";
-import { Icon } from "../shared/icons";
-
-interface ConfirmProps {
-  title: string;
-  hints: readonly string[];
-  action: string;
-  run(): Promise<unknown>;
-}
-
-/** A confirmation that stays open until its action has succeeded, so that a failure cannot be missed. */
-function Confirm({ title, hints, action, run }: ConfirmProps): JSX.Element {
-  const form = useForm(async () => {
-    await run();
-    closeDialog();
-  });
-  return (
-    <Dialog title={title}>
-      <form class="stack" onSubmit={form.submit}>
-        {hints.map((hint) => <p key={hint}>{hint}</p>)}
-        <Wrong form={form} />
-        <div class="row">
-          <button type="button" class="button grow" disabled={form.busy} onClick={closeDialog}>{t().cancel}</button>
-          <button class="button danger grow" disabled={form.busy}>{action}</button>
-        </div>
-      </form>
-    </Dialog>
-  );
-}
-
-export function RemoveDevice({ device, name }: { device: string; name: string }): JSX.Element {
-  return <Confirm title={td().removeDeviceAsk} hints={td().removeDeviceHints(name)} action={td().unverified.remove} run={() => call("removeDevice", { device })} />;
-}
-
-export function ApproveDevice({ device, name }: { device: string; name: string }): JSX.Element {
-  return <Confirm title={td().approveDeviceAsk} hints={td().approveDeviceHints(name)} action={td().approveDevice} run={() => call("approveDevice", { device })} />;
-}
+import { Icon } from "#react/shared/icons";
 
 /** Shows whether this device has the account key, and offers to link the device or to reset the key. */
 export function AccountKey(): JSX.Element {

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { td } from "../../i18n/dialogs";
 import { preference } from "../../state/preferences";
 import { openDialog } from "../shared/dialog";
-import { Icon, IconButton } from "../shared/icons";
+import { Icon, IconButton } from "#react/shared/icons";
 import { Email } from "./account";
 
 /** `id` names the reminder among the dismissed ones. */

@@ -6,7 +6,7 @@ import { useEffect, useState } from "preact/hooks";
 import { td } from "../../i18n/dialogs";
 import { isWoken, wanted } from "../../state/notifications";
 import { preference } from "../../state/preferences";
-import { call, explain, say } from "../../state/store";
+import { call, chat, explain, say } from "../../state/store";
 import { Dialog } from "../shared/dialog";
 import { Choices, Switch } from "../shared/entries";
 
@@ -55,7 +55,7 @@ function Wishes(): JSX.Element | null {
   const [wishes, setWishes] = useState<NotificationPreferences | null>(null);
   const [wrong, setWrong] = useState("");
   useEffect(() => {
-    call("wanted", {}).then((stored) => setWishes((wanted.value = stored)), (error: unknown) => setWrong(explain(error)));
+    chat.peek().api.get("/v1/notifications/preferences").then((stored) => setWishes((wanted.value = stored)), (error: unknown) => setWrong(explain(error)));
   }, []);
   if (wishes === null) return wrong === "" ? null : <p class="wrong" role="alert">{wrong}</p>;
   const change = (next: Partial<NotificationPreferences>): void => {

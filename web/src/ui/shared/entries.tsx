@@ -1,7 +1,7 @@
 // Parts of the pages in dialogs: what leads to the next one, choices and switches.
 
 import type { ComponentChildren, JSX } from "preact";
-import { Icon, type IconName } from "./icons";
+import { Icon, type IconName } from "#react/shared/icons";
 
 export function Entry({ icon, label, value = "", open, danger = false }: { icon: IconName; label: string; value?: string; open(): void; danger?: boolean }): JSX.Element {
   return (

@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { failureOf } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { explain } from "../../state/store";
-import { IconButton } from "./icons";
+import { IconButton } from "#react/shared/icons";
 
 /** What was typed into a field of a form; empty, if there is none. */
 export function typed(form: FormData, name: string): string {

@@ -6,8 +6,8 @@ import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import type { FoundPerson, Person } from "messenger-sdk/chat";
 import { call, explain, me, nameOf, partner, people, sorted } from "../../state/store";
-import { Avatar } from "./avatar";
-import { Icon } from "./icons";
+import { Avatar } from "#react/shared/avatar";
+import { Icon } from "#react/shared/icons";
 
 interface Props {
   /** Several may be chosen. */

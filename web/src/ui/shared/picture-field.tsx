@@ -3,12 +3,13 @@
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { dataUrl, failureOf, isClear, square, withImage } from "messenger-sdk/chat";
-import { fileSentence, words } from "../../i18n/files";
-import { explain } from "../../state/store";
+import { fileSentence } from "#react/files/format";
+import { td } from "../../i18n/dialogs";
+import { explain, ui } from "../../state/store";
 import { printable } from "messenger-sdk/text";
-import { Face } from "./avatar";
-import { Icon } from "./icons";
-import { pickFiles } from "./pick-files";
+import { Face } from "#react/shared/avatar";
+import { Icon } from "#react/shared/icons";
+import { pickFiles } from "#react/shared/pick-files";
 
 /** Pixels of a side at most. */
 const SIDE = 640;
@@ -18,7 +19,7 @@ export type Choice = { blob: Blob; url: string } | null | undefined;
 
 /** Why a picture was not saved. */
 export function explainPicture(error: unknown): string {
-  return fileSentence(failureOf(error).code) ?? explain(error);
+  return fileSentence(ui.value, failureOf(error).code) ?? explain(error);
 }
 
 async function cut(file: File): Promise<Choice> {
@@ -52,7 +53,7 @@ export function PictureField({ id, letters, picture, choice, onChoose, onBusy }:
     };
     setWrong("");
     onBusy(true);
-    cut(file).then((made) => end(() => onChoose(made)), () => end(() => setWrong(words().noPicture(printable(file.name)))));
+    cut(file).then((made) => end(() => onChoose(made)), () => end(() => setWrong(td().noPicture(printable(file.name)))));
   };
   const shown = choice === undefined ? picture : (choice?.url ?? null);
   return (
@@ -61,7 +62,7 @@ export function PictureField({ id, letters, picture, choice, onChoose, onBusy }:
       <div class="row">
         <button ref={button} type="button" class="button" onClick={() => pickFiles({ accept: "image/*" }, take)}>
           <Icon name="photo" size={18} />
-          {words().choosePicture}
+          {td().choosePicture}
         </button>
         {shown !== null && (
           <button
@@ -75,7 +76,7 @@ export function PictureField({ id, letters, picture, choice, onChoose, onBusy }:
               button.current?.focus();
             }}
           >
-            {words().removePicture}
+            {td().removePicture}
           </button>
         )}
       </div>

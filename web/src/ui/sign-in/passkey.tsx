@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { t2 } from "../../i18n/two-factor";
 import { enter } from "../../state/enter";
 import { useForm, Wrong } from "../shared/form";
-import { Icon } from "../shared/icons";
+import { Icon } from "#react/shared/icons";
 import { beginWithPasskey } from "../two-factor/sign-in";
 
 export function PasskeyButton(): JSX.Element {

@@ -11,11 +11,11 @@ import { moment, t } from "../../i18n";
 import { tt } from "../../i18n/team";
 import { go } from "../../state/route";
 import { nameOf, threads } from "../../state/store";
-import { RichText } from "../conversation/rich-text";
-import { Avatar, Face } from "../shared/avatar";
+import { MessageText } from "#react/message/rich-text";
+import { Avatar, Face } from "#react/shared/avatar";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { typed, useForm, Wrong } from "../shared/form";
-import { Icon } from "../shared/icons";
+import { Icon } from "#react/shared/icons";
 import { ListEnd, Progress, usePaged, useSettled, useValue } from "./loading";
 import { channels, type ChannelEntry, type Visibility } from "./requests";
 
@@ -62,7 +62,7 @@ function PreviewedMessage({ message }: { message: Message }): JSX.Element {
       <Avatar id={message.sender_id} name={name} size="s" />
       <div class="lines">
         <span class="row"><bdi class="clip name small">{name}</bdi><time class="quiet small">{moment(Date.parse(message.created_at))}</time></span>
-        <div class="content" dir="auto"><RichText text={message.content ?? ""} isReadable /></div>
+        <div class="content" dir="auto"><MessageText text={message.content ?? ""} isReadable /></div>
         {files > 0 && <span class="seal small"><Icon name="clip" size={15} />{tt().filesAfterJoining(files)}</span>}
       </div>
     </li>

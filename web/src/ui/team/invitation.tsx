@@ -11,9 +11,9 @@ import { tt } from "../../i18n/team";
 import { dismissInvite } from "../../state/invite";
 import { go } from "../../state/route";
 import { me, nameOf, threads } from "../../state/store";
-import { Face, initials } from "../shared/avatar";
+import { Face, initials } from "#react/shared/avatar";
 import { useForm, Wrong } from "../shared/form";
-import { Icon } from "../shared/icons";
+import { Icon } from "#react/shared/icons";
 import { Progress, useValue } from "./loading";
 import { invites, joinRequests, type InvitePreview } from "./requests";
 

@@ -10,12 +10,12 @@ import { duration, t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { dateTime, tt } from "../../i18n/team";
 import type { Thread } from "messenger-sdk/chat";
-import { nameOf } from "../../state/store";
-import { copy } from "../conversation/rich-text";
+import { nameOf, ui } from "../../state/store";
+import { copy } from "#react/shared/copy";
 import { ask, Dialog } from "../shared/dialog";
 import { Switch } from "../shared/entries";
 import { typed, useForm, Wrong } from "../shared/form";
-import { IconButton } from "../shared/icons";
+import { IconButton } from "#react/shared/icons";
 import { Code } from "../shared/qr";
 import { ListEnd, perform, usePaged, useThreadChanges } from "./loading";
 import { invites, type Invite } from "./requests";
@@ -70,7 +70,7 @@ function CreatedLink({ code, onDone }: { code: string; onDone(): void }): JSX.El
         <span><label for="invite-link">{tt().inviteLink}</label></span>
         <span class="with-button">
           <input id="invite-link" class="input" readOnly value={url} aria-describedby="invite-link-hint" ref={focusOnce} onFocus={(event) => event.currentTarget.select()} />
-          <IconButton icon="copy" label={tt().copyLink} onClick={() => void copy(url)} />
+          <IconButton icon="copy" label={tt().copyLink} onClick={() => void copy(ui.value, url)} />
         </span>
         <span id="invite-link-hint" class="hint">{tt().linkOnce}</span>
       </div>

@@ -9,7 +9,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { failureOf } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { tt } from "../../i18n/team";
-import { explain, say, threadEvents } from "../../state/store";
+import { chat, explain, say } from "../../state/store";
 import type { Page } from "./requests";
 
 /** A busy channel reports many joins. They cause at most one reload in this time. */
@@ -91,9 +91,8 @@ export function useThreadChanges(thread: string, reload: () => void): void {
   latest.current = reload;
   useEffect(() => {
     let timer = 0;
-    const earlier = threadEvents.peek();
-    const unsubscribe = threadEvents.subscribe((changed) => {
-      if (changed === earlier || !changed.includes(thread)) return;
+    const unsubscribe = chat.peek().onChanges((changes) => {
+      if (!changes.some((change) => change.t === "event" && change.thread === thread)) return;
       timer ||= window.setTimeout(() => {
         timer = 0;
         latest.current();

@@ -11,10 +11,10 @@ import { tt } from "../../i18n/team";
 import { may, type Action, type Thread } from "messenger-sdk/chat";
 import { dialogs } from "../../state/route";
 import { nameOf, people, threads } from "../../state/store";
-import { Avatar } from "../shared/avatar";
+import { Avatar } from "#react/shared/avatar";
 import { ask, Dialog, openDialog } from "../shared/dialog";
 import { Entry, Switch } from "../shared/entries";
-import { Icon, IconButton } from "../shared/icons";
+import { Icon, IconButton } from "#react/shared/icons";
 import { ListEnd, perform, usePaged, useThreadChanges, type Paged } from "./loading";
 import { bans, channels, joinRequests, members, type UserRecord } from "./requests";
 

@@ -10,7 +10,7 @@ import { t } from "../../i18n";
 import { dateTime, tt } from "../../i18n/team";
 import { nameOf } from "../../state/store";
 import { Dialog, openDialog } from "../shared/dialog";
-import { saveFile } from "../shared/save-file";
+import { saveFile } from "#react/shared/save-file";
 import { ListEnd, perform, usePaged } from "./loading";
 import { holds } from "./requests";
 

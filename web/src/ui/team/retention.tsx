@@ -13,7 +13,7 @@ import { nameOf, say } from "../../state/store";
 import { ask, Dialog, openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
 import { typed, useForm, Wrong } from "../shared/form";
-import { Icon } from "../shared/icons";
+import { Icon } from "#react/shared/icons";
 import { ListEnd, perform, Progress, usePaged, useThreadChanges, useValue } from "./loading";
 import { isAdminOf } from "./members";
 import { PreservedLink } from "./preserved";

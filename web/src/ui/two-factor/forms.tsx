@@ -9,9 +9,9 @@ import { t2 } from "../../i18n/two-factor";
 import { device } from "../../state/sign-in";
 import { explain, say } from "../../state/store";
 import { typed, useForm, Wrong, type Form } from "../shared/form";
-import { Icon } from "../shared/icons";
+import { Icon } from "#react/shared/icons";
 import { Code } from "../shared/qr";
-import { saveFile } from "../shared/save-file";
+import { saveFile } from "#react/shared/save-file";
 import "./two-factor.css";
 
 export interface AnswerProps {

@@ -13,7 +13,7 @@ import { explain, say } from "../../state/store";
 import { ask, closeDialog, Dialog, openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
 import { PasswordField, typed, useForm, Wrong } from "../shared/form";
-import { Icon, IconButton } from "../shared/icons";
+import { Icon, IconButton } from "#react/shared/icons";
 import { Prove, RecoveryCodes, SetUpApp, SetUpPasskey } from "./forms";
 
 /** A confirmation is valid for ten minutes. It is reused for half of that, which leaves time to finish a setup. */

@@ -1,0 +1,6 @@
+// The modules that are loaded on demand.
+
+import type { Lazy } from "./shared/lazy.js";
+
+export const filesChunk: Lazy<typeof import("./files/index.js")> = { load: () => import("./files/index.js") };
+export const extrasChunk: Lazy<typeof import("./extras.js")> = { load: () => import("./extras.js") };

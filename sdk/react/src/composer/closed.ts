@@ -1,0 +1,15 @@
+// Why the user cannot write in a conversation.
+
+import { may, type Thread } from "messenger-sdk/chat";
+import type { Ui } from "../shared/context.js";
+
+/** Returns the reason to display, or null if the user can write. It is empty for a message request, which has its own prompt. */
+export function whyClosed(ui: Ui, thread: Thread): string | null {
+  const { chat, t, me, partner, titleOf, isBlocked } = ui;
+  if (thread.left) return thread.channel ? t.leftChannel : t.leftGroup;
+  if (chat.people.peek().get(partner(thread) ?? "")?.deleted) return `${t.errors.user_deleted} ${t.cannotReply}`;
+  if (thread.state !== "accepted") return "";
+  if (isBlocked(thread)) return t.youBlocked(titleOf(thread));
+  if (thread.channel?.archived) return t.channelReadOnly;
+  return may(thread, me, "post") ? null : t.adminsPost;
+}

@@ -1,0 +1,337 @@
+// Where messages are written.
+
+import { mentionsOf } from "messenger-sdk";
+import { may, rejectionOf, type FileToSend, type Message } from "messenger-sdk/chat";
+import { fromTyped, toTyped, type Labels } from "messenger-sdk/text";
+import type * as React from "react";
+import { useEffect, useId, useLayoutEffect, useRef, useState } from "react";
+import { extrasChunk, filesChunk } from "../chunks.js";
+import { guardUnload, paneOf, panesOf, stepFocus, useComposerMode } from "../conversation/pane.js";
+import { pickEmoji } from "../emoji/pick-emoji.js";
+import { useStore } from "../hooks/store.js";
+import { Attachments } from "../message/attachments.js";
+import { isClosed, useUi } from "../shared/context.js";
+import { focus, hasMouse } from "../shared/dom.js";
+import { Icon, IconButton } from "../shared/icons.js";
+import { hasCommand, isComposing, nativeOf } from "../shared/keys.js";
+import { useLazy, withLazy } from "../shared/lazy.js";
+import type { MenuEvent } from "../shared/overlays.js";
+import { replaceable } from "../shared/parts.js";
+import { preview } from "../text/preview.js";
+import { useDrop } from "./drop.js";
+import { useText } from "./text.js";
+
+/** What a message may hold, encrypted and encoded. */
+const BYTES_MAX = 45_000;
+const READABLE_BYTES_MAX = 65_536;
+const REASON_MAX = 256;
+
+export interface ComposerOptions {
+  /** Sends replies under this message. */
+  root?: string | undefined;
+  /** Focuses the field when it is mounted, except on a touch screen. */
+  autoFocus?: boolean | undefined;
+  hidden?: boolean | undefined;
+  /** Called after the user has declined a message request. */
+  onDeclined?: (() => void) | undefined;
+}
+
+/** The delimiters that a formatting shortcut puts around the selection. */
+function delimiterOf(event: React.KeyboardEvent): string | undefined {
+  const delimiters: Record<string, string> = event.shiftKey ? { x: "~~" } : { b: "**", i: "_" };
+  return hasCommand(event) ? delimiters[event.key.toLowerCase()] : undefined;
+}
+
+export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function ComposerForm({ thread, root, hidden, autoFocus }) {
+  const ui = useUi();
+  const { chat, t, fullPage, me, nameOf, titleOf, explain, fail, say, duration } = ui;
+  const [pane] = useState(() => paneOf(chat, thread.id, root));
+  const [mode, onMode] = useComposerMode(thread.id, root);
+  // `text` is the message as it is sent, and `typed` is what the field displays.
+  const { text, setText, currentDraft, clearDraft, restoreDraft } = useText(thread, root, pane, mode);
+  const [labels] = useState<Labels>(() => new Map());
+  const typed = toTyped(text, labels);
+  const [why, setWhy] = useState("");
+  const input = useRef<HTMLTextAreaElement>(null);
+  const kindId = useId();
+  const isEdit = mode?.kind === "edit";
+  const isCommand = thread.readable && !isEdit && text.startsWith("/");
+  const extras = useLazy(extrasChunk, isCommand || typed.includes("@"));
+
+  useLayoutEffect(() => {
+    const field = (pane.field = input.current);
+    return () => void (pane.field === field && (pane.field = null));
+  }, []);
+  useEffect(() => void ((autoFocus ?? fullPage) && hasMouse() && focus(input.current)), []);
+  useLayoutEffect(() => {
+    if (mode === null) return;
+    setWhy(mode.reason ?? "");
+    focus(input.current);
+  }, [mode]);
+
+  // As tall as its text, where the browser does not do it.
+  useLayoutEffect(() => {
+    const element = input.current;
+    if (element === null || CSS.supports("field-sizing", "content")) return;
+    element.style.height = "auto";
+    element.style.height = `${element.scrollHeight}px`;
+  }, [text]);
+
+  const reportTyping = (stop: boolean): void =>
+    void (root === undefined && chat.call("typing", { thread: thread.id, stop }).catch(() => undefined));
+
+  const type = (value: string): void => {
+    setText(fromTyped(value, labels));
+    if (!isEdit) reportTyping(value === "");
+  };
+
+  const leaveMode = (): void => {
+    onMode(null);
+    focus(input.current);
+  };
+
+  const hasFiles = useStore(pane.chosen).length > 0 && !isEdit;
+  const isRecording = useStore(pane.recording) !== null;
+  // Only that module chooses files and starts recordings, so it is loaded if there are any.
+  const { loaded } = filesChunk;
+  const choose = (files: File[], folders: string[] = []): void => {
+    if (files.length + folders.length > 0) withLazy(filesChunk, (loaded) => loaded.choose(ui, pane, files, false, folders), fail);
+    focus(input.current);
+  };
+  const isDropping = useDrop(pane, choose);
+
+  /** The menu is positioned from a click event, so the click is repeated once its code is loaded. */
+  const attach = (event: MenuEvent): void => {
+    const button = event.currentTarget as HTMLElement;
+    if (filesChunk.loaded) filesChunk.loaded.openAttachMenu(ui, event, pane);
+    else withLazy(filesChunk, () => button.click(), fail);
+  };
+
+  const post = (said: string, files: FileToSend[]): void => {
+    if (pane.isDiscarded) return;
+    onMode(null);
+    // Until the files are stored and typed usernames are looked up, a reload would lose the message.
+    const release = files.length > 0 || said.includes("@") ? guardUnload() : undefined;
+    const sent = chat.send(thread.id, said, { replyTo: mode?.message.id, rootId: root, files });
+    sent.finally(release).then(
+      () => pane.list?.toEnd(),
+      (error: unknown) => {
+        if (pane.isDiscarded) return;
+        restoreDraft(said);
+        loaded?.giveBack(ui, pane, files);
+        fail(error);
+      },
+    );
+    focus(input.current);
+  };
+
+  const postWritten = (files: FileToSend[]): void => {
+    const said = fromTyped(toTyped(currentDraft(), labels), labels).trim();
+    clearDraft();
+    post(said, files);
+  };
+
+  const saveEdit = (message: Message, said: string): void => {
+    const before = currentDraft();
+    chat.call("edit", { thread: thread.id, id: message.id, text: said, reason: why.trim() }).catch((error: unknown) => {
+      if (isClosed(error)) return;
+      const reason = t.editFailed((thread.readable ? rejectionOf(error) : undefined) ?? explain(error));
+      const reopen = (): void => onMode({ kind: "edit", message, text: said, reason: why });
+      if (input.current === null || pane.mode.peek()?.kind === "edit") return say(reason);
+      // The edit is reopened only if that does not interrupt the user.
+      if (pane.mode.peek() || currentDraft() !== before) return say(reason, { label: t.edit, run: reopen });
+      say(reason);
+      reopen();
+    });
+  };
+
+  const isEmpty = text.trim() === "" && !hasFiles && !(isEdit && mode.message.files.length > 0);
+  const send = (): void => {
+    const said = text.trim();
+    if (isEmpty) return;
+    const { length } = new TextEncoder().encode(said);
+    const most = thread.readable ? READABLE_BYTES_MAX : BYTES_MAX;
+    if (length > most) {
+      say(t.tooLong(length, most));
+      return;
+    }
+    const failure = chat.failure.peek();
+    if (failure !== null) {
+      say(explain(failure.error));
+      return;
+    }
+    if (!isEdit && mentionsOf(said).mentionAll && !may(thread, me, "mention_all")) {
+      say(t.adminsMentionAll);
+      return;
+    }
+    if (mode?.kind === "edit") {
+      if (said !== mode.message.text) saveEdit(mode.message, said);
+      leaveMode();
+      return;
+    }
+    if (!hasFiles) postWritten([]);
+    else void loaded?.collect(pane).then((files) => files !== null && postWritten(files));
+  };
+
+  /** Whoever holds the button speaks until they let go. */
+  const record = (event: React.MouseEvent): void => {
+    const press = { isHeld: event.type === "pointerdown", x: event.clientX };
+    const end = (): void => void (press.isHeld = false);
+    for (const kind of ["pointerup", "pointercancel"]) addEventListener(kind, end, { once: true });
+    withLazy(filesChunk, (loaded) => loaded.record(chat, pane, press), fail);
+  };
+
+  const keys = (event: React.KeyboardEvent): void => {
+    if (isComposing(nativeOf(event))) return;
+    const delimiter = delimiterOf(event);
+    if (delimiter !== undefined) {
+      event.preventDefault();
+      wrap(delimiter);
+      return;
+    }
+    // A touch keyboard has no other way to begin a line.
+    if (event.key === "Enter" && !event.shiftKey && !event.altKey && hasMouse()) {
+      event.preventDefault();
+      send();
+    } else if (event.key === "Escape" && mode !== null) {
+      event.preventDefault();
+      event.stopPropagation();
+      leaveMode();
+    } else if (event.key === "ArrowUp" && text === "" && !event.altKey) {
+      event.preventDefault();
+      stepFocus(pane, -1);
+    }
+  };
+
+  /** Changes the field at once, so that the next keystroke finds the caret in place. */
+  const replace = (from: number, to: number, piece: string): void => {
+    const element = input.current;
+    if (element === null) return;
+    focus(element);
+    element.setRangeText(piece, from, to, "end");
+    type(element.value);
+  };
+
+  const insert = (emoji: string): void => {
+    const [from, to] = [input.current?.selectionStart ?? typed.length, input.current?.selectionEnd ?? typed.length];
+    // `:name:` is not recognized directly after a word.
+    replace(from, to, emoji.startsWith(":") && /[\p{L}\p{N}@/]/u.test(typed.charAt(from - 1)) ? ` ${emoji}` : emoji);
+  };
+
+  /** Puts a delimiter around the selected text, or removes it. */
+  const wrap = (delimiter: string): void => {
+    const { value, selectionStart, selectionEnd } = input.current as HTMLTextAreaElement;
+    const selected = value.slice(selectionStart, selectionEnd).trim();
+    const from = value.indexOf(selected, selectionStart);
+    const to = from + selected.length;
+    const isWrapped = value.endsWith(delimiter, from) && value.startsWith(delimiter, to);
+    const shift = isWrapped ? -delimiter.length : delimiter.length;
+    if (isWrapped) replace(from + shift, to - shift, selected);
+    else replace(from, to, delimiter + selected + delimiter);
+    input.current?.setSelectionRange(from + shift, to + shift);
+  };
+
+  const activate = (): void => void (panesOf(chat).active = pane);
+  return (
+    <form
+      className="composer"
+      hidden={hidden}
+      onFocus={activate}
+      onPointerDown={activate}
+      onSubmit={(event) => {
+        event.preventDefault();
+        send();
+      }}
+    >
+      {mode !== null && (
+        <div className="mode">
+          <Icon name={mode.kind === "edit" ? "edit" : "reply"} size={18} />
+          <span className="lines">
+            <span className="clip name">{mode.kind === "edit" ? t.editing : t.replyingTo(nameOf(mode.message.sender))}</span>
+            <span className="clip quiet small" dir="auto">
+              {preview(ui, mode.message)}
+            </span>
+          </span>
+          {mode.message.files.length > 0 && <Attachments message={mode.message} small />}
+          <IconButton icon="close" label={t.cancel} onClick={leaveMode} />
+        </div>
+      )}
+      {isEdit && (
+        <label className="field reason">
+          <span className="quiet">{t.editReason}</span>
+          <input
+            className="input"
+            dir="auto"
+            value={why}
+            maxLength={REASON_MAX}
+            onInput={(event) => setWhy(event.currentTarget.value)}
+            onKeyDown={(event) => event.key === "Escape" && keys(event)}
+          />
+        </label>
+      )}
+      {isCommand && extras && <extras.Commands thread={thread.id} text={text} field={input} onPick={type} />}
+      {typed.includes("@") && extras && <extras.Mentions thread={thread} text={typed} field={input} labels={labels} onPick={replace} />}
+      <p id={kindId} className={thread.readable && root === undefined ? "seal" : "sr"}>
+        {thread.readable ? (
+          <>
+            <Icon name="eye" size={14} />
+            {t.readableHere}
+          </>
+        ) : (
+          t.kinds.e2e
+        )}
+      </p>
+      {isDropping && <div className="drop">{t.dropHere}</div>}
+      {hasFiles && loaded && <loaded.Tray pane={pane} />}
+      {isRecording && loaded && <loaded.Recorder pane={pane} onDone={(file) => post("", [file])} />}
+      <div className="write" hidden={isRecording}>
+        <IconButton icon="smile" label={t.emoji} onClick={(event) => pickEmoji(ui, event, t.emoji, insert)} />
+        <textarea
+          ref={input}
+          rows={1}
+          dir="auto"
+          value={typed}
+          placeholder={root !== undefined ? t.replyInThread : thread.readable ? t.message : t.encryptedMessage}
+          aria-describedby={kindId}
+          aria-label={root === undefined ? t.writeTo(titleOf(thread)) : t.replyInThread}
+          onInput={(event) => type(event.currentTarget.value)}
+          onKeyDown={keys}
+          onBlur={() => reportTyping(true)}
+          onPaste={(event) => {
+            if (!event.clipboardData) return;
+            const { files, types } = event.clipboardData;
+            // Office programs add a picture of the text.
+            if (isEdit || files.length === 0 || (types.includes("text/plain") && types.includes("text/html"))) return;
+            event.preventDefault();
+            choose([...files]);
+          }}
+        />
+        {thread.ttl !== 0 && (
+          <span className="ttl quiet" title={t.disappearsAfter(duration(thread.ttl))}>
+            <Icon name="timer" size={18} label={t.disappearsAfter(duration(thread.ttl))} />
+          </span>
+        )}
+        {!isEdit && <IconButton icon="clip" label={t.attach} onClick={attach} />}
+        {isEmpty && !isEdit && "MediaRecorder" in window ? (
+          <button
+            type="button"
+            className="send record"
+            aria-label={t.record}
+            title={t.record}
+            onPointerDown={(event) => event.button === 0 && record(event)}
+            onClick={(event) => event.detail === 0 && record(event)}
+            // A touch would be a click on what stands there by then, too.
+            onTouchEnd={(event) => event.preventDefault()}
+            onContextMenu={(event) => event.preventDefault()}
+          >
+            <Icon name="microphone" size={20} />
+          </button>
+        ) : (
+          <button type="submit" className="send" aria-label={isEdit ? t.save : t.send} title={isEdit ? t.save : t.send} disabled={isEmpty}>
+            <Icon name={isEdit ? "check" : "send"} size={20} />
+          </button>
+        )}
+      </div>
+    </form>
+  );
+});

@@ -1,0 +1,152 @@
+// Suggests members while the user types `@name`.
+//
+// Owns: who is suggested, and in which order.
+// Must not know: the syntax of a stored mention.
+// Invariant: what is typed in a group or a direct chat is never sent to the server. Only a channel's members are looked up.
+
+import { tokensIn } from "messenger-sdk";
+import { may, type Chat, type Person, type Thread } from "messenger-sdk/chat";
+import { fit, labelFor, usernameKey, type Labels } from "messenger-sdk/text";
+import { useEffect, useId, useMemo, useState, type ReactElement } from "react";
+import { Avatar, Face } from "../shared/avatar.js";
+import { useUi } from "../shared/context.js";
+import { wordsOf } from "../strings/words.js";
+import { useListbox } from "./listbox.js";
+
+const SUGGESTED = 8;
+const PAGE = 100;
+const TYPING_MS = 200;
+/** The last `@`, and what follows it up to the caret. */
+const QUERY = /@([^\s@]{0,32})$/u;
+const EVERYONE = ["all", "here", "channel"];
+
+export interface MentionsProps {
+  thread: Thread;
+  /** The text of the field. */
+  text: string;
+  field: { readonly current: HTMLTextAreaElement | null };
+  labels: Labels;
+  /** Replaces a range of the field's text. */
+  onPick(from: number, to: number, text: string): void;
+}
+
+const fitOf = ({ name, username }: Person, query: string): number =>
+  Math.max(fit(name, query), username === null ? 0 : fit(username, query));
+
+async function membersOf(chat: Chat, thread: string, users?: readonly string[]): Promise<string[]> {
+  const query = { page_size: PAGE, ...(users && { user_ids: users.slice(0, PAGE).join(",") }) };
+  const { participants } = await chat.api.get("/v1/threads/{thread_id}/participants", { path: { thread_id: thread }, query });
+  const ids = participants.map(({ user_id }) => user_id);
+  await chat.call("wantPeople", { users: ids });
+  return ids;
+}
+
+/** Returns what was typed between an `@` and the caret, unless the `@` is inside a word, code or a URL. */
+function queryAt(text: string, caret: number): string | undefined {
+  const query = QUERY.exec(text.slice(Math.max(0, caret - 40), caret))?.[1];
+  if (query === undefined) return undefined;
+  return [...tokensIn(text)].some(({ isAt, start }) => isAt && start === caret - query.length - 1) ? query : undefined;
+}
+
+/** The members of a channel that were found since its last change: the first page, and those that matched a query. */
+function useChannelMembers({ id, channel }: Thread, query: string | undefined): readonly string[] {
+  const { chat } = useUi();
+  // A response is added to the set that was current when it was requested, so it cannot bring back a removed member.
+  const found = useMemo(() => new Set<string>(), [channel?.count]);
+  const [, redraw] = useState({});
+  const add = (ids: string[]): void => {
+    for (const user of ids) found.add(user);
+    redraw({});
+  };
+  const isActive = channel !== undefined && query !== undefined;
+  // After a failure, the members that this device knows are still suggested.
+  useEffect(() => void (isActive && membersOf(chat, id).then(add, () => undefined)), [isActive, found]);
+  useEffect(() => {
+    if (!query || (channel?.count ?? 0) <= PAGE) return undefined;
+    const search = async (): Promise<void> => {
+      const matches = await chat.call("findPeople", { query }).catch(() => []);
+      // Users who are hidden from the search can still be known from their messages.
+      const known = [...chat.people.peek().values()].filter((person) => fitOf(person, query) === 2);
+      const users = [...new Set([...matches, ...known].map((person) => person.id))];
+      if (users.length > 0) add(await membersOf(chat, id, users));
+    };
+    const timer = setTimeout(() => void search().catch(() => undefined), TYPING_MS);
+    return () => clearTimeout(timer);
+  }, [query, found]);
+  return [...found];
+}
+
+export function Mentions({ thread, text, field, labels, onPick }: MentionsProps): ReactElement {
+  const { chat, t, me } = useUi();
+  const words = wordsOf(t);
+  const id = useId();
+  const [, setCaret] = useState(-1);
+  const [dismissed, dismiss] = useState<string | null>(null);
+  useEffect(() => {
+    const input = field.current;
+    const moved = (): void => setCaret(input?.selectionStart ?? 0);
+    moved();
+    for (const kind of ["keyup", "click"]) input?.addEventListener(kind, moved);
+    return () => ["keyup", "click"].forEach((kind) => input?.removeEventListener(kind, moved));
+  }, []);
+  const caret = field.current?.selectionStart ?? text.length;
+  const query = dismissed === text ? undefined : queryAt(text, caret);
+  const key = usernameKey(query ?? "");
+
+  const paged = useChannelMembers(thread, query);
+  const members = new Set([...thread.members.map((member) => member.id), ...paged]);
+  const recent = chat
+    .timeline(thread.id)
+    .peek()
+    .messages.slice(-PAGE)
+    .map(({ sender }) => sender);
+  const candidates =
+    query === undefined
+      ? []
+      : [...members].flatMap((user) => chat.people.peek().get(user) ?? []).filter((person) => !person.deleted && person.id !== me);
+  const isNamed = ({ username }: Person): boolean => username !== null && usernameKey(username) === key;
+  const ranked = candidates
+    .map((person) => ({ person, fit: isNamed(person) ? 3 : fitOf(person, query ?? ""), last: recent.lastIndexOf(person.id) }))
+    .filter(({ fit }) => fit > 0)
+    .sort((a, b) => b.fit - a.fit || b.last - a.last || a.person.name.localeCompare(b.person.name))
+    .slice(0, SUGGESTED)
+    .map(({ person }) => person);
+  const mayMentionAll = query !== undefined && thread.group && may(thread, me, "mention_all");
+  const keywords = mayMentionAll ? EVERYONE.filter((word) => word.startsWith(key)) : [];
+  const options: (Person | string)[] = keywords.includes(key) ? [key, ...ranked] : [...ranked, ...keywords];
+
+  const pick = (index: number): void => {
+    const option = options[index] ?? "";
+    const label = typeof option === "string" ? option : labelFor(labels, option.id, [option.name, option.username ?? option.id]);
+    onPick(caret - (query?.length ?? 0), caret, `${label} `);
+  };
+  const selected = useListbox({ id, field, query: query ?? "", count: options.length, pick, dismiss: () => dismiss(text) });
+  return (
+    <>
+      <span className="sr" role="status">
+        {options.length > 0 && words.suggestions(options.length)}
+      </span>
+      {options.length > 0 && (
+        <ul
+          id={id}
+          className="commands"
+          role="listbox"
+          aria-label={words.peopleToMention}
+          tabIndex={0}
+          onMouseDown={(event) => event.preventDefault()}
+        >
+          {options.map((option, index) => {
+            const [person, name] = typeof option === "string" ? [null, `@${option}`] : [option, option.name];
+            return (
+              <li key={index} id={`${id}-${index}`} role="option" aria-selected={index === selected} onClick={() => pick(index)}>
+                {person ? <Avatar id={person.id} name={name} size="s" /> : <Face id={thread.id} letters="@" size="s" />}
+                <bdi className="clip name">{name}</bdi>
+                <bdi className="clip quiet small">{person ? person.username && `@${person.username}` : words.everyone}</bdi>
+              </li>
+            );
+          })}
+        </ul>
+      )}
+    </>
+  );
+}

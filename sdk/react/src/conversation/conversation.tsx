@@ -1,0 +1,111 @@
+// The public components that display a thread.
+
+import { useEffect, useRef, useState, type ReactElement, type ReactNode } from "react";
+import { extrasChunk } from "../chunks.js";
+import type { ComposerOptions } from "../composer/composer.js";
+import { Footer } from "../composer/footer.js";
+import { handlersIn } from "../message/actions.js";
+import { Warnings } from "../security/warnings.js";
+import { useUi } from "../shared/context.js";
+import { focus, focused, hasMouse } from "../shared/dom.js";
+import { useLazy } from "../shared/lazy.js";
+import { ConnectionNotice } from "../shared/notice.js";
+import type { PartProps, ThreadProps } from "../shared/parts.js";
+import { ThreadGate, type ThreadIdProps } from "./gate.js";
+import { Header, Pins, UnreadReplies } from "./header.js";
+import { Messages, type MessageListOptions } from "./message-list.js";
+import { paneOf } from "./pane.js";
+import type { ReplyThreadOptions } from "./replies.js";
+
+export interface MessageListProps extends ThreadIdProps, MessageListOptions {}
+
+export interface ConversationProps extends MessageListProps, Pick<ComposerOptions, "autoFocus" | "onDeclined"> {
+  /** Adds a back button to the header. */
+  onBack?: (() => void) | undefined;
+  onTitleClick?: (() => void) | undefined;
+  /** Controls at the end of the header. */
+  headerActions?: ReactNode;
+  /** Content below the composer. */
+  children?: ReactNode;
+}
+
+export interface ComposerProps extends ThreadIdProps, ComposerOptions {}
+export interface ReplyThreadProps extends ThreadIdProps, ReplyThreadOptions {}
+
+function Replies(props: PartProps["ReplyThread"]): ReactElement | null {
+  const extras = useLazy(extrasChunk);
+  return extras ? <extras.ReplyPanel key={props.root} {...props} /> : null;
+}
+
+/** A message list and its reply panel. `isWhole` adds the header and the composer. */
+function Panes({ isWhole, children, ...props }: Omit<ConversationProps, "thread"> & ThreadProps & { isWhole?: boolean }): ReactElement {
+  const { chat, titleOf } = useUi();
+  const [ownRoot, setOwnRoot] = useState<string | null>(null);
+  const { thread, root = ownRoot, selection, autoFocus } = props;
+  const setRoot = (next: string | null): void => {
+    setOwnRoot(next);
+    props.onRootChange?.(next);
+  };
+  const roots = Object.entries(thread.followed ?? {}).flatMap(([id, { unread }]) => (unread > 0 && id !== root ? id : []));
+
+  // The focus returns to the conversation when the panel or the selection is removed.
+  const isAside = Boolean(root ?? selection);
+  const wasAside = useRef(isAside);
+  useEffect(() => {
+    if (wasAside.current && !isAside && focused() === document.body && hasMouse()) focus(paneOf(chat, thread.id).field);
+    wasAside.current = isAside;
+  }, [isAside]);
+
+  return (
+    <div className="panes">
+      <section className="conversation" aria-label={titleOf(thread)}>
+        {isWhole && (
+          <>
+            <Header thread={thread} onBack={props.onBack} onTitleClick={props.onTitleClick}>
+              {props.headerActions}
+            </Header>
+            <Pins thread={thread} />
+          </>
+        )}
+        {roots.length > 0 && <UnreadReplies thread={thread} roots={roots} onOpen={() => setRoot(roots[0] ?? null)} />}
+        <Warnings thread={thread} />
+        <Messages {...props} root={root} onRootChange={setRoot} />
+        <ConnectionNotice />
+        {isWhole && <Footer thread={thread} hidden={Boolean(selection)} autoFocus={autoFocus} onDeclined={props.onDeclined} />}
+        {children}
+      </section>
+      {root !== null && (
+        <Replies
+          {...handlersIn(props)}
+          thread={thread}
+          root={root}
+          autoFocus={root === ownRoot || autoFocus}
+          onClose={() => setRoot(null)}
+        />
+      )}
+    </div>
+  );
+}
+
+/** A complete conversation: the header, the messages, the composer and the reply threads. */
+export function Conversation(props: ConversationProps): ReactElement {
+  return <ThreadGate {...props}>{(thread) => <Panes {...props} thread={thread} isWhole />}</ThreadGate>;
+}
+
+/** The messages of a conversation. Quoting and editing use a `Composer` for the same thread, anywhere in the provider. */
+export function MessageList(props: MessageListProps): ReactElement {
+  return <ThreadGate {...props}>{(thread) => <Panes {...props} thread={thread} />}</ThreadGate>;
+}
+
+export function Composer({ className = "", ...props }: ComposerProps): ReactElement {
+  return (
+    <ThreadGate {...props} className={`messenger-composer ${className}`} isSilent>
+      {(thread) => <Footer key={props.root} {...props} thread={thread} />}
+    </ThreadGate>
+  );
+}
+
+/** A root message, its replies and a composer. */
+export function ReplyThread(props: ReplyThreadProps): ReactElement {
+  return <ThreadGate {...props}>{(thread) => <Replies {...props} thread={thread} />}</ThreadGate>;
+}

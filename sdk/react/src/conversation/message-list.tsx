@@ -1,0 +1,228 @@
+// The messages of a conversation: paging, jumps and the read marker.
+
+import { isPending, joinedLate, place, replyCounts, rowOf, rowsOf, unreadSince } from "messenger-sdk/chat";
+import { useEffect, useMemo, useRef, useState } from "react";
+import { useStore } from "../hooks/store.js";
+import { useTimeline } from "../hooks/stores.js";
+import { handlersIn, type MessageActions, type MessageHandlers } from "../message/actions.js";
+import { estimate, MessageRow, ReplyCount } from "../message/message.js";
+import { DateSeparator, NoteRow } from "../message/notes.js";
+import { ThreadAvatar } from "../shared/avatar.js";
+import { useUi } from "../shared/context.js";
+import { Icon } from "../shared/icons.js";
+import { replaceable } from "../shared/parts.js";
+import { useHandlers } from "../shared/stable.js";
+import { paneOf } from "./pane.js";
+import { useAnnouncement, useListPane } from "./timeline.js";
+import { VirtualList } from "./virtual.js";
+
+/** How long a message that was jumped to is lit. */
+const LIT_MS = 1600;
+/** Messages of before this device from which on older ones are loaded by hand. */
+const MANY = 50;
+
+export interface MessageListOptions extends MessageHandlers {
+  /** The root of the open reply thread, or `null` for none. Without this prop, the component keeps that state itself. */
+  root?: string | null | undefined;
+  onRootChange?: ((root: string | null) => void) | undefined;
+  /** The id of a message to load, scroll to and highlight. `onJump` is called when that starts. */
+  jumpTo?: string | undefined;
+  onJump?: (() => void) | undefined;
+  /** The ids of the selected messages. While it is set, each message has a checkbox that calls `onSelectMessage`. */
+  selection?: ReadonlySet<string> | null | undefined;
+}
+
+export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Beginning({ thread }) {
+  const { t, me, titleOf } = useUi();
+  return (
+    <>
+      <ThreadAvatar thread={thread} size="l" />
+      <strong>
+        <bdi>{titleOf(thread)}</bdi>
+      </strong>
+      <span className="quiet small">{joinedLate(thread, me) ? t.joinedLate : thread.channel ? t.channelBeginning : t.beginning}</span>
+      <span className="seal small">
+        <Icon name={thread.readable ? "eye" : "lock"} size={15} />
+        {thread.readable ? t.readableHere : t.encryptedHere}
+      </span>
+    </>
+  );
+});
+
+export const Messages = /* @__PURE__ */ replaceable(
+  "MessageList",
+  function Messages({ thread, root, onRootChange, jumpTo, onJump, selection, ...handlers }) {
+    const { chat, t, me, explain, fail, say } = useUi();
+    const { id } = thread;
+    const pane = paneOf(chat, id);
+    const timeline = useTimeline(id);
+    const isReady = useStore(chat.ready);
+    const rows = useMemo(() => rowsOf(timeline, thread.notes), [timeline, thread.notes]);
+    const counts = useMemo(() => replyCounts(timeline.messages), [timeline]);
+    const [atEnd, setAtEnd] = useState(true);
+    const [lit, setLit] = useState("");
+    const [opened] = useState(thread);
+    const seen = useRef("");
+    const news = useAnnouncement(timeline);
+    const failed = timeline.error?.code === "closed" ? undefined : timeline.error;
+    const load = (): void => void timeline.loadOlder();
+    useEffect(
+      () => void (thread.markedUnread && chat.call("markUnread", { thread: id, on: false, onlyMarker: true }).catch(() => undefined)),
+      [isReady],
+    );
+
+    /** For jumps, which outlive the rows that they began with. */
+    const shown = useRef(rows);
+    shown.current = rows;
+    const jump = (message: string): void => {
+      const show = async (): Promise<void> => {
+        if (!toRow(message)) {
+          const found = await chat.call("message", { thread: id, id: message }).catch(() => null);
+          if (found?.rootId !== undefined) return onRootChange?.(found.rootId);
+          await timeline.loadOlder(message);
+          // Drawn first, then found.
+          await new Promise(requestAnimationFrame);
+          if (!toRow(message) && chat.timeline(id).peek().more) say(t.notLoaded);
+        }
+        setLit(message);
+        setTimeout(() => setLit(""), LIT_MS);
+      };
+      show().catch(fail);
+    };
+    const toRow = (message: string): boolean => list.current?.toRow(rowOf(shown.current, message)?.key ?? "") === true;
+
+    const { list, view, isViewed, attributes } = useListPane(pane, jump);
+    useEffect(() => {
+      if (jumpTo === undefined || !timeline.ready) return;
+      jump(jumpTo);
+      onJump?.();
+    }, [jumpTo, timeline.ready]);
+
+    const actions = useHandlers<MessageActions>({
+      ...handlersIn(handlers),
+      onSelectMessage: handlers.onSelectMessage,
+      reply: (message) => (pane.mode.value = { kind: "reply", message }),
+      edit: (message) => (pane.mode.value = { kind: "edit", message }),
+      openReplies: onRootChange,
+      jump,
+    });
+
+    const markRead = (): void => {
+      const now = chat.threads.peek().get(id);
+      if (now?.state !== "accepted" || !isViewed()) return;
+      // A reply has no row, so the marker passes one that mentions the user once all rows are read.
+      if (now.unread === 0 && (now.orphanMention ?? "") > now.read)
+        return void chat.call("read", { thread: id, upTo: now.orphanMention ?? "" }).catch(() => undefined);
+      if (seen.current > now.read && (now.unread > 0 || (now.seen ?? "") > now.read))
+        void chat.call("read", { thread: id, upTo: seen.current }).catch(() => undefined);
+    };
+    useEffect(markRead, [thread.unread, thread.newest, thread.orphanMention, thread.state, root, view]);
+
+    const since = unreadSince(thread, me);
+    const firstUnread =
+      opened.unread === 0
+        ? undefined
+        : timeline.messages.find(
+            (message) =>
+              message.id > opened.read &&
+              message.sender !== me &&
+              message.content !== "absent" &&
+              !isPending(message.id) &&
+              message.rootId === undefined &&
+              !message.hidden &&
+              message.at >= since,
+          );
+    // What this device can't read is no reason to load more of it, and there may be years of it.
+    const [oldest] = rows;
+    const isBefore = timeline.more && oldest?.kind === "before" && oldest.count >= MANY;
+    return (
+      <>
+        <div {...attributes}>
+          {(timeline.ready || rows.length > 0) && (
+            <VirtualList
+              rows={rows}
+              estimate={estimate}
+              label={t.messages}
+              handle={list}
+              startAt={firstUnread !== undefined && opened.unread > 5 ? firstUnread.key : null}
+              onStart={() => timeline.more && !failed && !isBefore && load()}
+              onEnd={setAtEnd}
+              onSeen={({ upTo }) => {
+                if (upTo <= seen.current) return;
+                seen.current = upTo;
+                markRead();
+              }}
+              header={
+                <div className="beginning">
+                  {timeline.more ? (
+                    failed || isBefore ? (
+                      <button type="button" className="button" onClick={load}>
+                        {failed ? t.retry : t.older}
+                      </button>
+                    ) : (
+                      <span className="quiet small">{t.loading}</span>
+                    )
+                  ) : (
+                    <Beginning thread={thread} />
+                  )}
+                </div>
+              }
+              render={(row, index) => {
+                const { newDay, first, last: isLast } = place(rows, index);
+                if (row.kind === "before") return <p className="note">{t.beforeDevice}</p>;
+                if (row.kind === "note")
+                  return (
+                    <>
+                      {newDay && <DateSeparator at={row.at} />}
+                      <NoteRow note={row.note} isChannel={thread.channel !== undefined} />
+                    </>
+                  );
+                if (row.kind === "replies")
+                  return (
+                    <p className="note">
+                      {t.unavailable} <ReplyCount thread={thread} root={row.root} count={counts.get(row.root) ?? 0} actions={actions} />
+                    </p>
+                  );
+                const { message } = row;
+                return (
+                  <MessageRow
+                    thread={thread}
+                    message={message}
+                    newDay={newDay}
+                    first={first}
+                    last={isLast}
+                    isFirstUnread={message === firstUnread}
+                    highlighted={lit === message.id}
+                    replies={counts.get(message.id)}
+                    selected={selection?.has(message.id)}
+                    actions={actions}
+                  />
+                );
+              }}
+            />
+          )}
+          {!timeline.ready && rows.length === 0 && failed && failed.code !== "not_started" && (
+            <div className="beginning">
+              <p role="alert">{explain(failed)}</p>
+              {failed.code !== "encryption_unavailable" && (
+                <button type="button" className="button" onClick={load}>
+                  {t.retry}
+                </button>
+              )}
+            </div>
+          )}
+          {!atEnd && (
+            <button type="button" className="newest" title={t.toNewest} onClick={() => list.current?.toEnd()}>
+              <Icon name="down" />
+              <span className="sr">{t.toNewest}</span>
+              {thread.unread > 0 && <span className="count">{thread.unread > 99 ? "99+" : thread.unread}</span>}
+            </button>
+          )}
+        </div>
+        <div className="sr" role="log" aria-live="polite">
+          {news}
+        </div>
+      </>
+    );
+  },
+);

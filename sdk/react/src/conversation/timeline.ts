@@ -1,0 +1,62 @@
+// Behaviour that the lists of a conversation and of a reply thread have in common.
+
+import type { Timeline } from "messenger-sdk/chat";
+import type * as React from "react";
+import { useEffect, useLayoutEffect, useRef, useState } from "react";
+import { useUi } from "../shared/context.js";
+import { useHandlers } from "../shared/stable.js";
+import { spoken } from "../text/preview.js";
+import { stepFocus, type Pane } from "./pane.js";
+import type { VirtualHandle } from "./virtual.js";
+
+/** Connects a list to its pane. `isViewed` is true while the list is on screen in the focused window. */
+export function useListPane(pane: Pane, jump: (id: string) => void) {
+  const element = useRef<HTMLDivElement>(null);
+  const list = useRef<VirtualHandle>(null);
+  const [view, setView] = useState({ isOnScreen: false });
+  const handlers = useHandlers({ jump });
+  useLayoutEffect(() => {
+    const own = (pane.list = { element: element.current, toEnd: () => list.current?.toEnd(), ...handlers });
+    const observer = new IntersectionObserver((entries) => setView({ isOnScreen: entries.at(-1)?.isIntersecting === true }));
+    observer.observe(element.current as Element);
+    const onFocus = (): void => setView((before) => ({ ...before }));
+    addEventListener("focus", onFocus);
+    return () => {
+      observer.disconnect();
+      removeEventListener("focus", onFocus);
+      if (pane.list === own) pane.list = undefined;
+      pane.mode.value = null;
+    };
+  }, [pane]);
+  const onKeyDown = (event: React.KeyboardEvent): void => {
+    const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    const row = event.target as HTMLElement;
+    if (step === undefined || event.altKey || !row.matches(".message")) return;
+    event.preventDefault();
+    stepFocus(pane, step, row);
+  };
+  // In a narrow layout, the reply panel hides the conversation.
+  const isViewed = (): boolean =>
+    view.isOnScreen &&
+    !document.hidden &&
+    document.hasFocus() &&
+    element.current !== null &&
+    getComputedStyle(element.current).visibility !== "hidden";
+  return { list, view, isViewed, attributes: { ref: element, className: "timeline", onKeyDown } };
+}
+
+/** Returns the text that screen readers announce for a message that arrives while the list is open. */
+export function useAnnouncement({ messages, ready }: Timeline): string {
+  const ui = useUi();
+  const { me, nameOf } = ui;
+  const last = messages.at(-1);
+  const announced = useRef<string | null>(null);
+  const [news, setNews] = useState("");
+  useEffect(() => {
+    if (!ready) return;
+    if (last && announced.current !== null && last.key !== announced.current && last.sender !== me && !last.hidden)
+      setNews(`${nameOf(last.sender)}: ${spoken(ui, last)}`);
+    announced.current = last?.key ?? "";
+  }, [last?.key, ready]);
+  return news;
+}

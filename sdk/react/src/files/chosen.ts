@@ -1,0 +1,157 @@
+// Files that were chosen for a message and are not sent yet, for each conversation. They stay while another conversation is open, and go with the account.
+
+import type { FileToSend } from "messenger-sdk/chat";
+import { printable } from "messenger-sdk/text";
+import type { Pane } from "../conversation/pane.js";
+import type { Ui } from "../shared/context.js";
+import { wordsOf } from "../strings/words.js";
+import { prepare } from "./prepare.js";
+import { isPicture, isPlayed, typed } from "./type.js";
+
+/** Files of a message. */
+const FILES_MAX = 16;
+
+export interface Chosen {
+  id: number;
+  name: string;
+  size: number;
+  /** Null for one that was made here, which is as it should be. */
+  file: File | null;
+  /** Goes as it is, and is not drawn anew. */
+  isOriginal: boolean;
+  /** Null while it is prepared. */
+  ready: FileToSend | null;
+  /** An address of what to show of it. */
+  picture: string | null;
+}
+
+let count = 0;
+
+function forget({ picture }: Chosen): void {
+  if (picture !== null) URL.revokeObjectURL(picture);
+}
+
+export function drop(pane: Pane, id: number): void {
+  const tray = pane.chosen;
+  tray
+    .peek()
+    .filter((item) => item.id === id)
+    .forEach(forget);
+  tray.value = tray.peek().filter((item) => item.id !== id);
+}
+
+function set(pane: Pane, id: number, ready: FileToSend, file: File | null = null): void {
+  const tray = pane.chosen;
+  const picture = ready.thumbnail ?? (ready.width !== null && ready.type.startsWith("image/") ? ready.blob : null);
+  tray.value = tray.peek().map((item) => {
+    if (item.id !== id) return item;
+    forget(item);
+    return { ...item, file, ready, size: ready.blob.size, picture: picture === null ? null : URL.createObjectURL(picture) };
+  });
+}
+
+/** One after the other: phones have little memory for large pictures. */
+let preparing: Promise<void> = Promise.resolve();
+
+/** Tells people what is wrong with what they chose: all of it, as there is one notice at a time. */
+function complaints(ui: Ui): (text: string) => void {
+  const { say } = ui;
+  const all: string[] = [];
+  return (text) => {
+    all.push(text);
+    say(all.join(" "));
+  };
+}
+
+function begin(ui: Ui, pane: Pane, { id, file }: Chosen, complain: (text: string) => void): void {
+  const words = wordsOf(ui.t);
+  if (file === null) return;
+  const run = async (): Promise<void> => {
+    const current = (): Chosen | undefined => pane.chosen.peek().find((item) => item.id === id);
+    const isOriginal = current()?.isOriginal;
+    if (isOriginal === undefined) return;
+    try {
+      // One that was moved or is a folder fails here, and not in the midst of an upload.
+      const known = await typed(file);
+      const ready = await prepare(known, isOriginal);
+      // Who wants it otherwise meanwhile has begun it anew, behind this.
+      if (current()?.isOriginal === isOriginal) set(pane, id, ready, known);
+    } catch {
+      drop(pane, id);
+      complain(words.unreadableFile(printable(file.name)));
+    }
+  };
+  preparing = preparing.then(run);
+}
+
+function add(ui: Ui, pane: Pane, items: readonly Chosen[], complain = ui.say): void {
+  const words = wordsOf(ui.t);
+  const tray = pane.chosen;
+  if (pane.isDiscarded) return;
+  const all = [...tray.peek(), ...items];
+  if (all.length > FILES_MAX) complain(words.tooMany(FILES_MAX));
+  tray.value = all.slice(0, FILES_MAX);
+}
+
+/** `folders` are names of what was chosen, too, and can't be sent. */
+export function choose(ui: Ui, pane: Pane, files: readonly File[], isOriginal = false, folders: readonly string[] = []): void {
+  const words = wordsOf(ui.t);
+  const complain = complaints(ui);
+  for (const name of folders) complain(words.folder(printable(name)));
+  const items = files.map((file) => ({ id: ++count, name: file.name, size: file.size, file, isOriginal, ready: null, picture: null }));
+  add(ui, pane, items, complain);
+  for (const item of items) begin(ui, pane, item, complain);
+}
+
+/** Whether it can go as it is or otherwise. */
+export function hasChoice({ file }: Chosen): boolean {
+  return file !== null && (isPicture(file.type) || file.type.startsWith("video/"));
+}
+
+/** Whether a photo, film or sound goes with all that a camera or program wrote into it, which people may want to know. */
+export function isAsIs({ file, ready }: Chosen): boolean {
+  return file !== null && ready?.blob === file && (isPicture(file.type) || isPlayed(file.type));
+}
+
+export function setOriginal(ui: Ui, pane: Pane, isOriginal: boolean): void {
+  const tray = pane.chosen;
+  const changed = tray.peek().filter((item) => hasChoice(item) && item.isOriginal !== isOriginal);
+  tray.value = tray.peek().map((item) => (changed.includes(item) ? { ...item, isOriginal, ready: null } : item));
+  const complain = complaints(ui);
+  for (const item of changed) begin(ui, pane, item, complain);
+}
+
+const collecting = new Set<Pane>();
+
+/** Takes what is chosen, once all of it is ready; null if it is being taken already, or nothing is left. */
+export async function collect(pane: Pane): Promise<FileToSend[] | null> {
+  if (collecting.has(pane)) return null;
+  collecting.add(pane);
+  const tray = pane.chosen;
+  try {
+    while (tray.peek().some(({ ready }) => ready === null)) await preparing;
+  } finally {
+    collecting.delete(pane);
+  }
+  const items = tray.peek();
+  if (items.length === 0) return null;
+  items.forEach(forget);
+  tray.value = [];
+  return items.map(({ ready }) => ready as FileToSend);
+}
+
+/** What could not be sent is there again. */
+export function giveBack(ui: Ui, pane: Pane, files: readonly FileToSend[]): void {
+  const words = wordsOf(ui.t);
+  const items = files.map((ready) => ({
+    id: ++count,
+    name: ready.name ?? words.file,
+    size: ready.blob.size,
+    file: null,
+    isOriginal: false,
+    ready,
+    picture: null,
+  }));
+  add(ui, pane, items);
+  for (const { id, ready } of items) set(pane, id, ready);
+}

@@ -1,0 +1,9 @@
+// All that shows, plays, records and prepares files. The first message with files loads it.
+
+export { fileSentence } from "./format.js";
+export { openAttachMenu } from "./attach-menu.js";
+export { choose, collect, giveBack } from "./chosen.js";
+export { Files, Small } from "./files.js";
+export { record, Recorder } from "./recorder.js";
+export { saveAll } from "./save.js";
+export { Tray } from "./tray.js";

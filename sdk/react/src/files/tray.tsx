@@ -1,0 +1,71 @@
+// Files that go with the message that is being written.
+
+import { printable } from "messenger-sdk/text";
+import type { ReactElement } from "react";
+import { focusWriting, type Pane } from "../conversation/pane.js";
+import { useStore } from "../hooks/store.js";
+import { useUi } from "../shared/context.js";
+import { IconButton } from "../shared/icons.js";
+import { wordsOf } from "../strings/words.js";
+import { drop, hasChoice, isAsIs, setOriginal, type Chosen } from "./chosen.js";
+import { fileSize } from "./format.js";
+
+function Item({ pane, item }: { pane: Pane; item: Chosen }): ReactElement {
+  const { t, locale } = useUi();
+  const words = wordsOf(t);
+  const { ready } = item;
+  const name = printable(item.name);
+  const isWhole = isAsIs(item);
+  // Whoever did not ask for it reads it in place of the picture.
+  const picture = isWhole && !item.isOriginal ? null : item.picture;
+  return (
+    <li className={picture === null ? "named" : ""} title={name}>
+      {picture !== null && <img src={picture} alt={name} />}
+      {picture === null && (
+        <span className="lines">
+          <bdi className="clip name small">{name}</bdi>
+          <span className="clip quiet small" title={isWhole ? words.asIs : undefined}>
+            {ready === null ? words.preparing : isWhole ? words.asIs : fileSize(item.size, locale)}
+          </span>
+        </span>
+      )}
+      {ready === null && <span className="spinner" />}
+      <IconButton
+        icon="close"
+        label={words.removeFile(name)}
+        onClick={() => {
+          drop(pane, item.id);
+          focusWriting(pane);
+        }}
+      />
+    </li>
+  );
+}
+
+export function Tray({ pane }: { pane: Pane }): ReactElement {
+  const ui = useUi();
+  const words = wordsOf(ui.t);
+  const items = useStore(pane.chosen);
+  const choices = items.filter(hasChoice);
+  return (
+    <div className="tray">
+      <ul aria-label={words.toSend} aria-live="polite">
+        {items.map((item) => (
+          <Item key={item.id} pane={pane} item={item} />
+        ))}
+      </ul>
+      {choices.length > 0 && (
+        <label className="box small" title={words.originalsHint}>
+          <input
+            type="checkbox"
+            checked={choices.every(({ isOriginal }) => isOriginal)}
+            onChange={(event) => setOriginal(ui, pane, event.currentTarget.checked)}
+          />
+          <span>
+            {words.originals} <span className="quiet">{words.originalsHint}</span>
+          </span>
+        </label>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,88 @@
+// One hook for each store.
+
+import { repliesStore } from "messenger-sdk/chat";
+import type { Attachment, Connection, Message, Person, Presence, Thread, Timeline, TimelineStore } from "messenger-sdk/chat";
+import { useEffect, useMemo } from "react";
+import { useChat } from "./provider.js";
+import { useStore } from "./store.js";
+
+export type PagedTimeline = Timeline & Pick<TimelineStore, "loadOlder">;
+
+/** A file of an unsent message. */
+export interface Upload extends Attachment {
+  message: Message;
+}
+
+/** Returns `null` until the user is identified. */
+export function useMe(): Person | null {
+  return useStore(useChat().me);
+}
+
+export function useConnection(): Connection {
+  return useStore(useChat().connection);
+}
+
+/** Returns the threads to list, most recently active first. */
+export function useConversations(): readonly Thread[] {
+  return useStore(useChat().conversations);
+}
+
+/** Returns the number of unread conversations. */
+export function useUnreadTotal(): number {
+  return useStore(useChat().unreadTotal);
+}
+
+export function useThread(id: string): Thread | undefined {
+  return useStore(useChat().threads, (threads) => threads.get(id));
+}
+
+function usePaged(store: TimelineStore): PagedTimeline {
+  const timeline = useStore(store);
+  // The function may be used as an event handler.
+  const loadOlder = useMemo(() => (downTo?: unknown) => store.loadOlder(typeof downTo === "string" ? downTo : undefined), [store]);
+  return useMemo(() => ({ ...timeline, loadOlder }), [timeline, loadOlder]);
+}
+
+/** Loads the latest page of a conversation, including replies and unsent messages. */
+export function useTimeline(id: string): PagedTimeline {
+  return usePaged(useChat().timeline(id));
+}
+
+export function useReplies(id: string, root: string): PagedTimeline {
+  const chat = useChat();
+  const user = useMe()?.id;
+  return usePaged(useMemo(() => repliesStore(chat, id, root), [chat, user, id, root]));
+}
+
+/** Returns the ids of the other users who are typing. */
+export function useTyping(id: string): readonly string[] {
+  const chat = useChat();
+  const users = useStore(chat.typing, (typing) => typing.get(id));
+  return useMemo(() => [...(users?.keys() ?? [])].filter((user) => user !== chat.me.peek()?.id), [chat, users]);
+}
+
+/** Requests a user's presence. Returns `undefined` while it is unknown, or if the user hides it. */
+export function usePresence(user: string | null | undefined): Presence | undefined {
+  const chat = useChat();
+  const isOnline = useConnection() === "online";
+  useEffect(() => void (user && isOnline && chat.call("presence", { user }).catch(() => undefined)), [chat, user, isOnline]);
+  return useStore(chat.presence, (presence) => presence.get(user ?? ""));
+}
+
+/** Returns a user's profile, and requests it if it is unknown. */
+export function usePerson(user: string | null | undefined): Person | undefined {
+  const chat = useChat();
+  const person = useStore(chat.people, (people) => people.get(user ?? ""));
+  const isWanted = useConnection() === "online" && !person;
+  useEffect(() => void (user && isWanted && chat.call("wantPeople", { users: [user] }).catch(() => undefined)), [chat, user, isWanted]);
+  return person;
+}
+
+/** Returns the files of a conversation's unsent messages, each with its `progress` and `error`. */
+export function useUploads(id: string): readonly Upload[] {
+  const { messages } = useTimeline(id);
+  return useMemo(
+    () => messages.flatMap((message) => (message.outgoing ? message.files.map((file) => ({ ...file, message })) : [])),
+    [messages],
+  );
+}

@@ -1,0 +1,31 @@
+// What can be done with a conversation, from its list and its details.
+
+import { isMuted, type Thread } from "messenger-sdk/chat";
+import type { Ui } from "../shared/context.js";
+import type { MenuItem } from "../shared/overlays.js";
+
+const FOREVER = Date.parse("9999-12-31T23:59:59Z");
+
+export function muteItems(ui: Ui, thread: Thread): MenuItem[] {
+  const { t, attempt } = ui;
+  const mute = (until: number | null): void => void attempt("settings", { thread: thread.id, change: { mutedUntil: until } });
+  if (isMuted(thread)) return [{ icon: "bell", label: t.unmute, run: () => mute(null) }];
+  const hour = 3_600_000;
+  const choices: [string, () => number][] = [
+    [t.hours(1), () => Date.now() + hour],
+    [t.hours(8), () => Date.now() + 8 * hour],
+    [t.forever, () => FOREVER],
+  ];
+  return choices.map(([label, until]) => ({ icon: "muted", label: `${t.mute}: ${label}`, run: () => mute(until()) }));
+}
+
+export function markItem(ui: Ui, { id: thread, unread, newest, markedUnread }: Thread): MenuItem {
+  const { t, attempt } = ui;
+  if (unread === 0 && !markedUnread)
+    return { icon: "unread", label: t.markUnread, run: () => void attempt("markUnread", { thread, on: true }) };
+  const run = (): void => {
+    if (unread > 0) void attempt("read", { thread, upTo: newest });
+    if (markedUnread) void attempt("markUnread", { thread, on: false });
+  };
+  return { icon: "check", label: t.markRead, run };
+}

@@ -1,0 +1,153 @@
+// What the user can do with a message, and its menu.
+
+import { isSaid, may, type Message, type Thread } from "messenger-sdk/chat";
+import { toTyped } from "messenger-sdk/text";
+import { filesChunk } from "../chunks.js";
+import { whyClosed } from "../composer/closed.js";
+import { pickEmoji } from "../emoji/pick-emoji.js";
+import type { Ui } from "../shared/context.js";
+import { copy } from "../shared/copy.js";
+import { ask } from "../shared/dialog.js";
+import { Icon } from "../shared/icons.js";
+import { withLazy } from "../shared/lazy.js";
+import type { MenuEvent, MenuItem } from "../shared/overlays.js";
+
+/** How long own messages can be changed. */
+const CHANGE_MS = 15 * 60_000;
+const QUICK = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
+
+/** Features that the application supplies. Each handler adds its entry to the message menu. */
+export interface MessageHandlers {
+  onForward?: ((message: Message) => void) | undefined;
+  onShowDetails?: ((message: Message) => void) | undefined;
+  onShowEdits?: ((message: Message) => void) | undefined;
+  onSelectMessage?: ((message: Message) => void) | undefined;
+  /** Changes the entries of a message's menu. `null` is a separator. */
+  messageMenu?: ((message: Message, items: (MenuItem | null)[]) => (MenuItem | null)[]) | undefined;
+}
+
+export interface MessageActions extends MessageHandlers {
+  /** Quotes a message. It is absent in a reply thread, as is `openReplies`. */
+  reply?: ((message: Message) => void) | undefined;
+  openReplies?: ((root: string) => void) | undefined;
+  edit(message: Message): void;
+  jump(id: string): void;
+}
+
+export function handlersIn({ onForward, onShowDetails, onShowEdits, messageMenu }: MessageHandlers): MessageHandlers {
+  return { onForward, onShowDetails, onShowEdits, messageMenu };
+}
+
+export function askDeleteForMe(ui: Ui, thread: string, messages: readonly Message[], onDone?: () => void): void {
+  const { t, attempt } = ui;
+  const run = async (): Promise<void> => {
+    if ((await attempt("deleteForMe", { thread, ids: messages.map(({ id }) => id) })) !== undefined) onDone?.();
+  };
+  ask(ui, t.deleteForMeAsk(messages.length), t.deleteForMeHint, t.delete, () => void run());
+}
+
+export const isRecentOwn = ({ me }: Ui, message: Message): boolean => message.sender === me && Date.now() - message.at < CHANGE_MS;
+export const canReact = (thread: Thread, message: Message): boolean =>
+  message.outgoing === null && isSaid(message) && !thread.left && !thread.channel?.archived;
+
+/** Whether this user can delete a message for everyone. */
+export function canDelete(ui: Ui, thread: Thread, message: Message): boolean {
+  const { me } = ui;
+  return isRecentOwn(ui, message) || (thread.group && thread.members.some((member) => member.admin && member.id === me));
+}
+
+export function toggleReaction(ui: Ui, message: Message, emoji: string): void {
+  const { me, attempt } = ui;
+  const isOn = message.reactions.some((reaction) => reaction.emoji === emoji && reaction.by.includes(me ?? ""));
+  void attempt("react", { thread: message.thread, id: message.id, emoji, on: !isOn });
+}
+
+export function pickReaction(ui: Ui, event: MenuEvent, message: Message): void {
+  const { t } = ui;
+  pickEmoji(ui, event, t.react, (emoji) => toggleReaction(ui, message, emoji));
+}
+
+function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActions): (MenuItem | null)[] {
+  const { t, me, fail, attempt } = ui;
+  const at = { thread: message.thread, id: message.id };
+  const copied = message.text !== "" && { icon: "copy" as const, label: t.copy, run: () => void copy(ui, toTyped(message.text)) };
+  if (message.outgoing !== null) {
+    const discard: MenuItem = { icon: "trash", label: t.discard, danger: true, run: () => void attempt("discard", at) };
+    const retry: MenuItem = { icon: "send", label: t.retry, run: () => void attempt("resend", at) };
+    return [message.outgoing === "failed" && retry, copied, discard].filter((item) => item !== false);
+  }
+  const info: MenuItem | false = actions.onShowDetails !== undefined && {
+    icon: "info",
+    label: t.info,
+    run: () => actions.onShowDetails?.(message),
+  };
+  const select: MenuItem | false = actions.onSelectMessage !== undefined && {
+    icon: "select",
+    label: t.select,
+    run: () => actions.onSelectMessage?.(message),
+  };
+  const hide: MenuItem | false = !thread.left && {
+    icon: "trash",
+    label: t.deleteForMe,
+    danger: true,
+    run: () => askDeleteForMe(ui, thread.id, [message]),
+  };
+  if (!isSaid(message)) return [info, select, hide].filter((item) => item !== false);
+  const isPinned = thread.pins.includes(message.id);
+  const canWrite = whyClosed(ui, thread) === null;
+  const canReply = canWrite && actions.reply !== undefined;
+  const remove = (): void => ask(ui, t.deleteAsk, t.deleteHint, t.delete, () => void attempt("remove", at));
+  const items: (MenuItem | null | false)[] = [
+    canReply && { icon: "reply", label: t.reply, run: () => actions.reply?.(message) },
+    canReply && { icon: "thread", label: t.replyInThread, run: () => actions.openReplies?.(message.id) },
+    canWrite && isRecentOwn(ui, message) && { icon: "edit", label: t.edit, run: () => actions.edit(message) },
+    actions.onForward !== undefined && { icon: "share", label: t.forward, run: () => actions.onForward?.(message) },
+    copied,
+    message.files.length > 0 && {
+      icon: "install",
+      label: t.download,
+      run: () => withLazy(filesChunk, ({ saveAll }) => void saveAll(ui, message), fail),
+    },
+    may(thread, me, "pin") && { icon: "pin", label: isPinned ? t.unpin : t.pin, run: () => void attempt("pin", { ...at, on: !isPinned }) },
+    message.edited !== null &&
+      actions.onShowEdits !== undefined && { icon: "clock", label: t.editHistory, run: () => actions.onShowEdits?.(message) },
+    select,
+    info,
+    (hide !== false || canDelete(ui, thread, message)) && null,
+    hide,
+    canDelete(ui, thread, message) && { icon: "trash", label: t.delete, danger: true, run: remove },
+  ];
+  return items.filter((item) => item !== false);
+}
+
+export function openActions(ui: Ui, event: MenuEvent, thread: Thread, message: Message, actions: MessageActions): void {
+  const { t, openMenu, closeMenu } = ui;
+  const quick = canReact(thread, message) && (
+    <div className="quick" role="group" aria-label={t.react}>
+      {QUICK.map((emoji) => (
+        <button
+          key={emoji}
+          type="button"
+          role="menuitem"
+          onClick={() => {
+            closeMenu();
+            toggleReaction(ui, message, emoji);
+          }}
+        >
+          {emoji}
+        </button>
+      ))}
+      <button
+        type="button"
+        role="menuitem"
+        aria-label={t.moreEmoji}
+        title={t.moreEmoji}
+        onClick={(event) => pickReaction(ui, event, message)}
+      >
+        <Icon name="plus" />
+      </button>
+    </div>
+  );
+  const items = itemsFor(ui, thread, message, actions);
+  openMenu(event, actions.messageMenu?.(message, items) ?? items, quick);
+}

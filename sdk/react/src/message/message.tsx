@@ -1,0 +1,356 @@
+// One message of a conversation, with what belongs to it.
+
+import { isMentioned, isPending, isSaid, type Message, type Row, type Thread } from "messenger-sdk/chat";
+import type * as React from "react";
+import { memo, useEffect, useRef, useState, type ReactElement } from "react";
+import { filesChunk } from "../chunks.js";
+import { whyClosed } from "../composer/closed.js";
+import { focusField } from "../conversation/pane.js";
+import { Avatar, hueOf } from "../shared/avatar.js";
+import { useUi } from "../shared/context.js";
+import { Icon, IconButton } from "../shared/icons.js";
+import { useLazy } from "../shared/lazy.js";
+import { perUser } from "../shared/local.js";
+import { replaceable, type ThreadMessageProps } from "../shared/parts.js";
+import { preview, spoken } from "../text/preview.js";
+import { canReact, isRecentOwn, openActions, pickReaction, toggleReaction, type MessageActions } from "./actions.js";
+import { Attachments } from "./attachments.js";
+import { DateSeparator } from "./notes.js";
+import { Receipt } from "./receipt.js";
+import { useReferenced } from "./referenced.js";
+import { Emoji, MessageText } from "./rich-text.js";
+
+/** How long a finger rests until it asks for the menu. */
+const HOLD_MS = 450;
+/** In place of a timer that has run out. */
+const HELD = -1;
+/** The height of a row that was not drawn yet, in pixels. */
+export function estimate(row: Row): number {
+  if (row.kind !== "message") return 34;
+  const { message } = row;
+  const lines = message.text.split("\n").length + Math.floor(message.text.length / 60);
+  return 38 + Math.min(lines, 60) * 20 + (message.files.length > 0 ? 200 : 0);
+}
+
+/** Opens the reply thread of a root, and shows how many replies it has. */
+export function ReplyCount({
+  thread,
+  root,
+  count,
+  actions,
+}: {
+  thread: Thread;
+  root: string;
+  count: number;
+  actions: MessageActions;
+}): ReactElement {
+  const { t } = useUi();
+  const { unread = 0, mentions = 0 } = thread.followed?.[root] ?? {};
+  return (
+    <button type="button" className="reply-count link" onClick={() => actions.openReplies?.(root)}>
+      <Icon name="thread" size={16} />
+      {t.replies(count)}
+      {unread > 0 && (
+        <span className="count">
+          <span aria-hidden="true">
+            {mentions > 0 && "@ "}
+            {unread}
+          </span>
+          <span className="sr">, {t.unreadReplies(unread)}</span>
+        </span>
+      )}
+    </button>
+  );
+}
+
+/** What a message answers; from the timeline, the store or the cluster. */
+const Quote = /* @__PURE__ */ replaceable("Quote", function Quote({ thread, id, jump }): ReactElement {
+  const ui = useUi();
+  const { t, nameOf } = ui;
+  const message = useReferenced(thread, id);
+  if (message == null) return <span className="quote gone">{message === null ? t.unavailable : t.loading}</span>;
+  return (
+    <button type="button" className={`quote ${hueOf(message.sender)}`} onClick={() => jump(id)}>
+      {message.files.length > 0 && <Attachments message={message} small />}
+      <bdi className="clip name">{nameOf(message.sender)}</bdi>
+      <span className="clip" dir="auto">
+        {preview(ui, message)}
+      </span>
+    </button>
+  );
+});
+
+function Body({ thread, message }: ThreadMessageProps): ReactElement {
+  const { t } = useUi();
+  switch (message.content) {
+    case "deleted":
+      return (
+        <span className="gone">
+          <Icon name="block" size={15} /> {t.deleted}
+        </span>
+      );
+    case "expired":
+      return (
+        <span className="gone">
+          <Icon name="timer" size={15} /> {t.expired}
+        </span>
+      );
+    case "absent":
+      return <span className="gone">{t.absent}</span>;
+    case "unreadable":
+      return (
+        <span className="gone">
+          <Icon name="lock" size={15} /> {t.unreadable}
+        </span>
+      );
+    default:
+      return (
+        <>
+          {message.files.length > 0 && <Attachments message={message} />}
+          <MessageText text={message.text} message={message} isReadable={thread.readable} />
+        </>
+      );
+  }
+}
+
+/** Explains why a message has not been sent. */
+function Unsent({ thread, message }: { thread: Thread; message: Message }): ReactElement | null {
+  const ui = useUi();
+  const { t, titleOf, sentence, attempt } = ui;
+  const { outgoing, error } = message;
+  const files = useLazy(filesChunk, message.files.length > 0);
+  if (outgoing === null || error === null) return null;
+  if (outgoing === "waiting") {
+    const held = thread.group ? t.heldGroup : t.held(titleOf(thread));
+    return <p className="held">{error === "nobody" ? held : t.delayed(t.delays[error] ?? t.failedWith(error))}</p>;
+  }
+  const given = thread.readable && message.reason !== undefined ? `${t.failed}: ${message.reason}` : undefined;
+  const reason = given ?? (message.files.length > 0 ? files?.fileSentence(ui, error) : undefined) ?? sentence(error) ?? t.failedWith(error);
+  const isFinal = error === "user_deleted";
+  return (
+    <button
+      type="button"
+      className="again"
+      onClick={() => void attempt(isFinal ? "discard" : "resend", { thread: message.thread, id: message.id })}
+    >
+      {reason} <span className="link">{isFinal ? t.discard : t.retry}</span>
+    </button>
+  );
+}
+
+const Reactions = /* @__PURE__ */ replaceable("Reactions", function Reactions({ message }) {
+  const ui = useUi();
+  const { t, me, nameOf } = ui;
+  return (
+    <div className="reactions">
+      {message.reactions.map(({ emoji, by }) => (
+        <button
+          key={emoji}
+          type="button"
+          aria-pressed={by.includes(me ?? "")}
+          title={by
+            .slice(0, 20)
+            .map((user) => (user === me ? t.you : nameOf(user)))
+            .join(", ")}
+          aria-label={t.reactionWith(emoji, by.length)}
+          onClick={() => toggleReaction(ui, message, emoji)}
+        >
+          <span>
+            <Emoji text={emoji} />
+          </span>
+          {by.length > 1 && <span className="number">{by.length}</span>}
+        </button>
+      ))}
+    </div>
+  );
+});
+
+/** Only the message under the pointer or with the focus renders its buttons. `release` removes them. */
+const pointerOf = /* @__PURE__ */ perUser((): { release?: () => void } => ({}));
+
+function Tools({ thread, message, actions }: { thread: Thread; message: Message; actions: MessageActions }): ReactElement | null {
+  const ui = useUi();
+  const { t } = ui;
+  return (
+    <span className="tools">
+      {canReact(thread, message) && (
+        <>
+          <IconButton icon="smile" label={t.react} onClick={(event) => pickReaction(ui, event, message)} />
+          {actions.reply !== undefined && whyClosed(ui, thread) === null && (
+            <>
+              <IconButton icon="reply" label={t.reply} onClick={() => actions.reply?.(message)} />
+              <IconButton icon="thread" label={t.replyInThread} onClick={() => actions.openReplies?.(message.id)} />
+            </>
+          )}
+        </>
+      )}
+      <IconButton icon="more" label={t.messageActions} onClick={(event) => openActions(ui, event, thread, message, actions)} />
+    </span>
+  );
+}
+
+export interface MessageProps {
+  thread: Thread;
+  message: Message;
+  first: boolean;
+  last: boolean;
+  /** The first one that was unread when the conversation was opened. */
+  isFirstUnread: boolean;
+  highlighted: boolean;
+  /** How many replies are under it. */
+  replies?: number | undefined;
+  /** Defined while the user is selecting messages. */
+  selected?: boolean | undefined;
+  actions: MessageActions;
+}
+
+const MessageBubble = /* @__PURE__ */ replaceable(
+  "Message",
+  function MessageBubble({ thread, message, first, last, isFirstUnread, highlighted, replies = 0, selected, actions }): ReactElement {
+    const ui = useUi();
+    const { chat, t, me, nameOf, time, when } = ui;
+    const isOwn = message.sender === me;
+    const name = nameOf(message.sender);
+    // Former members and imported bots are not in the member list, from which profiles are loaded.
+    useEffect(
+      () => void (chat.people.peek().has(message.sender) || chat.call("wantPeople", { users: [message.sender] }).catch(() => undefined)),
+      [message.sender],
+    );
+    const holding = useRef(0);
+    const [isPointed, setPointed] = useState(false);
+    const point = (): void => {
+      if (isPointed) return;
+      const pointer = pointerOf(chat);
+      pointer.release?.();
+      pointer.release = () => setPointed(false);
+      setPointed(true);
+    };
+    const said = isSaid(message);
+    const sentAt = when(message.at);
+    const label = `${isOwn ? t.you : name}, ${sentAt}: ${spoken(ui, message)}`;
+    const isSent = !isPending(message.id);
+    const isSelecting = selected !== undefined;
+    const keys = (event: React.KeyboardEvent): void => {
+      const row = event.currentTarget;
+      if (event.target !== row || !(row instanceof HTMLElement) || event.ctrlKey || event.metaKey || event.altKey) return;
+      // Who clicked on a message and types wants to write one; the letter goes where the focus is by then.
+      if (row.dataset["clicked"] !== undefined && event.key.length === 1 && !isSelecting) {
+        focusField(chat, row);
+        return;
+      }
+      if (isSent && actions.onSelectMessage && (event.key === "x" || (isSelecting && event.key === " ")))
+        actions.onSelectMessage?.(message);
+      else if (isSelecting) return;
+      else if (event.key === "Enter" || event.key === " " || event.key === "ContextMenu") openActions(ui, event, thread, message, actions);
+      else if (event.key === "r" && said && isSent) actions.reply?.(message);
+      else if (event.key === "t" && (said || replies > 0) && isSent && actions.reply !== undefined) actions.openReplies?.(message.id);
+      else if (event.key === "f" && actions.onForward && said && isSent) actions.onForward?.(message);
+      else if (event.key === "e" && said && isRecentOwn(ui, message)) actions.edit(message);
+      else return;
+      event.preventDefault();
+    };
+    return (
+      <div
+        className={`message ${isOwn ? "own" : ""} ${first || isFirstUnread ? "first" : ""} ${last ? "last" : ""} ${highlighted ? "lit" : ""} ${said && isMentioned(message, me) ? "mentioned" : ""}`}
+        tabIndex={-1}
+        role="group"
+        aria-label={label}
+        data-key={message.key}
+        onMouseMove={point}
+        onFocus={point}
+        onKeyDown={keys}
+        onClick={() => isSelecting && isSent && actions.onSelectMessage?.(message)}
+        onMouseDown={(event) => {
+          if (event.target instanceof Element && event.target.closest("a, button") === null) event.currentTarget.dataset["clicked"] = "";
+        }}
+        onBlur={(event) => {
+          delete event.currentTarget.dataset["clicked"];
+        }}
+        onContextMenu={(event) => {
+          const isLink = event.target instanceof Element && event.target.closest("a") !== null;
+          if (!isLink && !isSelecting && getSelection()?.isCollapsed !== false) openActions(ui, event, thread, message, actions);
+        }}
+        onTouchStart={(event) => {
+          const { currentTarget } = event;
+          clearTimeout(holding.current);
+          // iOS has no event for it.
+          holding.current = window.setTimeout(() => {
+            holding.current = HELD;
+            currentTarget.dispatchEvent(new MouseEvent("contextmenu", { bubbles: true, cancelable: true }));
+          }, HOLD_MS);
+        }}
+        onTouchMove={() => clearTimeout(holding.current)}
+        onTouchEnd={(event) => {
+          clearTimeout(holding.current);
+          // The picture under the finger was not tapped.
+          if (holding.current === HELD) event.preventDefault();
+        }}
+      >
+        {isSelecting && isSent && <input type="checkbox" checked={selected} readOnly aria-label={label} />}
+        {thread.group && !isOwn && <span className="who">{last && <Avatar id={message.sender} name={name} size="s" />}</span>}
+        <div className="column">
+          <div className={`bubble ${said ? "" : "quietly"}`}>
+            {thread.group && !isOwn && (first || isFirstUnread) && <bdi className={`sender ${hueOf(message.sender)}`}>{name}</bdi>}
+            {message.forwarded && said && (
+              <span className="forwarded">
+                <Icon name="share" size={14} />
+                {t.forwarded}
+              </span>
+            )}
+            {message.replyTo !== null && said && <Quote thread={message.thread} id={message.replyTo} jump={actions.jump} />}
+            <div className="content">
+              <Body thread={thread} message={message} />
+              <span className="meta">
+                {message.content === "plain" && !thread.readable && <span>{t.notEncrypted}</span>}
+                {thread.pins.includes(message.id) && <Icon name="pin" size={13} label={t.pinned} />}
+                {message.expires !== null && said && (
+                  <span title={t.disappearsAt(when(message.expires))}>
+                    <Icon name="timer" size={13} label={t.disappearsAt(when(message.expires))} />
+                  </span>
+                )}
+                {message.edited !== null &&
+                  said &&
+                  (actions.onShowEdits ? (
+                    <button
+                      type="button"
+                      className="edited"
+                      tabIndex={-1}
+                      title={t.editHistory}
+                      onClick={() => actions.onShowEdits?.(message)}
+                    >
+                      {t.edited}
+                    </button>
+                  ) : (
+                    <span>{t.edited}</span>
+                  ))}
+                <time dateTime={new Date(message.at).toISOString()} title={sentAt}>
+                  {time(message.at)}
+                </time>
+                {isOwn && said && <Receipt thread={message.rootId === undefined ? thread : { ...thread, marks: {} }} message={message} />}
+              </span>
+            </div>
+          </div>
+          {message.reactions.length > 0 && <Reactions message={message} />}
+          {replies > 0 && <ReplyCount thread={thread} root={message.id} count={replies} actions={actions} />}
+          {message.error !== null && <Unsent thread={thread} message={message} />}
+        </div>
+        {isPointed && !isSelecting && <Tools thread={thread} message={message} actions={actions} />}
+      </div>
+    );
+  },
+);
+
+export const MessageRow = /* @__PURE__ */ memo(function MessageRow({ newDay, ...props }: MessageProps & { newDay: boolean }) {
+  const { t } = useUi();
+  return (
+    <>
+      {newDay && <DateSeparator at={props.message.at} />}
+      {props.isFirstUnread && (
+        <div className="new" role="separator">
+          <span>{t.newMessages}</span>
+        </div>
+      )}
+      <MessageBubble {...props} />
+    </>
+  );
+});

@@ -1,0 +1,193 @@
+// A message's text: formatting, links, code, mentions and custom emoji. What the sender wrote becomes only text nodes.
+
+import type { Message } from "messenger-sdk/chat";
+import { BOLD, isEmojiOnly, ITALIC, markersOf, parse, STRUCK, type Block, type Inline, type Link } from "messenger-sdk/text";
+import { Fragment, useEffect, useMemo, useState, type ReactElement, type ReactNode } from "react";
+import { extrasChunk } from "../chunks.js";
+import { useUi, type Ui } from "../shared/context.js";
+import { copy } from "../shared/copy.js";
+import { IconButton } from "../shared/icons.js";
+import { useLazy } from "../shared/lazy.js";
+import { replaceable } from "../shared/parts.js";
+
+/** Characters of a long message that are shown at first. */
+const SHORT = 1500;
+const LONG = 3000;
+
+/** What decides whether a mention is addressed to the reader, and whether the server can read the text. */
+type Source = Pick<Message, "mentions" | "mentionAll"> & { isReadable: boolean; ui: Ui };
+
+/** Renders nodes whose position is their identity. */
+const inOrder = (nodes: ReactNode[]): ReactElement =>
+  nodes.length === 1 ? (
+    <>{nodes[0]}</>
+  ) : (
+    <>
+      {nodes.map((node, index) => (
+        <Fragment key={index}>{node}</Fragment>
+      ))}
+    </>
+  );
+
+function Custom({ text }: { text: string }): ReactElement {
+  const extras = useLazy(extrasChunk);
+  return extras ? <extras.CustomEmoji text={text} /> : <>{text}</>;
+}
+
+/** A Unicode emoji, or a custom one as `:name:`. */
+export function Emoji({ text }: { text: string }): ReactElement {
+  return text.startsWith(":") ? <Custom text={text} /> : <>{text}</>;
+}
+
+/** The sender chooses the name in `text`, so the profile's name replaces it. */
+function Mention({ user, text, source }: { user: string; text: string; source: Source }): ReactElement {
+  const { chat, me, nameOf } = useUi();
+  const isKnown = chat.people.peek().has(user);
+  // Requesting a profile would reveal an id from an encrypted text to the server.
+  useEffect(() => void (isKnown || !source.isReadable || chat.call("wantPeople", { users: [user] }).catch(() => undefined)), [user]);
+  return isKnown ? (
+    <bdi className={user === me && source.mentions?.includes(user) ? "mention me" : "mention"}>@{nameOf(user)}</bdi>
+  ) : (
+    <>{text}</>
+  );
+}
+
+/** A label is always followed by its address. Only the path of that address can be shortened, never its host. */
+function link({ href, text, label = [], title }: Inline & Link, source: Source): ReactElement {
+  const attributes = { href, target: "_blank", rel: "noopener noreferrer" };
+  const name = label.map((part) => part.text).join("");
+  if (name === "" || (title === undefined && [name, `mailto:${name}`].includes(text))) return <a {...attributes}>{name || text}</a>;
+  const host = /^\w+:\/*[^/?#]*/.exec(text)?.[0] ?? text;
+  const address = (
+    <bdi className="address" dir="ltr">
+      ({host}
+      <span>{text.slice(host.length)}</span>
+      {title && ` ${title}`})
+    </bdi>
+  );
+  const shown = <bdi>{styled(label, source)}</bdi>;
+  // A label that resembles an address is not part of the link, so that it cannot be mistaken for the destination.
+  const isAddress = /\S[.。]\p{L}{2}|\d\.\d+\.\d+\.\d|\/\//u.test(name.normalize("NFKC").replace(/\p{Cf}/gu, ""));
+  return isAddress ? (
+    <>
+      {shown}{" "}
+      <a {...attributes} title={href}>
+        {address}
+      </a>
+    </>
+  ) : (
+    <a {...attributes} title={href}>
+      {shown} {address}
+    </a>
+  );
+}
+
+function unstyled(part: Inline, source: Source): ReactElement | string {
+  if (part.t === "link") return link(part, source);
+  if (part.t === "code") return <code dir="ltr">{part.text}</code>;
+  if (part.t === "emoji") return <Custom text={part.text} />;
+  if (part.t === "mention" && part.user !== null) return <Mention user={part.user} text={part.text} source={source} />;
+  return part.t === "mention" && source.mentionAll ? <span className="mention me">{part.text}</span> : part.text;
+}
+
+function styled(parts: readonly Inline[], source: Source): ReactElement {
+  return inOrder(
+    parts.map((part) => {
+      const { style = 0 } = part;
+      let node = unstyled(part, source);
+      if (style & BOLD) node = <strong>{node}</strong>;
+      if (style & ITALIC) node = <em>{node}</em>;
+      return style & STRUCK ? <s>{node}</s> : node;
+    }),
+  );
+}
+
+function drawn(block: Block, source: Source): ReactElement {
+  const all = (blocks: readonly Block[]): ReactElement => inOrder(blocks.map((inner) => drawn(inner, source)));
+  switch (block.t) {
+    case "code":
+      return (
+        <span className="code" dir="ltr">
+          {block.language !== "" && <span className="language">{block.language}</span>}
+          <pre tabIndex={0}>
+            <code>{block.text}</code>
+          </pre>
+          <IconButton icon="copy" label={source.ui.t.copyCode} onClick={() => void copy(source.ui, block.text)} />
+        </span>
+      );
+    case "quote":
+      return <blockquote dir="auto">{all(block.blocks)}</blockquote>;
+    case "list": {
+      const List = block.isOrdered ? "ol" : "ul";
+      const markers = markersOf(block.items);
+      // The markers are text, because a browser would renumber them and clip long ones.
+      const items = block.items.map(({ blocks }, index) => (
+        <li key={index}>
+          <span>{markers[index]} </span>
+          <div>{all(blocks)}</div>
+        </li>
+      ));
+      return (
+        <List role="list" dir="auto">
+          {items}
+        </List>
+      );
+    }
+    case "table": {
+      const rows = block.rows.map((cells, row) => {
+        const Cell = row === 0 ? "th" : "td";
+        return (
+          <tr key={row}>
+            {cells.map((cell, column) => (
+              <Cell key={column} style={{ textAlign: block.align[column] }}>
+                {styled(cell, source)}
+              </Cell>
+            ))}
+          </tr>
+        );
+      });
+      return (
+        <div className="table" tabIndex={0}>
+          <table dir="auto">
+            <thead>{rows[0]}</thead>
+            <tbody>{rows.slice(1)}</tbody>
+          </table>
+        </div>
+      );
+    }
+    case "heading":
+      return <strong className="heading">{styled(block.parts, source)}</strong>;
+    case "inline":
+      return <span className="text">{styled(block.parts, source)}</span>;
+  }
+}
+
+export interface MessageTextProps {
+  text: string;
+  /** The message that contains the text. It determines which mentions are highlighted. */
+  message?: Message;
+  /** Whether the server can read the text. Otherwise the profiles of unknown mentioned users are not requested. */
+  isReadable?: boolean | undefined;
+}
+
+export const MessageText = /* @__PURE__ */ replaceable("MessageText", function MessageText({ text, message, isReadable = false }) {
+  const ui = useUi();
+  const { t } = ui;
+  const source = { ...message, isReadable, ui };
+  const [whole, setWhole] = useState(false);
+  const isCut = !whole && text.length > LONG;
+  const blocks = useMemo(() => parse(isCut ? text.slice(0, SHORT) : text), [text, isCut]);
+  return (
+    <>
+      {isEmojiOnly(text) ? <span className="text large">{text.trimEnd()}</span> : inOrder(blocks.map((block) => drawn(block, source)))}
+      {isCut && (
+        <>
+          …{" "}
+          <button type="button" className="link" onClick={() => setWhole(true)}>
+            {t.showAll}
+          </button>
+        </>
+      )}
+    </>
+  );
+});

@@ -1,0 +1,57 @@
+// Warns that an unverified device of the user's account receives their messages. The warning cannot be dismissed.
+
+import type { AskingDevice, UnverifiedDevice } from "messenger-sdk/chat";
+import type { ReactElement } from "react";
+import { useStore } from "../hooks/store.js";
+import { useUi, type Ui } from "../shared/context.js";
+import { Icon } from "../shared/icons.js";
+import { replaceable } from "../shared/parts.js";
+import { wordsOf } from "../strings/words.js";
+import { ApproveDevice, RemoveDevice } from "./device-trust.js";
+
+export interface DeviceWarningProps {
+  /** Offers to link a device that is requesting the message history. */
+  onLink?: (device: UnverifiedDevice) => void;
+}
+
+export function deviceName(ui: Ui, { type, platform }: AskingDevice): string | null {
+  const words = wordsOf(ui.t);
+  return type !== null && platform ? words.browserOn(type, platform) : (type ?? platform);
+}
+
+export const DeviceWarning = /* @__PURE__ */ replaceable("DeviceWarning", function DeviceWarning({ onLink }): ReactElement | null {
+  const ui = useUi();
+  const { chat, t, openDialog, when } = ui;
+  const words = wordsOf(t);
+  const devices = useStore(chat.unverified);
+  const asking = useStore(chat.asking);
+  // A device that is being linked comes first, so that its request is not hidden behind other warnings.
+  const requester = onLink && devices.find(({ device }) => asking.some((other) => other.device === device));
+  const device = requester ?? devices.at(-1);
+  if (device === undefined) return null;
+  const name = device.name ?? deviceName(ui, device) ?? device.device;
+  const strings = words.unverified;
+  return (
+    <div className="warning account" role="alert">
+      <Icon name="alert" />
+      <span className="grow small">
+        <strong>{strings.title(devices.length)}</strong> <bdi>{name}</bdi>
+        {device.signedIn !== null && ` (${strings.signedIn(when(device.signedIn))})`}{" "}
+        {requester === undefined ? strings.receives : strings.requests}
+      </span>
+      <span className="actions">
+        {requester !== undefined && (
+          <button type="button" className="button main" onClick={() => onLink?.(device)}>
+            {words.handOver}
+          </button>
+        )}
+        <button type="button" className="button danger" onClick={() => openDialog(<RemoveDevice device={device.device} name={name} />)}>
+          {strings.remove}
+        </button>
+        <button type="button" className="button" onClick={() => openDialog(<ApproveDevice device={device.device} name={name} />)}>
+          {strings.approve}
+        </button>
+      </span>
+    </div>
+  );
+});

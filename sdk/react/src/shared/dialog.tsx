@@ -1,0 +1,204 @@
+// Dialogs, menus and the short notice at the bottom.
+
+import type * as React from "react";
+import { useEffect, useLayoutEffect, useRef, useState, type ReactElement, type ReactNode } from "react";
+import { useStore } from "../hooks/store.js";
+import { useUi, type Ui } from "./context.js";
+import { focus, focused } from "./dom.js";
+import { Icon, IconButton } from "./icons.js";
+
+export function Dialogs(): ReactElement {
+  const { dialogs } = useUi();
+  const open = useStore(dialogs);
+  // Only the uppermost is seen; the others wait behind it.
+  const top = open.length - 1;
+  return (
+    <>
+      {open.map((dialog, index) => (
+        <div key={index} className={index < top ? "under" : ""}>
+          {dialog}
+        </div>
+      ))}
+    </>
+  );
+}
+
+/** Opens a dialog element while the component is mounted, and then restores the focus. */
+export function useModal(element: { current: HTMLDialogElement | null }): void {
+  const { menu, closeMenu } = useUi();
+  useLayoutEffect(() => {
+    const opener = focused();
+    const dialog = element.current;
+    dialog?.showModal();
+    return () => {
+      if (menu.peek()?.dialog === dialog) closeMenu();
+      // The opener is inert until the dialog is closed.
+      dialog?.close();
+      focus(opener);
+    };
+  }, []);
+}
+
+export function Dialog({ title, children, footer }: { title: string; children: ReactNode; footer?: ReactNode }): ReactElement {
+  const { t, dialogs, closeDialog, closeDialogs } = useUi();
+  const element = useRef<HTMLDialogElement>(null);
+  const [isNested] = useState(() => dialogs.peek().length > 1);
+  useModal(element);
+  return (
+    <dialog
+      ref={element}
+      className={isNested ? "nested" : ""}
+      aria-label={title}
+      onCancel={(event) => {
+        event.preventDefault();
+        event.stopPropagation();
+        closeDialog();
+      }}
+      onClick={(event) => event.target === element.current && closeDialogs()}
+    >
+      <header>
+        {isNested && <IconButton icon="back" label={t.back} onClick={closeDialog} />}
+        <h2>{title}</h2>
+        <IconButton icon="close" label={t.close} onClick={closeDialogs} />
+      </header>
+      <div className="body">{children}</div>
+      {footer !== undefined && <footer>{footer}</footer>}
+      <Menu within={element} />
+    </dialog>
+  );
+}
+
+/** Asks before something that can't be undone. */
+export function ask(ui: Ui, question: string, hint: string, action: string, run: () => void): void {
+  const { t, openDialog, closeDialog } = ui;
+  openDialog(
+    <Dialog
+      title={question}
+      footer={
+        <>
+          <button type="button" className="button" onClick={closeDialog}>
+            {t.cancel}
+          </button>
+          <button
+            type="button"
+            className="button danger"
+            onClick={() => {
+              closeDialog();
+              run();
+            }}
+          >
+            {action}
+          </button>
+        </>
+      }
+    >
+      <p className="quiet">{hint}</p>
+    </Dialog>,
+  );
+}
+
+/** Everything outside a modal dialog is inert, so each dialog renders its own menus. */
+export function Menu({ within }: { within?: { current: Element | null } }): ReactElement | null {
+  const { menu, closeMenu } = useUi();
+  const element = useRef<HTMLDivElement>(null);
+  const current = useStore(menu);
+  const isHere = current?.dialog ? current.dialog === within?.current : within === undefined;
+  const open = isHere ? current : null;
+  useLayoutEffect(() => {
+    const box = element.current;
+    if (open === null || box === null) return;
+    if (!box.matches(":popover-open")) box.showPopover();
+    const { width, height } = box.getBoundingClientRect();
+    const margin = 8;
+    box.style.left = `${Math.max(margin, Math.min(open.x - (getComputedStyle(box).direction === "rtl" ? width : 0), innerWidth - width - margin))}px`;
+    box.style.top = `${Math.max(margin, open.y + height + margin > innerHeight ? Math.min(open.y, innerHeight) - height - margin : open.y)}px`;
+    focus(box.querySelector<HTMLElement>("input, [role^=menuitem]"));
+    // React 18 has no `onToggle` for popovers.
+    box.ontoggle = (event) => {
+      if (event.newState !== "closed" || menu.peek() !== open) return;
+      // A click on another control keeps the focus there.
+      if (focused() === document.body || box.contains(focused())) closeMenu();
+      else menu.value = null;
+    };
+  }, [open]);
+  if (open === null) return null;
+  const move = (event: React.KeyboardEvent): void => {
+    if (open.label !== undefined) return;
+    const items = [...(element.current?.querySelectorAll<HTMLElement>("[role^=menuitem]") ?? [])];
+    const at = items.indexOf(focused() as HTMLElement);
+    const step = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1 }[event.key];
+    if (step !== undefined) items[(at + step + items.length) % items.length]?.focus();
+    else if (event.key === "Home") items[0]?.focus();
+    else if (event.key === "End") items.at(-1)?.focus();
+    else if (event.key === "Escape" || event.key === "Tab") closeMenu();
+    else return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  return (
+    <div
+      ref={element}
+      className="menu"
+      {...(open.label === undefined ? { role: "menu" as const } : { role: "dialog" as const, "aria-label": open.label })}
+      popover="auto"
+      tabIndex={-1}
+      onKeyDown={move}
+    >
+      {open.top}
+      {open.items.map((item, index) =>
+        item === null ? (
+          <hr key={index} />
+        ) : (
+          <button
+            key={index}
+            type="button"
+            tabIndex={-1}
+            className={item.danger === true ? "danger" : ""}
+            {...(item.checked === undefined
+              ? { role: "menuitem" as const }
+              : { role: "menuitemradio" as const, "aria-checked": item.checked })}
+            onClick={() => {
+              closeMenu();
+              item.run();
+            }}
+          >
+            {item.icon !== undefined && <Icon name={item.icon} size={19} />}
+            <span className="grow">{item.label}</span>
+            {item.checked === true && <Icon name="check" size={18} />}
+          </button>
+        ),
+      )}
+    </div>
+  );
+}
+
+export function Toast(): ReactElement {
+  const { toast } = useUi();
+  const shown = useStore(toast);
+  const element = useRef<HTMLDivElement>(null);
+  // Above an open dialog, too.
+  useEffect(() => {
+    if (shown !== null) element.current?.showPopover?.();
+  }, [shown]);
+  return (
+    <div role="status">
+      {shown !== null && (
+        <div ref={element} className="toast" popover="manual">
+          {shown.text}
+          {shown.action !== undefined && (
+            <button
+              type="button"
+              className="link"
+              onClick={() => {
+                toast.value = null;
+                shown.action?.run();
+              }}
+            >
+              {shown.action.label}
+            </button>
+          )}
+        </div>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,36 @@
+// States in which a component cannot display or send messages.
+
+import { useStore } from "../hooks/store.js";
+import { useUi } from "./context.js";
+import { Icon } from "./icons.js";
+import { replaceable } from "./parts.js";
+
+/** Reports that the chat could not start or is disconnected, and offers the remedy. */
+export const ConnectionNotice = /* @__PURE__ */ replaceable("ConnectionNotice", function ConnectionNotice() {
+  const { chat, t } = useUi();
+  const failure = useStore(chat.failure);
+  const connection = useStore(chat.connection);
+  const isStopped = connection === "replaced" || connection === "refused";
+  if (failure === null && !isStopped)
+    return connection === "offline" ? (
+      <p className="notice" aria-live="polite">
+        <Icon name="alert" size={16} />
+        {t.offline}
+      </p>
+    ) : null;
+  return (
+    <p className="notice" role="alert">
+      <Icon name="alert" size={16} />
+      <span className="grow">{failure ? `${t.errors.not_started} ${failure.error.message}` : isStopped && t.disconnected[connection]}</span>
+      <button type="button" className="link" onClick={() => (failure ? failure.retry() : chat.resume())}>
+        {failure ? t.retry : t.reconnect}
+      </button>
+    </p>
+  );
+});
+
+export const Placeholder = /* @__PURE__ */ replaceable("Placeholder", ({ text }) => (
+  <p className="empty quiet" role="status">
+    {text}
+  </p>
+));

@@ -1,0 +1,223 @@
+// @vitest-environment happy-dom
+
+import {
+  ChatProvider,
+  Composer,
+  Conversation,
+  ConversationList,
+  MessageList,
+  ReplyThread,
+  useDraft,
+  type Components,
+} from "messenger-react";
+import { CallError, type Chat } from "messenger-sdk/chat";
+import { StrictMode, type ReactNode } from "react";
+import { flushSync } from "react-dom";
+import { createRoot, type Root } from "react-dom/client";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { fakeChat, message, person, thread } from "./fake-chat.js";
+
+const warn = vi.spyOn(console, "error");
+let page: HTMLElement;
+let root: Root;
+beforeEach(() => void (root = createRoot((page = document.body.appendChild(document.createElement("div"))))));
+afterEach(() => {
+  root.unmount();
+  page.remove();
+  expect(warn.mock.calls.splice(0)).toEqual([]);
+});
+
+const until = (check: () => void) => vi.waitFor(check, { timeout: 15_000, interval: 5 });
+const shows = (text: string) => until(() => expect(page.textContent).toContain(text));
+const field = () => page.querySelector("textarea") as HTMLTextAreaElement;
+const click = (text: string) => [...page.querySelectorAll("button")].find(({ textContent }) => textContent.includes(text))!.click();
+const press = (element: Element | null, key: string) =>
+  flushSync(() => element!.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true })));
+const submit = () => flushSync(() => page.querySelector<HTMLElement>("[type=submit]")!.click());
+const refuse = (code: string) => () => Promise.reject(new CallError(code, code));
+
+function type(text: string): void {
+  field().value = text;
+  flushSync(() => field().dispatchEvent(new Event("input", { bubbles: true })));
+}
+
+function render(chat: Chat, children: ReactNode = <Conversation thread="t" />, props = {}): void {
+  flushSync(() =>
+    root.render(
+      <StrictMode>
+        <ChatProvider chat={chat} {...props}>
+          {children}
+        </ChatProvider>
+      </StrictMode>,
+    ),
+  );
+}
+
+test("strict mode starts one engine, leaves the focus alone and sends once", async () => {
+  const { chat, calls, engines } = fakeChat([message("1", "- **one**\n- two\n\n| a | b |\n|---|---|\n| c | d |")]);
+  render(chat);
+  await shows("two");
+  expect(document.activeElement).toBe(document.body);
+  type("hello");
+  submit();
+  await until(() => expect(calls.send).toMatchObject([{ thread: "t", text: "hello" }]));
+  expect([field().value, engines.length]).toEqual(["", 1]);
+});
+
+test("edits, reactions, names, typing and receipts are updated", async () => {
+  const { chat, push } = fakeChat([message("1", "first"), message("2", "mine", { sender: "ann" })]);
+  render(chat);
+  await shows("first");
+  push({ t: "message", message: message("1", "changed", { reactions: [{ emoji: "🎉", by: ["ann"] }] }) });
+  await shows("changed");
+  await shows("🎉");
+  push({ t: "person", person: person("ben", "Benjamin") });
+  await until(() => expect(page.querySelector(".sender")?.textContent).toBe("Benjamin"));
+  push({ t: "typing", thread: "t", user: "ben", until: Date.now() + 60_000 });
+  await shows("Benjamin is typing");
+  push({ t: "thread", thread: thread({ marks: { ben: { delivered: "2", read: "2" } } }) });
+  await until(() => expect(page.querySelector("[aria-label=Read]")).not.toBeNull());
+});
+
+test("a separate composer edits a message of the list, and keeps its draft", async () => {
+  const { chat, calls } = fakeChat([message("1", "mine", { sender: "ann" })]);
+  render(
+    chat,
+    <>
+      <MessageList thread="t" />
+      <Composer thread="t" />
+    </>,
+  );
+  await shows("mine");
+  type("draft");
+  press(page.querySelector(".message"), "e");
+  expect(field().value).toBe("mine");
+  type("better");
+  submit();
+  await until(() => expect(calls.edit).toMatchObject([{ id: "1", text: "better" }]));
+  expect(field().value).toBe("draft");
+});
+
+test("a rejected text returns to the field, and the next user sees nothing of it", async () => {
+  const ann = fakeChat([message("1", "for Ann")], {}, { send: refuse("store"), draft: refuse("store") });
+  render(ann.chat);
+  await shows("for Ann");
+  type("secret");
+  submit();
+  await shows("couldn’t save");
+  await until(() => expect(field().value).toBe("secret"));
+  render(fakeChat([message("1", "for Ben")], { me: person("ben") }).chat);
+  await shows("for Ben");
+  expect(field().value).toBe("");
+  expect(page.textContent).not.toMatch(/for Ann|couldn’t save/);
+});
+
+test("a component's parts override the provider's, can wrap the default, and are not styled", async () => {
+  const outer: Components = { Header: () => <nav>outer header</nav>, Composer: () => <nav>no composer</nav> };
+  const inner: Components = {
+    Header: () => <nav>inner header</nav>,
+    Message: ({ Default, ...props }) => (
+      <article>
+        <Default {...props} />
+      </article>
+    ),
+  };
+  render(fakeChat([message("1", "wrapped")]).chat, <Conversation thread="t" components={inner} />, { components: outer });
+  await shows("wrapped");
+  expect([...page.querySelectorAll("nav")].map(({ outerHTML }) => outerHTML)).toEqual([
+    "<nav>inner header</nav>",
+    "<nav>no composer</nav>",
+  ]);
+  expect(page.querySelector("article > .message[data-messenger]")).not.toBeNull();
+});
+
+test("texts, names and file names stay text", async () => {
+  const markup = "<img src=x onerror=alert(1)><script>alert(1)</script>";
+  const media = { width: null, height: null, duration: null, voice: false, waveform: null, preview: null, hasThumbnail: false };
+  const file = { ...media, id: "f", name: markup, type: "text/html", size: 1, progress: null, error: null };
+  const last = message("1", `${markup} [a](javascript:alert(1))`, { files: [file] });
+  const people = [{ ...person("ben", markup), picture: `${location.origin}/logout` }];
+  const { chat } = fakeChat([last, message("2", "x", { replyTo: "1" })], {
+    people,
+    threads: [thread({ title: markup, last, pins: ["1"] })],
+  });
+  render(
+    chat,
+    <>
+      <ConversationList />
+      <Conversation thread="t" />
+      <ReplyThread thread="t" root="1" />
+    </>,
+  );
+  for (const selector of [".thread .name", ".preview", "h2", ".pins", ".sender", ".text", ".quote", ".file-name", ".replies .text"]) {
+    await until(() => expect(page.querySelector(selector)?.textContent, selector).toContain(markup));
+  }
+  expect(page.querySelector("img, script, a")).toBeNull();
+});
+
+test("the profile of an unknown mentioned user is requested only if the server can read the text", async () => {
+  const [encrypted, readable] = [false, true].map((readable) => fakeChat([message("1", "@[Cy](cy)")], { threads: [thread({ readable })] }));
+  render(encrypted!.chat);
+  await shows("Cy");
+  render(readable!.chat);
+  await until(() => expect(readable!.calls.wantPeople).toContainEqual({ users: ["cy"] }));
+  expect(encrypted!.calls.wantPeople).toBeUndefined();
+});
+
+test("security warnings appear even if the header and the list are replaced", async () => {
+  const { chat, push } = fakeChat([], { threads: [thread({ disputed: true })] });
+  render(chat, <Conversation thread="t" components={{ Header: () => null, MessageList: () => null }} />);
+  await shows("conflicting information");
+  push({ t: "keys", news: [{ kind: "new_keys", user: "ben", device: "d", at: 0 }] });
+  await shows("ben’s encryption keys changed");
+  push({ t: "unverified", devices: [{ device: "e", type: null, platform: null, name: null, signedIn: null }] });
+  await shows("Unverified device on your account");
+});
+
+test("connection states and the end of the session are explained", async () => {
+  const { chat, calls, push } = fakeChat([], { connection: "offline" });
+  render(chat);
+  await shows("You are offline");
+  push({ t: "connection", state: "replaced" });
+  await shows("opened somewhere else");
+  click("Reconnect");
+  await until(() => expect(calls.connect).toEqual([{ on: true }]));
+  push({ t: "signed_out", reason: "expired" });
+  await until(() => expect(page.textContent).toBe("Your session has ended."));
+});
+
+test("a forbidden thread and missing encryption are explained, without a composer", async () => {
+  const { chat } = fakeChat([], {}, { syncThread: refuse("not_a_member"), history: refuse("encryption_unavailable") });
+  render(
+    chat,
+    <>
+      <Conversation thread="other" />
+      <Conversation thread="t" />
+    </>,
+  );
+  await shows("you don’t have access");
+  await shows("doesn’t support encryption");
+  expect(field()).toBeNull();
+});
+
+test("strings override the built-in translation, also in parts that load on demand", async () => {
+  const { chat } = fakeChat([], { threads: [thread({ state: "requested", readable: true })] });
+  render(chat, undefined, { locale: "de-AT", strings: { accept: "Passt", kinds: { e2e: "Geheim" } } });
+  await shows("Passt");
+  await shows("Ablehnen");
+  expect(page.querySelector(".kind")?.textContent).toMatch(/Server/);
+});
+
+test("useDraft shows typed text at once, and only in its thread", async () => {
+  function Draft({ id }: { id: string }) {
+    const [text, setText] = useDraft(id);
+    return <button onClick={() => setText("typed")}>{text}</button>;
+  }
+  const { chat } = fakeChat([], { threads: [thread({ draft: "stored" })] }, { draft: refuse("store") });
+  render(chat, <Draft id="t" />);
+  await shows("stored");
+  flushSync(() => click("stored"));
+  expect(page.textContent).toBe("typed");
+  render(chat, <Draft id="other" />);
+  expect(page.textContent).toBe("");
+});

@@ -1,0 +1,8 @@
+import { isShownReaction } from "messenger-sdk/text";
+import { expect, test } from "vitest";
+
+test.each(["en", "de"])("every emoji of the picker is displayed as a reaction (%s)", async (language) => {
+  const { default: rows } = (await import(`../dist/emoji/emoji-${language}.js`)) as { default: [string][] };
+  expect(rows.length).toBeGreaterThan(1000);
+  expect(rows.filter(([emoji]) => !isShownReaction(emoji))).toEqual([]);
+});

@@ -1,0 +1,95 @@
+// Connects the open conversation to the address bar, and adds search, details, forwarding and selection.
+
+import { IconButton } from "#react/shared/icons";
+import { Conversation, type Components } from "messenger-react";
+import type { Message } from "messenger-sdk/chat";
+import type { JSX } from "preact";
+import { useRef, useState } from "preact/hooks";
+import { t } from "../../i18n";
+import { back, go, route } from "../../state/route";
+import { connection, say, startFailure, threads } from "../../state/store";
+import { openPage } from "../open-page";
+import { openMenu, type MenuItem } from "../shared/dialog";
+import { useLoaded } from "../shared/loaded";
+import { loadExtras, openGallery, withExtras } from "./extras";
+import type { SelectionProps } from "./selection";
+
+/** The number of messages that one request can delete. */
+const SELECTED_MAX = 100;
+
+/** The page and the list already display the device warning and the offline notice. */
+const WITHOUT_REPEATS: Components = {
+  DeviceWarning: () => null,
+  ConnectionNotice: ({ Default }) => (connection.value === "offline" && startFailure.value === null ? null : <Default />),
+};
+
+function Selection(props: SelectionProps): JSX.Element | null {
+  const extras = useLoaded(loadExtras);
+  return extras && <extras.SelectionBar {...props} />;
+}
+
+function chatActions(id: string, select: () => void): MenuItem[] {
+  const items: (MenuItem | false)[] = [
+    { icon: "photo", label: t().media, run: () => openGallery(id) },
+    { icon: "thread", label: t().followedThreads, run: () => withExtras(({ openFollowed }) => openFollowed(id)) },
+    { icon: "select", label: t().selectMessages, run: select },
+    !threads.peek().get(id)?.left && { icon: "unread", label: t().markUnread, run: () => withExtras(({ markUnread }) => markUnread(id)) },
+    { icon: "keyboard", label: t().shortcuts, run: () => withExtras(({ runShortcut }) => runShortcut("help")) },
+  ];
+  return items.filter((item) => item !== false);
+}
+
+export function OpenChat({ id }: { id: string }): JSX.Element {
+  const here = { page: "thread", thread: id } as const;
+  const address = route.value.page === "thread" && route.value.thread === id ? route.value : undefined;
+  const query = useRef("");
+  const [selection, setSelection] = useState<ReadonlySet<string> | null>(null);
+  const select = (message: Message): void => {
+    const next = new Set(selection);
+    if (!next.delete(message.id)) next.add(message.id);
+    if (next.size > SELECTED_MAX) say(t().selectLimit(SELECTED_MAX));
+    else setSelection(next);
+  };
+  const showDetails = (): void => openPage(({ Details }) => <Details id={id} />);
+  return (
+    <Conversation
+      thread={id}
+      components={WITHOUT_REPEATS}
+      root={address?.root ?? null}
+      onRootChange={(root) => (root === null ? back() : go({ ...here, root }))}
+      jumpTo={address?.message}
+      onJump={() => go(here)}
+      onBack={back}
+      onDeclined={() => go({ page: "list" })}
+      onTitleClick={showDetails}
+      selection={selection}
+      onSelectMessage={select}
+      onForward={(message) => withExtras(({ openForward }) => openForward([message]))}
+      onShowDetails={(message) => openPage(({ MessageInfo }) => <MessageInfo message={message} />)}
+      onShowEdits={(message) => openPage(({ EditHistory }) => <EditHistory message={message} />)}
+      headerActions={
+        <>
+          <IconButton
+            icon="search"
+            label={t().searchChat}
+            className="search-chat"
+            onClick={() => openPage(({ ChatSearch }) => <ChatSearch id={id} last={query} />)}
+          />
+          <IconButton icon="info" label={t().details} onClick={showDetails} />
+          <IconButton
+            icon="more"
+            label={t().chatActions}
+            onClick={(event) =>
+              openMenu(
+                event,
+                chatActions(id, () => setSelection(new Set())),
+              )
+            }
+          />
+        </>
+      }
+    >
+      {selection && <Selection id={id} selection={selection} onEnd={() => setSelection(null)} />}
+    </Conversation>
+  );
+}
