@@ -1,6 +1,8 @@
 // Puts messages into what a browser keeps of a conversation, as if they had been received: more than a cluster would take in a test.
 
 import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { DIST } from "./serve.mjs";
 
 const BATCH = 100;
 const WORDS = "the lake is cold and we bring soup for everybody who comes on friday unless it rains again then dinner is at the old house".split(" ");
@@ -9,11 +11,11 @@ const WORDS = "the lake is cold and we bring soup for everybody who comes on fri
 const textOf = (index) => [index, ...Array.from({ length: 1 + ((index * 37) % (index % 12 === 0 ? 70 : 17)) }, (_, word) => WORDS[(index * 7 + word * word) % WORDS.length])].join(" ");
 
 /**
- * The client must not be open in `context`. The messages are by `sender`, a minute after each other, and end an hour ago. With
- * `copies` the list has the conversation so many times more, empty.
+ * The client must not be open in `context`. The messages are by `sender`, a minute after each other, and end an hour ago.
+ * `copies` adds that many empty conversations to the list. `dist` is the directory of the build that `url` serves.
  */
-export async function fillThread(context, url, { thread, sender, count, copies = 0 }) {
-  const worker = (await readdir(new URL("../../dist/assets/", import.meta.url))).find((name) => /^worker-.*\.js$/.test(name));
+export async function fillThread(context, url, { thread, sender, count, copies = 0, dist = DIST }) {
+  const worker = (await readdir(join(dist, "assets"))).find((name) => /^worker-.*\.js$/.test(name));
   const page = await context.newPage();
   // A page of the same origin that runs nothing.
   await page.goto(new URL("icon.svg", url).href);
