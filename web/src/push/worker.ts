@@ -13,7 +13,7 @@ import { brief as de } from "../i18n/brief.de";
 import { brief as en, type Brief } from "../i18n/brief.en";
 import { isSaid, type Person } from "messenger-sdk/chat";
 import { format } from "../state/address";
-import { groupTitle, said } from "../text/brief";
+import { groupTitle, said } from "#react/text/brief";
 import { wokenAccounts, type WokenAccount } from "./accounts";
 import { readerOf, requestsEnded } from "./cluster";
 import { cleanUpLater, showIfRequired, type Notice } from "./notice";
