@@ -23,8 +23,8 @@ export interface Run {
 }
 
 const PUNCTUATION = /[\p{P}\p{S}]/u;
-/** Scripts without spaces between words are exempt from the rules about delimiters inside a word. */
-const WORD = /[^\s\p{P}\p{S}\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{scx=Hangul}\p{scx=Thai}]/u;
+/** Scripts without spaces between words are exempt from the rules about delimiters inside a word. Hermes rejects `scx=Thai`. */
+const WORD = /[^\s\p{P}\p{S}\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{scx=Hangul}\p{sc=Thai}]/u;
 
 /** Classifies the delimiters `run` at the offset `at` of a text. */
 export function runAt(text: string, at: number, run: string): Run {

@@ -6,8 +6,8 @@ const PLAIN: Partial<Record<string, string>> = {
   "\u0671": "\u0627", "\u06a9": "\u0643", "\u06aa": "\u0643", "\u0649": "\u064a", "\u06cc": "\u064a", "\u06d2": "\u064a",
   "\u0629": "\u0647", "\u06be": "\u0647", "\u06c1": "\u0647", "\u06c3": "\u0647", "\u06d5": "\u0647",
 };
-/** A space after a character of Chinese, Japanese, Korean or Thai. */
-const OPTIONAL_SPACE = /(?<=[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{scx=Hang}\p{scx=Thai}])[ ・]+/gu;
+/** A space after a character of Chinese, Japanese, Korean or Thai. Hermes rejects `scx=Thai`. */
+const OPTIONAL_SPACE = /(?<=[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{scx=Hang}\p{sc=Thai}])[ ・]+/gu;
 
 export function normal(text: string): string {
   const bare = text.normalize("NFKD").replace(/[\p{M}\p{DI}\u0640]/gu, "").toLowerCase();
