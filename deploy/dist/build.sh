@@ -99,14 +99,21 @@ build_image() {
 
 build_chart() { helm package deploy/helm/messenger --destination "$out" >/dev/null; }
 
+# pack_npm DIRECTORY PRODUCT
+pack_npm() {
+  npm run --silent --prefix "$1" build
+  mkdir "$work/$2"
+  cp -R LICENSE "$1"/{README.md,dist,src} "$work/$2/"
+  find "$work/$2" -name '*.test.*' -delete
+  write_licenses "$2" "$work/$2"
+  env --chdir "$1" node --print 'const { scripts, devDependencies, files, ...published } = require("./package.json");
+    JSON.stringify(published, null, 2)' >"$work/$2/package.json"
+  env --chdir "$work/$2" npm pack --loglevel error --pack-destination "$out" >/dev/null
+}
+
 build_npm() {
-  node sdk/typescript/scripts/build.js
-  mkdir "$work/npm"
-  cp -R LICENSE sdk/typescript/{README.md,dist,src} "$work/npm/"
-  write_licenses npm "$work/npm"
-  node --print 'const { scripts, devDependencies, files, ...published } = require("./sdk/typescript/package.json");
-    JSON.stringify(published, null, 2)' >"$work/npm/package.json"
-  env --chdir "$work/npm" npm pack --loglevel error --pack-destination "$out" >/dev/null
+  pack_npm sdk/typescript npm
+  pack_npm sdk/react react
 }
 
 build_python() {
@@ -145,7 +152,7 @@ with zipfile.ZipFile(sys.argv[1], "a", zipfile.ZIP_DEFLATED) as jar:
 }
 
 build_sbom() {
-  deploy/dist/components.py sbom server web npm python maven >"$out/$name.cdx.json"
+  deploy/dist/components.py sbom server web npm react python maven >"$out/$name.cdx.json"
   "$venv/bin/python" -c 'import sys
 from cyclonedx.schema import SchemaVersion
 from cyclonedx.validation.json import JsonStrictValidator

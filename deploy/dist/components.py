@@ -88,7 +88,8 @@ def npm_packages(directory: str, bundled: tuple[str, ...] = ()) -> set[Component
     found = set()
     for path, package in json.loads((ROOT / directory / "package-lock.json").read_bytes())["packages"].items():
         name = path.rpartition("node_modules/")[2]
-        if path and (not package.get("dev") or name in bundled):
+        # Workspaces, and the links to them, are part of this repository.
+        if "node_modules/" in path and not package.get("link") and (not package.get("dev") or name in bundled):
             found.add(Component("npm", name, package["version"], package["license"], (ROOT / directory / path,)))
     return found
 
@@ -129,6 +130,10 @@ def npm() -> set[Component]:
     return npm_packages("sdk/typescript") | crates("Cargo.toml", "messenger-wasm", WASM)
 
 
+def react() -> set[Component]:
+    return npm_packages("sdk/react", ("emojibase-data",))
+
+
 def native() -> set[Component]:
     return set(crates("sdk/Cargo.toml", "messenger-ffi", HOST))
 
@@ -146,7 +151,7 @@ def maven() -> set[Component]:
     return found
 
 
-PRODUCTS = {"server": server, "web": web, "npm": npm, "python": native, "maven": maven}
+PRODUCTS = {"server": server, "web": web, "npm": npm, "react": react, "python": native, "maven": maven}
 
 
 def license_files(component: Component) -> list[Path]:

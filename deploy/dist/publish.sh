@@ -26,7 +26,7 @@ for directory in "${directories[@]}"; do
   while read -r _ file; do ln -sf "$directory/$file" "$files/"; done <"$directory/SHA256SUMS"
 done
 
-expected=("messenger-$version.tgz" "messenger-sdk-$version".{tgz,pom} "messenger_$version-1_"{amd64,arm64}.deb)
+expected=(messenger{,-react}"-$version.tgz" "messenger-sdk-$version".{tgz,pom} "messenger_$version-1_"{amd64,arm64}.deb)
 for machine in x86_64 aarch64; do
   # A test build fails this check, because its wheel is not a manylinux wheel.
   expected+=("messenger-$version-linux-$machine".{tar.gz,oci.tar,cdx.json} "messenger-$version-1.$machine.rpm"

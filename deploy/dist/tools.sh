@@ -30,7 +30,7 @@ if [ ${#missing[@]} -gt 0 ]; then
 fi
 
 ! wants 'archive|deb|rpm|image|sbom' || .ci/npm web
-! wants 'npm|sbom' || .ci/npm sdk/typescript
+! wants 'npm|sbom' || .ci/npm sdk/typescript sdk/react
 ! wants chart || .ci/helm-tools
 
 if wants 'python|sbom'; then

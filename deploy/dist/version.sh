@@ -25,7 +25,8 @@ expect() {
 [[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+$ ]] || problem "the version in Cargo.toml must be MAJOR.MINOR.PATCH, not '$version'"
 expect "$workspace" sdk/Cargo.toml
 expect '/^name = "messenger-/{n;s/^version = "(.*)"/\1/p}' {,sdk/}Cargo.lock
-expect '/"name": "messenger-/{n;s/.*"version": "(.*)".*/\1/p}' package.json {web,sdk/typescript}/package{,-lock}.json
+expect '/"name": "messenger-/{n;s/.*"version": "(.*)".*/\1/p}' package.json {web,sdk/typescript,sdk/react}/package{,-lock}.json
+expect '/"peerDependencies"/,/}/s/.*"messenger-sdk": "\^?([^"]*)".*/\1/p' sdk/react/package{,-lock}.json
 expect 's|^  <version>(.*)</version>|\1|p; s/.*messenger-sdk[:-]([0-9]+\.[0-9]+\.[0-9]+).*/\1/p' sdk/kotlin/{pom.xml,README.md}
 expect 's/^(version|appVersion): "?([^" ]*).*/\2/p' deploy/helm/messenger/Chart.yaml
 if [ -n "${1:-}" ]; then

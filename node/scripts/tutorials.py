@@ -110,7 +110,7 @@ def snapshot(repository: Path) -> None:
     """Commits the SDK's part of the working tree to a new repository, so that uncommitted changes are tested."""
     subprocess.run(["git", "init", "--quiet", "--bare", repository], check=True, timeout=STEP_SECONDS)
     git = ["git", f"--git-dir={repository}", "--work-tree=.", "-c", "user.name=test", "-c", "user.email=test@localhost"]
-    for arguments in ("add .gitignore package.json sdk/typescript", "commit --quiet --no-verify --no-gpg-sign --message SDK"):
+    for arguments in ("add .gitignore package.json sdk/typescript sdk/react", "commit --quiet --no-verify --no-gpg-sign --message SDK"):
         subprocess.run([*git, *arguments.split()], cwd=ROOT, check=True, timeout=STEP_SECONDS)
 
 

@@ -17,17 +17,26 @@ interface Manifest {
   readonly version: string;
   readonly dependencies: object;
   readonly devDependencies: Readonly<Record<string, string>>;
+  readonly peerDependencies: Readonly<Record<string, string>>;
   readonly exports: object;
 }
 
 const read = async (path: string): Promise<Manifest> => JSON.parse(await readFile(join(root, path), "utf8")) as Manifest;
 
-void test("the package that a git URL gives is this one", async () => {
-  const [own, outer] = [await read("package.json"), await read("../../package.json")];
-  assert.deepEqual([outer.version, outer.dependencies], [own.version, own.dependencies]);
-  for (const [name, version] of Object.entries(outer.devDependencies)) assert.equal(version, own.devDependencies[name], name);
-  const moved = JSON.parse(JSON.stringify(own.exports).replaceAll("./dist/", "./sdk/typescript/dist/")) as object;
-  assert.deepEqual(outer.exports, moved);
+void test("the package of a git URL combines this package and the React components", async () => {
+  const [own, react, outer] = [await read("package.json"), await read("../react/package.json"), await read("../../package.json")];
+  assert.deepEqual([outer.version, outer.dependencies], [own.version, { ...react.dependencies, ...own.dependencies }]);
+  // A narrower range would stop an application with an older React from installing the SDK alone.
+  assert.deepEqual(outer.peerDependencies, { react: "*" });
+  const tools = { ...react.devDependencies, ...own.devDependencies };
+  for (const [name, version] of Object.entries(outer.devDependencies)) assert.equal(version, tools[name], name);
+  const moved = ({ exports }: Manifest, directory: string): Record<string, unknown> =>
+    JSON.parse(JSON.stringify(exports).replaceAll("./dist/", `./sdk/${directory}/dist/`)) as Record<string, unknown>;
+  const expected = moved(own, "typescript");
+  for (const [path, target] of Object.entries(moved(react, "react"))) {
+    if (path !== "./package.json") expected[`./react${path.slice(1)}`] = target;
+  }
+  assert.deepEqual(outer.exports, expected);
 });
 
 void test("the packed package installs elsewhere, with types, and the README's chat runs there", { timeout: 180_000 }, async () => {
