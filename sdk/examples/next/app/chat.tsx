@@ -1,0 +1,64 @@
+"use client";
+
+import { ChatProvider, Conversation, ConversationList, useChat, useStore } from "messenger-react";
+import type { TokenRequest } from "messenger-sdk/chat";
+import { useState } from "react";
+import type { User } from "../lib/users";
+import { signOut } from "./actions";
+import { NewChat } from "./new-chat";
+
+interface Props {
+  user: User;
+  contacts: readonly User[];
+}
+
+async function token({ deviceId }: TokenRequest): Promise<string | null> {
+  const response = await fetch(`/api/chat-token?device=${deviceId}`, { method: "POST" });
+  if (response.status === 401) return null;
+  if (!response.ok) throw new Error(`The token route returned ${response.status}`);
+  return response.text();
+}
+
+export function Chat({ servers, user, contacts }: Props & { servers: string[] }) {
+  return (
+    <ChatProvider server={servers} user={user.id} token={token} encryption={() => import("messenger-sdk/encryption")}>
+      <Inbox user={user} contacts={contacts} />
+    </ChatProvider>
+  );
+}
+
+function Inbox({ user, contacts }: Props) {
+  const chat = useChat();
+  const signedOut = useStore(chat.signedOut);
+  const [thread, setThread] = useState<string>();
+
+  if (signedOut !== null) {
+    return (
+      <main className="centered">
+        <p>You are signed out. {signedOut && `Reason: ${signedOut}.`}</p>
+        <a href="/login">Sign in again</a>
+      </main>
+    );
+  }
+  return (
+    <div className="inbox" data-open={thread !== undefined}>
+      <aside>
+        <header className="bar">
+          <h1>Acme Chat</h1>
+          <NewChat contacts={contacts} onCreated={setThread} />
+        </header>
+        <div className="fill">
+          <ConversationList selected={thread} onSelect={setThread} />
+        </div>
+        {/* chat.signOut() closes the chat in all tabs, and deletes the user's messages and keys from this browser. */}
+        <form className="bar" action={() => chat.signOut().finally(signOut)}>
+          <bdi>{user.name}</bdi>
+          <button className="button">Sign out</button>
+        </form>
+      </aside>
+      <main>
+        <Conversation thread={thread} onBack={() => setThread(undefined)} />
+      </main>
+    </div>
+  );
+}
