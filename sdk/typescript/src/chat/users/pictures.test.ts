@@ -24,7 +24,7 @@ function server(files: Record<string, Blob>): { api: Api; asked: string[]; answe
     const id = path.split("/").at(-1) ?? "";
     asked.push(id);
     await new Promise<void>((resolve) => waiting.push(resolve));
-    return id in files ? { status: 206, file: files[id] } : { status: 404 };
+    return id in files ? { status: 206, headers: new Headers(), file: files[id] } : { status: 404 };
   };
   return { api: { answer } as unknown as Api, asked, answer: () => waiting.splice(0).forEach((go) => go()) };
 }

@@ -82,7 +82,9 @@ export class Pictures {
     });
     if (answer.status === 404) return null;
     if (answer.file === undefined) throw new Error("the picture could not be downloaded");
-    return this.keep(id, answer.file.size > BYTES_MAX ? NONE : await copyOf(answer.file).catch(() => NONE));
+    // On Android, React Native's fetch returns a blob without a type.
+    const file = answer.file.slice(0, answer.file.size, answer.headers.get("Content-Type") ?? "");
+    return this.keep(id, file.size > BYTES_MAX ? NONE : await copyOf(file).catch(() => NONE));
   }
 
   private async keep(id: string, copy: string): Promise<string> {
