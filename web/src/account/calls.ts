@@ -17,4 +17,5 @@ export interface AccountCalls {
   want(args: NotificationPreferences): null;
   /** Brings the backup up to date, and reports what would remain after a sign-out. */
   copies(args: Record<string, never>): Copies;
+  signOut(args: Record<string, never>): null;
 }

@@ -8,7 +8,7 @@ import type { AccountCalls } from "./calls";
 import { destroySecret } from "./escrow";
 
 /** `deleting` ends the session if the request to delete the account succeeds. */
-export function accountHandlers(engine: Engine, base: Pick<Handlers, "removeDevice">, deleting: (request: Promise<unknown>) => Promise<void>): HandlersOf<AccountCalls> & typeof base {
+export function accountHandlers(engine: Engine, base: Pick<Handlers, "removeDevice">, deleting: (request: Promise<unknown>) => Promise<void>): Omit<HandlersOf<AccountCalls>, "signOut"> & typeof base {
   const { api } = engine;
   const { backup, encryption } = engine.requireEncryption();
   return {

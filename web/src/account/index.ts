@@ -54,7 +54,7 @@ async function retain(account: string): Promise<boolean> {
 /** `isInMemory` is set if the browser has no working IndexedDB. */
 export function chatOf(account: string, isInMemory?: boolean): Chat {
   const start = (push: (changes: Change[]) => void): Promise<Running> => startAccount(account, push, isInMemory);
-  return new Chat({ servers: SERVERS, device: () => Promise.resolve({ sharedAs: account, start, once: ONCE }) });
+  return new Chat({ servers: SERVERS, device: () => Promise.resolve({ sharedAs: account, start, once: [...ONCE, "signOut"] }) });
 }
 
 export async function startAccount(account: string, push: (changes: Change[]) => void, isInMemory = false): Promise<Running> {

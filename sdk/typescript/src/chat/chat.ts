@@ -34,8 +34,8 @@ export interface ChatSource {
   servers: Servers;
   /** It is retried if it rejects with `offline`. */
   device(): Promise<LinkedDevice>;
-  /** Deletes the device's data after its engine has stopped. */
-  erase?(): Promise<void>;
+  /** Ends the session, calls `close`, and then deletes the device's data. */
+  signOut?(close: () => Promise<void>): Promise<void>;
 }
 
 export interface SendOptions {
@@ -124,6 +124,7 @@ export class Chat {
   #link: Link | undefined;
   #closing: Promise<void> | undefined;
   #unlisten: (() => void) | undefined;
+  #signingOut: Promise<void> | undefined;
   #users = 0;
 
   /** Use `createChat`. */
@@ -179,14 +180,12 @@ export class Chat {
   }
 
   /** Closes the chat in all tabs, and deletes the user's messages and keys from this device. */
-  async signOut(): Promise<void> {
-    // Only an open chat can reach the engine of another tab. The call fails if the session has already ended.
-    this.open();
-    await this.call("signOut", {}).catch(() => undefined);
-    this.#set({ signedOut: "" });
-    const erasing = this.close().then(() => this.#source.erase?.());
-    this.#closing = erasing.catch(() => undefined);
-    await erasing;
+  signOut(): Promise<void> {
+    const close = (): Promise<void> => {
+      this.#set({ signedOut: "" });
+      return this.close();
+    };
+    return (this.#signingOut ??= this.#source.signOut?.(close).finally(() => (this.#signingOut = undefined))) ?? close();
   }
 
   /** Closes the socket of all tabs until {@link resume}, for example while a mobile app is in the background. The stores keep their values. */
@@ -259,7 +258,7 @@ export class Chat {
   }
 
   async #connect(opening: Retry): Promise<Link> {
-    await this.#closing;
+    await Promise.allSettled([this.#closing, this.#signingOut]);
     const device = await this.#source.device();
     if (this.#opening !== opening) throw new CallError("closed", "the chat is closed");
     return (this.#link = connect(device, {

@@ -1,5 +1,6 @@
 // Creates a chat for an application: chooses its credentials, its storage and its encryption.
 
+import { sleep } from "../backoff.js";
 import type { Identity } from "../core.js";
 import type { EncryptionOptions, FullEncryption } from "../encryption/types.js";
 import { Servers } from "../servers.js";
@@ -10,12 +11,13 @@ import { memoryStorage } from "../storage/memory.js";
 import { storageIn, type Databases } from "../storage/tables.js";
 import type { Storage } from "../storage/types.js";
 import { Chat } from "./chat.js";
+import { failureOf } from "./failure.js";
 import { deviceIdIn, identify, type TokenFunction } from "./identity.js";
 import { startEngine } from "./start.js";
 import { Database, deleteDatabases } from "./storage/database.js";
 import { CallError } from "./tabs/calls.js";
 import { handlersOf } from "./tabs/handlers.js";
-import type { LinkedDevice } from "./tabs/link.js";
+import { signOutTabs, type LinkedDevice } from "./tabs/link.js";
 
 /** The module `messenger-sdk/encryption`. */
 export interface EncryptionModule {
@@ -51,6 +53,18 @@ async function homeIn(databases: Databases, name: string, isInMemory = false): P
   return { databases, isInMemory, deviceId: await deviceIdIn(storageIn(tables)).finally(() => tables.close()) };
 }
 
+/** The storages of running engines. Two engines on one storage would overwrite each other's changes. */
+const inUse = new WeakSet<object>();
+
+/** Waits up to 10 seconds for a chat that is closing. */
+async function reserve(storage: Storage): Promise<void> {
+  for (let attempt = 0; inUse.has(storage); attempt++) {
+    if (attempt === 200) throw new Error("another chat is using this storage");
+    await sleep(50);
+  }
+  inUse.add(storage);
+}
+
 /** Creates a chat. It has no effects until it is opened, so it can be created during server rendering. */
 export function createChat({ server, token, session, user, encryption, storage, name = "chat" }: ChatOptions): Chat {
   if (!server) throw new TypeError("the server option is required");
@@ -74,9 +88,8 @@ export function createChat({ server, token, session, user, encryption, storage, 
     return {
       sharedAs: databases === indexedDatabases ? accountOf(own) : undefined,
       async start(push) {
-        let closing: Promise<void> | undefined;
-        const stop = (): Promise<void> => (closing ??= engine.close());
-        const end = (reason: string): Promise<null> => stop().then(() => (push([{ t: "signed_out", reason }]), null));
+        if (storage) await reserve(storage);
+        const release = (): void => void (storage && inUse.delete(storage));
         const engine = await startEngine({
           servers,
           identity: own,
@@ -90,22 +103,32 @@ export function createChat({ server, token, session, user, encryption, storage, 
           ),
           push,
           // The data is kept, because a misconfigured backend must not cost users their keys.
-          onState: (state) =>
-            void (state.state === "ended" && state.reason === "signed_out" && end(state.detail || "the token was rejected")),
+          onState(state) {
+            if (state.state === "ended" && state.reason === "signed_out")
+              push([{ t: "signed_out", reason: state.detail || "the token was rejected" }]);
+          },
+        }).catch((error: unknown) => {
+          release();
+          throw error;
         });
         engine.core.connect();
-        return { handlers: { ...handlersOf(engine), signOut: () => end("") }, stop };
+        return { handlers: handlersOf(engine), stop: () => engine.close().finally(release) };
       },
     };
   }
 
-  async function erase(): Promise<void> {
-    if (home && identity) {
-      await deleteDatabases(home.databases, accountOf(identity));
-      if (!home.isInMemory) await (await encryption?.())?.forgetEncryption?.(identity.userId, identity.deviceId);
-    }
+  async function signOut(close: () => Promise<void>): Promise<void> {
+    // A known user is not identified again, because the token function may return another user's token by now.
+    if (!identity) await device();
+    const [own, { databases, isInMemory }] = [identity as Identity, home as Home];
     await session?.signOut();
+    await close();
+    const erase = async (): Promise<void> => {
+      await deleteDatabases(databases, accountOf(own));
+      if (!isInMemory) await (await encryption?.())?.forgetEncryption?.(own.userId, own.deviceId);
+    };
+    await (databases === indexedDatabases ? signOutTabs(accountOf(own), erase) : erase());
   }
 
-  return new Chat({ servers, device, erase });
+  return new Chat({ servers, device, signOut: (close) => signOut(close).catch((error: unknown) => Promise.reject(failureOf(error))) });
 }

@@ -3,7 +3,7 @@
 import { computed, effect, signal } from "@preact/signals-core";
 import type { Chat } from "../chat.js";
 import { failureOf } from "../failure.js";
-import type { Message } from "../model.js";
+import type { Change, Message } from "../model.js";
 import type { Result } from "../tabs/calls.js";
 import type { TimelineStore } from "./store.js";
 import { EMPTY, withChanges, type Timeline } from "./timeline.js";
@@ -58,8 +58,13 @@ function paged(
       queueMicrotask(() => void (store.peek().ready || loadOlder()));
     }
   };
+  const reload = (changes: readonly Change[]): void => {
+    if (!changes.some(({ t }) => t === "restored")) return;
+    reset();
+    start();
+  };
   const store = signal<Timeline>(EMPTY, {
-    watched: () => (stops = [chat.onMessages(take), effect(start), reset]),
+    watched: () => (stops = [chat.onMessages(take), chat.onChanges(reload), effect(start), reset]),
     unwatched: () => stops.forEach((stop) => stop()),
   });
   return Object.assign(store, { loadOlder });

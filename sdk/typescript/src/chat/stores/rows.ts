@@ -13,7 +13,7 @@ interface Common {
 
 export type Row =
   | (Common & { kind: "message"; message: Message })
-  /** Messages of before this device; `from` is the oldest. */
+  /** Messages sent before this device was added; `from` is the oldest. */
   | (Common & { kind: "before"; from: string; count: number })
   /** Stands in for a root that is not displayed, for example because it was sent before the user joined. */
   | (Common & { kind: "replies"; root: string })
@@ -109,7 +109,7 @@ function isRun(before: Row | undefined, after: Row | undefined): boolean {
   );
 }
 
-/** How a row stands among its neighbours. Messages of before the device have no day: there may be many of them. */
+/** Returns a row's grouping by day and sender. A `before` row has no day, because it can span several. */
 export function place(rows: readonly Row[], index: number): Place {
   const row = rows[index];
   let dated = index - 1;

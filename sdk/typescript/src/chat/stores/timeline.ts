@@ -6,7 +6,7 @@ import type { CallError } from "../tabs/calls.js";
 export interface Timeline {
   /** By id, which is the thread's order. */
   messages: readonly Message[];
-  /** Whether there are older ones. */
+  /** Whether older messages exist. */
   more: boolean;
   /** Whether anything was loaded yet. */
   ready: boolean;

@@ -187,7 +187,6 @@ export interface Calls {
   isShown(args: Record<string, never>): boolean;
   /** Hands over all messages if this is the code; whether it was. */
   giveMessages(args: { code: string }): boolean;
-  signOut(args: Record<string, never>): null;
 }
 
 export type CallName = keyof Calls;

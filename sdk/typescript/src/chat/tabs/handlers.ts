@@ -29,11 +29,10 @@ export function onDemand<H, N extends keyof H>(names: readonly N[], load: () => 
   return Object.fromEntries(handlers) as Pick<H, N>;
 }
 
-/** The owner of the credentials adds `signOut`. */
-export function handlersOf(engine: Engine): Omit<Handlers, "signOut"> {
+export function handlersOf(engine: Engine): Handlers {
   const { api, contents, core, people, pending, user } = engine;
   const connecting = new Turns(1);
-  const handlers: Omit<Handlers, "signOut"> = {
+  const handlers: Handlers = {
     ...onDemand(DEVICES, async () => (await import("../devices/handlers.js")).deviceHandlers(engine)),
     ...onDemand(LOOKUPS, async () => (await import("../messages/lookups.js")).lookupHandlers(engine)),
     ...onDemand(MANAGEMENT, async () => (await import("../threads/management.js")).managementHandlers(engine)),

@@ -19,7 +19,6 @@ const ONCE: readonly CallName[] = [
   "resetAccountKey",
   "offerMessages",
   "giveMessages",
-  "signOut",
 ];
 
 /** An engine that runs in this tab. */
@@ -58,6 +57,7 @@ type Wire =
   | { t: "result"; id: string; value: unknown }
   | { t: "error"; id: string; code: string; detail: string; field: string }
   | { t: "changes"; changes: Change[] }
+  | { t: "signed_out"; reason: string }
   /** A tab has come, and wants to know whether there is an engine. */
   | { t: "hello"; from: string }
   /** There is an engine now; to one tab or, if nobody is named, to all. */
@@ -76,6 +76,14 @@ export interface Link {
   call<N extends CallName>(name: N, args: Args<N>): Promise<Result<N>>;
   /** Leaves; the engine goes on in another tab, if there is one. */
   close(): Promise<void>;
+}
+
+/** Signs all tabs of a device out, and runs `erase` once no engine is running. Rejects if a tab does not respond within 15 seconds. */
+export async function signOutTabs(sharedAs: string, erase: () => Promise<void>): Promise<void> {
+  const channel = new BroadcastChannel(`messenger.${sharedAs}`);
+  channel.postMessage({ t: "signed_out", reason: "" } satisfies Wire);
+  channel.close();
+  await (navigator.locks?.request(channel.name, { signal: AbortSignal.timeout(15_000) }, erase) ?? erase());
 }
 
 export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChanges, onStart, onFailure }: LinkEvents): Link {
@@ -133,6 +141,8 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
       else call?.reject(new CallError(data.code, data.detail, data.field));
     } else if (data.t === "changes" && running === null) {
       heard(data.changes);
+    } else if (data.t === "signed_out") {
+      heard([data]);
     } else if (data.t === "hello") {
       if (running !== null) post({ t: "started", to: data.from });
     } else if (data.t === "started" && (data.to ?? me) === me) {

@@ -1,0 +1,45 @@
+// Sign-out and storage, with a real engine whose socket never opens.
+
+import { expect, onTestFinished, test, vi } from "vitest";
+import { memoryStorage } from "../storage/memory.js";
+import { createChat, type ChatOptions } from "./create.js";
+
+vi.mock("#websocket", () => ({ openSocket: () => ({}) }));
+
+const jwt = (sub: string) => `e30.${Buffer.from(JSON.stringify({ sub, did: "d" })).toString("base64url")}.x`;
+
+function chatWith(options: Partial<ChatOptions>) {
+  const chat = createChat({ server: "http://127.0.0.1", ...options });
+  onTestFinished(() => chat.close());
+  chat.open();
+  return chat;
+}
+
+test("sign-out deletes the data of the chat's user, even if the token function now serves another one", async () => {
+  const storage = memoryStorage();
+  const keys = ["ann", "ben"].map((user) => `messenger.chat:${user}:d:cache/values/blocks`);
+  await storage.write(keys.map((key) => [key, '["eve"]']));
+  const chat = chatWith({ storage, token: vi.fn(() => jwt("ben")).mockReturnValueOnce(jwt("ann")) });
+  expect((await chat.call("snapshot", {})).blocks).toEqual(["eve"]);
+  await chat.close();
+  await chat.signOut();
+  expect((await storage.entries("messenger.")).map(([key]) => key)).toEqual([keys[1]]);
+});
+
+test("sign-out rejects if the user is unknown", async () => {
+  await expect(chatWith({ token: () => Promise.reject(new Error("down")) }).signOut()).rejects.toMatchObject({ code: "offline" });
+});
+
+test("a second chat on one storage starts only after the first has closed", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const options = { storage: memoryStorage(), token: () => jwt("ann") };
+  const first = chatWith(options);
+  await first.call("snapshot", {});
+  const second = chatWith(options);
+  await vi.advanceTimersByTimeAsync(11_000);
+  expect(second.failure.peek()?.error.message).toBe("another chat is using this storage");
+  await Promise.all([first.close(), vi.advanceTimersByTimeAsync(0)]);
+  second.failure.peek()?.retry();
+  expect((await second.call("snapshot", {})).me.id).toBe("ann");
+});
