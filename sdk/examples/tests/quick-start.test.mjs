@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { message, stage } from "../../../web/tests/harness.mjs";
+import { TEST_MS } from "../../../web/tests/support/limits.mjs";
 import { post, sent } from "../../../web/tests/support/messaging.mjs";
 import { allowOrigin, conversations, freePort, openPage, run, startServer } from "./support.mjs";
 
@@ -52,7 +53,8 @@ async function chatThroughCrash(all, origin, users) {
         const node = all.cluster.ports.indexOf(Number(new URL(socket.url()).port)) + 1;
         if (node > 0) socket.on("framereceived", () => (nodes[index] = node));
       });
-      await page.goto(`${origin}/?user=${users[index]}`);
+      // A development server compiles the application during the first request.
+      await page.goto(`${origin}/?user=${users[index]}`, { timeout: TEST_MS });
       await conversations(page).click();
     }
     await exchange("Before");

@@ -2,7 +2,7 @@
 
 import { redirect } from "next/navigation";
 import { saveProfile } from "../lib/messenger";
-import { endSession, startSession } from "../lib/session";
+import { startSession } from "../lib/session";
 import { DEMO_PASSWORD, findUser, USERS } from "../lib/users";
 
 /** Redirects to the chat, or returns an error message. */
@@ -18,9 +18,4 @@ export async function signIn(_previous: string, form: FormData): Promise<string>
   }
   await startSession(user);
   redirect("/");
-}
-
-export async function signOut(): Promise<void> {
-  await endSession();
-  redirect("/login");
 }

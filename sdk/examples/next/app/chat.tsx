@@ -2,9 +2,8 @@
 
 import { ChatProvider, Conversation, ConversationList, useChat, useStore } from "messenger-react";
 import type { TokenRequest } from "messenger-sdk/chat";
-import { useState } from "react";
+import { useActionState, useState } from "react";
 import type { User } from "../lib/users";
-import { signOut } from "./actions";
 import { NewChat } from "./new-chat";
 
 interface Props {
@@ -31,7 +30,28 @@ function Inbox({ user, contacts }: Props) {
   const chat = useChat();
   const signedOut = useStore(chat.signedOut);
   const [thread, setThread] = useState<string>();
+  const [error, signOut, isSigningOut] = useActionState(async () => {
+    try {
+      const response = await fetch("/api/session", { method: "DELETE", signal: AbortSignal.timeout(15_000) });
+      if (!response.ok) throw new Error(`the server returned ${response.status}`);
+      // Closes the chat in all tabs, and deletes the user's messages and keys from this browser.
+      await chat.signOut();
+      location.replace("/login");
+      return "";
+    } catch (cause) {
+      return `Sign-out failed: ${(cause as Error).message}`;
+    }
+  }, "");
 
+  if (isSigningOut) return <main className="centered">Signing out…</main>;
+  if (error) {
+    return (
+      <form className="centered" action={signOut}>
+        <p role="alert">{error}</p>
+        <button className="button">Try again</button>
+      </form>
+    );
+  }
   if (signedOut !== null) {
     return (
       <main className="centered">
@@ -50,8 +70,7 @@ function Inbox({ user, contacts }: Props) {
         <div className="fill">
           <ConversationList selected={thread} onSelect={setThread} />
         </div>
-        {/* chat.signOut() closes the chat in all tabs, and deletes the user's messages and keys from this browser. */}
-        <form className="bar" action={() => chat.signOut().finally(signOut)}>
+        <form className="bar" action={signOut}>
           <bdi>{user.name}</bdi>
           <button className="button">Sign out</button>
         </form>
