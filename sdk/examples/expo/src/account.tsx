@@ -11,7 +11,7 @@ import { styles } from "./styles";
 /** Resumes the stored session, which needs no network, or displays the sign-in form. */
 export function Account({ server, storage }: { server: string; storage: Storage }) {
   const [session, setSession] = useState<Session | "loading" | undefined>("loading");
-  useEffect(() => void Session.resume({ servers: server, storage }).then(setSession, showError), [server, storage]);
+  useEffect(() => void Session.resume({ servers: server, storage }).catch(showError).then(setSession), [server, storage]);
 
   if (session === "loading") return null;
   if (!session)

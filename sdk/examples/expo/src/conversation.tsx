@@ -1,5 +1,5 @@
 import { useChat, useDraft, useTimeline, useTyping } from "messenger-react/hooks";
-import { useEffect, useMemo } from "react";
+import { useEffect, useMemo, useRef } from "react";
 import { Button, FlatList, Text, TextInput, View } from "react-native";
 import { Bubble } from "./bubble";
 import { showError } from "./errors";
@@ -33,8 +33,10 @@ export function Conversation({ thread }: { thread: string }) {
 function Composer({ thread }: { thread: string }) {
   const chat = useChat();
   const [text, setText] = useDraft(thread);
+  const lastTyped = useRef("");
 
   function type(next: string) {
+    lastTyped.current = next;
     setText(next);
     chat.call("typing", { thread, stop: next === "" }).catch(console.warn);
   }
@@ -42,7 +44,7 @@ function Composer({ thread }: { thread: string }) {
   function send() {
     type("");
     chat.send(thread, text.trim()).catch((error: unknown) => {
-      setText(text);
+      type(`${text}\n${lastTyped.current}`.trim());
       showError(error);
     });
   }

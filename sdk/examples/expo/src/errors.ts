@@ -1,5 +1,5 @@
 import { Alert } from "react-native";
 
-export function showError(error: unknown): void {
+export function showError(error: unknown): undefined {
   Alert.alert("Error", error instanceof Error ? error.message : String(error));
 }
