@@ -23,7 +23,7 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 # Names this clone, because the binary may have been built in another one that no longer exists.
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
-.PHONY: help setup web build run check test test-clients test-sdks test-upgrade lint format wasm generate chaos chaos-long prove release release-pgo deb \
+.PHONY: help setup web build run check test test-clients test-apps test-native test-sdks test-upgrade lint format wasm generate chaos chaos-long prove release release-pgo deb \
   grow scale day build-measure bench bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
 help: ## list the targets
@@ -54,9 +54,16 @@ check: setup ## before a commit: format, lint, and test what the changes affect 
 test: setup $(if $(CRATE)$(FILTER),web) ## run all tests (CRATE=gateway FILTER=pins: only some Rust tests)
 	@$(if $(CRATE)$(FILTER),.ci/rust-tests $(CRATE) -- $(FILTER),.ci/test)
 
-test-clients: build ## test the TypeScript SDK and the web client, in Node.js, Chromium and Firefox
+test-clients: build ## test the TypeScript SDK, the components and the web client, in Node.js, Chromium and Firefox
 	@.ci/tools
 	@MESSENGER_BIN="$(MESSENGER)" .ci/clients
+
+test-apps: $(if $(BINARY),,build) ## install the components into new Vite and Next.js apps, and chat while a node is killed (BINARY=path)
+	@.ci/tools
+	@MESSENGER_BIN="$(or $(BINARY),$(MESSENGER))" .ci/examples apps
+
+test-native: $(if $(BINARY),,build) ## run the SDK and the hooks under Hermes, and bundle the Expo example (BINARY=path)
+	@MESSENGER_BIN="$(or $(BINARY),$(MESSENGER))" sdk/native/test
 
 test-sdks: build ## test the Python and Kotlin SDKs, and run the conformance suite for all four SDKs
 	@.ci/tools
