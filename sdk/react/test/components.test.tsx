@@ -17,7 +17,7 @@ import { createRoot, type Root } from "react-dom/client";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { fakeChat, message, person, thread } from "./fake-chat.js";
 
-const warn = vi.spyOn(console, "error");
+const warn = vi.spyOn(console, "error").mockImplementation(() => undefined);
 let page: HTMLElement;
 let root: Root;
 beforeEach(() => void (root = createRoot((page = document.body.appendChild(document.createElement("div"))))));
@@ -183,7 +183,9 @@ test("connection states and the end of the session are explained", async () => {
   click("Reconnect");
   await until(() => expect(calls.connect).toEqual([{ on: true }]));
   push({ t: "signed_out", reason: "expired" });
-  await until(() => expect(page.textContent).toBe("Your session has ended."));
+  await until(() => expect(page.textContent).toBe("Your session has ended.Try again"));
+  click("Try again");
+  await shows("Team");
 });
 
 test("a forbidden thread and missing encryption are explained, without a composer", async () => {
@@ -202,7 +204,7 @@ test("a forbidden thread and missing encryption are explained, without a compose
 
 test("strings override the built-in translation, also in parts that load on demand", async () => {
   const { chat } = fakeChat([], { threads: [thread({ state: "requested", readable: true })] });
-  render(chat, undefined, { locale: "de-AT", strings: { accept: "Passt", kinds: { e2e: "Geheim" } } });
+  render(chat, undefined, { locale: "de_AT.UTF-8", strings: { accept: "Passt", kinds: { e2e: "Geheim" } } });
   await shows("Passt");
   await shows("Ablehnen");
   expect(page.querySelector(".kind")?.textContent).toMatch(/Server/);
@@ -220,4 +222,36 @@ test("useDraft shows typed text at once, and only in its thread", async () => {
   expect(page.textContent).toBe("typed");
   render(chat, <Draft id="other" />);
   expect(page.textContent).toBe("");
+});
+
+test("a composer displays the warnings only if no list does", async () => {
+  const { chat } = fakeChat([message("1", "listed")], { durability: "memory" });
+  render(chat, <Composer thread="t" />);
+  await shows("can’t store messages");
+  render(
+    chat,
+    <>
+      <MessageList thread="t" />
+      <Composer thread="t" />
+    </>,
+  );
+  await shows("listed");
+  await until(() => expect(page.querySelectorAll(".warning")).toHaveLength(1));
+});
+
+test("an error in a part leaves the application mounted", async () => {
+  vi.stubGlobal("reportError", vi.fn());
+  const Header = () => {
+    throw new Error("broken header");
+  };
+  render(
+    fakeChat().chat,
+    <>
+      Shop
+      <Conversation thread="t" components={{ Header }} />
+    </>,
+  );
+  await shows("ShopSomething went wrong");
+  expect(reportError).toHaveBeenCalledWith(new Error("broken header"));
+  warn.mockClear();
 });

@@ -47,7 +47,7 @@ export const de: Strings = {
   durability: {
     evictable: "Dieser Browser kann deine Nachrichten löschen, wenn der Speicher knapp wird. Safari löscht sie nach 7 Tagen ohne Besuch.",
     private: "Dies scheint ein privates Fenster zu sein. Deine Nachrichten werden gelöscht, wenn du es schließt.",
-    memory: "Dieser Browser kann keine Nachrichten speichern. Sie werden gelöscht, wenn du die Seite schließt oder neu lädst.",
+    memory: shared.notStored,
     insecure: "Diese Seite verwendet kein HTTPS. Andere im Netzwerk können dein Passwort mitlesen, und deine Nachrichten werden gelöscht, wenn du die Seite schließt oder neu lädst.",
   },
 

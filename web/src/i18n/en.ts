@@ -64,7 +64,7 @@ export const en = {
   durability: {
     evictable: "This browser may delete your messages when space is low. Safari does so after 7 days without a visit.",
     private: "This looks like a private window. Your messages will be deleted when you close it.",
-    memory: "This browser can’t store messages. They will be deleted when you close or reload the page.",
+    memory: shared.notStored,
     insecure: "This page doesn’t use HTTPS. Others on the network can read your password, and your messages will be deleted when you close or reload the page.",
   },
 

@@ -53,7 +53,6 @@ setInterval(() => (today.value = new Date().toDateString()), 30_000);
 export const locale = computed(() => navigator.languages.find((tag) => tag.startsWith(language.value)) ?? language.value);
 const dates = computed(() => ({ today: today.value, ...datesIn(locale.value, t()) }));
 
-export const day = (at: Millis): string => dates.value.day(at);
 export const moment = (at: Millis): string => dates.value.moment(at);
 export const when = (at: Millis): string => dates.value.when(at);
 export const duration = (seconds: number): string => dates.value.duration(seconds);

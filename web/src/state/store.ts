@@ -29,9 +29,6 @@ export const threads = current("threads");
 export const sorted = current("conversations");
 export const unreadTotal = current("unreadTotal");
 export const people = current("people");
-export const presence = current("presence");
-export const typing = current("typing");
-export const keyNews = current("keyNews");
 export const offer = current("offer");
 export const asking = current("asking");
 export const unverified = current("unverified");
@@ -52,11 +49,12 @@ export async function call<N extends CallName>(name: N, args: Args<N>): Promise<
   });
 }
 
-export const { say } = overlays;
+export const say = overlays.notify;
 
-/** The sentence for an error. */
+/** The sentence for an error. It is empty if the cause is that the account was closed. */
 export function explain(error: unknown): string {
   const { code, field, message } = failureOf(error);
+  if (code === "closed") return "";
   return t().fields[field] ?? sentence(code) ?? t().failure(message);
 }
 
@@ -65,7 +63,7 @@ export async function attempt<N extends CallName>(name: N, args: Args<N>): Promi
   try {
     return await call(name, args);
   } catch (error) {
-    if (failureOf(error).code !== "closed") say(explain(error));
+    say(explain(error));
     return undefined;
   }
 }

@@ -48,6 +48,13 @@ function Page(): JSX.Element {
             <h2>{t().pickChat}</h2>
             <p class="quiet">{t().pickChatHint}</p>
           </div>
+        ) : conversation === null ? (
+          <div class="nothing stack">
+            <p role="alert">{t().partFailed}</p>
+            <button type="button" class="button" onClick={() => location.reload()}>
+              {t().retry}
+            </button>
+          </div>
         ) : (
           conversation && <conversation.OpenChat key={open.value} id={open.value} />
         )}

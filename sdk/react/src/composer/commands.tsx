@@ -6,6 +6,7 @@ import type { Command } from "messenger-sdk/chat";
 import { useEffect, useId, useState, type ReactElement } from "react";
 import { useUi } from "../shared/context.js";
 import { focus } from "../shared/dom.js";
+import { replaceable } from "../shared/parts.js";
 import { wordsOf } from "../strings/words.js";
 import { useListbox } from "./listbox.js";
 
@@ -17,73 +18,76 @@ export interface CommandsProps {
   onPick(text: string): void;
 }
 
-export function Commands({ thread, text, field, onPick }: CommandsProps): ReactElement {
-  const { chat, t, nameOf } = useUi();
-  const words = wordsOf(t);
-  const id = useId();
-  const [commands, setCommands] = useState<readonly Command[]>([]);
-  const [dismissed, dismiss] = useState<string | null>(null);
-  // Without suggestions, the user can still type a command.
-  useEffect(() => void chat.call("commands", { thread }).then(setCommands, () => undefined), [thread]);
+export const Commands = /* @__PURE__ */ replaceable(
+  "Commands",
+  function Commands({ thread, text, field, onPick }: CommandsProps): ReactElement {
+    const { chat, t, nameOf } = useUi();
+    const words = wordsOf(t);
+    const id = useId();
+    const [commands, setCommands] = useState<readonly Command[]>([]);
+    const [dismissed, dismiss] = useState<string | null>(null);
+    // Without suggestions, the user can still type a command.
+    useEffect(() => void chat.call("commands", { thread }).then(setCommands, () => undefined), [thread]);
 
-  const typed = text.toLowerCase();
-  const matches = dismissed === text ? [] : commands.filter(({ invocation }) => invocation.toLowerCase().startsWith(typed));
-  const pick = ({ invocation }: Command): void => {
-    onPick(`${invocation} `);
-    focus(field.current);
-  };
+    const typed = text.toLowerCase();
+    const matches = dismissed === text ? [] : commands.filter(({ invocation }) => invocation.toLowerCase().startsWith(typed));
+    const pick = ({ invocation }: Command): void => {
+      onPick(`${invocation} `);
+      focus(field.current);
+    };
 
-  const index = useListbox({
-    id,
-    field,
-    query: text,
-    count: matches.length,
-    pick: (at) => pick(matches[at] as Command),
-    dismiss: () => dismiss(text),
-    isTyped: (at) => matches[at]?.invocation === text,
-  });
+    const index = useListbox({
+      id,
+      field,
+      query: text,
+      count: matches.length,
+      pick: (at) => pick(matches[at] as Command),
+      dismiss: () => dismiss(text),
+      isTyped: (at) => matches[at]?.invocation === text,
+    });
 
-  const invoked = commands.find(({ invocation }) => text.startsWith(`${invocation} `));
-  return (
-    <>
-      <span className="sr" role="status">
-        {matches.length > 0 && words.commandCount(matches.length)}
-      </span>
-      {matches.length > 0 && (
-        <ul
-          id={id}
-          className="commands"
-          role="listbox"
-          aria-label={words.commands}
-          tabIndex={-1}
-          onMouseDown={(event) => event.preventDefault()}
-        >
-          {matches.map((command, at) => (
-            <li
-              key={`${command.invocation} ${command.bot}`}
-              id={`${id}-${at}`}
-              role="option"
-              aria-selected={at === index}
-              onClick={() => pick(command)}
-            >
-              <span className="lines">
-                <span className="clip">
-                  <bdi className="name">{command.invocation}</bdi> <bdi className="quiet small">{command.usage}</bdi>
+    const invoked = commands.find(({ invocation }) => text.startsWith(`${invocation} `));
+    return (
+      <>
+        <span className="sr" role="status">
+          {matches.length > 0 && words.commandCount(matches.length)}
+        </span>
+        {matches.length > 0 && (
+          <ul
+            id={id}
+            className="commands"
+            role="listbox"
+            aria-label={words.commands}
+            tabIndex={-1}
+            onMouseDown={(event) => event.preventDefault()}
+          >
+            {matches.map((command, at) => (
+              <li
+                key={`${command.invocation} ${command.bot}`}
+                id={`${id}-${at}`}
+                role="option"
+                aria-selected={at === index}
+                onClick={() => pick(command)}
+              >
+                <span className="lines">
+                  <span className="clip">
+                    <bdi className="name">{command.invocation}</bdi> <bdi className="quiet small">{command.usage}</bdi>
+                  </span>
+                  <bdi className="clip quiet small">{command.description}</bdi>
                 </span>
-                <bdi className="clip quiet small">{command.description}</bdi>
-              </span>
-              <bdi className="clip quiet small bot">{nameOf(command.bot)}</bdi>
-            </li>
-          ))}
-        </ul>
-      )}
-      {invoked?.usage != null && (
-        <p className="usage clip quiet small">
-          <bdi>
-            {invoked.invocation} {invoked.usage}
-          </bdi>
-        </p>
-      )}
-    </>
-  );
-}
+                <bdi className="clip quiet small bot">{nameOf(command.bot)}</bdi>
+              </li>
+            ))}
+          </ul>
+        )}
+        {invoked?.usage != null && (
+          <p className="usage clip quiet small">
+            <bdi>
+              {invoked.invocation} {invoked.usage}
+            </bdi>
+          </p>
+        )}
+      </>
+    );
+  },
+);

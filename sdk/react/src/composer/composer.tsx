@@ -44,11 +44,11 @@ function delimiterOf(event: React.KeyboardEvent): string | undefined {
 
 export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function ComposerForm({ thread, root, hidden, autoFocus }) {
   const ui = useUi();
-  const { chat, t, fullPage, me, nameOf, titleOf, explain, fail, say, duration } = ui;
+  const { chat, t, fullPage, me, nameOf, titleOf, explain, fail, notify, duration } = ui;
   const [pane] = useState(() => paneOf(chat, thread.id, root));
   const [mode, onMode] = useComposerMode(thread.id, root);
   // `text` is the message as it is sent, and `typed` is what the field displays.
-  const { text, setText, currentDraft, clearDraft, restoreDraft } = useText(thread, root, pane, mode);
+  const { text, setText, currentDraft, clearDraft } = useText(thread, root, pane, mode);
   const [labels] = useState<Labels>(() => new Map());
   const typed = toTyped(text, labels);
   const [why, setWhy] = useState("");
@@ -117,7 +117,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
       () => pane.list?.toEnd(),
       (error: unknown) => {
         if (pane.isDiscarded) return;
-        restoreDraft(said);
+        pane.restoreDraft?.(said);
         loaded?.giveBack(ui, pane, files);
         fail(error);
       },
@@ -137,10 +137,10 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
       if (isClosed(error)) return;
       const reason = t.editFailed((thread.readable ? rejectionOf(error) : undefined) ?? explain(error));
       const reopen = (): void => onMode({ kind: "edit", message, text: said, reason: why });
-      if (input.current === null || pane.mode.peek()?.kind === "edit") return say(reason);
+      if (input.current === null || pane.mode.peek()?.kind === "edit") return notify(reason);
       // The edit is reopened only if that does not interrupt the user.
-      if (pane.mode.peek() || currentDraft() !== before) return say(reason, { label: t.edit, run: reopen });
-      say(reason);
+      if (pane.mode.peek() || currentDraft() !== before) return notify(reason, { label: t.edit, run: reopen });
+      notify(reason);
       reopen();
     });
   };
@@ -152,16 +152,16 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
     const { length } = new TextEncoder().encode(said);
     const most = thread.readable ? READABLE_BYTES_MAX : BYTES_MAX;
     if (length > most) {
-      say(t.tooLong(length, most));
+      notify(t.tooLong(length, most));
       return;
     }
     const failure = chat.failure.peek();
     if (failure !== null) {
-      say(explain(failure.error));
+      notify(explain(failure.error));
       return;
     }
     if (!isEdit && mentionsOf(said).mentionAll && !may(thread, me, "mention_all")) {
-      say(t.adminsMentionAll);
+      notify(t.adminsMentionAll);
       return;
     }
     if (mode?.kind === "edit") {
@@ -240,6 +240,8 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
       onPointerDown={activate}
       onSubmit={(event) => {
         event.preventDefault();
+        // React would deliver it to a form of the application, even through a portal.
+        event.stopPropagation();
         send();
       }}
     >

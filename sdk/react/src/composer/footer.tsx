@@ -32,6 +32,7 @@ export function Footer(props: PartProps["Composer"]): ReactElement | null {
           )}
         </p>
       )}
+      {isRequest && extras === null && <p className="over quiet">{t.partFailed}</p>}
       {isRequest && extras && <extras.MessageRequest thread={thread} onDeclined={onDeclined} />}
     </>
   );

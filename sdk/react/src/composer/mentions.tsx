@@ -10,6 +10,7 @@ import { fit, labelFor, usernameKey, type Labels } from "messenger-sdk/text";
 import { useEffect, useId, useMemo, useState, type ReactElement } from "react";
 import { Avatar, Face } from "../shared/avatar.js";
 import { useUi } from "../shared/context.js";
+import { replaceable } from "../shared/parts.js";
 import { wordsOf } from "../strings/words.js";
 import { useListbox } from "./listbox.js";
 
@@ -76,77 +77,80 @@ function useChannelMembers({ id, channel }: Thread, query: string | undefined): 
   return [...found];
 }
 
-export function Mentions({ thread, text, field, labels, onPick }: MentionsProps): ReactElement {
-  const { chat, t, me } = useUi();
-  const words = wordsOf(t);
-  const id = useId();
-  const [, setCaret] = useState(-1);
-  const [dismissed, dismiss] = useState<string | null>(null);
-  useEffect(() => {
-    const input = field.current;
-    const moved = (): void => setCaret(input?.selectionStart ?? 0);
-    moved();
-    for (const kind of ["keyup", "click"]) input?.addEventListener(kind, moved);
-    return () => ["keyup", "click"].forEach((kind) => input?.removeEventListener(kind, moved));
-  }, []);
-  const caret = field.current?.selectionStart ?? text.length;
-  const query = dismissed === text ? undefined : queryAt(text, caret);
-  const key = usernameKey(query ?? "");
+export const Mentions = /* @__PURE__ */ replaceable(
+  "Mentions",
+  function Mentions({ thread, text, field, labels, onPick }: MentionsProps): ReactElement {
+    const { chat, t, me } = useUi();
+    const words = wordsOf(t);
+    const id = useId();
+    const [, setCaret] = useState(-1);
+    const [dismissed, dismiss] = useState<string | null>(null);
+    useEffect(() => {
+      const input = field.current;
+      const moved = (): void => setCaret(input?.selectionStart ?? 0);
+      moved();
+      for (const kind of ["keyup", "click"]) input?.addEventListener(kind, moved);
+      return () => ["keyup", "click"].forEach((kind) => input?.removeEventListener(kind, moved));
+    }, []);
+    const caret = field.current?.selectionStart ?? text.length;
+    const query = dismissed === text ? undefined : queryAt(text, caret);
+    const key = usernameKey(query ?? "");
 
-  const paged = useChannelMembers(thread, query);
-  const members = new Set([...thread.members.map((member) => member.id), ...paged]);
-  const recent = chat
-    .timeline(thread.id)
-    .peek()
-    .messages.slice(-PAGE)
-    .map(({ sender }) => sender);
-  const candidates =
-    query === undefined
-      ? []
-      : [...members].flatMap((user) => chat.people.peek().get(user) ?? []).filter((person) => !person.deleted && person.id !== me);
-  const isNamed = ({ username }: Person): boolean => username !== null && usernameKey(username) === key;
-  const ranked = candidates
-    .map((person) => ({ person, fit: isNamed(person) ? 3 : fitOf(person, query ?? ""), last: recent.lastIndexOf(person.id) }))
-    .filter(({ fit }) => fit > 0)
-    .sort((a, b) => b.fit - a.fit || b.last - a.last || a.person.name.localeCompare(b.person.name))
-    .slice(0, SUGGESTED)
-    .map(({ person }) => person);
-  const mayMentionAll = query !== undefined && thread.group && may(thread, me, "mention_all");
-  const keywords = mayMentionAll ? EVERYONE.filter((word) => word.startsWith(key)) : [];
-  const options: (Person | string)[] = keywords.includes(key) ? [key, ...ranked] : [...ranked, ...keywords];
+    const paged = useChannelMembers(thread, query);
+    const members = new Set([...thread.members.map((member) => member.id), ...paged]);
+    const recent = chat
+      .timeline(thread.id)
+      .peek()
+      .messages.slice(-PAGE)
+      .map(({ sender }) => sender);
+    const candidates =
+      query === undefined
+        ? []
+        : [...members].flatMap((user) => chat.people.peek().get(user) ?? []).filter((person) => !person.deleted && person.id !== me);
+    const isNamed = ({ username }: Person): boolean => username !== null && usernameKey(username) === key;
+    const ranked = candidates
+      .map((person) => ({ person, fit: isNamed(person) ? 3 : fitOf(person, query ?? ""), last: recent.lastIndexOf(person.id) }))
+      .filter(({ fit }) => fit > 0)
+      .sort((a, b) => b.fit - a.fit || b.last - a.last || a.person.name.localeCompare(b.person.name))
+      .slice(0, SUGGESTED)
+      .map(({ person }) => person);
+    const mayMentionAll = query !== undefined && thread.group && may(thread, me, "mention_all");
+    const keywords = mayMentionAll ? EVERYONE.filter((word) => word.startsWith(key)) : [];
+    const options: (Person | string)[] = keywords.includes(key) ? [key, ...ranked] : [...ranked, ...keywords];
 
-  const pick = (index: number): void => {
-    const option = options[index] ?? "";
-    const label = typeof option === "string" ? option : labelFor(labels, option.id, [option.name, option.username ?? option.id]);
-    onPick(caret - (query?.length ?? 0), caret, `${label} `);
-  };
-  const selected = useListbox({ id, field, query: query ?? "", count: options.length, pick, dismiss: () => dismiss(text) });
-  return (
-    <>
-      <span className="sr" role="status">
-        {options.length > 0 && words.suggestions(options.length)}
-      </span>
-      {options.length > 0 && (
-        <ul
-          id={id}
-          className="commands"
-          role="listbox"
-          aria-label={words.peopleToMention}
-          tabIndex={0}
-          onMouseDown={(event) => event.preventDefault()}
-        >
-          {options.map((option, index) => {
-            const [person, name] = typeof option === "string" ? [null, `@${option}`] : [option, option.name];
-            return (
-              <li key={index} id={`${id}-${index}`} role="option" aria-selected={index === selected} onClick={() => pick(index)}>
-                {person ? <Avatar id={person.id} name={name} size="s" /> : <Face id={thread.id} letters="@" size="s" />}
-                <bdi className="clip name">{name}</bdi>
-                <bdi className="clip quiet small">{person ? person.username && `@${person.username}` : words.everyone}</bdi>
-              </li>
-            );
-          })}
-        </ul>
-      )}
-    </>
-  );
-}
+    const pick = (index: number): void => {
+      const option = options[index] ?? "";
+      const label = typeof option === "string" ? option : labelFor(labels, option.id, [option.name, option.username ?? option.id]);
+      onPick(caret - (query?.length ?? 0), caret, `${label} `);
+    };
+    const selected = useListbox({ id, field, query: query ?? "", count: options.length, pick, dismiss: () => dismiss(text) });
+    return (
+      <>
+        <span className="sr" role="status">
+          {options.length > 0 && words.suggestions(options.length)}
+        </span>
+        {options.length > 0 && (
+          <ul
+            id={id}
+            className="commands"
+            role="listbox"
+            aria-label={words.peopleToMention}
+            tabIndex={0}
+            onMouseDown={(event) => event.preventDefault()}
+          >
+            {options.map((option, index) => {
+              const [person, name] = typeof option === "string" ? [null, `@${option}`] : [option, option.name];
+              return (
+                <li key={index} id={`${id}-${index}`} role="option" aria-selected={index === selected} onClick={() => pick(index)}>
+                  {person ? <Avatar id={person.id} name={name} size="s" /> : <Face id={thread.id} letters="@" size="s" />}
+                  <bdi className="clip name">{name}</bdi>
+                  <bdi className="clip quiet small">{person ? person.username && `@${person.username}` : words.everyone}</bdi>
+                </li>
+              );
+            })}
+          </ul>
+        )}
+      </>
+    );
+  },
+);

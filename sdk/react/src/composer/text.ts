@@ -41,6 +41,10 @@ export function useText(thread: Thread, root: string | undefined, pane: Pane, mo
   // The cleanup of an ordinary effect is deferred, so a composer that opens at once would not find the draft.
   useLayoutEffect(() => {
     if (pane.unsaved !== undefined) setDraft(pane.unsaved);
+    pane.restoreDraft = (text) => {
+      setDraft([latest.draft, text].filter(Boolean).join("\n"));
+      store();
+    };
     const onHide = (): void => void (document.hidden && store());
     document.addEventListener("visibilitychange", onHide);
     return () => {
@@ -58,11 +62,6 @@ export function useText(thread: Thread, root: string | undefined, pane: Pane, mo
     clearDraft(): void {
       pane.unsaved = undefined;
       setDraft((latest.saved = ""));
-    },
-    /** Appends a text that could not be sent to what has been typed since. */
-    restoreDraft(text: string): void {
-      setDraft([latest.draft, text].filter(Boolean).join("\n"));
-      store();
     },
   };
 }

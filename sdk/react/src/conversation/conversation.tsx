@@ -5,11 +5,11 @@ import { extrasChunk } from "../chunks.js";
 import type { ComposerOptions } from "../composer/composer.js";
 import { Footer } from "../composer/footer.js";
 import { handlersIn } from "../message/actions.js";
-import { Warnings } from "../security/warnings.js";
+import { ComposerWarnings, Warnings } from "../security/warnings.js";
 import { useUi } from "../shared/context.js";
 import { focus, focused, hasMouse } from "../shared/dom.js";
 import { useLazy } from "../shared/lazy.js";
-import { ConnectionNotice } from "../shared/notice.js";
+import { ConnectionNotice, Placeholder } from "../shared/notice.js";
 import type { PartProps, ThreadProps } from "../shared/parts.js";
 import { ThreadGate, type ThreadIdProps } from "./gate.js";
 import { Header, Pins, UnreadReplies } from "./header.js";
@@ -33,7 +33,10 @@ export interface ComposerProps extends ThreadIdProps, ComposerOptions {}
 export interface ReplyThreadProps extends ThreadIdProps, ReplyThreadOptions {}
 
 function Replies(props: PartProps["ReplyThread"]): ReactElement | null {
+  const { t } = useUi();
   const extras = useLazy(extrasChunk);
+  useEffect(() => void (extras === null && props.onClose?.()), [extras]);
+  if (extras === null) return <Placeholder text={t.partFailed} />;
   return extras ? <extras.ReplyPanel key={props.root} {...props} /> : null;
 }
 
@@ -100,7 +103,12 @@ export function MessageList(props: MessageListProps): ReactElement {
 export function Composer({ className = "", ...props }: ComposerProps): ReactElement {
   return (
     <ThreadGate {...props} className={`messenger-composer ${className}`} isSilent>
-      {(thread) => <Footer key={props.root} {...props} thread={thread} />}
+      {(thread) => (
+        <>
+          <ComposerWarnings thread={thread} />
+          <Footer key={props.root} {...props} thread={thread} />
+        </>
+      )}
     </ThreadGate>
   );
 }

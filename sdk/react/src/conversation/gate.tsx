@@ -1,12 +1,13 @@
 // Resolves the thread id of a public component, and explains why there is no thread to display.
 
 import { failureOf, type Thread } from "messenger-sdk/chat";
-import { Fragment, useEffect, useLayoutEffect, useState, type ReactElement } from "react";
+import { useEffect, useLayoutEffect, useState, type ReactElement } from "react";
 import { useStore } from "../hooks/store.js";
 import { useThread } from "../hooks/stores.js";
+import { Boundary } from "../shared/boundary.js";
 import { isClosed, useUi } from "../shared/context.js";
 import { IconButton } from "../shared/icons.js";
-import { ConnectionNotice, Placeholder } from "../shared/notice.js";
+import { ConnectionNotice, Placeholder, SignedOut } from "../shared/notice.js";
 import { ChatSurface, type CommonProps } from "../shared/surface.js";
 import { paneOf } from "./pane.js";
 
@@ -28,6 +29,7 @@ function Missing({ id }: { id: string }): ReactElement {
   const failure = useStore(chat.failure);
   const [problem, setProblem] = useState("");
   useEffect(() => {
+    if (!isOnline) setProblem("");
     if (!id || !isOnline || problem) return;
     // The thread may be newer than the device's list.
     chat.call("syncThread", { thread: id }).then(
@@ -35,7 +37,7 @@ function Missing({ id }: { id: string }): ReactElement {
       (error: unknown) => isClosed(error) || setProblem(failureOf(error).code),
     );
   }, [isOnline, problem]);
-  if (signedOut !== null) return <Placeholder text={t.errors.signed_out} />;
+  if (signedOut !== null) return <SignedOut reason={signedOut} />;
   const reason = ["not_found", "not_a_member", "forbidden"].includes(problem) ? undefined : sentence(problem);
   return (
     <>
@@ -61,7 +63,7 @@ function Resolved({ thread: id, isSilent, onBack, children }: Props): ReactEleme
     return () => void mounted.value--;
   }, [mounted]);
   // The key discards all component state when the thread or the user changes.
-  if (thread) return <Fragment key={key}>{children(thread)}</Fragment>;
+  if (thread) return <Boundary key={key}>{children(thread)}</Boundary>;
   return isSilent ? null : (
     <>
       {id && onBack && <IconButton icon="back" label={t.back} className="to-list" onClick={() => onBack()} />}

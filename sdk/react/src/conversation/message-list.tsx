@@ -52,7 +52,7 @@ export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Begin
 export const Messages = /* @__PURE__ */ replaceable(
   "MessageList",
   function Messages({ thread, root, onRootChange, jumpTo, onJump, selection, ...handlers }) {
-    const { chat, t, me, explain, fail, say } = useUi();
+    const { chat, t, me, explain, fail, notify } = useUi();
     const { id } = thread;
     const pane = paneOf(chat, id);
     const timeline = useTimeline(id);
@@ -66,10 +66,6 @@ export const Messages = /* @__PURE__ */ replaceable(
     const news = useAnnouncement(timeline);
     const failed = timeline.error?.code === "closed" ? undefined : timeline.error;
     const load = (): void => void timeline.loadOlder();
-    useEffect(
-      () => void (thread.markedUnread && chat.call("markUnread", { thread: id, on: false, onlyMarker: true }).catch(() => undefined)),
-      [isReady],
-    );
 
     /** For jumps, which outlive the rows that they began with. */
     const shown = useRef(rows);
@@ -82,7 +78,7 @@ export const Messages = /* @__PURE__ */ replaceable(
           await timeline.loadOlder(message);
           // Drawn first, then found.
           await new Promise(requestAnimationFrame);
-          if (!toRow(message) && chat.timeline(id).peek().more) say(t.notLoaded);
+          if (!toRow(message) && chat.timeline(id).peek().more) notify(t.notLoaded);
         }
         setLit(message);
         setTimeout(() => setLit(""), LIT_MS);
@@ -92,6 +88,12 @@ export const Messages = /* @__PURE__ */ replaceable(
     const toRow = (message: string): boolean => list.current?.toRow(rowOf(shown.current, message)?.key ?? "") === true;
 
     const { list, view, isViewed, attributes } = useListPane(pane, jump);
+    const wasOpened = useRef(false);
+    useEffect(() => {
+      if (!isReady || !view.isOnScreen || wasOpened.current) return;
+      wasOpened.current = true;
+      if (thread.markedUnread) void chat.call("markUnread", { thread: id, on: false, onlyMarker: true }).catch(() => undefined);
+    }, [isReady, view]);
     useEffect(() => {
       if (jumpTo === undefined || !timeline.ready) return;
       jump(jumpTo);

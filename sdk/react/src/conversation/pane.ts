@@ -27,6 +27,10 @@ export interface Pane {
   recording: Signal<Press | Recording | null>;
   /** The number of mounted components. Playback and the viewer end when it reaches 0. */
   mounted: Signal<number>;
+  /** The number of mounted lists, each of which displays the security warnings. */
+  warned: Signal<number>;
+  /** Appends a text that could not be sent to the draft of the most recent composer. */
+  restoreDraft?: (text: string) => void;
   /** A draft that the engine has not stored yet. */
   unsaved?: string | undefined;
   field?: HTMLTextAreaElement | null;
@@ -61,7 +65,14 @@ export function paneOf(chat: Chat, thread: string, root = ""): Pane {
   const { all } = panesOf(chat);
   const known = all.get(`${thread} ${root}`);
   if (known) return known;
-  const pane: Pane = { key: ++lastKey, mode: signal(null), chosen: signal([]), recording: signal(null), mounted: signal(0) };
+  const pane: Pane = {
+    key: ++lastKey,
+    mode: signal(null),
+    chosen: signal([]),
+    recording: signal(null),
+    mounted: signal(0),
+    warned: signal(0),
+  };
   all.set(`${thread} ${root}`, pane);
   // Only this tab has the chosen files and the recording.
   effect(() => (pane.chosen.value.length > 0 || pane.recording.value ? guardUnload() : undefined));

@@ -10,7 +10,7 @@ await vi.waitUntil(() => chat.ready.peek(), 15_000);
 const pane = paneOf(chat, "t");
 const said: string[] = [];
 const t = { unreadableFile: (name: string) => `${name}?`, folder: (name: string) => `${name}/` };
-const ui = { t, say: (text: string) => said.push(text) } as unknown as Ui;
+const ui = { t, notify: (text: string) => said.push(text) } as unknown as Ui;
 const prepared: string[] = [];
 const waiting: (() => void)[] = [];
 vi.mock("./prepare", () => ({

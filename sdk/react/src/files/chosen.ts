@@ -55,11 +55,11 @@ let preparing: Promise<void> = Promise.resolve();
 
 /** Tells people what is wrong with what they chose: all of it, as there is one notice at a time. */
 function complaints(ui: Ui): (text: string) => void {
-  const { say } = ui;
+  const { notify } = ui;
   const all: string[] = [];
   return (text) => {
     all.push(text);
-    say(all.join(" "));
+    notify(all.join(" "));
   };
 }
 
@@ -84,7 +84,7 @@ function begin(ui: Ui, pane: Pane, { id, file }: Chosen, complain: (text: string
   preparing = preparing.then(run);
 }
 
-function add(ui: Ui, pane: Pane, items: readonly Chosen[], complain = ui.say): void {
+function add(ui: Ui, pane: Pane, items: readonly Chosen[], complain = ui.notify): void {
   const words = wordsOf(ui.t);
   const tray = pane.chosen;
   if (pane.isDiscarded) return;

@@ -67,7 +67,7 @@ function Picture({
   of: number;
   span: number;
 }): ReactElement {
-  const { chat, t, openDialog } = useUi();
+  const { chat, t, openDialog, closeDialog } = useUi();
   const words = wordsOf(t);
   const shownAs = useShownAs();
   const isVideo = shownAs(file) === "video";
@@ -89,7 +89,14 @@ function Picture({
       ? setWanted(true)
       : failed
         ? retry()
-        : openDialog(<Viewer thread={message.thread} start={{ key: message.key, at: message.files.indexOf(file) }} among={among()} />);
+        : openDialog(
+            <Viewer
+              thread={message.thread}
+              start={{ key: message.key, at: message.files.indexOf(file) }}
+              among={among()}
+              onClose={closeDialog}
+            />,
+          );
   const label = isHidden ? words.show : failed ? words.notThere : isVideo ? words.openVideo(at, of) : words.openPhoto(at, of);
   const alone = of === 1 ? single(file, message.text !== "") : null;
   return (

@@ -50,10 +50,10 @@ async function cleared(media: Blob): Promise<Blob> {
   return sent === media ? withoutNotes(media) : sent;
 }
 
-async function withUrl<T>(blob: Blob, use: (url: string) => Promise<T>): Promise<T> {
+async function withUrl<T>(blob: Blob, run: (url: string) => Promise<T>): Promise<T> {
   const url = URL.createObjectURL(blob);
   try {
-    return await use(url);
+    return await run(url);
   } finally {
     URL.revokeObjectURL(url);
   }

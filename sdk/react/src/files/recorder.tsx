@@ -138,7 +138,7 @@ function Listen({ file }: { file: FileToSend }): ReactElement {
 }
 
 export function Recorder({ pane, onDone }: { pane: Pane; onDone(file: FileToSend): void }): ReactElement {
-  const { t, say } = useUi();
+  const { t, notify } = useUi();
   const words = wordsOf(t);
   const recording = useRef<Recording | null>(null);
   const element = useRef<HTMLDivElement>(null);
@@ -204,7 +204,7 @@ export function Recorder({ pane, onDone }: { pane: Pane; onDone(file: FileToSend
     };
     start().catch(() => {
       if (ends.signal.aborted) return;
-      say(words.noMicrophone);
+      notify(words.noMicrophone);
       leave();
     });
     return () => {

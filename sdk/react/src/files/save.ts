@@ -22,13 +22,13 @@ export function fileName(ui: Ui, file: Attachment): string {
 }
 
 export async function save(ui: Ui, message: Message, file: Attachment): Promise<void> {
-  const { chat, explain, say } = ui;
+  const { chat, explain, notify } = ui;
   try {
     const blob = await loadFile(chat, message, file, false);
     // Under this type no browser shows it instead.
     saveFile(blob.slice(0, blob.size, "application/octet-stream"), fileName(ui, file));
   } catch (error) {
-    if (!isClosed(error)) say(fileSentence(ui, failureOf(error).code) ?? explain(error));
+    if (!isClosed(error)) notify(fileSentence(ui, failureOf(error).code) ?? explain(error));
   }
 }
 

@@ -6,11 +6,12 @@ import { focusWriting, type Pane } from "../conversation/pane.js";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { IconButton } from "../shared/icons.js";
+import { replaceable } from "../shared/parts.js";
 import { wordsOf } from "../strings/words.js";
-import { drop, hasChoice, isAsIs, setOriginal, type Chosen } from "./chosen.js";
+import { drop, hasChoice, isAsIs, setOriginal } from "./chosen.js";
 import { fileSize } from "./format.js";
 
-function Item({ pane, item }: { pane: Pane; item: Chosen }): ReactElement {
+export const ChosenFile = /* @__PURE__ */ replaceable("ChosenFile", function ChosenFile({ item, onRemove }): ReactElement {
   const { t, locale } = useUi();
   const words = wordsOf(t);
   const { ready } = item;
@@ -30,17 +31,10 @@ function Item({ pane, item }: { pane: Pane; item: Chosen }): ReactElement {
         </span>
       )}
       {ready === null && <span className="spinner" />}
-      <IconButton
-        icon="close"
-        label={words.removeFile(name)}
-        onClick={() => {
-          drop(pane, item.id);
-          focusWriting(pane);
-        }}
-      />
+      <IconButton icon="close" label={words.removeFile(name)} onClick={onRemove} />
     </li>
   );
-}
+});
 
 export function Tray({ pane }: { pane: Pane }): ReactElement {
   const ui = useUi();
@@ -51,7 +45,14 @@ export function Tray({ pane }: { pane: Pane }): ReactElement {
     <div className="tray">
       <ul aria-label={words.toSend} aria-live="polite">
         {items.map((item) => (
-          <Item key={item.id} pane={pane} item={item} />
+          <ChosenFile
+            key={item.id}
+            onRemove={() => {
+              drop(pane, item.id);
+              focusWriting(pane);
+            }}
+            item={item}
+          />
         ))}
       </ul>
       {choices.length > 0 && (

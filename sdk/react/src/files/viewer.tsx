@@ -124,18 +124,18 @@ function Ahead({ message, file }: Shown): null {
   return null;
 }
 
-/** Steps through `among`, or else through the conversation. */
-export function Viewer({
-  thread,
-  start,
-  among,
-}: {
+export interface ViewerProps {
   thread: string;
+  /** The key of a message, and the index of its file. */
   start: Place;
+  /** The messages to step through. Default: the conversation. */
   among?: readonly Message[] | undefined;
-}): ReactElement | null {
+  onClose(): void;
+}
+
+export const Viewer = /* @__PURE__ */ replaceable("Viewer", function Viewer({ thread, start, among, onClose }) {
   const ui = useUi();
-  const { chat, t, me, nameOf, closeDialog, when } = ui;
+  const { chat, t, me, nameOf, when } = ui;
   const words = wordsOf(t);
   const shownAs = useShownAs();
   const element = useRef<HTMLDialogElement>(null);
@@ -158,13 +158,13 @@ export function Viewer({
     const next = items[index + step];
     if (next !== undefined) setPlace(next);
   };
-  const zoom = useZoom(stage, `${place.key}.${place.at}`, { move, close: closeDialog });
+  const zoom = useZoom(stage, `${place.key}.${place.at}`, { move, close: onClose });
   useModal(element);
   // Screen readers announce the name first, and no button appears selected.
   useLayoutEffect(() => focus(element.current), []);
   // Deleted, or gone by itself: nobody looks at it any longer.
   useLayoutEffect(() => {
-    if (!isOpen) closeDialog();
+    if (!isOpen) onClose();
   }, [isOpen]);
   useEffect(() => {
     if (index === 0 && timeline.more && among === undefined) void timeline.loadOlder();
@@ -195,7 +195,7 @@ export function Viewer({
       onCancel={(event) => {
         event.preventDefault();
         event.stopPropagation();
-        closeDialog();
+        onClose();
       }}
     >
       <header>
@@ -206,7 +206,7 @@ export function Viewer({
         {isPhoto && <IconButton icon="minus" label={words.zoomOut} className="wide" onClick={() => zoom(1 / STEP)} />}
         {isPhoto && <IconButton icon="plus" label={words.zoomIn} className="wide" onClick={() => zoom(STEP)} />}
         <IconButton icon="install" label={t.download} onClick={() => void save(ui, message, file)} />
-        <IconButton icon="close" label={t.close} onClick={closeDialog} />
+        <IconButton icon="close" label={t.close} onClick={onClose} />
       </header>
       <div ref={stage} className="stage" dir="ltr">
         {isPhoto ? (
@@ -227,4 +227,4 @@ export function Viewer({
       ))}
     </dialog>
   );
-}
+});

@@ -4,7 +4,7 @@ import { useChat } from "./provider.js";
 import { useStore } from "./store.js";
 import { useMe } from "./stores.js";
 
-/** Returns the draft of a thread, or of a reply under `root`, and a function that stores it. `chat.send` clears the draft. */
+/** Returns the draft of a thread, or of a reply under `root`, and a function that stores it. Set it to "" before sending. */
 export function useDraft(id: string, root?: string): [text: string, setText: (text: string) => void] {
   const chat = useChat();
   const user = useMe()?.id;

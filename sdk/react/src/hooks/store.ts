@@ -4,7 +4,7 @@ import type { Chat, Store } from "messenger-sdk/chat";
 import { useCallback, useMemo, useSyncExternalStore } from "react";
 
 /** A Suspense boundary can hydrate after the chat has opened, and must still render what the server did. */
-const initialValues = new WeakMap<object, unknown>();
+export const initialValues = new WeakMap<object, unknown>();
 
 export function rememberInitialValues(chat: Chat): Chat {
   for (const field of Object.values(chat) as Partial<Store<unknown>>[]) {

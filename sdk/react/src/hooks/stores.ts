@@ -4,7 +4,7 @@ import { repliesStore } from "messenger-sdk/chat";
 import type { Attachment, Connection, Message, Person, Presence, Thread, Timeline, TimelineStore } from "messenger-sdk/chat";
 import { useEffect, useMemo } from "react";
 import { useChat } from "./provider.js";
-import { useStore } from "./store.js";
+import { initialValues, useStore } from "./store.js";
 
 export type PagedTimeline = Timeline & Pick<TimelineStore, "loadOlder">;
 
@@ -36,7 +36,10 @@ export function useThread(id: string): Thread | undefined {
   return useStore(useChat().threads, (threads) => threads.get(id));
 }
 
+const UNLOADED: Timeline = { messages: [], more: true, ready: false };
+
 function usePaged(store: TimelineStore): PagedTimeline {
+  initialValues.set(store, UNLOADED);
   const timeline = useStore(store);
   // The function may be used as an event handler.
   const loadOlder = useMemo(() => (downTo?: unknown) => store.loadOlder(typeof downTo === "string" ? downTo : undefined), [store]);

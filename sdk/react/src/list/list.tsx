@@ -4,8 +4,9 @@ import type { Thread } from "messenger-sdk/chat";
 import { memo, useEffect, useRef, useState, type ReactElement, type ReactNode } from "react";
 import { useStore } from "../hooks/store.js";
 import { useConversations } from "../hooks/stores.js";
+import { Boundary } from "../shared/boundary.js";
 import { useUi } from "../shared/context.js";
-import { ConnectionNotice, Placeholder } from "../shared/notice.js";
+import { ConnectionNotice, Placeholder, SignedOut } from "../shared/notice.js";
 import { replaceable } from "../shared/parts.js";
 import { useHandlers } from "../shared/stable.js";
 import { ChatSurface, type CommonProps } from "../shared/surface.js";
@@ -75,7 +76,7 @@ function Content(props: ConversationListProps): ReactElement {
   const failure = useStore(chat.failure);
   const signedOut = useStore(chat.signedOut);
   const [wantsArchive, setWantsArchive] = useState(false);
-  if (signedOut !== null) return <Placeholder text={t.errors.signed_out} />;
+  if (signedOut !== null) return <SignedOut reason={signedOut} />;
   const hasArchive = !props.threads && all.some(({ archived }) => archived);
   const threads =
     props.threads ?? all.filter(({ archived, channel, left }) => archived === (hasArchive && wantsArchive) && !(channel && left));
@@ -102,7 +103,9 @@ function Content(props: ConversationListProps): ReactElement {
 export function ConversationList({ className = "", style, components, ...props }: ConversationListProps): ReactElement {
   return (
     <ChatSurface className={`messenger-list ${className}`} style={style} components={components}>
-      <Content {...props} />
+      <Boundary>
+        <Content {...props} />
+      </Boundary>
     </ChatSurface>
   );
 }

@@ -192,12 +192,14 @@ function Tools({ thread, message, actions }: { thread: Thread; message: Message;
 export interface MessageProps {
   thread: Thread;
   message: Message;
+  /** Whether the message starts a run of messages by one sender. */
   first: boolean;
+  /** Whether it ends that run. */
   last: boolean;
-  /** The first one that was unread when the conversation was opened. */
+  /** Whether this was the first unread message when the conversation was opened. */
   isFirstUnread: boolean;
   highlighted: boolean;
-  /** How many replies are under it. */
+  /** The number of replies. */
   replies?: number | undefined;
   /** Defined while the user is selecting messages. */
   selected?: boolean | undefined;

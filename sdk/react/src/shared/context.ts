@@ -22,7 +22,7 @@ export function createUi(chat: Chat, t: Strings, locale: string, overlays: Overl
   const sentence = (code: string): string | undefined => (t.errors as Record<string, string>)[code];
   const explain = (error: unknown): string => sentence(failureOf(error).code) ?? t.failure(failureOf(error).message);
   /** Displays an error, unless the cause is that the chat was closed. */
-  const fail = (error: unknown): undefined => void (isClosed(error) || overlays.say(explain(error)));
+  const fail = (error: unknown): undefined => void (isClosed(error) || overlays.notify(explain(error)));
   return {
     ...overlays,
     ...datesIn(locale, t),

@@ -2,11 +2,11 @@ import type { Ui } from "./context.js";
 
 /** Copies text to the clipboard, and reports the result. */
 export async function copy(ui: Ui, text: string): Promise<void> {
-  const { t, say } = ui;
+  const { t, notify } = ui;
   try {
     await navigator.clipboard.writeText(text);
-    say(t.copied);
+    notify(t.copied);
   } catch (error) {
-    say(t.failure(error instanceof Error ? error.message : String(error)));
+    notify(t.failure(error instanceof Error ? error.message : String(error)));
   }
 }

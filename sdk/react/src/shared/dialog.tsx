@@ -6,6 +6,7 @@ import { useStore } from "../hooks/store.js";
 import { useUi, type Ui } from "./context.js";
 import { focus, focused } from "./dom.js";
 import { Icon, IconButton } from "./icons.js";
+import { replaceable } from "./parts.js";
 
 export function Dialogs(): ReactElement {
   const { dialogs } = useUi();
@@ -97,6 +98,22 @@ export function ask(ui: Ui, question: string, hint: string, action: string, run:
   );
 }
 
+const MenuEntry = /* @__PURE__ */ replaceable("MenuEntry", function MenuEntry({ item, onSelect }) {
+  return (
+    <button
+      type="button"
+      tabIndex={-1}
+      className={item.danger === true ? "danger" : ""}
+      {...(item.checked === undefined ? { role: "menuitem" as const } : { role: "menuitemradio" as const, "aria-checked": item.checked })}
+      onClick={onSelect}
+    >
+      {item.icon !== undefined && <Icon name={item.icon} size={19} />}
+      <span className="grow">{item.label}</span>
+      {item.checked === true && <Icon name="check" size={18} />}
+    </button>
+  );
+});
+
 /** Everything outside a modal dialog is inert, so each dialog renders its own menus. */
 export function Menu({ within }: { within?: { current: Element | null } }): ReactElement | null {
   const { menu, closeMenu } = useUi();
@@ -149,56 +166,43 @@ export function Menu({ within }: { within?: { current: Element | null } }): Reac
         item === null ? (
           <hr key={index} />
         ) : (
-          <button
+          <MenuEntry
             key={index}
-            type="button"
-            tabIndex={-1}
-            className={item.danger === true ? "danger" : ""}
-            {...(item.checked === undefined
-              ? { role: "menuitem" as const }
-              : { role: "menuitemradio" as const, "aria-checked": item.checked })}
-            onClick={() => {
+            item={item}
+            onSelect={() => {
               closeMenu();
               item.run();
             }}
-          >
-            {item.icon !== undefined && <Icon name={item.icon} size={19} />}
-            <span className="grow">{item.label}</span>
-            {item.checked === true && <Icon name="check" size={18} />}
-          </button>
+          />
         ),
       )}
     </div>
   );
 }
 
-export function Toast(): ReactElement {
+const ToastBox = /* @__PURE__ */ replaceable("Toast", function ToastBox({ text, action }) {
   const { toast } = useUi();
-  const shown = useStore(toast);
   const element = useRef<HTMLDivElement>(null);
-  // Above an open dialog, too.
-  useEffect(() => {
-    if (shown !== null) element.current?.showPopover?.();
-  }, [shown]);
+  // A popover is displayed above an open dialog.
+  useEffect(() => void element.current?.showPopover?.(), []);
+  const run = (): void => {
+    toast.value = null;
+    action?.run();
+  };
   return (
-    <div role="status">
-      {shown !== null && (
-        <div ref={element} className="toast" popover="manual">
-          {shown.text}
-          {shown.action !== undefined && (
-            <button
-              type="button"
-              className="link"
-              onClick={() => {
-                toast.value = null;
-                shown.action?.run();
-              }}
-            >
-              {shown.action.label}
-            </button>
-          )}
-        </div>
+    <div ref={element} className="toast" popover="manual">
+      {text}
+      {action && (
+        <button type="button" className="link" onClick={run}>
+          {action.label}
+        </button>
       )}
     </div>
   );
+});
+
+export function Toast(): ReactElement {
+  const { toast } = useUi();
+  const shown = useStore(toast);
+  return <div role="status">{shown && <ToastBox {...shown} />}</div>;
 }

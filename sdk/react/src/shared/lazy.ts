@@ -8,16 +8,20 @@ export interface Lazy<M> {
   load(): Promise<M>;
 }
 
-export function withLazy<M>(module: Lazy<M>, use: (loaded: M) => void, onError: (error: unknown) => void): void {
-  if (module.loaded) use(module.loaded);
-  else module.load().then((loaded) => use((module.loaded = loaded)), onError);
+export function withLazy<M>(module: Lazy<M>, run: (loaded: M) => void, onError: (error: unknown) => void): void {
+  if (module.loaded) run(module.loaded);
+  else module.load().then((loaded) => run((module.loaded = loaded)), onError);
 }
 
-/** Returns `undefined` until the module is loaded. By default, a failure is displayed as a notice. */
-export function useLazy<M>(module: Lazy<M>, isWanted = true, onError?: () => void): M | undefined {
+/** Returns `undefined` while the module loads. After a failure, it displays a notice and returns `null`. */
+export function useLazy<M>(module: Lazy<M>, isWanted = true): M | null | undefined {
   const { isOnline, fail } = useUi();
-  const [, redraw] = useState({});
+  const [{ hasFailed }, setResult] = useState({ hasFailed: false });
+  const onError = (error: unknown): void => {
+    fail(error);
+    setResult({ hasFailed: true });
+  };
   const { loaded } = module;
-  useEffect(() => void (isWanted && !loaded && withLazy(module, () => redraw({}), onError ?? fail)), [isWanted, isOnline]);
-  return loaded;
+  useEffect(() => void (isWanted && !loaded && withLazy(module, () => setResult({ hasFailed: false }), onError)), [isWanted, isOnline]);
+  return loaded ?? (hasFailed ? null : undefined);
 }

@@ -1,5 +1,6 @@
 // States in which a component cannot display or send messages.
 
+import type { ReactElement } from "react";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "./context.js";
 import { Icon } from "./icons.js";
@@ -34,3 +35,20 @@ export const Placeholder = /* @__PURE__ */ replaceable("Placeholder", ({ text })
     {text}
   </p>
 ));
+
+/** Unless the user signed out, the application may be able to supply a token again. */
+export function SignedOut({ reason }: { reason: string }): ReactElement {
+  const { chat, t } = useUi();
+  return (
+    <>
+      <Placeholder text={t.errors.signed_out} />
+      {reason && (
+        <p className="over">
+          <button type="button" className="button" onClick={() => chat.open()}>
+            {t.retry}
+          </button>
+        </p>
+      )}
+    </>
+  );
+}

@@ -21,7 +21,7 @@ export interface OpenMenu {
   /** The dialog that it was opened in. */
   dialog: Element | null;
   top?: ReactNode;
-  /** What a panel is called, which has no items but content of its own. */
+  /** The accessible name of a panel. */
   label?: string | undefined;
 }
 
@@ -72,7 +72,8 @@ export function createOverlays() {
       focus(opener);
     },
     /** Displays a short notice. */
-    say(text: string, action?: Notice["action"]): void {
+    notify(text: string, action?: Notice["action"]): void {
+      if (text === "") return;
       toast.value = { text, action };
       clearTimeout(timer);
       timer = setTimeout(() => (toast.value = null), Math.max(TOAST_MS, text.length * TOAST_MS_PER_CHARACTER));

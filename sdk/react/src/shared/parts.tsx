@@ -2,17 +2,22 @@
 
 import type { Attachment, Message, Millis, Note, Thread } from "messenger-sdk/chat";
 import { createContext, useContext, type ComponentType, type ReactElement, type ReactNode } from "react";
+import type { CommandsProps } from "../composer/commands.js";
 import type { ComposerOptions } from "../composer/composer.js";
+import type { MentionsProps } from "../composer/mentions.js";
 import type { HeaderProps, UnreadRepliesProps } from "../conversation/header.js";
 import type { MessageListOptions } from "../conversation/message-list.js";
 import type { ReplyThreadOptions } from "../conversation/replies.js";
 import type { EmojiPickerProps } from "../emoji/picker.js";
+import type { Chosen } from "../files/chosen.js";
+import type { ViewerProps } from "../files/viewer.js";
 import type { ConversationItemProps } from "../list/item.js";
 import type { MessageProps } from "../message/message.js";
 import type { MessageTextProps } from "../message/rich-text.js";
 import type { DeviceWarningProps } from "../security/device-warning.js";
 import type { KeyWarningProps } from "../security/key-warning.js";
 import type { FaceProps } from "./avatar.js";
+import type { MenuItem, Notice } from "./overlays.js";
 import { useShallow } from "./stable.js";
 
 export interface ThreadProps {
@@ -26,6 +31,9 @@ export interface ThreadMessageProps extends ThreadProps {
 export interface PartProps {
   Avatar: FaceProps;
   ConnectionNotice: object;
+  StorageWarning: object;
+  Toast: Notice;
+  MenuEntry: { item: MenuItem; onSelect(): void };
   Placeholder: { text: string };
   ConversationItem: ConversationItemProps;
   EmptyList: object;
@@ -44,9 +52,13 @@ export interface PartProps {
   Quote: { thread: string; id: string; jump(id: string): void };
   Attachments: { message: Message; small?: boolean };
   Video: { message: Message; file: Attachment; src?: string | null };
+  Viewer: ViewerProps;
   Reactions: { message: Message };
   Receipt: ThreadMessageProps;
   Composer: ThreadProps & ComposerOptions;
+  Mentions: MentionsProps;
+  Commands: CommandsProps;
+  ChosenFile: { item: Chosen; onRemove(): void };
   EmojiPicker: EmojiPickerProps;
   MessageRequest: ThreadProps & Pick<ComposerOptions, "onDeclined">;
   ReplyThread: ThreadProps & ReplyThreadOptions;

@@ -15,6 +15,7 @@ import {
 } from "react";
 import { useChat } from "../hooks/provider.js";
 import { useStore } from "../hooks/store.js";
+import { validLocale } from "../strings/format.js";
 import { useStrings, type StringOverrides } from "../strings/index.js";
 import { createUi, UiContext } from "./context.js";
 import { Dialogs, Menu, Toast } from "./dialog.js";
@@ -47,7 +48,7 @@ export interface ChatSurfaceProps extends CommonProps {
 
 export const AppearanceContext = createContext<Appearance>({});
 
-const RIGHT_TO_LEFT = /^(?:ar|ckb|dv|fa|he|ps|sd|ug|ur|yi)\b/i;
+const RIGHT_TO_LEFT = /^(?:ar|ckb|dv|fa|he|ps|sd|ug|ur|yi)(?![a-z])/i;
 
 const currentDate = (): string => new Date().toDateString();
 function watchDate(notify: () => void): () => void {
@@ -59,7 +60,7 @@ function Outermost({ overlays: given, fullPage = false, children }: ChatSurfaceP
   const chat = useChat();
   const appearance = useContext(AppearanceContext);
   const today = useSyncExternalStore(watchDate, currentDate, () => "");
-  const locale = appearance.locale || (today ? navigator.language : "en");
+  const locale = validLocale(appearance.locale || (today ? navigator.language : "en"));
   const t = useStrings(locale, appearance.strings);
   const me = useStore(chat.me)?.id;
   const overlays = useMemo(() => given ?? createOverlays(), [given, chat, me]);

@@ -5,6 +5,8 @@ import type { AllStrings } from "./index.js";
 
 export const de: AllStrings = {
   ...brief,
+  partFailed: "Dieser Teil des Chats konnte nicht angezeigt werden. Lade die Seite neu.",
+  notStored: "Dieser Browser kann keine Nachrichten speichern. Sie werden gelöscht, wenn du die Seite schließt oder neu lädst.",
   reconnect: "Neu verbinden",
   disconnected: { replaced: "Dieser Chat wurde an anderer Stelle geöffnet.", refused: "Der Server hat die Verbindung abgelehnt." },
   threadUnavailable: "Diese Unterhaltung existiert nicht, oder du hast keinen Zugriff darauf.",

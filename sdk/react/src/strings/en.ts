@@ -4,6 +4,8 @@ import { brief, n } from "./brief.en.js";
 
 export const en = {
   ...brief,
+  partFailed: "This part of the chat couldn’t be displayed. Reload the page.",
+  notStored: "This browser can’t store messages. They will be deleted when you close or reload the page.",
   reconnect: "Reconnect",
   disconnected: { replaced: "This chat was opened somewhere else.", refused: "The server refused the connection." },
   threadUnavailable: "This conversation doesn’t exist, or you don’t have access to it.",

@@ -42,3 +42,12 @@ export function datesIn(locale: string, t: Strings) {
     },
   };
 }
+
+/** Also accepts a POSIX name such as `de_AT.UTF-8`, and an Accept-Language header. An invalid tag selects English. */
+export function validLocale(name: string): string {
+  try {
+    return new Intl.Locale(name.replace(/[.@,;].*/, "").replaceAll("_", "-")).toString();
+  } catch {
+    return "en";
+  }
+}

@@ -9,7 +9,7 @@ import { clock } from "#react/files/format";
 import { tm } from "../../i18n/messaging";
 import { mediaStore, type Attachment, type Message } from "messenger-sdk/chat";
 import { chat, explain, nameOf } from "../../state/store";
-import { Dialog, openDialog } from "../shared/dialog";
+import { closeDialog, Dialog, openDialog } from "../shared/dialog";
 import { Icon } from "#react/shared/icons";
 import { useFile } from "#react/files/blobs";
 import { FileRow, useIsRequest, LOADED_MAX } from "#react/files/files";
@@ -77,7 +77,7 @@ function Gallery({ thread }: { thread: string }): JSX.Element {
                 <Tile
                   message={message}
                   file={file}
-                  open={() => openDialog(<Viewer thread={thread} start={{ key, at }} among={paged.messages} />)}
+                  open={() => openDialog(<Viewer thread={thread} start={{ key, at }} among={paged.messages} onClose={closeDialog} />)}
                 />
               ) : (
                 <>

@@ -17,8 +17,9 @@ import type { SelectionProps } from "./selection";
 /** The number of messages that one request can delete. */
 const SELECTED_MAX = 100;
 
-/** The page and the list already display the device warning and the offline notice. */
+/** The page and the list already display these warnings and the offline notice. */
 const WITHOUT_REPEATS: Components = {
+  StorageWarning: () => null,
   DeviceWarning: () => null,
   ConnectionNotice: ({ Default }) => (connection.value === "offline" && startFailure.value === null ? null : <Default />),
 };
