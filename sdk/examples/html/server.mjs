@@ -51,7 +51,7 @@ async function callAs(user, method, path, body, headers) {
   return response.json();
 }
 
-/** Support creates the thread, and so is its admin. The idempotency key makes every call return the same thread. */
+/** Support creates the thread, and so is its admin. A group's idempotency key never expires, so every call returns the same thread. */
 async function orderThread(encryption) {
   const thread = { type: "GROUP", title: "Order 1042", participants: ["customer"], encryption };
   return (await callAs("support", "POST", "/v1/threads", thread, { "Idempotency-Key": `example-order-1042-${encryption}` })).id;
@@ -64,7 +64,7 @@ async function respond(request) {
     return [200, (await readFile(new URL(name, import.meta.url), "utf8")).replace("{{cluster}}", CLUSTER), type];
   }
   if (pathname !== "/thread" && pathname !== "/token") return [404, "Not found"];
-  // Replace this with your own session check. Here, a visitor can choose either user.
+  // Replace this with your own session check, and verify that the order belongs to the user. Here, a visitor can choose either user.
   const user = searchParams.get("user");
   if (!USERS.has(user)) return [401, "Unknown user"];
   if (pathname === "/thread") return [200, await orderThread(searchParams.has("encrypted") ? "e2e" : "server")];
@@ -75,7 +75,10 @@ async function respond(request) {
 for (const [user, name] of USERS) await callAs(user, "PATCH", "/v1/users/me", { display_name: name }).catch(exit);
 
 const server = createServer(async (request, response) => {
-  const [status, body, type = "text/plain"] = await respond(request).catch((error) => [500, error.message]);
+  const [status, body, type = "text/plain"] = await respond(request).catch((error) => {
+    console.error(error);
+    return [500, "Internal error"];
+  });
   response.writeHead(status, { "Content-Type": `${type}; charset=utf-8`, "Content-Security-Policy": POLICY, "Cache-Control": "no-store" });
   response.end(body);
 });

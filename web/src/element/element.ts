@@ -35,6 +35,12 @@ function localeOf(lang: string | undefined): string | undefined {
   }
 }
 
+/** Outside the shadow root, the target of a key event is not a field, so typing would trigger the page's shortcuts. */
+function containTyping(event: Event): void {
+  const isField = (event.target as Element).matches("input, textarea");
+  if (isField && !["Escape", "Tab"].includes((event as KeyboardEvent).key)) event.stopPropagation();
+}
+
 export class MessengerChat extends HTMLElement {
   static readonly observedAttributes = [...REFLECTED, "encryption", "lang", "dir"];
 
@@ -72,8 +78,9 @@ export class MessengerChat extends HTMLElement {
   }
 
   set token(token: TokenFunction | null | undefined) {
-    // Another function may belong to another user.
-    this.#needsRestart ||= token !== this.#token;
+    // Another function may belong to another user, unless the `user` attribute identifies them.
+    const isSameUser = typeof token === "function" && this.#attribute("user") && this.#chat?.signedOut.peek() === null;
+    this.#needsRestart ||= token !== this.#token && !isSameUser;
     this.#token = token;
     this.#schedule();
   }
@@ -109,6 +116,7 @@ export class MessengerChat extends HTMLElement {
       Reflect.set(this, name, value);
     }
     this.#root.adoptedStyleSheets = [sheet];
+    for (const type of ["keydown", "keypress"]) this.#root.addEventListener(type, containTyping);
     this.#insertions++;
     this.#schedule();
   }
@@ -170,10 +178,11 @@ export class MessengerChat extends HTMLElement {
       this.#cleanups.push(() => clearTimeout(timer));
       return;
     }
+    const latest: TokenFunction = (request) => (this.#token ?? token)(request);
     const server = this.#servers;
     const encryption = this.encryption ? () => Promise.resolve(encryptionFrom(server)) : undefined;
     try {
-      this.#chat = createChat({ server, token, encryption, user: this.#attribute("user"), name: this.#attribute("name") });
+      this.#chat = createChat({ server, token: latest, encryption, user: this.#attribute("user"), name: this.#attribute("name") });
     } catch (error) {
       return this.#setProblem({ code: "invalid_server", message: failureOf(error).message });
     }

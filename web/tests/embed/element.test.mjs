@@ -107,7 +107,10 @@ test("styles cross the shadow boundary only through variables", async () => {
 test("the element survives a move, a second script, a second element and attribute changes", async () => {
   const { customer, support } = await users();
   const { node } = await shop();
-  await composer(customer).fill("A draft");
+  // The page's shortcuts must not receive what the user types.
+  await customer.evaluate(() => document.addEventListener("keydown", (event) => event.preventDefault()));
+  await composer(customer).fill("A draf");
+  await composer(customer).press("t");
   const isSameChat = await element(customer).evaluate(async (element, script) => {
     const { chat } = element;
     element.parentNode.append(element);
@@ -181,6 +184,13 @@ test("configuration mistakes are reported with their cause", async () => {
   assert.match(await eventOf(customer, { code: "signed_out" }), /sub claim/);
   await assign(customer, { user: "customer" });
   await composer(customer).waitFor();
+  const isSameChat = await element(customer).evaluate(async (element) => {
+    const { chat, token } = element;
+    element.token = (request) => token(request);
+    await Promise.resolve();
+    return element.chat === chat;
+  });
+  assert.ok(isSameChat, "with the user attribute, a new token function keeps the chat");
   await assign(customer, { token: "a.b.c" });
   for (const page of [customer, foreign]) assert.match(await eventOf(page, { code: "no_token" }), /token property/);
   assert.equal(await composer(customer).count(), 0);
