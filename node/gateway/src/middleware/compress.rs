@@ -46,7 +46,8 @@ impl Compressor {
 
     /// The answer in the encoding that the client likes best, if it is worth it and there is an encoder to spare.
     pub(crate) async fn apply(&self, accepted: Accepted, mut response: Response) -> Response {
-        if !is_worth_it(&response) {
+        // The encoder would pass a precompressed file through without adding `Vary`.
+        if !is_worth_it(&response) || response.headers().contains_key(header::CONTENT_ENCODING) {
             // What is tagged is compressed once it is large. A 304 names what its 200 varies by (RFC 9110, section 15.4.5), and does
             // not know how large that would be.
             if response.headers().contains_key(header::ETAG) {
