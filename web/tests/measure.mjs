@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { message, send, signUp, stage, writeTo } from "./harness.mjs";
+import { idOf, message, send, signUp, stage, writeTo } from "./harness.mjs";
 import { RELEASE, unpackRelease } from "./released/build.mjs";
 import { fillThread } from "./support/fill.mjs";
 import { DIST, serve } from "./support/serve.mjs";
@@ -31,16 +31,18 @@ async function prepare(t, dist) {
   await message(page, "Hello").getByRole("img", { name: "Delivered" }).waitFor();
   await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
   const thread = page.url().split("/").at(-1);
+  const sender = await idOf(peer.page);
   await Promise.all([page.close(), peer.context.close()]);
-  await fillThread(context, site.url, { thread, sender: "ben", count: MESSAGES, copies: 999, dist });
+  await fillThread(context, site.url, { thread, sender, count: MESSAGES, copies: 999, dist });
   return { context, url: site.url, thread, samples: [] };
 }
 
 /** Runs in a page before the client. `painted` resolves with the time after the first frame that has a matching element. */
 function installProbes() {
   window.painted = async (selector, text) => {
+    const deadline = performance.now() + 60_000;
     while (![...document.querySelectorAll(selector)].some((element) => element.textContent.includes(text))) {
-      if (performance.now() > 60_000) throw new Error(`${selector} did not appear`);
+      if (performance.now() > deadline) throw new Error(`${selector} did not appear`);
       await new Promise(requestAnimationFrame);
     }
     await new Promise((resolve) => setTimeout(resolve));
@@ -49,12 +51,12 @@ function installProbes() {
   window.loaded = location.hash ? window.painted(".message", "Hello") : window.painted(".thread", "");
 }
 
-/** Runs in a page. Returns the time from a click on the first conversation until its messages are displayed. */
-async function openFirst() {
+/** Runs in a page. Returns the time from a click on a conversation until its messages are displayed. */
+async function openThread(thread) {
   await window.painted(".thread", "Hello");
   await new Promise((resolve) => window.requestIdleCallback(resolve, { timeout: 5000 }));
   const start = performance.now();
-  document.querySelector(".thread").click();
+  document.querySelector(`.thread[href$="${thread}"]`).click();
   return (await window.painted(".message", "Hello")) - start;
 }
 
@@ -84,7 +86,7 @@ async function sample({ context, url, thread }) {
   const direct = await visit(context, `${url}#/t/${thread}`);
   await direct.page.close();
   const { page, loaded } = await visit(context, url);
-  const opened = await page.evaluate(openFirst);
+  const opened = await page.evaluate(openThread, thread);
 
   // Frame times cannot fall below the display's interval, so the main thread's busy time is measured too.
   const devtools = await context.newCDPSession(page);
@@ -118,6 +120,7 @@ function report(clients) {
 
 test("opening and scrolling a long cached conversation", { timeout: 900_000 }, async (t) => {
   const clients = await Promise.all([await unpackRelease(), DIST].map((dist) => prepare(t, dist)));
+  console.log(`The profiles are ready after ${process.uptime().toFixed(0)} s.`);
   for (const client of clients) await sample(client);
   for (let round = 0; round < ROUNDS; round++) {
     for (const client of round % 2 === 0 ? clients : clients.toReversed()) client.samples.push(await sample(client));

@@ -12,6 +12,7 @@ const textOf = (index) => [index, ...Array.from({ length: 1 + ((index * 37) % (i
 
 /**
  * The client must not be open in `context`. The messages are by `sender`, a minute after each other, and end an hour ago.
+ * Unless `sender` is the id of a member, they are displayed as undecryptable.
  * `copies` adds that many empty conversations to the list. `dist` is the directory of the build that `url` serves.
  */
 export async function fillThread(context, url, { thread, sender, count, copies = 0, dist = DIST }) {
@@ -59,7 +60,8 @@ export async function fillThread(context, url, { thread, sender, count, copies =
     const threads = database.transaction("threads", "readwrite").objectStore("threads");
     const row = { ...(await done(threads.get(thread))), holes: [] };
     await done(threads.put(row));
-    for (let copy = 1; copy <= copies; copy++) await done(threads.put({ ...row, id: globalThis.crypto.randomUUID(), active: row.active - copy }));
+    for (let copy = 1; copy <= copies; copy++) threads.put({ ...row, id: globalThis.crypto.randomUUID(), active: row.active - copy * 60_000 });
+    await done(threads.count());
     database.close();
   }, { thread, copies });
   await page.close();
