@@ -146,7 +146,7 @@ test("a new device shows a readable group's history, and search pages through it
   await results.nth(19).waitFor();
   await look(page, "chat-search");
   await eventually("all pages are listed", async () => {
-    await page.getByRole("button", { name: "Show more results" }).click({ timeout: 500 }).catch(() => undefined);
+    await page.getByRole("button", { name: "Show more results" }).evaluateAll((buttons) => buttons[0]?.click());
     return (await page.getByRole("button", { name: "Show more results" }).count()) === 0;
   });
   assert.equal(await results.count(), 45);

@@ -119,16 +119,16 @@ for (const kind of ["encrypted", "channel"]) {
     assert.equal(await message(ann.page, "At the lake").count(), 0);
     await ann.page.reload();
     await ann.page.getByRole("button", { name: "1 unread reply", exact: true }).click();
-    await panel(ann.page).getByText("At the lake").waitFor();
+    await panel(ann.page).locator(".timeline").getByText("At the lake").waitFor();
     await ann.page.getByRole("button", { name: "1 reply", exact: true }).waitFor();
     await eventually("the server has Ann's read marker", async () => (await ann.api("GET", `/v1/messages/${root}/reply-thread`)).unread_count === 0);
     await post(panel(ann.page), "Bring **soup**");
-    await panel(ben.page).getByText("soup").waitFor();
+    await panel(ben.page).locator(".timeline").getByText("soup").waitFor();
     await sent(ann.page, "soup");
     await choose(ann.page, "soup", "Edit");
     await panel(ann.page).getByRole("textbox", { name: "Reply in thread" }).fill("Bring **bread**");
     await ann.page.keyboard.press("Enter");
-    await panel(ben.page).getByText("bread").waitFor();
+    await panel(ben.page).locator(".timeline").getByText("bread").waitFor();
     await look(ann.page, `thread-${kind}`);
     await look(ben.page, `thread-${kind}`);
 
@@ -147,7 +147,7 @@ for (const kind of ["encrypted", "channel"]) {
     await panel(ann.page).getByRole("button", { name: "Close thread" }).click();
     await chatAction(ann.page, "Followed threads");
     await ann.page.getByRole("dialog").getByRole("button", { name: "Where shall we meet?" }).click();
-    await panel(ann.page).getByText("This message was deleted").waitFor();
+    await panel(ann.page).locator(".timeline").getByText("This message was deleted").waitFor();
   });
 }
 
