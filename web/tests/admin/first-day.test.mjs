@@ -84,9 +84,9 @@ test("a team's first day", async (day) => {
     await dmitri.getByRole("menuitem", { name: "Reply in thread" }).click();
     await reply(dmitri, "Which room?");
     await message(ann, "Welcome!").getByRole("button", { name: "1 reply" }).click();
-    await panel(ann).getByText("Which room?").waitFor();
+    await panel(ann).locator(".timeline").getByText("Which room?").waitFor();
     await reply(ann, "The big one upstairs");
-    await panel(dmitri).getByText("The big one upstairs").waitFor();
+    await panel(dmitri).locator(".timeline").getByText("The big one upstairs").waitFor();
     await look(dmitri, "first-day-thread");
     await message(carla, "Welcome!").getByRole("button", { name: "2 replies" }).waitFor();
     assert.equal(await message(carla, "Which room?").count(), 0, "replies stay out of the channel");
