@@ -124,8 +124,12 @@ test("a token function that fails is retried, and one that changes the user ends
   const { tokens } = await identify(token, "d", "ann");
   expect(token).not.toHaveBeenCalled();
   token.mockRejectedValueOnce(new Error("down")).mockResolvedValueOnce("<html>").mockReturnValueOnce(new Promise(vi.fn()));
-  for (let count = 0; count < 3; count++) await Promise.all([expect(tokens.token()).rejects.toMatchObject({ retryable: true }), settle(15_000)]);
-  token.mockResolvedValueOnce(`${jwt("ann")}\n`).mockResolvedValueOnce(jwt("ben")).mockResolvedValueOnce(null);
+  for (let count = 0; count < 3; count++)
+    await Promise.all([expect(tokens.token()).rejects.toMatchObject({ retryable: true }), settle(15_000)]);
+  token
+    .mockResolvedValueOnce(`${jwt("ann")}\n`)
+    .mockResolvedValueOnce(jwt("ben"))
+    .mockResolvedValueOnce(null);
   expect(await tokens.token()).toBe(jwt("ann"));
   for (let count = 0; count < 2; count++) await expect(tokens.token(jwt("ann"))).rejects.toMatchObject({ code: "signed_out" });
 });
