@@ -1,18 +1,26 @@
 // The provider of the components: a chat, and how to display it.
 
-import type { ReactElement } from "react";
+import { useEffect, type ReactElement } from "react";
+import { logProblems } from "./problems.js";
 import { Parts } from "./shared/parts.js";
 import { useShallow } from "./shared/stable.js";
 import { AppearanceContext, type Appearance } from "./shared/surface.js";
-import { ChatProvider as StoreProvider, type ChatProviderProps as StoreProviderProps } from "./hooks/provider.js";
+import { ChatProvider as StoreProvider, useChat, type ChatProviderProps as StoreProviderProps } from "./hooks/provider.js";
 
 export type ChatProviderProps = StoreProviderProps & Appearance;
+
+function ProblemLog(): null {
+  const chat = useChat();
+  useEffect(() => logProblems(chat), [chat]);
+  return null;
+}
 
 export function ChatProvider(props: ChatProviderProps): ReactElement {
   const { locale, strings, dir, theme, components, children } = props;
   const appearance = useShallow({ locale, strings: useShallow(strings ?? {}), dir, theme });
   return (
     <StoreProvider {...props}>
+      {!props.chat && <ProblemLog />}
       <AppearanceContext.Provider value={appearance}>
         <Parts components={components}>{children}</Parts>
       </AppearanceContext.Provider>

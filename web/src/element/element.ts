@@ -9,7 +9,8 @@ import { createChat, failureOf, type Chat, type TokenFunction } from "messenger-
 import { h, render } from "preact";
 import layoutStyles from "./element.css?inline";
 import { encryptionFrom } from "./encryption";
-import { connectionProblem, threadProblem, type Problem } from "./problems";
+import { connectionProblem, type Problem } from "#react/problems";
+import { threadProblem } from "./problems";
 import { View, type ViewProps } from "./view";
 
 /** How long a connected element waits for its token function before it reports the mistake. */

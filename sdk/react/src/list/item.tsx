@@ -39,7 +39,7 @@ function Preview({ thread }: { thread: Thread }): ReactElement {
   }
   const last = thread.last;
   // Texts come last of all when the page opens.
-  if (last === null) return <span className="clip">{isReady ? t.noMessages : ""}</span>;
+  if (last === null) return <span className="clip">{isReady && thread.unread === 0 ? t.noMessages : ""}</span>;
   const isOwn = last.sender === me;
   const said = isSaid(last);
   return (

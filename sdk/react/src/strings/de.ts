@@ -170,7 +170,7 @@ export const de: AllStrings = {
   errors: {
     not_activated:
       "Diese Funktion ist erst verfügbar, wenn die Betreiber das Server-Update abgeschlossen haben (messenger cluster finalize).",
-    not_started: "Messenger konnte in diesem Browser nicht starten.",
+    not_started: "Messenger konnte nicht starten.",
     interrupted: "Der Tab, der das gerade tat, wurde geschlossen. Sieh nach, ob es erledigt ist, und versuch es sonst nochmal.",
     offline: "Der Server ist nicht erreichbar. Versuch es nochmal.",
     overloaded: "Der Server hat zu viel zu tun. Versuch es gleich nochmal.",

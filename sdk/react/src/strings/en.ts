@@ -171,7 +171,7 @@ export const en = {
   downloading: "Downloading…",
   errors: {
     not_activated: "This feature isn’t available until your administrator finishes upgrading the server (messenger cluster finalize).",
-    not_started: "Messenger could not start in this browser.",
+    not_started: "Messenger could not start.",
     interrupted: "The tab handling this action was closed. Check whether it completed, and try again if it didn’t.",
     offline: "Can’t connect to the server. Try again.",
     overloaded: "The server is busy. Try again in a moment.",
