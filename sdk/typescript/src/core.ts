@@ -54,8 +54,8 @@ export async function openAccess<E extends Encryption>(
 
 export interface CoreOptions extends Omit<ContentsOptions, keyof Access>, Pick<OutboxOptions, "onFailed">, UpkeepHandlers {
   readonly sendOverSocket?: boolean | undefined;
-  /** Makes one attempt to send. Default: `Contents.deliver`. */
-  readonly deliver?: (message: QueuedMessage) => Promise<KeptMessage | null>;
+  /** Makes one attempt to send, with `Contents.deliver`. */
+  readonly deliver: (message: QueuedMessage) => Promise<KeptMessage | null>;
   readonly onSent?: OutboxOptions["onSent"];
   /** The frame is acknowledged when this resolves. */
   readonly onFrame: (frame: LiveFrame) => Promise<void>;
@@ -86,7 +86,7 @@ export class Core {
       encryption &&
       new Upkeep(encryption, { ...options, onReadable: async (taken) => options.onReadable(await this.contents.converted(taken)) });
     this.outbox = new Outbox({
-      deliver: options.deliver ?? ((message) => this.contents.deliver(message)),
+      deliver: options.deliver,
       limitedFor: () => sending.limitedFor,
       onFailed: options.onFailed,
       onSent: (clientSeq, message) => {

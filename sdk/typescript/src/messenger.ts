@@ -11,6 +11,7 @@ import { Events, type EventName, type Handler } from "./events.js";
 import type { Credentials, GapFrame, Privacy, PrivacyChange, ProviderSignIn, Registration, SignedIn, Thread, ThreadPage, User, UserPage } from "./generated/schema.js";
 import { capabilitiesOf, Kinds, mismatch, reportedKind } from "./messages/kinds.js";
 import type { LiveFrame, LiveState } from "./realtime/live.js";
+import { unmarked } from "./messages/marks.js";
 import { Members } from "./members.js";
 import { problemFrom } from "./problem.js";
 import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions } from "./messages/replies.js";
@@ -25,6 +26,8 @@ import { Files } from "./files/files.js";
 
 /** Messages remembered against repeats. */
 const SHOWN_MAX = 65_536;
+/** Stored messages that are searched for one that has left the queue. */
+const SEARCHED_MAX = 1000;
 
 /** Opens a device's end-to-end encryption. */
 export type OpenEncryption = (options: EncryptionOptions) => Promise<Encryption>;
@@ -100,6 +103,7 @@ export class Messenger {
       kinds: this.#kinds,
       members: this.#members,
       sendOverSocket: options.sendOverSocket,
+      deliver: async (message) => (await this.#content.deliver(message)) ?? this.#committed(message),
       onFrame: (frame) => this.#take(frame),
       onState: this.#hear.bind(this),
       onWake: this.files.wake.bind(this.files),
@@ -347,6 +351,13 @@ export class Messenger {
   async signOut(): Promise<void> {
     await this.close();
     await this.session?.signOut();
+  }
+
+  /** An encrypted message leaves the queue when its frame arrives, which can be before the attempt that repeats a lost response. */
+  async #committed({ threadId, clientSeq }: QueuedMessage): Promise<KeptMessage | null> {
+    const recent = await this.encryption?.history(threadId, SEARCHED_MAX);
+    const own = recent?.find((kept) => kept.clientSeq === clientSeq && kept.senderId === this.userId && kept.senderDeviceId === this.deviceId);
+    return own ? unmarked(own) : null;
   }
 
   async #resend(): Promise<void> {

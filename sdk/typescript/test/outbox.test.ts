@@ -1,6 +1,6 @@
 /** Order, retries and refusals of what is sent; typing notices. */
 import assert from "node:assert/strict";
-import { memoryStorage, MessengerError, type KeptMessage } from "messenger-sdk";
+import { memoryStorage, Messenger, MessengerError, type Encryption, type KeptMessage } from "messenger-sdk";
 import type { Api } from "../src/api.js";
 import { Backoff } from "../src/backoff.js";
 import { ClearText, textOf } from "../src/messages/cleartext.js";
@@ -154,4 +154,15 @@ void test("a reconnect does not shorten a rate limit, even if the error does not
     counts.push(attempts);
   }
   assert.deepEqual(counts, [1, 1, 2]);
+});
+
+void test("a message that its own frame removed from the queue counts as sent, unlike a discarded one", async (t) => {
+  const stored = [1, 2].map((clientSeq) => ({ ...sentAs("a"), clientSeq, senderId: clientSeq === 1 ? "ann" : "ben", senderDeviceId: "d" }));
+  let last = 0;
+  const encryption = { queue: () => ++last, deliver: () => null, history: () => stored } as unknown as Encryption;
+  const token = `e30.${btoa(JSON.stringify({ sub: "ann", did: "d" }))}.x`;
+  const ann = await Messenger.withTokens({ servers: "http://127.0.0.1", encryption: () => Promise.resolve(encryption) }, () => token);
+  t.mock.method(ann.api, "get", () => Promise.resolve({ participants: [] }));
+  assert.equal((await ann.thread("one").send("a")).clientSeq, 1);
+  await assert.rejects(ann.thread("one").send("a"), { code: "aborted" });
 });
