@@ -34,6 +34,13 @@ export async function connectionProblem(servers: readonly string[]): Promise<Pro
   return { code: "offline", message };
 }
 
+async function logConnectionProblem({ api: { servers } }: Chat): Promise<void> {
+  // An ordinary failover to the next node needs no diagnosis.
+  if (await responds(servers.at(servers.favourite), "/livez")) return;
+  const problem = await connectionProblem(servers.all);
+  if (problem) console.warn(`Messenger: ${problem.message}`);
+}
+
 /** Logs why the first connection failed, and why a session ended. Returns a function that stops logging. */
 export function logProblems(chat: Chat): () => void {
   let isChecked = false;
@@ -42,8 +49,7 @@ export function logProblems(chat: Chat): () => void {
     chat.connection.subscribe((state) => {
       if (isChecked || state === "connecting") return;
       isChecked = true;
-      if (state === "offline")
-        void connectionProblem(chat.api.servers.all).then((problem) => problem && console.warn(`Messenger: ${problem.message}`));
+      if (state === "offline") void logConnectionProblem(chat);
     }),
   ];
   return () => stops.forEach((stop) => stop());
