@@ -18,6 +18,11 @@ async function token({ deviceId }: TokenRequest): Promise<string | null> {
   return response.text();
 }
 
+async function endSession(): Promise<void> {
+  const response = await fetch("/api/session", { method: "DELETE", signal: AbortSignal.timeout(15_000) });
+  if (!response.ok) throw new Error(`the server returned ${response.status}`);
+}
+
 export function Chat({ servers, user, contacts }: Props & { servers: string[] }) {
   return (
     <ChatProvider server={servers} user={user.id} token={token} encryption={() => import("messenger-sdk/encryption")}>
@@ -32,10 +37,8 @@ function Inbox({ user, contacts }: Props) {
   const [thread, setThread] = useState<string>();
   const [error, signOut, isSigningOut] = useActionState(async () => {
     try {
-      const response = await fetch("/api/session", { method: "DELETE", signal: AbortSignal.timeout(15_000) });
-      if (!response.ok) throw new Error(`the server returned ${response.status}`);
-      // Closes the chat in all tabs, and deletes the user's messages and keys from this browser.
-      await chat.signOut();
+      // Closes the chat in all tabs, and deletes the user's messages and keys. Until then, any tab can still request a token.
+      await chat.signOut().finally(endSession);
       location.replace("/login");
       return "";
     } catch (cause) {
