@@ -323,6 +323,8 @@ crate::wire_struct! {
         7 => reason: Option<String>,
         /// The cluster's limits, or `None` for the defaults. Since version 9.
         660 => cluster_limits: Option<crate::thread_limits::Limits>,
+        /// The JSON of the new card. `None` removes the card. Since version 9.
+        800 => card: Option<String>,
     }
 }
 

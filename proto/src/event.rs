@@ -124,6 +124,8 @@ crate::wire_struct! {
         3 => kind: Option<EnvelopeKind>,
         /// The thread is readable by the server, and `ciphertext` holds UTF-8 text. Since version 8.
         4 => readable: bool,
+        /// The JSON of the card that accompanies `ciphertext`; `None` in storage. Since version 9.
+        800 => card: Option<String>,
     }
 }
 

@@ -63,7 +63,12 @@ impl Op {
         let has_poll_or_groups = |op: &crate::command::SendMessage| {
             op.extras.as_ref().is_some_and(|extras| extras.poll.is_some() || !extras.audience.groups.is_empty())
         };
+        let has_card =
+            |op: &crate::command::SendMessage| op.extras.as_ref().is_some_and(|extras| extras.card.is_some());
         match self {
+            Self::SendMessage(op) if has_card(op) => true,
+            Self::SendMessages(batch) if batch.items.iter().any(|item| has_card(&item.message)) => true,
+            Self::EditMessage(op) if op.card.is_some() => true,
             Self::SendMessage(op) => has_poll_or_groups(op),
             Self::SendMessages(batch) => batch.items.iter().any(|item| has_poll_or_groups(&item.message)),
             Self::EditMessage(op) => op.cluster_limits.is_some(),
@@ -167,6 +172,7 @@ mod tests {
                 readable,
                 reason,
                 cluster_limits: None,
+                card: None,
             })
             .since()
         };

@@ -193,6 +193,7 @@ mod tests {
                 readable: false,
                 reason: None,
                 cluster_limits: None,
+                card: None,
             };
             assert_eq!(crate::command::EditMessage::from_wire(&edit.to_wire()).unwrap(), edit);
         }

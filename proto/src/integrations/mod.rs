@@ -6,6 +6,7 @@
 pub mod api_key;
 pub mod app;
 pub mod bot_commands;
+pub mod card;
 pub mod delivery;
 pub mod incoming_webhook;
 pub mod send_check;

@@ -38,5 +38,7 @@ crate::wire_struct! {
         /// `None` if the version had envelopes and none was for the viewer's device.
         4 => ciphertext: Option<Bytes>,
         5 => kind: Option<EnvelopeKind>,
+        /// The JSON of its card. Since version 9.
+        800 => card: Option<String>,
     }
 }

@@ -5,6 +5,7 @@
 //! Invariants: everything here requires version 9. Only the job adds previews, so a sender cannot forge one.
 
 use crate::asset::AssetId;
+use crate::card::CardPicture;
 use crate::event::Subject;
 use crate::ids::{MessageId, Seq, ThreadId, UserId};
 use crate::job::JobKind;
@@ -66,6 +67,9 @@ crate::wire_struct! {
         5 => previews: Vec<LinkPreview>,
         /// The [`url_hash`] of each preview that the sender removed.
         6 => removed: Vec<u64>,
+        /// The JSON of the card that accompanies `text`.
+        800 => card: Option<String>,
+        801 => card_pictures: Vec<CardPicture>,
     }
 }
 
@@ -76,6 +80,8 @@ crate::wire_struct! {
         /// [`MessageLinks::written`] of the text that the previews are for.
         2 => written: Seq,
         3 => previews: Vec<LinkPreview>,
+        /// Replaces the pictures of the card in the same way.
+        800 => card_pictures: Vec<CardPicture>,
     }
 }
 
@@ -94,6 +100,14 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// All previews of a message.
-    pub struct CurrentPreviews { 1 => previews: Vec<LinkPreview> }
+    /// All previews of a message, and the pictures of its card.
+    pub struct CurrentPreviews { 1 => previews: Vec<LinkPreview>, 800 => card_pictures: Vec<CardPicture> }
+}
+
+impl CurrentPreviews {
+    /// The approximate size in bytes.
+    #[must_use]
+    pub fn weight(&self) -> usize {
+        weight(&self.previews) + crate::card::weight(&self.card_pictures)
+    }
 }

@@ -9,7 +9,7 @@ use crate::ids::{DeviceId, MessageId, ThreadId, UserId};
 use crate::metadata::{self, Metadata};
 use crate::model::Message;
 use crate::query::HistoryRange;
-use crate::weight::ITEM;
+use crate::weight::{ITEM, of_text};
 
 /// The maximum number of users that one message mentions by id.
 pub const MENTIONS_MAX: usize = 50;
@@ -69,6 +69,8 @@ crate::wire_struct! {
         3 => metadata: Option<Metadata>,
         /// Readable messages only. Since version 9. A stored message has [`MessageExtras::poll`] instead.
         640 => poll: Option<crate::polls::NewPoll>,
+        /// The JSON of a card. Readable messages only. Since version 9.
+        800 => card: Option<String>,
     }
 }
 
@@ -83,7 +85,7 @@ impl SendExtras {
     #[must_use]
     pub fn weight(&self) -> usize {
         let poll = self.poll.as_ref().map_or(0, crate::polls::NewPoll::weight);
-        self.audience.weight() + metadata::size_of(self.metadata.as_ref()) + poll
+        self.audience.weight() + metadata::size_of(self.metadata.as_ref()) + poll + of_text(self.card.as_ref())
     }
 }
 
@@ -107,6 +109,8 @@ crate::wire_struct! {
         641 => link_previews: Vec<crate::link_previews::LinkPreview>,
         /// How the sender asked for the message to notify. `None` for the default.
         690 => notify: Option<crate::wake::Notify>,
+        /// Since version 9.
+        800 => card_pictures: Vec<crate::card::CardPicture>,
     }
 }
 
@@ -116,11 +120,12 @@ impl MessageExtras {
         let audience = Audience { root: self.sent.audience.root, ..Audience::default() };
         self.sent = SendExtras { audience, ..SendExtras::default() };
         (self.poll, self.link_previews) = (None, Vec::new());
+        self.card_pictures = Vec::new();
     }
 
     /// Removes the replies, votes and previews that the message has received since it was sent.
     pub fn hide_later_changes(&mut self) {
-        (self.replies, self.link_previews) = (None, Vec::new());
+        (self.replies, self.link_previews, self.card_pictures) = (None, Vec::new(), Vec::new());
         if let Some(poll) = &mut self.poll {
             poll.hide_result();
         }
@@ -130,7 +135,8 @@ impl MessageExtras {
     #[must_use]
     pub fn weight(&self) -> usize {
         let poll = self.poll.as_deref().map_or(0, crate::polls::Poll::weight);
-        self.sent.weight() + poll + crate::link_previews::weight(&self.link_previews)
+        let fetched = crate::link_previews::weight(&self.link_previews) + crate::card::weight(&self.card_pictures);
+        self.sent.weight() + poll + fetched
     }
 }
 

@@ -25,6 +25,7 @@ macro_rules! command_table {
             };
             12 => EditMessage(EditMessage) -> MessageReply, message, |op| {
                 op.ciphertext.len() + of_sealed(op.envelopes.as_ref()) + of_text(op.reason.as_ref())
+                    + of_text(op.card.as_ref())
             };
             13 => DeleteMessage(DeleteMessage) -> Done, message;
             14 => React(React) -> Option<MessageReply>, message;
@@ -32,7 +33,9 @@ macro_rules! command_table {
             640 => Vote($crate::polls::Vote) -> MessageReply, message;
             641 => ClosePoll($crate::polls::ClosePoll) -> MessageReply, message;
             642 => EraseVotes($crate::polls::EraseVotes) -> $crate::retention::RetentionProgress, thread;
-            645 => SetLinkPreviews($crate::link_previews::SetLinkPreviews) -> Done, message, |op| $crate::link_previews::weight(&op.previews);
+            645 => SetLinkPreviews($crate::link_previews::SetLinkPreviews) -> Done, message, |op| {
+                $crate::link_previews::weight(&op.previews) + $crate::card::weight(&op.card_pictures)
+            };
             646 => RemoveLinkPreview($crate::link_previews::RemoveLinkPreview) -> Done, message;
             16 => ExpireMessages(ExpireMessages) -> Done, for_shard, |op| op.due.len() * ITEM;
             660 => SetSaved($crate::later::SetSaved) -> Done, user, |op| op.messages.len() * ITEM;

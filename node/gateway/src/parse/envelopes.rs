@@ -262,7 +262,7 @@ impl Content {
                 (ciphertext, Some(Envelopes { list, allow_mismatch, device_list: Some(version) }))
             }
         };
-        messenger_service::messages::Sealed { ciphertext, envelopes, readable: false }
+        messenger_service::messages::Sealed { ciphertext, envelopes, readable: false, card: None }
     }
 }
 

@@ -171,6 +171,7 @@ impl SendRequest {
             forwarded: message.forwarded.unwrap_or_default(),
             metadata: message.metadata.map(|MetadataInput(metadata)| metadata).filter(|metadata| !metadata.is_empty()),
             poll: message.poll.map(Into::into),
+            card: None,
         };
         Some(Self {
             client_seq: message.client_seq,

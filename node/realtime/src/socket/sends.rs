@@ -130,7 +130,7 @@ mod tests {
     fn send(thread: u8, n: u64) -> Send {
         let draft = Draft {
             client_seq: ClientSeq(n),
-            content: Sealed { ciphertext: Bytes::new(), envelopes: None, readable: false },
+            content: Sealed { ciphertext: Bytes::new(), envelopes: None, readable: false, card: None },
             content_type: ContentType::Text,
             attachments: Vec::new(),
             assets: BTreeSet::new(),

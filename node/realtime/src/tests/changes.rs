@@ -23,6 +23,7 @@ fn edit(id: MessageId, text: &str) -> Op {
         readable: false,
         reason: None,
         cluster_limits: None,
+        card: None,
     })
 }
 

@@ -52,6 +52,7 @@ impl Cluster {
             readable: false,
             reason: None,
             cluster_limits: None,
+            card: None,
         });
         self.command(Slot::of_message(id), op).await.unwrap();
     }

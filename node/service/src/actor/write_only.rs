@@ -36,7 +36,7 @@ impl Actor<'_> {
         if self.reads() {
             return message;
         }
-        Message { ciphertext: None, enveloped: None, ..self.redact_edited(message) }
+        Message { ciphertext: None, enveloped: None, extras: None, ..self.redact_edited(message) }
     }
 
     /// Redacts a message after an edit, so that only the new content remains.
@@ -44,6 +44,7 @@ impl Actor<'_> {
         if self.reads() {
             return message;
         }
+        let card = message.card().map(str::to_owned);
         Message {
             attachments: Vec::new(),
             reply_to: None,
@@ -52,6 +53,7 @@ impl Actor<'_> {
             extras: None,
             ..message
         }
+        .with_card(card)
     }
 
     /// Redacts the message that a repeated send returns, which may have been edited or reacted to since.
@@ -65,6 +67,9 @@ impl Actor<'_> {
         }
         if message.edited_at.is_some() {
             (message.ciphertext, message.enveloped) = (None, None);
+            if let Some(extras) = &mut message.extras {
+                extras.sent.card = None;
+            }
         }
     }
 

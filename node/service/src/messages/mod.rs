@@ -75,19 +75,24 @@ pub struct Sealed {
     pub envelopes: Option<Envelopes>,
     /// `ciphertext` is UTF-8 text, for a server-readable thread.
     pub readable: bool,
+    /// The JSON of a card, for which the text is the fallback.
+    pub card: Option<String>,
 }
 
 impl Sealed {
     /// The content of a message in a server-readable thread.
     #[must_use]
     pub fn text(text: String) -> Self {
-        Self { ciphertext: text.into(), envelopes: None, readable: true }
+        Self { ciphertext: text.into(), envelopes: None, readable: true, card: None }
     }
 
     /// Rejects content that the active version cannot store.
     fn check_version(&self, active: Version) -> Result<(), Refusal> {
         if self.readable && active < Version::EIGHT {
             return Err(Refusal::needs_version(Version::EIGHT));
+        }
+        if self.card.is_some() && active < Version::NINE {
+            return Err(Refusal::needs_version(Version::NINE));
         }
         let names_list = self.envelopes.as_ref().is_some_and(|envelopes| envelopes.device_list.is_some());
         if names_list && active < Version::EIGHT { Err(Refusal::needs_version(Version::EIGHT)) } else { Ok(()) }
@@ -223,6 +228,9 @@ async fn prepare(
         polls::check_version(actor)?;
     }
     content.check_version(actor.router.version())?;
+    if content.card.is_some() {
+        extras.get_or_insert_default().card = content.card;
+    }
     if let Some(extras) = extras.as_mut().filter(|extras| !extras.audience.groups.is_empty()) {
         Box::pin(crate::organization::groups::mentions::resolve(actor, thread, &mut extras.audience)).await?;
     }
@@ -334,10 +342,10 @@ pub async fn edit(
     if content.readable && hook.is_configured() {
         content = Box::pin(screening::screen_edit(actor, hook, id, (content, reason.as_deref()))).await?;
     }
-    let Sealed { ciphertext, envelopes, readable } = content;
+    let Sealed { ciphertext, envelopes, readable, card } = content;
     let (user, device) = (actor.identity.user.clone(), Some(actor.identity.device.clone()));
     let cluster_limits = thread_limits::for_command(actor).await?;
-    let op = EditMessage { id, actor: user, ciphertext, envelopes, device, readable, reason, cluster_limits };
+    let op = EditMessage { id, actor: user, ciphertext, envelopes, device, readable, reason, cluster_limits, card };
     let reply = actor.do_once(op).await?;
     Ok(actor.redact_edited(reply.message))
 }

@@ -6,6 +6,7 @@
 pub(crate) mod api_keys;
 pub(crate) mod apps;
 pub(crate) mod bot_commands;
+pub(crate) mod cards;
 pub(crate) mod incoming_webhooks;
 pub(crate) mod rows;
 pub(crate) mod send_check;

@@ -25,6 +25,7 @@ use crate::engine::rule::{Replay, Rule, reused};
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{TableError, Tables};
 use crate::files::named_assets;
+use crate::integrations::cards;
 use crate::moderation::preserved;
 use crate::notifications::withdrawal;
 use crate::threads::membership::members;
@@ -72,8 +73,10 @@ fn edit<T: Tables>(step: &mut Step<'_, T>, op: &EditMessage) -> Result<Outcome, 
     let has_attachments = !row.attachments.is_empty();
     Form { is_text: op.readable, bytes: &op.ciphertext, envelopes: op.envelopes.as_ref(), has_attachments }
         .check(row.readable)?;
+    cards::check(step, op.card.as_deref(), op.readable)?;
     let shared = envelopes::shared(&op.ciphertext, op.envelopes.as_ref());
     let same = row.ciphertext == shared
+        && row.card() == op.card.as_deref()
         && match &op.envelopes {
             Some(sent) => row.enveloped && envelopes::same(&step.rows, key, sent)?,
             None => !row.enveloped,
@@ -100,11 +103,14 @@ fn edit<T: Tables>(step: &mut Step<'_, T>, op: &EditMessage) -> Result<Outcome, 
         edit_history::keep(step, key, &mut row, op.reason.clone())?;
         clear(step, key, &mut row)?;
         row.ciphertext = shared;
+        cards::set(&mut row, op.card.clone());
         row.enveloped = sealed.is_some();
         row.meta.control = envelopes::are_control(step, op.envelopes.as_ref());
         envelopes::put(step, key, &sealed.unwrap_or_default());
         row.edited_at = Some(step.now);
-        let body = |of| ThreadEventBody::Edited(Edited { of, ciphertext: None, kind: None, readable: op.readable });
+        let body = |of| {
+            ThreadEventBody::Edited(Edited { of, ciphertext: None, kind: None, readable: op.readable, card: None })
+        };
         change(step, key, &mut row, body)?;
         link_previews::edited(step, key, &mut row)?;
     }
@@ -229,6 +235,7 @@ pub(crate) fn take_away<T: Tables>(
 /// Takes away what a message says, in whichever form.
 fn clear<T: Tables>(step: &mut Step<'_, T>, key: MessageKey, row: &mut MessageRow) -> Result<(), TableError> {
     row.ciphertext = None;
+    cards::set(row, None);
     if std::mem::take(&mut row.enveloped) {
         envelopes::forget(step, key)?;
     }
@@ -284,6 +291,7 @@ pub(crate) fn tell<T: Tables>(
     if let ThreadEventBody::Edited(edited) = &mut body {
         edited.ciphertext.clone_from(&row.ciphertext);
         edited.kind = row.shared_kind();
+        edited.card = row.card().map(str::to_owned);
         if row.enveloped {
             sealed = envelopes::all(&step.rows, key)?;
         }
@@ -291,8 +299,10 @@ pub(crate) fn tell<T: Tables>(
     match &mut body {
         ThreadEventBody::Poll(changed) => changed.poll = row.extras.as_ref().and_then(|extras| extras.poll.clone()),
         ThreadEventBody::Previews(changed) => {
-            changed.current =
-                link_previews::stored(row).map(|stored| CurrentPreviews { previews: stored.list.clone() });
+            changed.current = link_previews::stored(row).map(|stored| CurrentPreviews {
+                previews: stored.list.clone(),
+                card_pictures: stored.card_pictures.clone(),
+            });
         }
         _ => {}
     }

@@ -58,6 +58,7 @@ pub(crate) fn keep<T: Tables>(
         ciphertext: row.ciphertext.clone(),
         kind: row.shared_kind(),
         enveloped: row.enveloped,
+        card: row.card().map(str::to_owned),
     };
     step.put(&version, &kept);
     if row.enveloped {
@@ -135,8 +136,9 @@ fn versions<T: Tables>(
         let next = versions.last().map_or(u32::from(seen.edited_at.is_some()), |last| last.number + 1);
         (number, reason) = listed.map_or((next, None), |listed| (listed.number, listed.reason));
     }
+    let card = seen.card().map(str::to_owned);
     let kind = seen.enveloped.and_then(|enveloped| enveloped.kind);
-    versions.push(MessageVersion { number, at, reason, ciphertext: seen.ciphertext, kind });
+    versions.push(MessageVersion { number, at, reason, ciphertext: seen.ciphertext, kind, card });
     Ok(versions)
 }
 
@@ -164,5 +166,5 @@ fn open(
     let own = envelopes.unwrap_or_default().devices.into_iter().find(|stored| stored.device == query.device);
     let (ciphertext, kind) = own.map_or((row.ciphertext, row.kind), |own| (Some(own.ciphertext), own.kind));
     let at = row.edited_at.unwrap_or(query.id.created_at());
-    Ok(MessageVersion { number, at, reason: row.edit.and_then(|edit| edit.reason), ciphertext, kind })
+    Ok(MessageVersion { number, at, reason: row.edit.and_then(|edit| edit.reason), ciphertext, kind, card: row.card })
 }

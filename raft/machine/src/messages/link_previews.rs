@@ -1,6 +1,6 @@
 //! Link previews: scheduling the job that fetches them, storing them, and removing them.
 //!
-//! Owns: the previews in a message's row, and the references to their pictures.
+//! Owns: the previews and the fetched pictures of a card in a message's row, and the references to their pictures.
 //! Must not know: whether the operator has enabled previews, or which parts of a text are links. The job decides both.
 //! Invariants: only a send or an edit of readable text enqueues the job. Previews are stored only for the text that they were
 //! fetched for. A URL whose preview the sender removed never gets another one in that message.
@@ -18,6 +18,7 @@ use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::Tables;
 use crate::files::named_assets;
 use messenger_proto::asset::AssetId;
+use messenger_proto::card::CARD_PICTURES_MAX;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::ThreadEventBody;
@@ -47,9 +48,9 @@ fn written(key: MessageKey, row: &MessageRow) -> Seq {
     row.last_edit.as_ref().map_or(key.seq, |edit| edit.event)
 }
 
-/// Enqueues the job for a new text that may contain a link.
+/// Enqueues the job for a new text that may contain a link, or a new card that may reference a picture.
 pub(crate) fn schedule<T: Tables>(step: &mut Step<'_, T>, key: MessageKey, row: &MessageRow) -> Result<(), Stop> {
-    if step.shard.version < Version::NINE || !text(row).is_some_and(|text| text.contains("://")) {
+    if step.shard.version < Version::NINE || !row.card().or(text(row)).is_some_and(|text| text.contains("://")) {
         return Ok(());
     }
     let payload = LinksQuery { id: row.meta.id }.to_wire().into();
@@ -75,14 +76,18 @@ fn has_link(text: &str, url: &str) -> bool {
 /// After an edit, removes the previews of links that are no longer in the text, and enqueues the job.
 pub(crate) fn edited<T: Tables>(step: &mut Step<'_, T>, key: MessageKey, row: &mut MessageRow) -> Result<(), Stop> {
     if let Some(mut previews) = stored(row).cloned() {
-        previews.list.retain(|preview| text(row).is_some_and(|text| has_link(text, &preview.url)));
+        let card = row.card();
+        previews.list.retain(|preview| card.is_none() && text(row).is_some_and(|text| has_link(text, &preview.url)));
+        // The URL of a picture has no character that JSON escapes.
+        previews.card_pictures.retain(|it| card.is_some_and(|card| card.contains(&format!("\"{}\"", it.url))));
         replace(step, key, row, previews)?;
     }
     schedule(step, key, row)
 }
 
-fn pictures(previews: &[LinkPreview]) -> Vec<AssetId> {
-    previews.iter().filter_map(|preview| Some(preview.image?.asset)).collect()
+fn pictures(previews: &StoredPreviews) -> Vec<AssetId> {
+    let of_card = previews.card_pictures.iter().map(|picture| picture.image.asset);
+    previews.list.iter().filter_map(|preview| Some(preview.image?.asset)).chain(of_card).collect()
 }
 
 /// Stores new previews with their event, unless the list is unchanged.
@@ -92,11 +97,12 @@ fn replace<T: Tables>(
     row: &mut MessageRow,
     previews: StoredPreviews,
 ) -> Result<(), Stop> {
-    let before = stored(row).map_or(&[][..], |stored| &stored.list);
-    if before == previews.list {
+    let none = StoredPreviews::default();
+    let before = stored(row).unwrap_or(&none);
+    if before.list == previews.list && before.card_pictures == previews.card_pictures {
         return Ok(());
     }
-    let (before, after) = (pictures(before), pictures(&previews.list));
+    let (before, after) = (pictures(before), pictures(&previews));
     let added: Vec<AssetId> = after.iter().copied().filter(|asset| !before.contains(asset)).collect();
     let released: Vec<AssetId> = before.into_iter().filter(|asset| !after.contains(asset)).collect();
     named_assets::name(step, key, &added)?;
@@ -112,9 +118,19 @@ impl Lookup for LinksQuery {
     fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<MessageLinks, Stop> {
         let (key, row) = message::at(tables, self.id)?;
         let text = text(&row).filter(|_| !disappear::is_over(row.expires_at, now)).map(str::to_owned);
-        let StoredPreviews { list: previews, removed, .. } = stored(&row).cloned().unwrap_or_default();
+        let StoredPreviews { list: previews, removed, card_pictures, .. } = stored(&row).cloned().unwrap_or_default();
         let written = written(key, &row);
-        Ok(MessageLinks { thread: key.thread, sender: row.meta.sender, text, written, previews, removed })
+        let card = row.card().filter(|_| text.is_some()).map(str::to_owned);
+        Ok(MessageLinks {
+            thread: key.thread,
+            sender: row.meta.sender,
+            text,
+            written,
+            previews,
+            removed,
+            card,
+            card_pictures,
+        })
     }
 }
 
@@ -135,6 +151,12 @@ impl Rule for SetLinkPreviews {
                 previews.last_id = previews.last_id.saturating_add(1);
                 previews.list.push(LinkPreview { id: previews.last_id, ..fetched.clone() });
             }
+        }
+        let before = std::mem::take(&mut previews.card_pictures);
+        for fetched in self.card_pictures.iter().take(CARD_PICTURES_MAX) {
+            previews
+                .card_pictures
+                .push(before.iter().find(|known| known.url == fetched.url).unwrap_or(fetched).clone());
         }
         replace(step, key, &mut row, previews)?;
         Ok(Outcome::done(None))

@@ -278,6 +278,7 @@ fn validate<T: Tables>(step: &Step<'_, T>, op: &SendMessage, head: &HeadRow, sen
     }
     replies::validate(step, op, sender)?;
     polls::validate(step, op)?;
+    crate::integrations::cards::validate(step, op)?;
     match op.reply_to {
         Some(id) if !visible(step, (op.thread, &op.sender), sender, id)? => {
             refuse_field("reply_to_msg_id", "must be a message in the thread that is visible to the sender")

@@ -108,6 +108,7 @@ pub(crate) fn sent<T: Tables>(
         forwarded: extras.forwarded,
         metadata: extras.metadata.clone(),
         poll: super::polls::of_sent(op),
+        card: extras.card.clone(),
         ..RowExtras::default()
     };
     if let Some(root) = extras.audience.root {

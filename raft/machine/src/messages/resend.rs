@@ -19,6 +19,7 @@ use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
+use crate::integrations::cards;
 use crate::threads::membership::members;
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::users::blocks;
@@ -174,6 +175,7 @@ fn say_again<T: Tables>(
     row: &mut MessageRow,
 ) -> Result<(), Stop> {
     row.ciphertext = envelopes::shared(&op.ciphertext, op.envelopes.as_ref());
+    cards::set(row, cards::of_sent(op).map(str::to_owned));
     let Some(sent) = &op.envelopes else { return Ok(()) };
     let sender = Viewer { user: &op.sender, device: Some(&op.device) };
     let sent = Envelopes { allow_mismatch: true, ..sent.clone() };

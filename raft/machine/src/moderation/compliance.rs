@@ -234,7 +234,11 @@ fn history(
         let written = earlier.edit.as_ref().map_or(key.seq, |edit| edit.event);
         let replaced_at = std::mem::replace(&mut next_written_at, earlier.edited_at);
         let version = ExportedVersion {
-            message: Message { ciphertext: earlier.ciphertext, edited_at: earlier.edited_at, ..sent.clone() },
+            message: Message {
+                ciphertext: earlier.ciphertext,
+                edited_at: earlier.edited_at,
+                ..sent.clone().with_card(earlier.card)
+            },
             number: stored.number,
             edit_reason: earlier.edit.and_then(|edit| edit.reason),
             removed_at: Some(replaced_at.unwrap_or(sent.id.created_at())),

@@ -92,7 +92,7 @@ pub(crate) fn keep<T: Tables>(
                 edited_at: earlier.edited_at,
                 // The edit history does not record which reactions a version had.
                 reactions: Vec::new(),
-                ..message.clone()
+                ..message.clone().with_card(earlier.card)
             },
             number,
             edit_reason: earlier.edit.and_then(|edit| edit.reason),

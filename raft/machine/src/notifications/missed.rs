@@ -168,7 +168,7 @@ impl Lookup for MissedQuery {
                 if !view.head.readable || message.expires_at.is_some() {
                     message.ciphertext = None;
                 }
-                missed.messages.push(message);
+                missed.messages.push(message.with_card(None));
             }
         }
         Ok(missed)

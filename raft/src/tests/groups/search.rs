@@ -57,6 +57,7 @@ fn edit(id: MessageId, text: &str) -> EditMessage {
         readable: true,
         reason: None,
         cluster_limits: None,
+        card: None,
     }
 }
 

@@ -98,7 +98,7 @@ impl Previewer {
         }
         if previews != message.previews {
             attach(router, &message, &mut previews).await?;
-            let op = SetLinkPreviews { id, written: message.written, previews };
+            let op = SetLinkPreviews { id, written: message.written, previews, card_pictures: Vec::new() };
             router.run(CommandHeader::INTERNAL, op, deadline()).await?;
         }
         Ok(())

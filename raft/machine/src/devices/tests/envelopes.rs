@@ -63,6 +63,7 @@ fn edit_sealed(id: MessageId, list: Vec<Envelope>) -> Op {
         readable: false,
         reason: None,
         cluster_limits: None,
+        card: None,
     })
 }
 

@@ -337,6 +337,7 @@ pub(crate) fn edit(name: &str, id: MessageId, text: &str) -> Op {
         readable: false,
         reason: None,
         cluster_limits: None,
+        card: None,
     })
 }
 

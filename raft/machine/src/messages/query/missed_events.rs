@@ -18,7 +18,7 @@ use crate::threads::view::View;
 use bytes::Bytes;
 use messenger_proto::event::{Created, Edited, ParticipantAdded, ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::Seq;
-use messenger_proto::link_previews::{CurrentPreviews, weight as previews_weight};
+use messenger_proto::link_previews::CurrentPreviews;
 use messenger_proto::model::{Message, Thread};
 use messenger_proto::weight;
 use std::ops::ControlFlow;
@@ -86,6 +86,7 @@ impl<T: Tables> Missed<'_, T> {
         }
         if self.was_edited_later(&row) {
             (row.ciphertext, row.enveloped, row.edited_at) = (None, false, None);
+            crate::integrations::cards::set(&mut row, None);
         }
         let has_changed_later = self.left_at.is_some() && row.meta.changed > self.end.seq;
         let mut message = self.visibility.message(self.tables, Some(&self.query.device), key, row)?;
@@ -114,7 +115,7 @@ impl<T: Tables> Missed<'_, T> {
         match &mut body {
             ThreadEventBody::Edited(edited) if self.member.sees(edited.of.seq) => {
                 self.tell_edited(edited)?;
-                bytes += text_bytes(edited.ciphertext.as_ref());
+                bytes += text_bytes(edited.ciphertext.as_ref()) + edited.card.as_ref().map_or(0, String::len);
             }
             // These events carry a complete state, so only the latest of each message is filled in and replayed.
             ThreadEventBody::Poll(changed) => {
@@ -124,7 +125,7 @@ impl<T: Tables> Missed<'_, T> {
             }
             ThreadEventBody::Previews(changed) => {
                 changed.current = self.previews_as_of(changed.of.seq, key.seq)?;
-                bytes += changed.current.as_ref().map_or(0, |current| previews_weight(&current.previews));
+                bytes += changed.current.as_ref().map_or(0, CurrentPreviews::weight);
             }
             ThreadEventBody::Created(Created { thread })
                 // The event of an imported channel was stored before the channel had its members and its settings.
@@ -166,7 +167,10 @@ impl<T: Tables> Missed<'_, T> {
             return Ok(None);
         }
         let message = self.visibility.message(self.tables, None, key, row)?;
-        Ok(Some(CurrentPreviews { previews: message.link_previews().to_vec() }))
+        Ok(Some(CurrentPreviews {
+            previews: message.link_previews().to_vec(),
+            card_pictures: message.card_pictures().to_vec(),
+        }))
     }
 
     /// The event that began the user's stay.
@@ -187,6 +191,7 @@ impl<T: Tables> Missed<'_, T> {
             return Ok(());
         }
         let message = self.visibility.message(self.tables, Some(&self.query.device), key, row)?;
+        edited.card = message.card().map(str::to_owned);
         edited.ciphertext = message.ciphertext;
         edited.kind = message.enveloped.and_then(|enveloped| enveloped.kind);
         Ok(())

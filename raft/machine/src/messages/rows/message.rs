@@ -12,6 +12,7 @@ use crate::engine::tables::{Direction, TableError, Tables};
 use crate::threads::rows::member::SeqRange;
 use bytes::Bytes;
 use messenger_proto::asset::AssetId;
+use messenger_proto::card::CardPicture;
 use messenger_proto::emoji::Emoji;
 use messenger_proto::envelope::{EnvelopeKind, Enveloped};
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, Millis, Rev, Seq, ThreadId, UserId};
@@ -93,6 +94,8 @@ messenger_proto::wire_struct! {
         640 => poll: Option<Box<Poll>>,
         /// Since version 9.
         641 => previews: Option<StoredPreviews>,
+        /// The JSON of the card. Since version 9.
+        800 => card: Option<String>,
     }
 }
 
@@ -104,8 +107,9 @@ messenger_proto::wire_struct! {
         /// The [`messenger_proto::link_previews::url_hash`] of each preview that the sender removed.
         2 => removed: Vec<u64>,
         3 => last_id: u32,
-        /// The event that last changed `list`.
+        /// The event that last changed `list` or `card_pictures`.
         4 => changed: Seq,
+        800 => card_pictures: Vec<CardPicture>,
     }
 }
 
@@ -222,16 +226,23 @@ impl MessageRow {
         (self.meta.control && self.enveloped && self.ciphertext.is_some()).then(EnvelopeKind::control)
     }
 
+    /// The JSON of the card.
+    #[must_use]
+    pub fn card(&self) -> Option<&str> {
+        self.extras.as_ref()?.card.as_deref()
+    }
+
     fn take_extras(&mut self) -> Option<Box<MessageExtras>> {
         if self.extras.is_none() && self.meta.audience.is_none() && self.meta.notify.is_none() {
             return None;
         }
-        let RowExtras { forwarded, metadata, reply_number, replies, poll, previews } =
+        let RowExtras { forwarded, metadata, reply_number, replies, poll, previews, card } =
             *self.extras.take().unwrap_or_default();
         let audience = Audience { group_members: Vec::new(), ..*self.meta.audience.take().unwrap_or_default() };
-        let sent = SendExtras { audience, forwarded, metadata, ..SendExtras::default() };
-        let link_previews = previews.unwrap_or_default().list;
-        let mut extras = MessageExtras { sent, reply_number, replies, poll, link_previews, notify: self.meta.notify };
+        let sent = SendExtras { audience, forwarded, metadata, card, ..SendExtras::default() };
+        let StoredPreviews { list: link_previews, card_pictures, .. } = previews.unwrap_or_default();
+        let mut extras =
+            MessageExtras { sent, reply_number, replies, poll, link_previews, notify: self.meta.notify, card_pictures };
         if self.meta.deleted {
             extras.erase_content();
         }

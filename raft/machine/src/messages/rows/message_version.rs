@@ -50,6 +50,8 @@ messenger_proto::wire_struct! {
         /// The envelope type of that ciphertext.
         4 => kind: Option<EnvelopeKind>,
         5 => enveloped: bool,
+        /// The JSON of its card. Since version 9.
+        800 => card: Option<String>,
     }
 }
 
@@ -78,6 +80,7 @@ mod tests {
                 enveloped: text.is_none(),
                 ciphertext: text.map(Bytes::from),
                 kind: None,
+                card: None,
             });
         }
     }

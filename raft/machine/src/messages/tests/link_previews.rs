@@ -28,7 +28,13 @@ fn fetched(shard: &Shard, id: MessageId, urls: &[(&str, u128)]) -> Op {
         site_name: None,
         image: Some(PreviewImage { asset: AssetId(*asset), width: 1, height: 1 }),
     };
-    SetLinkPreviews { id, written: links(shard, id).written, previews: urls.iter().map(preview).collect() }.into()
+    SetLinkPreviews {
+        id,
+        written: links(shard, id).written,
+        previews: urls.iter().map(preview).collect(),
+        card_pictures: Vec::new(),
+    }
+    .into()
 }
 
 fn shown(shard: &Shard, viewer: &str) -> Vec<u32> {

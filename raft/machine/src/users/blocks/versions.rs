@@ -53,7 +53,10 @@ pub(crate) fn keep<T: Tables>(step: &mut Step<'_, T>, key: MessageKey, row: &mut
     let is_seen = |edit: Seq| after.values().any(|seen| seen.hidden == edit && seen.has_text());
     if let Some(ciphertext) = row.ciphertext.clone().filter(|_| is_seen(edit)) {
         let MessageKey { thread, seq } = key;
-        step.put(&EarlierTextKey { thread, seq, edit }, &EarlierTextRow { ciphertext });
+        step.put(
+            &EarlierTextKey { thread, seq, edit },
+            &EarlierTextRow { ciphertext, card: row.card().map(str::to_owned) },
+        );
     }
     forget_texts(step, key, |edit| !is_seen(edit))?;
     row.earlier_versions = !after.is_empty();

@@ -167,6 +167,7 @@ impl Visibility {
             // They belong to the latest text, which is hidden from the viewer.
             extras.previews = None;
         }
+        crate::integrations::cards::set(&mut row, text.as_ref().and_then(|text| text.card.clone()));
         let SeenVersionRow { edited_at, envelopes, shared_kind, .. } = seen;
         let is_enveloped = envelopes.is_some();
         let own = envelopes.unwrap_or_default().devices.into_iter().find(|stored| Some(&stored.device) == device);

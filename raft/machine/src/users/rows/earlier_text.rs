@@ -38,7 +38,11 @@ impl OfMessage for EarlierTextKey {}
 
 messenger_proto::wire_struct! {
     /// The text.
-    pub struct EarlierTextRow { 1 => ciphertext: Bytes }
+    pub struct EarlierTextRow {
+        1 => ciphertext: Bytes,
+        /// The JSON of the card that accompanied it. Since version 9.
+        800 => card: Option<String>,
+    }
 }
 
 #[cfg(test)]
@@ -60,7 +64,7 @@ mod tests {
 
         #[test]
         fn rows_round_trip(ciphertext: Vec<u8>) {
-            row_round_trips(&EarlierTextRow { ciphertext: ciphertext.into() });
+            row_round_trips(&EarlierTextRow { ciphertext: ciphertext.into(), card: None });
         }
     }
 
