@@ -81,6 +81,7 @@ impl Op {
             Self::CreateThread(op) => op.name_permit.is_some(),
             Self::UpdateThread(op) => op.name_permit.is_some(),
             Self::UpdateChannel(op) => op.name_permit.is_some(),
+            Self::CopyWebhooks(op) => op.registry.webhooks.iter().any(|webhook| webhook.slack.is_some()),
             Self::UpdateProfile(op) => op.status.is_some(),
             Self::CreateAccount(op) => op.profile.is_bot,
             Self::BeginProfile(op) => op.profile.is_bot,

@@ -10,5 +10,6 @@ pub mod card;
 pub mod delivery;
 pub mod incoming_webhook;
 pub mod send_check;
+pub mod slack_app;
 pub mod task;
 pub mod webhook;

@@ -146,6 +146,8 @@ crate::wire_struct! {
         18 => password_mark: Option<u64>,
         /// The session that entered that password. Since version 9.
         40 => issuer: Option<Box<crate::credentials::Issuer>>,
+        /// Set if it delivers to a Slack app. Since version 9.
+        840 => slack: Option<Box<crate::slack_app::SlackApp>>,
     }
 }
 
@@ -153,7 +155,8 @@ impl Webhook {
     /// About how many bytes it takes.
     #[must_use]
     pub fn weight(&self) -> usize {
-        2 * BASE + of_text(self.url.as_ref()) + of_text(self.description.as_ref())
+        let app = self.slack.as_ref().map_or(0, |app| BASE + app.manifest.len());
+        2 * BASE + of_text(self.url.as_ref()) + of_text(self.description.as_ref()) + app
     }
 }
 

@@ -167,6 +167,8 @@ macro_rules! command_table {
             167 => ForgetReleasedAssets(ForgetReleasedAssets) -> Done, thread, |op| op.assets.len() * ITEM;
             250 => CreateWebhook($crate::webhook::CreateWebhook) -> Done, webhooks, |op| op.webhook.weight();
             251 => ChangeWebhook($crate::webhook::ChangeWebhook) -> Done, webhooks, |op| BASE + of_text(op.url.as_ref());
+            840 => PutSlackApp($crate::slack_app::PutSlackApp) -> Done, webhooks, |op| op.webhook.weight();
+            841 => NoteSlackApp($crate::slack_app::NoteSlackApp) -> Done, webhooks, |op| BASE + of_text(op.verified_url.as_ref());
             252 => DeleteWebhook($crate::webhook::DeleteWebhook) -> Done, webhooks;
             253 => CopyWebhooks($crate::webhook::CopyWebhooks) -> Done, for_shard, |op| {
                 op.registry.webhooks.iter().map($crate::webhook::Webhook::weight).sum()

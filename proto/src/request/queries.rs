@@ -98,6 +98,7 @@ macro_rules! query_table {
             627 => NameInUse($crate::channel_names::NameInUseQuery) -> NameInUse($crate::channel_names::NameInUse), for_shard, |query| query.name.len();
             241 => Partners(PartnersQuery) -> Partners(PartnersAnswer), for_shard, |query| query.threads.len() * ITEM;
             242 => Accepted(AcceptedQuery) -> Accepted(AcceptedAnswer), for_shard, |query| query.ids() * ITEM;
+            840 => SlackApp($crate::slack_app::SlackAppQuery) -> SlackApp($crate::slack_app::FoundSlackApp), webhooks;
             250 => Webhooks($crate::webhook::WebhooksQuery) -> Webhooks($crate::webhook::Registry), webhooks;
             251 => Deliveries($crate::delivery::DeliveriesQuery) -> Deliveries($crate::delivery::Deliveries), for_shard;
             252 => Parcel($crate::delivery::ParcelQuery) -> Parcel(Box<$crate::delivery::Parcel>), job;

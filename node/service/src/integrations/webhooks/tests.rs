@@ -52,6 +52,7 @@ pub(super) fn webhook(url: &str) -> Webhook {
         notices: Notices::default(),
         password_mark: None,
         issuer: None,
+        slack: None,
     }
 }
 

@@ -40,6 +40,7 @@ pub(crate) fn webhook(id: WebhookId, member: Option<&str>) -> Webhook {
         notices: Notices::default(),
         password_mark: None,
         issuer: None,
+        slack: None,
     }
 }
 

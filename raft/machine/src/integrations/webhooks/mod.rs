@@ -16,5 +16,6 @@ mod reads;
 pub(crate) mod recount;
 mod registry;
 pub(crate) mod responses;
+mod slack_apps;
 
 pub use reads::{Work, changes_queues, due_parcels, next_work, pending, webhook};

@@ -32,7 +32,7 @@ const JOBS_MAX: u32 = 2;
 /// The last places in the registry are reserved for webhooks of all threads, so that bots cannot exclude admins.
 const RESERVED: usize = 20;
 
-fn load(tables: &impl Tables) -> Result<Registry, TableError> {
+pub(super) fn load(tables: &impl Tables) -> Result<Registry, TableError> {
     let version = rows::get(tables, &WebhookFiltersKey)?.unwrap_or_default().version;
     let range = KeyWriter::of::<WebhookKey>().range();
     let webhooks = rows::collect::<WebhookKey>(tables, &range, Direction::Forward, WEBHOOKS_MAX)?;
@@ -58,7 +58,7 @@ fn install<T: Tables>(step: &mut Step<'_, T>, registry: &Registry) -> Result<(),
         if old.is_some_and(|old| old.url != new.url || (old.disabled.is_some() && new.disabled.is_none())) {
             queue.history.periods.clear();
         }
-        let sends = new.url.is_some() && new.disabled.is_none();
+        let sends = (new.url.is_some() || new.slack.is_some()) && new.disabled.is_none();
         step.put(&key, &DeliveryQueueRow { sends, removed: false, backlog_max: new.backlog_max, ..queue });
         step.put(&WebhookKey { webhook: new.id }, new);
     }
@@ -70,7 +70,11 @@ fn install<T: Tables>(step: &mut Step<'_, T>, registry: &Registry) -> Result<(),
 }
 
 /// Stores a changed registry under a new version.
-fn publish<T: Tables>(step: &mut Step<'_, T>, mut registry: Registry, command: CommandId) -> Result<Outcome, Stop> {
+pub(super) fn publish<T: Tables>(
+    step: &mut Step<'_, T>,
+    mut registry: Registry,
+    command: CommandId,
+) -> Result<Outcome, Stop> {
     // The time keeps versions unique after a restore, when a copy may be newer than the registry.
     registry.version = registry.version.saturating_add(1).max(step.now.0);
     registry.webhooks.sort_by_key(|webhook| webhook.id);
@@ -94,7 +98,7 @@ fn check_version<T: Tables>(step: &Step<'_, T>) -> Result<(), Stop> {
     Ok(())
 }
 
-fn validate(webhook: &Webhook) -> Result<(), Stop> {
+pub(super) fn validate(webhook: &Webhook) -> Result<(), Stop> {
     let length = |text: &Option<String>| text.as_ref().map_or(0, String::len);
     for (field, length, most) in [
         ("url", length(&webhook.url), URL_MAX),
@@ -108,25 +112,35 @@ fn validate(webhook: &Webhook) -> Result<(), Stop> {
     Ok(())
 }
 
+/// Adds a webhook whose id is not in the registry.
+pub(super) fn add<T: Tables>(
+    step: &mut Step<'_, T>,
+    mut registry: Registry,
+    new: &Webhook,
+    command: CommandId,
+) -> Result<Outcome, Stop> {
+    let most = if new.all_threads { WEBHOOKS_MAX } else { WEBHOOKS_MAX - RESERVED };
+    if registry.webhooks.len() >= most {
+        return refuse(ErrorCode::Conflict, &format!("the cluster already has {most} or more webhooks"));
+    }
+    let own = registry.webhooks.iter().filter(|webhook| !webhook.all_threads && webhook.owner == new.owner);
+    if !new.all_threads && own.count() >= OWNER_WEBHOOKS_MAX {
+        return refuse(ErrorCode::Conflict, &format!("the user already has {OWNER_WEBHOOKS_MAX} webhooks"));
+    }
+    registry.webhooks.push(Webhook { created_at: step.now, ..new.clone() });
+    add_job(step, WEBHOOK_CHECK, step.now, command)?;
+    publish(step, registry, command)
+}
+
 impl Rule for CreateWebhook {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
         check_version(step)?;
-        let (new, mut registry) = (&*self.webhook, load(&step.rows)?);
+        let (new, registry) = (&*self.webhook, load(&step.rows)?);
         if registry.webhooks.iter().any(|webhook| webhook.id == new.id) {
             return Ok(Outcome::done(None));
         }
         validate(new)?;
-        let most = if new.all_threads { WEBHOOKS_MAX } else { WEBHOOKS_MAX - RESERVED };
-        if registry.webhooks.len() >= most {
-            return refuse(ErrorCode::Conflict, &format!("the cluster already has {most} or more webhooks"));
-        }
-        let own = registry.webhooks.iter().filter(|webhook| !webhook.all_threads && webhook.owner == new.owner);
-        if !new.all_threads && own.count() >= OWNER_WEBHOOKS_MAX {
-            return refuse(ErrorCode::Conflict, &format!("the user already has {OWNER_WEBHOOKS_MAX} webhooks"));
-        }
-        registry.webhooks.push(Webhook { created_at: step.now, ..new.clone() });
-        add_job(step, WEBHOOK_CHECK, step.now, command.id)?;
-        publish(step, registry, command.id)
+        add(step, registry, new, command.id)
     }
 }
 

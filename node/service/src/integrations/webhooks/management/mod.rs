@@ -75,7 +75,8 @@ impl Authority {
     }
 
     fn manages(&self, webhook: &Webhook) -> bool {
-        self.is_admin || (webhook.owner == self.user && !webhook.all_threads)
+        // A Slack app is changed through its manifest.
+        webhook.slack.is_none() && (self.is_admin || (webhook.owner == self.user && !webhook.all_threads))
     }
 
     fn origin(&self, path: PostPath, key: Option<&IdempotencyKey>) -> Origin {
@@ -207,6 +208,7 @@ impl WebhookManager<'_> {
             notices: Notices::default(),
             password_mark: session.password_mark,
             issuer: session.issuer,
+            slack: None,
         };
         let create = CreateWebhook { webhook: Box::new(webhook) };
         let replayed = self.router.run(header(origin, body_hash), create, self.deadline).await?.replayed;
