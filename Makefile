@@ -24,7 +24,7 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
 .PHONY: help setup web build run check test test-clients test-apps test-native test-sdks test-upgrade test-organization lint format wasm generate chaos chaos-long prove release release-pgo deb \
-  grow scale day build-measure bench bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
+  grow scale day build-measure bench bench-ldap bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' Makefile
@@ -171,6 +171,10 @@ test-dist: build ## build the release files from the unoptimized binary, and ins
 bench: $(if $(BINARY),,release) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md
 	@exec node/scripts/bench.py "$(or $(BINARY),$(OPTIMISED))" $(if $(BASELINE),--baseline "$(BASELINE)") \
 	  $(if $(PARTS),--parts $(PARTS)) $(if $(UPDATE),--update)
+
+bench-ldap: $(if $(BINARY),,release) ## measure the synchronization of a large LDAP directory and its effect on messages
+	@.ci/servers
+	@node/scripts/bench_ldap.py "$(or $(BINARY),$(OPTIMISED))"
 
 bench-grow: release ## measure a cluster with a million messages while it grows and shrinks under load
 	@exec node/scripts/grow.py "$(OPTIMISED)"

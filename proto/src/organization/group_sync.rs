@@ -1,4 +1,4 @@
-//! How channels and roles follow user groups.
+//! Synchronization of channels and roles with user groups.
 //!
 //! Owns: the queue of pending work, and the commands by which its job changes channels and accounts.
 //! Must not know: how the job is run.

@@ -1,6 +1,7 @@
 //! Tests of user groups, guests, deactivation and directories.
 
 mod deactivation;
+mod dismissal;
 pub(crate) mod guests;
 #[cfg(feature = "interop")]
 mod interop;

@@ -214,3 +214,17 @@ async fn sender_names(router: &Router, threads: &[Missed]) -> Result<BTreeMap<Us
     let names: Vec<_> = stream::iter(senders).map(name).buffer_unordered(CONCURRENCY).try_collect().await?;
     Ok(names.into_iter().flatten().collect())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use messenger_proto::accounts::Account;
+
+    #[test]
+    fn a_suspended_or_deactivated_user_receives_no_digest() {
+        let account = Account { email: Some("ann@example.org".into()), email_verified: true, ..Account::default() };
+        let active = AccountAnswer { account: Some(account.into()), suspended: false, profile: None, mail: None };
+        assert_eq!(subscribed_address(&active).as_deref(), Some("ann@example.org"));
+        assert_eq!(subscribed_address(&AccountAnswer { suspended: true, ..active }), None);
+    }
+}

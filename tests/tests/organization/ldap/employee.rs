@@ -2,17 +2,19 @@
 
 use super::{count_accounts, group, group_dn, login, person, person_dn, read, user_group};
 use crate::moderation::administration::with_role;
+use crate::organization::dismissal::Dismissal;
+use jiff::Timestamp;
 use messenger_proto::webhook::registry_slot;
 use messenger_tests::accounts::{PASSWORD, device_of};
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, text};
 use messenger_tests::readable::shard_of;
 use messenger_tests::servers::directory::Directory;
-use messenger_tests::wait::{PATIENCE, eventually};
+use messenger_tests::wait::eventually;
 use serde_json::json;
 
 const SIZE: Size = Size { nodes: 3, shards: 3 };
-const COLLEAGUES: usize = 30;
+const COLLEAGUES: usize = 24;
 
 /// Attaches a new private channel to a group of the directory, and returns the channel's path.
 async fn attach_channel(admin: &Device, name: &str) -> String {
@@ -31,7 +33,7 @@ async fn wait_for_membership(device: &Device, channel: &str, is_member: bool) {
     .await;
 }
 
-/// Hires more people than a run creates in two seconds, and kills the node that executes it. Returns that node.
+/// Hires more people than a run creates in five seconds, and kills the node that executes it. Returns that node.
 async fn kill_during_a_run(cluster: &Cluster, directory: &Directory, admin: &Device) -> u16 {
     cluster.wait_for_each_preferred_leader();
     let runner = cluster.leader_of(1, shard_of(registry_slot(), SIZE.shards)).expect("the shard has a leader");
@@ -41,8 +43,13 @@ async fn kill_during_a_run(cluster: &Cluster, directory: &Directory, admin: &Dev
     let count = || count_accounts(&admin, "deactivated=false");
     eventually("the run has started", async || count().await.filter(|count| *count > before)).await;
     cluster.kill(runner);
+    let killed_at = Timestamp::now();
     eventually("another node creates the rest", async || count().await.filter(|count| *count == before + COLLEAGUES))
         .await;
+    let page = eventually("the accounts are listed", || read(&admin, "/v1/admin/users?directory=ldap&limit=100")).await;
+    let created_at = |user| text(user, "created_at").parse::<Timestamp>().expect("a time");
+    let newest = page["users"].as_array().expect("a list").iter().map(created_at).max();
+    assert!(newest > Some(killed_at), "the run had finished before its node was killed");
     runner
 }
 
@@ -54,7 +61,7 @@ async fn an_employee_is_followed_from_hiring_to_dismissal() {
     directory.change(&[person("bob"), person("cid"), group("design", &[person_dn("bob")]), support.concat()].concat());
     let cluster = Cluster::start(SIZE);
     let admin = with_role(&cluster, "admin").await;
-    cluster.use_ldap(&directory.settings(&json!({ "sync_interval_seconds": 1, "changes_per_second": 15 })));
+    cluster.use_ldap(&directory.settings(&json!({ "sync_interval_seconds": 1, "changes_per_second": 4 })));
     cluster.wait_for_each_preferred_leader();
     let (design, support) = (attach_channel(&admin, "design").await, attach_channel(&admin, "support").await);
 
@@ -95,11 +102,12 @@ async fn an_employee_is_followed_from_hiring_to_dismissal() {
 
     let mut socket = ann.connect().await;
     directory.delete(&renamed);
-    assert_eq!(socket.closed_within(PATIENCE).await, Some(4401));
+    eventually("a run deactivates her", async || count_accounts(&admin, "deactivated=true").await.filter(|n| *n > 0))
+        .await;
+    let dismissal = Dismissal::now();
+    assert_eq!(socket.closed_within(dismissal.remaining()).await, Some(4401));
     for node in cluster.nodes() {
-        let device = ann.at(cluster.client_addr(node));
-        eventually("the token is rejected", async || (device.get("/v1/threads").await.status == 401).then_some(()))
-            .await;
+        dismissal.assert_rejected(&ann.at(cluster.client_addr(node))).await;
     }
     login(&cluster, "ann.park", PASSWORD).await.expect_problem(401, "wrong_credentials");
     assert_eq!(count_accounts(&admin, "deactivated=true").await, Some(1));

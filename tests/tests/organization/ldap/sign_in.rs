@@ -43,6 +43,7 @@ async fn the_directory_checks_only_its_own_passwords() {
     assert!(directory.log().contains("BIND dn=\"uid=ann") && !directory.log().contains("BIND dn=\"uid=local"));
     login(&cluster, "local@example.test", PASSWORD).await.expect_problem(403, "forbidden");
 
+    assert!(ann.get("/v1/users/me").await.expect(200)["managed_fields"].to_string().contains("\"password\""));
     let change = json!({ "current_password": PASSWORD, "new_password": "a local password" });
     ann.post("/v1/auth/password", &[], &change).await.expect_problem(403, "forbidden");
     ann.patch("/v1/users/me", &json!({ "display_name": "Mallory" })).await.expect_problem(403, "forbidden");

@@ -2,6 +2,7 @@
 
 use super::{Directory, values};
 use crate::moderation::administration::with_role;
+use crate::organization::dismissal::Dismissal;
 use http::Method;
 use messenger_tests::accounts::{auth, device_of, register};
 use messenger_tests::cluster::{Cluster, Size};
@@ -146,10 +147,9 @@ async fn an_employee_is_hired_moved_and_dismissed_while_a_node_is_killed() {
     // Dismissed through node 1, with a socket open on node 2.
     let mut socket = ann.connect().await;
     let _ = directory.patch(&path, json!([{ "op": "Replace", "path": "active", "value": "False" }])).await.expect(200);
-    assert!(socket.closed_within(wait::PATIENCE).await.is_some());
-    // A node trusts what it knows of a device for up to two seconds.
-    wait::eventually("the token is rejected", async || (ann.get("/v1/threads").await.status == 401).then_some(()))
-        .await;
+    let dismissal = Dismissal::now();
+    assert_eq!(socket.closed_within(dismissal.remaining()).await, Some(4401));
+    dismissal.assert_rejected(&ann).await;
     let refresh = auth(&cluster, 2, "refresh", &json!({ "refresh_token": signed_in["refresh_token"] })).await;
     assert!(refresh.status == 401 || refresh.status == 403, "{refresh:?}");
     sign_in(&cluster, &provider).await.expect_problem(401, "suspended");

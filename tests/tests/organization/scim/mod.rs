@@ -50,11 +50,11 @@ impl Directory {
     }
 
     /// Creates a resource, and returns its id.
-    async fn create(&self, endpoint: &str, resource: &Value) -> String {
+    pub async fn create(&self, endpoint: &str, resource: &Value) -> String {
         text(&self.call(Method::POST, endpoint, resource).await.expect(201), "id")
     }
 
-    async fn patch(&self, path: &str, operations: Value) -> Answer {
+    pub async fn patch(&self, path: &str, operations: Value) -> Answer {
         let mut body = json!({ "schemas": ["urn:ietf:params:scim:api:messages:2.0:PatchOp"] });
         body["Operations"] = operations;
         self.call(Method::PATCH, path, &body).await

@@ -39,7 +39,7 @@ async function loadAccount(): Promise<AccountInfo> {
     const nameOf = (id: string | null): string | undefined => providers.find(({ provider }) => provider === id)?.name;
     const names = identities.map(({ provider, issuer }) => nameOf(provider) ?? issuer);
     // An emergency admin keeps a password.
-    const isPasswordManaged = password_sign_in === false && !(await isServerAdmin());
+    const isPasswordManaged = managed.includes("password") || (password_sign_in === false && !(await isServerAdmin()));
     return { isOwn: true, providers: names, email, unconfirmed: next_email ?? (verified ? null : email), isProvisioned: managed.length > 0, isPasswordManaged };
   } catch (error) {
     if (error instanceof MessengerError && error.code === "not_found") return { isOwn: false, providers: [], email: null, unconfirmed: null };

@@ -104,8 +104,10 @@ impl<'a> UserView<'a> {
 
     /// The view for a user whose account a directory manages.
     #[must_use]
-    pub fn managed(self) -> Self {
-        Self { managed_fields: vec!["username", "email", "display_name", "first_name", "last_name"], ..self }
+    pub fn managed(self, includes_password: bool) -> Self {
+        let mut managed_fields = vec!["username", "email", "display_name", "first_name", "last_name"];
+        managed_fields.extend(includes_password.then_some("password"));
+        Self { managed_fields, ..self }
     }
 
     /// About how many bytes it takes as JSON, unless there is much to escape.

@@ -178,8 +178,9 @@ pub(crate) async fn own(
     if let Ok(context) = state.accounts()
         && context.is_managed(&viewer.user).await?
     {
-        let view = view(&seen).managed();
-        return json_tagged_by(&state, &headers, &tagged_view(&seen).managed(), &view, view.size_hint());
+        let includes_password = !context.may_set_password(&viewer.user).await?;
+        let (view, tagged) = (view(&seen).managed(includes_password), tagged_view(&seen).managed(includes_password));
+        return json_tagged_by(&state, &headers, &tagged, &view, view.size_hint());
     }
     respond(&state, &headers, &seen)
 }

@@ -285,7 +285,8 @@ impl KeyReader<'_> {
         self.array::<1>().map(|[byte]| byte)
     }
 
-    fn slot(&mut self, expected: Slot) -> Option<()> {
+    /// Takes a slot, which must be the expected one.
+    pub fn slot(&mut self, expected: Slot) -> Option<()> {
         (self.array().map(u16::from_be_bytes)? == expected.get()).then_some(())
     }
 

@@ -1,11 +1,13 @@
 //! Tests of where devices are reached that have no connection.
 
 use crate::engine::tests::*;
+use messenger_proto::deactivation::SetDeactivated;
 use messenger_proto::keys::DeleteDevice;
 use messenger_proto::moderation::Suspend;
 use messenger_proto::push::{
     DropPushTarget, PushAnswer, PushPlatform, PushPreferences, PushQuery, PushTarget, SetPushPreferences, SetPushTarget,
 };
+use messenger_proto::version::Version;
 
 fn set(device: &str, address: &str) -> Op {
     let (platform, address) = (PushPlatform::Android, address.to_owned());
@@ -77,5 +79,15 @@ fn who_is_suspended_is_not_woken() {
         assert_eq!(names(&shard), others);
         shard.run(suspend(false)).unwrap();
         assert_eq!(names(&shard), ["phone", "tablet"]);
+    }
+}
+
+#[test]
+fn a_deactivation_deletes_the_push_registrations() {
+    let mut shard = Shard { version: Version::NINE, ..Shard::new() };
+    shard.run(set("phone", "a")).unwrap();
+    for deactivated in [true, false] {
+        shard.run(SetDeactivated { user: user("ann"), deactivated }.into()).unwrap();
+        assert_eq!(devices(&shard), []);
     }
 }

@@ -18,12 +18,11 @@ impl Key for LdapSyncKey {
     type Row = LdapState;
 
     fn write(&self, key: &mut KeyWriter) {
-        let [high, low] = registry_slot().get().to_be_bytes();
-        key.byte(high).byte(low);
+        key.slot(registry_slot());
     }
 
     fn read(key: &mut KeyReader<'_>) -> Option<Self> {
-        ([key.byte()?, key.byte()?] == registry_slot().get().to_be_bytes()).then_some(Self)
+        key.slot(registry_slot()).map(|()| Self)
     }
 }
 
