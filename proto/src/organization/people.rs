@@ -59,6 +59,12 @@ impl Account {
     pub fn is_managed(&self) -> bool {
         self.directories.iter().any(|source| *source != Source::Saml)
     }
+
+    /// Whether the user can sign in through LDAP or SAML.
+    #[must_use]
+    pub fn has_directory_sign_in(&self) -> bool {
+        self.directories.iter().any(|source| *source != Source::Scim)
+    }
 }
 
 crate::wire_struct! {

@@ -95,15 +95,24 @@ async fn the_credentials_of_a_user_without_an_account_end_too() {
 }
 
 #[tokio::test]
-async fn an_outgoing_webhook_is_disabled_without_the_periodic_check() {
+async fn the_webhooks_of_an_admin_and_of_their_bots_are_disabled_without_the_periodic_check() {
     let cluster = cluster_with(Size { nodes: 1, shards: 1 }, "check_every_ms = 600000");
     let (root, ann) = (with_role(&cluster, "admin").await, with_role(&cluster, "admin").await);
     let receiver = Receiver::start();
     let body = json!({"url": receiver.url("/events"), "events": ["report.created"]});
-    let path = format!("/v1/webhooks/{}", text(&ann.post("/v1/webhooks", &[], &body).await.expect(201), "id"));
+    let own = ann.post("/v1/webhooks", &[], &body).await.expect(201);
+    let bot =
+        text(&ann.post("/v1/admin/bots", &[], &json!({"username": username("bot")})).await.expect(201), "user_id");
+    let key = ann.post("/v1/admin/keys", &[], &json!({"user_id": bot, "scopes": ["webhooks"]})).await.expect(201);
+    let bot = Device::new(ann.http.addr(), &bot, "key", text(&key, "key"));
+    let body = json!({"url": receiver.url("/events"), "events": ["message.created"]});
+    let of_bot = bot.post("/v1/webhooks", &[], &body).await.expect(201);
     let _ = root.put(&format!("/v1/admin/users/{}/deactivation", ann.user), &json!({})).await.expect(200);
-    let is_disabled = async || (root.get(&path).await.expect(200)["enabled"] == false).then_some(());
-    eventually("the webhook is disabled", is_disabled).await;
+    for webhook in [own, of_bot] {
+        let path = format!("/v1/webhooks/{}", text(&webhook, "id"));
+        let is_disabled = async || (root.get(&path).await.expect(200)["enabled"] == false).then_some(());
+        eventually("the webhook is disabled", is_disabled).await;
+    }
 }
 
 #[tokio::test]

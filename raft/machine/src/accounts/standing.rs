@@ -63,7 +63,9 @@ fn change<T: Tables>(
 fn unlink(account: &mut Account, is_selected: impl Fn(&DeviceId) -> bool) {
     let names: Vec<NameId> =
         account.session_links.iter().filter(|link| is_selected(&link.device)).map(|link| link.name).collect();
-    let keeps_method = account.password.is_some() || account.identities.iter().any(|it| !names.contains(&it.name));
+    let keeps_method = account.password.is_some()
+        || account.has_directory_sign_in()
+        || account.identities.iter().any(|it| !names.contains(&it.name));
     if names.is_empty() || !keeps_method {
         return;
     }

@@ -8,7 +8,7 @@
 //! Invariants: one write locks the user out and ends the credentials. The profile's `deactivated_at` mirrors the suspension row.
 //! Memberships, messages and any suspension are unchanged. The reply must wait for the returned barrier.
 
-use crate::accounts::standing;
+use crate::accounts::{self, standing};
 use crate::devices::keys;
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
@@ -25,6 +25,7 @@ use crate::notifications::push;
 use crate::threads::member_snapshot::{self, Change};
 use crate::users::{deletion, profiles};
 use bytes::Bytes;
+use messenger_proto::accounts::ServerRole;
 use messenger_proto::command::{Command, OutboxBarrier};
 use messenger_proto::deactivation::{Cause, Deactivation, END_WEBHOOKS, SetDeactivated};
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -136,11 +137,16 @@ fn end_devices<T: Tables>(step: &mut Step<'_, T>, user: &UserId) -> Result<(), S
     Ok(())
 }
 
-/// Enqueues the job that disables the user's outgoing webhooks, if this shard's copy of the registry has any.
+/// Enqueues the job that disables the outgoing webhooks that depend on the user, if this shard's copy of the registry may have any.
+/// A bot's webhook depends on the admin who created its key.
 fn end_webhooks<T: Tables>(step: &mut Step<'_, T>, user: &UserId, command: CommandId) -> Result<(), Stop> {
     let all = KeyWriter::of::<WebhookKey>().range();
     let registered = rows::collect::<WebhookKey>(&step.rows, &all, Direction::Forward, usize::MAX)?;
-    if registered.iter().all(|(_, webhook)| webhook.owner.as_ref() != Some(user)) {
+    let is_admin = accounts::of(&step.rows, user)?.is_some_and(|account| account.role() == ServerRole::Admin);
+    if !registered
+        .iter()
+        .any(|(_, webhook)| webhook.owner.as_ref() == Some(user) || (is_admin && webhook.key.is_some()))
+    {
         return Ok(());
     }
     let job = NewJob { kind: END_WEBHOOKS, subject: user.clone().into(), due: step.now, payload: Bytes::new() };

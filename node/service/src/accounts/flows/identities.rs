@@ -297,7 +297,7 @@ impl AccountContext<'_> {
         let Some(known) = account.identities.iter().find(|known| known.issuer == issuer) else {
             return refused(ErrorCode::NotFound, "Your account is not linked to this provider.");
         };
-        if account.password.is_none() && account.identities.len() == 1 {
+        if account.password.is_none() && !account.has_directory_sign_in() && account.identities.len() == 1 {
             return refused(
                 ErrorCode::LastSignIn,
                 "You have no password; set one first (POST /v1/auth/password/forgot).",

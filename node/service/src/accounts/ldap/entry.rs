@@ -157,8 +157,8 @@ impl DirectoryUser {
     }
 }
 
-/// The filter for the users with any of these ids.
-pub(super) fn id_filter(config: &LdapConfig, ids: &[&str]) -> String {
+/// Restricts a filter to the entries with any of these ids.
+pub(super) fn id_filter(config: &LdapConfig, filter: &str, ids: &[&str]) -> String {
     let attribute = config.schema().id;
     let mut assertions = Vec::new();
     for id in ids {
@@ -169,7 +169,7 @@ pub(super) fn id_filter(config: &LdapConfig, ids: &[&str]) -> String {
         };
         assertions.push(format!("({attribute}={value})"));
     }
-    format!("(&{}(|{}))", config.user_filter(), assertions.concat())
+    format!("(&{filter}(|{}))", assertions.concat())
 }
 
 /// The filter for the users that a name entered at sign-in refers to.
@@ -222,7 +222,7 @@ mod tests {
         let user = DirectoryUser::of(found, &active_directory(), Millis(0));
         let id = user.person.external_id.unwrap();
         assert_eq!(id, "33323130-3534-3736-3839-3a3b3c3d3e3f");
-        let filter = id_filter(&active_directory(), &[&id]);
+        let filter = id_filter(&active_directory(), active_directory().user_filter(), &[&id]);
         assert!(filter.contains(r"(objectGUID=\30\31\32\33\34\35\36\37\38\39\3a\3b\3c\3d\3e\3f)"), "{filter}");
         assert_eq!(user.missing_attribute.as_deref(), Some(ACCOUNT_CONTROL));
     }

@@ -11,7 +11,7 @@ mod entry;
 mod snapshot;
 
 pub use entry::DirectoryUser;
-pub use snapshot::{DirectoryGroup, Snapshot};
+pub use snapshot::{DirectoryGroup, Expected, Snapshot};
 
 use super::Password;
 use connection::{Connection, Search};
@@ -192,8 +192,10 @@ impl Directory {
         let full = |_| Refusal::new(ErrorCode::Overloaded, "too many sign-ins are in progress; try again");
         let permit = Arc::clone(&self.sign_ins).try_acquire_owned().map_err(full)?;
         let by_name = name.map(|name| entry::login_filter(&self.config, name));
-        let filters: Vec<String> =
-            by_name.into_iter().chain(id.map(|id| entry::id_filter(&self.config, &[id]))).collect();
+        let filters: Vec<String> = by_name
+            .into_iter()
+            .chain(id.map(|id| entry::id_filter(&self.config, self.config.user_filter(), &[id])))
+            .collect();
         let found = timeout(LOOKUP_WITHIN, Box::pin(self.find_by(filters, now))).await;
         let found = found.unwrap_or_else(|_| Err(DirectoryError::new(Step::Connect, "no server responded in time")));
         let found = found.map_err(|error| unavailable(&error))?;
@@ -221,11 +223,11 @@ impl Directory {
         Ok(None)
     }
 
-    /// Reads all users and groups from one server. `expected` has the ids of the users who currently have access.
+    /// Reads all users and groups from one server.
     ///
     /// # Errors
     /// [`DirectoryError`] if no server is available, or if the result is incomplete.
-    pub async fn read(&self, expected: &[String], now: Millis) -> Result<Snapshot, DirectoryError> {
+    pub async fn read(&self, expected: Expected<'_>, now: Millis) -> Result<Snapshot, DirectoryError> {
         let mut connection = self.connect(Duration::from_secs(self.config.timeout_seconds.into())).await?;
         let result = timeout(READ_WITHIN, Box::pin(snapshot::read(&mut connection, &self.config, expected, now))).await;
         result.unwrap_or_else(|_| Err(DirectoryError::new(Step::Users, "reading the directory took over 30 minutes")))

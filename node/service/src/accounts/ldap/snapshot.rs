@@ -13,6 +13,8 @@ use messenger_base::config::{LdapConfig, LdapPreset};
 use messenger_proto::ids::Millis;
 use messenger_raft::blocking;
 use std::collections::{BTreeSet, HashMap, HashSet};
+use std::convert::identity;
+use std::sync::Arc;
 
 const MEMBER: &str = "member";
 const UNIQUE_MEMBER: &str = "uniqueMember";
@@ -43,6 +45,8 @@ pub struct Snapshot {
     pub users: Vec<DirectoryUser>,
     /// All groups.
     pub groups: Vec<DirectoryGroup>,
+    /// Whether a group has a member that is neither a user nor a group of the snapshot.
+    has_unknown_members: bool,
 }
 
 impl Snapshot {
@@ -58,10 +62,19 @@ impl Snapshot {
     }
 
     /// Resolves the members of each entry, which comes with whether it is selected. Members outside the snapshot are skipped.
-    fn link(users: Vec<DirectoryUser>, entries: &[(Entry, bool)], config: &LdapConfig) -> Result<Self, DirectoryError> {
+    /// `later_names` has the distinguished names that users had after the groups were read, by id.
+    fn link(
+        users: Vec<DirectoryUser>,
+        entries: &[(Entry, bool)],
+        later_names: &HashMap<String, String>,
+        config: &LdapConfig,
+    ) -> Result<Self, DirectoryError> {
         let (mut by_dn, mut by_uid, mut group_by_dn) = (HashMap::new(), HashMap::new(), HashMap::new());
         for (index, user) in users.iter().enumerate() {
             by_dn.insert(DnKey::of(&user.dn), index);
+            if let Some(later) = user.person.external_id.as_ref().and_then(|id| later_names.get(id)) {
+                by_dn.entry(DnKey::of(later)).or_insert(index);
+            }
             if let Some(uid) = &user.uid {
                 // A `uid` that several users have identifies none of them.
                 by_uid.entry(uid.as_str()).and_modify(|found| *found = None).or_insert(Some(index));
@@ -70,11 +83,12 @@ impl Snapshot {
         for (index, (entry, _)) in entries.iter().enumerate() {
             group_by_dn.insert(DnKey::of(&entry.dn), index);
         }
-        let (schema, mut groups) = (config.schema(), Vec::new());
+        let (schema, mut groups, mut has_unknown_members) = (config.schema(), Vec::new(), false);
         for (entry, is_selected) in entries {
             let unreadable = || DirectoryError::new(Step::Groups, format_args!("{} has no {}", entry.dn, schema.id));
             let unique = entry.texts(UNIQUE_MEMBER).map(DnKey::of_unique_member);
             let keys: Vec<DnKey> = entry.texts(MEMBER).map(DnKey::of).chain(unique).collect();
+            has_unknown_members |= keys.iter().any(|key| !by_dn.contains_key(key) && !group_by_dn.contains_key(key));
             let posix = entry.texts(MEMBER_UID).filter_map(|uid| by_uid.get(uid).copied().flatten());
             groups.push(DirectoryGroup {
                 id: entry.id(schema.id).ok_or_else(unreadable)?,
@@ -85,35 +99,72 @@ impl Snapshot {
                 groups: keys.iter().filter_map(|key| group_by_dn.get(key).copied()).collect(),
             });
         }
-        Ok(Self { users, groups })
+        Ok(Self { users, groups, has_unknown_members })
     }
 }
 
-/// Reads a snapshot. `expected` has the ids of the users who currently have access.
+/// The ids of the entries that an earlier synchronization found.
+#[derive(Debug, Clone, Copy)]
+pub struct Expected<'a> {
+    /// The users who currently have access.
+    pub users: &'a [String],
+    /// The groups that have a user group.
+    pub groups: &'a [String],
+}
+
 pub(super) async fn read(
     connection: &mut Connection,
     config: &LdapConfig,
-    expected: &[String],
+    expected: Expected<'_>,
     now: Millis,
 ) -> Result<Snapshot, DirectoryError> {
-    let users = read_users(connection, config, expected, now).await?;
-    let mut groups = Vec::new();
-    if let Some(base) = &config.group_base_dn {
-        let mut filters = vec![(config.group_filter().to_owned(), true)];
-        if let Some(selected) = &config.group_filter {
-            filters.push((format!("(&{}(!{selected}))", config.preset.group_filter()), false));
-        }
-        for (filter, is_selected) in filters {
-            let search = Search { filter, ..group_search(config, base) };
-            for mut entry in connection.search(&search, std::convert::identity).await? {
-                read_remaining_members(connection, config, &mut entry).await?;
-                groups.push((entry, is_selected));
-            }
-        }
+    let users = read_users(connection, config, expected.users, now).await?;
+    let groups = Arc::new(read_groups(connection, config, expected.groups).await?);
+    let snapshot = link(users, Arc::clone(&groups), HashMap::new(), config.clone()).await?;
+    if !snapshot.has_unknown_members {
+        return Ok(snapshot);
     }
-    let config = config.clone();
-    let linked = blocking::run_patiently(move || Snapshot::link(users, &groups, &config)).await;
+    // A user who was renamed or moved between the two searches is listed in groups under the new name.
+    let id = config.schema().id;
+    let search = Search { attributes: vec![id.to_owned()], ..user_search(config, config.user_filter().to_owned()) };
+    let names = connection.search(&search, |entry: Entry| Some((entry.id(id)?, entry.dn))).await?;
+    link(snapshot.users, groups, names.into_iter().flatten().collect(), config.clone()).await
+}
+
+async fn link(
+    users: Vec<DirectoryUser>,
+    groups: Arc<Vec<(Entry, bool)>>,
+    later_names: HashMap<String, String>,
+    config: LdapConfig,
+) -> Result<Snapshot, DirectoryError> {
+    let linked = blocking::run_patiently(move || Snapshot::link(users, &groups, &later_names, &config)).await;
     linked.map_err(|error| DirectoryError::new(Step::Groups, error))?
+}
+
+/// Reads the groups, each with whether it is selected.
+async fn read_groups(
+    connection: &mut Connection,
+    config: &LdapConfig,
+    expected: &[String],
+) -> Result<Vec<(Entry, bool)>, DirectoryError> {
+    let Some(base) = &config.group_base_dn else { return Ok(Vec::new()) };
+    let search = |filter: String| Search { filter, ..group_search(config, base) };
+    let mut selected = connection.search(&search(config.group_filter().to_owned()), identity).await?;
+    // As for users, an absence is confirmed before it deletes a group.
+    let seen: HashSet<String> = selected.iter().filter_map(|entry| entry.id(config.schema().id)).collect();
+    let absent: Vec<&str> = expected.iter().map(String::as_str).filter(|id| !seen.contains(*id)).collect();
+    for ids in absent.chunks(IDS_PER_SEARCH) {
+        selected.extend(connection.search(&search(id_filter(config, config.group_filter(), ids)), identity).await?);
+    }
+    let mut groups: Vec<(Entry, bool)> = selected.into_iter().map(|entry| (entry, true)).collect();
+    if let Some(filter) = &config.group_filter {
+        let others = search(format!("(&{}(!{filter}))", config.preset.group_filter()));
+        groups.extend(connection.search(&others, identity).await?.into_iter().map(|entry| (entry, false)));
+    }
+    for (entry, _) in &mut groups {
+        read_remaining_members(connection, config, entry).await?;
+    }
+    Ok(groups)
 }
 
 async fn read_users(
@@ -129,7 +180,8 @@ async fn read_users(
     // A paged search can miss an entry that moves while it runs, so an absence is confirmed before it deactivates anyone.
     let absent: Vec<&str> = expected.iter().map(String::as_str).filter(|id| !seen.contains(*id)).collect();
     for ids in absent.chunks(IDS_PER_SEARCH) {
-        let mut found = connection.search(&user_search(config, id_filter(config, ids)), convert).await?;
+        let mut found =
+            connection.search(&user_search(config, id_filter(config, config.user_filter(), ids)), convert).await?;
         found.retain(|user| user.person.external_id.as_ref().is_some_and(|id| seen.insert(id.clone())));
         users.append(&mut found);
     }
@@ -179,7 +231,7 @@ async fn read_remaining_members(
             attributes: vec![member_range(config, first)],
             sample: Some(1),
         };
-        let found = connection.search(&search, std::convert::identity).await?;
+        let found = connection.search(&search, identity).await?;
         let range = found.first().and_then(|part| part.range(MEMBER));
         let Some((values, after)) = range.filter(|(_, after)| after.is_none_or(|after| after > first)) else {
             return Err(DirectoryError::new(Step::Groups, format_args!("the members of {} are incomplete", entry.dn)));
@@ -211,9 +263,21 @@ mod tests {
             (entry("cn=b", UNIQUE_MEMBER, &["cn=a#'1'B", "cn=c", "cn=b"]), false),
             (entry("cn=c", MEMBER_UID, &["bob", "twin"]), true),
         ];
-        let snapshot = Snapshot::link(users.into(), &groups, &config).unwrap();
+        let snapshot = Snapshot::link(users.into(), &groups, &HashMap::new(), &config).unwrap();
         assert_eq!(snapshot.members(0), BTreeSet::from([0, 1]));
         assert_eq!(snapshot.members(1), BTreeSet::from([0, 1]));
         assert_eq!(snapshot.members(2), BTreeSet::from([1]));
+    }
+
+    #[test]
+    fn a_user_who_is_renamed_during_the_reading_stays_in_their_groups() {
+        let config = LdapConfig::default();
+        let ann = DirectoryUser::of(entry("cn=ann", "uid", &["ann"]), &config, Millis(0));
+        let later_names = HashMap::from([(ann.person.external_id.clone().unwrap(), "cn=park".to_owned())]);
+        let groups = [(entry("cn=a", MEMBER, &["cn=park"]), true)];
+        let first = Snapshot::link(vec![ann], &groups, &HashMap::new(), &config).unwrap();
+        assert!(first.has_unknown_members && first.members(0).is_empty());
+        let second = Snapshot::link(first.users, &groups, &later_names, &config).unwrap();
+        assert_eq!(second.members(0), BTreeSet::from([0]));
     }
 }

@@ -79,7 +79,8 @@ fn letter(kind: AlertKind, webhook: &Webhook, disabled_at: Millis) -> (String, S
         ),
         AlertKind::Unauthorized => format!(
             "Its API key was revoked or has expired, its owner's password was changed, the session that set it up was revoked, \
-             or its owner was suspended, was deleted or is no longer an admin. New events are not queued while it is disabled.\n\n\
+             or its owner was suspended, deactivated or deleted, or is no longer an admin. New events are not queued while it is \
+             disabled.\n\n\
              If you do not recognize its URL, delete it: DELETE {path}\nTo enable it with valid credentials: {enable}"
         ),
         AlertKind::Rejected => format!(

@@ -124,10 +124,15 @@ impl Webhooks {
         let registry = router.ask(WebhooksQuery {}, deadline()).await.map_err(Failure::new)?;
         for webhook in &registry.webhooks {
             let is_owned = webhook.owner.clone().is_some_and(|owner| task.subject == JobSubject::from(owner));
-            if is_owned
+            if (is_owned || webhook.key.is_some())
                 && webhook.disabled.is_none()
                 && !is_authorized(&router, webhook, self.now()).await.map_err(Failure::new)?
             {
+                if !is_owned {
+                    // As in the periodic check, a failed alert does not keep the webhook enabled.
+                    let alert = alerts::job(AlertKind::Unauthorized, webhook, task.subject.clone(), self.now());
+                    let _ = router.run(CommandHeader::INTERNAL, alert, deadline()).await;
+                }
                 let disable = Some(DisabledReason::Unauthorized);
                 let change = ChangeWebhook { id: webhook.id, disable, ..ChangeWebhook::default() };
                 router.run(CommandHeader::INTERNAL, change, deadline()).await.map_err(Failure::new)?;

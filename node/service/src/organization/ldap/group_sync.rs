@@ -199,7 +199,17 @@ async fn extend(run: &Run<'_>, wanted: &Wanted<'_>, current: Option<UserGroup>) 
         added.extend(wanted.members.difference(&present).cloned());
         removed.extend(present.difference(&wanted.members).cloned());
     }
-    change_members(run, id, &added, true).await?;
+    match change_members(run, id, &added, true).await {
+        // Former members must lose their access even if a new one cannot be added.
+        Err(refusal) if !refusal.code.retryable() => {
+            return Ok(Extension {
+                change: Some((CONFLICT, refusal.detail.to_string())),
+                added: 0,
+                removal: Some((id, removed)),
+            });
+        }
+        result => result?,
+    }
     let count = added.len() + wanted.planned_members;
     let is_changed = is_renamed || count > 0 || !removed.is_empty();
     let change = is_changed.then(|| ("update_group", format!("members added: {count}, removed: {}", removed.len())));

@@ -80,7 +80,8 @@ impl PeoplePlan {
                 (None, None) => plan.arrivals.push(person.clone()),
             }
         }
-        let unidentified = users.iter().map(|user| &user.person).filter(|person| person.external_id.is_none());
+        let unidentified =
+            users.iter().map(|user| &user.person).filter(|person| person.active && person.external_id.is_none());
         let unidentified: HashSet<&str> = unidentified.map(|person| person.user_name.as_str()).collect();
         for (id, account) in known {
             if unidentified.contains(account.entry.person.user_name.as_str()) {

@@ -10,7 +10,7 @@ use super::people_sync::PeoplePlan;
 use super::tally::{exceeds_limit, shortened};
 use super::{group_sync, people_sync};
 use crate::accounts::flows::AccountContext;
-use crate::accounts::ldap::{Directory, DirectoryError};
+use crate::accounts::ldap::{Directory, DirectoryError, Expected};
 use crate::organization::groups::Groups;
 use crate::organization::people::{Action, People, Source};
 use messenger_proto::error::Refusal;
@@ -90,7 +90,9 @@ async fn synchronize(
     let active: Vec<String> =
         known.iter().filter(|(_, one)| one.entry.person.active).map(|(id, _)| id.clone()).collect();
     let known_groups = Box::pin(group_sync::known(&start(true))).await?;
-    let snapshot = Box::pin(directory.read(&active, context.accounts.now())).await?;
+    let group_ids: Vec<String> = known_groups.keys().cloned().collect();
+    let expected = Expected { users: &active, groups: &group_ids };
+    let snapshot = Box::pin(directory.read(expected, context.accounts.now())).await?;
     let compared = blocking::run_patiently(move || {
         let mut counted = LdapTotals {
             directory_users: snapshot.users.len() as u32,

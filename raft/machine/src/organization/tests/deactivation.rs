@@ -133,3 +133,16 @@ fn a_user_cannot_change_a_name_that_a_directory_manages() {
     assert_eq!(shard.refused(rename("Eve")), ErrorCode::Forbidden);
     shard.run(rename("Ann")).unwrap();
 }
+
+#[test]
+fn a_revocation_unlinks_the_identity_that_a_session_added_to_a_directory_account() {
+    let name = NameId([2; 16]);
+    let mut shard = shard_with(Account {
+        directories: vec![Source::Ldap],
+        identities: vec![LinkedIdentity { name, issuer: "thief".into() }],
+        session_links: vec![SessionLink { name, device: device("phone") }],
+        ..Account::default()
+    });
+    shard.run(Suspend { user: user("ann"), device: Some(device("phone")), suspended: true }.into()).unwrap();
+    assert_eq!(account(&shard).identities, []);
+}
