@@ -202,7 +202,7 @@ async fn set_activation(args: &ShowArgs, action: &str) -> Result<(), CliError> {
     let call = Call::new(Method::POST, format!("/admin/users/{}/{action}", person.id));
     let said = args.admin.ask(&call).await?;
     if action == "reactivate" && matches!(args.output, Output::Text) {
-        outln!("{person} is not deactivated");
+        outln!("{person} is not deactivated; a former password must be replaced with `messenger user reset`");
     }
     show(&said, &person, args.output)
 }

@@ -121,7 +121,10 @@ impl Connection {
             settings = settings.set_config(tls_config(path).map_err(|error| DirectoryError::new(Step::Tls, error))?);
         }
         let handshake = Box::pin(LdapConnAsync::from_url_with_settings(settings, &url));
-        let (driver, ldap) = bounded(Step::Tls, limit, handshake).await?;
+        let (driver, ldap) = bounded(Step::Tls, limit, handshake).await.map_err(|error| {
+            let advice = "check ca_certificates, the server's name, and that the port matches ldap:// or ldaps://";
+            DirectoryError::new(Step::Tls, format_args!("{}; {advice}", error.detail))
+        })?;
         let driver = AbortOnDropHandle::new(tokio::spawn(driver.drive()));
         let mut connection = Self { config: Arc::clone(config), ldap, limit, bytes_read: 0, _driver: driver };
         let password = service_password(config).map_err(|error| DirectoryError::new(Step::Bind, error))?;

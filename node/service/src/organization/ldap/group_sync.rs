@@ -202,11 +202,7 @@ async fn extend(run: &Run<'_>, wanted: &Wanted<'_>, current: Option<UserGroup>) 
     match change_members(run, id, &added, true).await {
         // Former members must lose their access even if a new one cannot be added.
         Err(refusal) if !refusal.code.retryable() => {
-            return Ok(Extension {
-                change: Some((CONFLICT, refusal.detail.to_string())),
-                added: 0,
-                removal: Some((id, removed)),
-            });
+            return Ok(Extension { change: Some((CONFLICT, refusal.detail)), added: 0, removal: Some((id, removed)) });
         }
         result => result?,
     }

@@ -107,7 +107,12 @@ async fn synchronize(
     let (departures, users, groups) = (plan.departures.len(), active.len(), known_groups.len());
     // The override applies to a new reading of the directory, which may differ from the one that the admin reviewed.
     let holds_all = exceeds_limit(config, departures, users) && (!order.ignore_limit || departures == users);
-    let held = if holds_all {
+    let held = if holds_all && departures == users {
+        Some(format!(
+            "The run would deactivate all {users} users, so nothing was changed. Check user_base_dn and user_filter. \
+             Only max_deactivation_percent = 100 allows such a run."
+        ))
+    } else if holds_all {
         Some(format!("The run would deactivate {departures} of {users} users, so nothing was changed."))
     } else if !order.ignore_limit && exceeds_limit(config, lost_groups, groups) {
         Some(format!("The run would delete or empty {lost_groups} of {groups} groups, so no group was changed."))

@@ -69,7 +69,7 @@ pub(super) async fn ldap(node: &LocalNode) -> Vec<Finding> {
         Ok(None) => Finding::unused("no LDAP directory is configured"),
         Err(error) => Finding::failed(
             error.to_string(),
-            "Correct [accounts.ldap], and allow outbound connections to the directory's servers.",
+            "Correct [accounts.ldap]. docs/operating/organization/ldap.md lists the causes of a failure at each step.",
         ),
     }]
 }

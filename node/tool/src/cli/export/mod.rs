@@ -47,10 +47,10 @@ pub struct ExportArgs {
     #[arg(long = "thread", value_name = "THREAD_ID")]
     threads: Vec<ThreadId>,
     /// Export only messages sent at or after this RFC 3339 time; a date means its start in UTC
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", value_parser = timestamp)]
     from: Option<String>,
     /// Export only messages sent before this RFC 3339 time; a date means its start in UTC
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", value_parser = timestamp)]
     to: Option<String>,
     /// Note for the manifest, such as a case number
     #[arg(long, value_name = "TEXT")]
@@ -68,6 +68,14 @@ pub struct ExportArgs {
     server: ServerArgs,
     #[command(flatten)]
     data: DataArgs,
+}
+
+fn timestamp(text: &str) -> Result<String, String> {
+    let full = if text.contains('T') { text.to_owned() } else { format!("{text}T00:00:00Z") };
+    match messenger_base::api::time::parse(&full) {
+        Some(_) => Ok(full),
+        None => Err("use a date, such as 2026-07-01, or a time, such as 2026-07-01T09:00:00Z".into()),
+    }
 }
 
 /// Runs the command.
@@ -105,12 +113,11 @@ pub async fn run(args: ExportArgs) -> Result<(), CliError> {
 }
 
 async fn start(rest: &Rest, args: &ExportArgs) -> Result<TaskId, CliError> {
-    let time = |text: &String| if text.contains('T') { text.clone() } else { format!("{text}T00:00:00Z") };
     let body = json!({
         "user_ids": args.users.iter().map(ToString::to_string).collect::<Vec<_>>(),
         "thread_ids": args.threads.iter().map(ToString::to_string).collect::<Vec<_>>(),
-        "from": args.from.as_ref().map(time),
-        "to": args.to.as_ref().map(time),
+        "from": args.from,
+        "to": args.to,
         "reason": args.reason,
     });
     let key = HeaderValue::from_str(&messenger_client::fresh_key());

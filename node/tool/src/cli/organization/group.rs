@@ -45,6 +45,7 @@ const REMOVE_EXAMPLES: &str = "Examples:
 const ATTACH_EXAMPLES: &str = "Examples:
   messenger group attach design 3f1c2a9e-7b4d-4c58-9a16-5e0d8b7c6a42
 
+A channel's id follows #/t/ in its address in the web client.
 The members join within seconds. Repeat the command to retry those whom a limit kept out.";
 const DETACH_EXAMPLES: &str = "Examples:
   messenger group detach design 3f1c2a9e-7b4d-4c58-9a16-5e0d8b7c6a42";

@@ -132,7 +132,9 @@ async fn synchronize(args: &SyncArgs) -> Result<(), CliError> {
     }
     match report.error {
         Some(reason) if report.outcome == "held" => {
-            Err(CliError::Refused(format!("{reason} If this is intended, run the command with --ignore-limit.")))
+            let advice =
+                if args.ignore_limit { "" } else { " If this is intended, run the command with --ignore-limit." };
+            Err(CliError::Refused(format!("{reason}{advice}")))
         }
         Some(error) => Err(CliError::Failed(error)),
         None => Ok(()),

@@ -214,8 +214,10 @@ fn table(rows: &[AccountRow]) -> String {
             (false, true) => "  DEACTIVATED",
             (false, false) => "",
         };
+        let expiry = row.guest_expires_at.map(|at| format!("  until {at}")).unwrap_or_default();
         // Writing to a String cannot fail.
-        let _ = writeln!(text, "{:names$}  {:ids$}  {role:9}  {email}{unsure}{suspended}", name(row), row.user_id);
+        let _ =
+            writeln!(text, "{:names$}  {:ids$}  {role:9}  {email}{unsure}{expiry}{suspended}", name(row), row.user_id);
     }
     text
 }

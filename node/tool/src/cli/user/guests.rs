@@ -8,6 +8,7 @@ use super::people;
 use crate::cli::CliError;
 use crate::cli::operators::AdminArgs;
 use clap::Args;
+use jiff::Timestamp;
 use messenger_base::operator_api::AccountRow;
 use serde_json::json;
 use std::time::Duration;
@@ -26,8 +27,8 @@ pub(crate) const PROMOTE_EXAMPLES: &str = "Examples:
 pub(crate) struct GuestArgs {
     /// Username, email address or user id
     account: String,
-    /// Deactivate the guest after this period: a number with the unit s, m, h or d, such as 30d
-    #[arg(long, value_name = "PERIOD", value_parser = crate::cli::token::ttl)]
+    /// Deactivate the guest after a period, such as 24h or 30d, or at the start of a date in UTC, such as 2031-01-01
+    #[arg(long, value_name = "PERIOD|DATE", value_parser = |text: &str| time_until(text, Timestamp::now()))]
     expires: Option<Duration>,
     #[command(flatten)]
     admin: AdminArgs,
@@ -39,6 +40,17 @@ pub(crate) struct PromoteArgs {
     account: String,
     #[command(flatten)]
     admin: AdminArgs,
+}
+
+/// Parses a period, or a date as the period from `now` until its start.
+fn time_until(text: &str, now: Timestamp) -> Result<Duration, String> {
+    let Ok(start) = format!("{text}T00:00:00Z").parse::<Timestamp>() else {
+        return crate::cli::token::ttl(text).map_err(|_| {
+            format!("{text:?} is neither a period of up to ten years, such as 30d, nor a date, such as 2031-01-01")
+        });
+    };
+    let seconds = u64::try_from(start.as_second() - now.as_second()).ok().filter(|seconds| *seconds > 0);
+    seconds.map(Duration::from_secs).ok_or_else(|| format!("{text} is not in the future"))
 }
 
 pub(crate) async fn make(args: &GuestArgs) -> Result<(), CliError> {
@@ -57,4 +69,17 @@ pub(crate) async fn promote(args: &PromoteArgs) -> Result<(), CliError> {
     let _: AccountRow = args.admin.ask(&post(path_of(&login, "promote"), &json!({}))).await?.read()?;
     outln!("{person} is a member");
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_expiry_is_a_period_or_a_future_date() {
+        let seconds = |text| time_until(text, "2030-12-31T23:00:00Z".parse().unwrap()).map(|period| period.as_secs());
+        assert_eq!((seconds("2031-01-01"), seconds("2h")), (Ok(3_600), Ok(7_200)));
+        assert!(seconds("2030-12-31").unwrap_err().contains("not in the future"));
+        assert!(seconds("01/07/2031").unwrap_err().contains("2031-01-01"));
+    }
 }
