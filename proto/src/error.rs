@@ -86,6 +86,8 @@ crate::wire_code! {
         720 => UserGroupExists = "user_group_exists",
         721 => UserGroupManaged = "user_group_managed",
         722 => UserGroupLimit = "user_group_limit",
+        810 => BotUnavailable = "bot_unavailable",
+        811 => InteractionExpired = "interaction_expired",
     }
 }
 
@@ -125,6 +127,7 @@ impl ErrorCode {
             | Self::Conflict
             | Self::MessageDeleted
             | Self::PollClosed
+            | Self::BotUnavailable
             | Self::TooManyReactions
             | Self::TooManyPins
             | Self::KeyConflict
@@ -146,7 +149,7 @@ impl ErrorCode {
             | Self::MetadataNotRemoved
             | Self::NotSearchable
             | Self::QuotaExceeded => 409,
-            Self::FileMissing => 410,
+            Self::FileMissing | Self::InteractionExpired => 410,
             Self::PreconditionFailed => 412,
             Self::BodyTooLarge | Self::CiphertextTooLarge => 413,
             Self::UnsupportedMediaType => 415,
@@ -204,6 +207,8 @@ impl ErrorCode {
             | Self::ChangeWindowClosed
             | Self::MessageDeleted
             | Self::PollClosed
+            | Self::BotUnavailable
+            | Self::InteractionExpired
             | Self::TooManyReactions
             | Self::TooManyPins
             | Self::PresenceHidden
@@ -257,7 +262,7 @@ impl ErrorCode {
     #[allow(clippy::too_many_lines, reason = "one line per error code")]
     pub fn may_have_had_effects(self) -> bool {
         match self {
-            Self::OutcomeUnknown | Self::Internal => true,
+            Self::OutcomeUnknown | Self::Internal | Self::BotUnavailable => true,
             Self::InvalidRequest
             | Self::InvalidCursor
             | Self::Unauthenticated
@@ -287,6 +292,7 @@ impl ErrorCode {
             | Self::ChangeWindowClosed
             | Self::MessageDeleted
             | Self::PollClosed
+            | Self::InteractionExpired
             | Self::TooManyReactions
             | Self::TooManyPins
             | Self::PrekeysExhausted
@@ -360,6 +366,8 @@ impl ErrorCode {
             Self::ChangeWindowClosed => "The message is too old to be changed",
             Self::MessageDeleted => "The message was deleted",
             Self::PollClosed => "The poll is closed",
+            Self::BotUnavailable => "The bot did not respond",
+            Self::InteractionExpired => "The interaction has expired",
             Self::TooManyReactions => "There are too many reactions",
             Self::PresenceHidden => "Presence is hidden",
             Self::TooManyPins => "There are too many pinned messages",

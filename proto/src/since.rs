@@ -7,6 +7,7 @@
 
 use crate::command::Op;
 use crate::version::Version;
+use crate::webhook::EventType;
 
 macro_rules! define_since {
     ($($tag:literal => $variant:ident($op:ty) -> $reply:ty, $key:ident $(, $weight:expr)?;)*) => {
@@ -83,6 +84,8 @@ impl Op {
             Self::UpdateChannel(op) => op.name_permit.is_some(),
             Self::CopyWebhooks(op) => op.registry.webhooks.iter().any(|webhook| webhook.slack.is_some()),
             Self::UpdateProfile(op) => op.status.is_some(),
+            Self::CreateWebhook(op) if op.webhook.events.contains(&EventType::InteractionCreated) => true,
+            Self::ChangeWebhook(op) if op.events.contains(&EventType::InteractionCreated) => true,
             Self::CreateAccount(op) => op.profile.is_bot,
             Self::BeginProfile(op) => op.profile.is_bot,
             Self::CreateApiKey(op) => op.key.scopes.contains(&crate::api_key::KeyScope::Scim),

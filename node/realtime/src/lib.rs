@@ -10,6 +10,7 @@
 
 pub mod ack;
 pub mod encode;
+mod endpoint;
 pub mod ephemeral;
 pub mod event;
 pub mod hub;
@@ -22,6 +23,7 @@ mod signals;
 mod socket;
 mod ticks;
 
+pub use self::endpoint::Endpoint;
 pub use self::ephemeral::routing::Streams;
 pub use self::registry::NodeCaller;
 pub use self::signals::PRESENCE_LEASE;

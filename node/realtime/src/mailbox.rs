@@ -53,6 +53,8 @@ pub enum Mail {
     ReplyThread(bytes::Bytes),
     /// One of the user's collections changed.
     Changed(messenger_proto::changed::Collection),
+    /// A frame that is addressed to this connection: its members.
+    Direct(bytes::Bytes),
 }
 
 impl Mail {
@@ -65,7 +67,7 @@ impl Mail {
             Self::Device(_) => size_of::<DeviceEvent>(),
             Self::Low(_) => size_of::<PrekeysLow>(),
             Self::Suspension(_) => size_of::<SuspensionEvent>(),
-            Self::ReplyThread(frame) => size_of::<Self>() + frame.len(),
+            Self::ReplyThread(frame) | Self::Direct(frame) => size_of::<Self>() + frame.len(),
             Self::Changed(_) => size_of::<Self>(),
             Self::Member(_) => size_of::<MemberDevices>(),
             // Sessions share it.
@@ -235,7 +237,13 @@ impl Mailbox {
                 inner.losses.index = true;
             }
             // It is news for those who listen, and kept nowhere.
-            Mail::Member(_) | Mail::Profile(_) | Mail::ReplyThread(_) | Mail::Asset(_) | Mail::Changed(_) if !fits => {}
+            Mail::Member(_)
+            | Mail::Profile(_)
+            | Mail::ReplyThread(_)
+            | Mail::Asset(_)
+            | Mail::Changed(_)
+            | Mail::Direct(_)
+                if !fits => {}
             _ => {
                 inner.bytes += weight;
                 inner.mail.push_back(mail);

@@ -17,8 +17,8 @@ use messenger_proto::meta::{ClusterState, NodeState};
 use messenger_proto::node_settings::NodeSettings;
 use messenger_proto::node_stats::NodeStats;
 use messenger_proto::rpc::{
-    ForgetDevice, ForgetUser, NodeCall, NoticeCall, RateBalances, RateUsage, RegisterConnection, RowsAnswer, RowsQuery,
-    SessionCall, SessionOutcome,
+    ForgetDevice, ForgetUser, NodeCall, NoticeCall, PushFrame, RateBalances, RateUsage, RegisterConnection, RowsAnswer,
+    RowsQuery, SessionCall, SessionOutcome,
 };
 use messenger_realtime::{NodeCaller, Realtime};
 use messenger_service::access::rates::Rates;
@@ -113,6 +113,10 @@ impl Sessions for NodeSessions {
         if let Some(realtime) = self.realtime.load_full() {
             realtime.notices(call);
         }
+    }
+
+    fn push_frame(&self, push: &PushFrame) -> bool {
+        self.realtime.load_full().is_some_and(|realtime| realtime.push_frame(push))
     }
 
     fn forget_device(&self, device: ForgetDevice) {

@@ -4,10 +4,12 @@
 //! Must not know: sockets, retries, or how a call is carried out.
 //! Invariants: every call carries the time it may still take; a receiver never works on one that has run out.
 
+mod connections;
 mod gossip;
 mod leases;
 mod notices;
 
+pub use self::connections::{CallEndpoint, Handover, LocateUser, PushFrame};
 pub use self::gossip::{GossipExchange, LedShard, NodeReport, ReportVersion};
 pub use self::leases::{LeaseOutcome, LeaseUpdate};
 pub use self::notices::{KnownPresence, NoticeCall, Notices, NumberedNotice, ReplayNotices};
@@ -109,6 +111,8 @@ crate::wire_enum! {
         2 => Unregister(RegisterConnection),
         /// Changes the connections under a node's lease. Since version 9.
         3 => Lease(LeaseUpdate),
+        /// Requests a user's connections. Since version 9.
+        810 => Locate(LocateUser),
     }
 }
 
@@ -137,6 +141,8 @@ crate::wire_struct! {
         1 => replaced: bool,
         /// Set if a [`SessionCall::Lease`] was applied.
         2 => lease: Option<LeaseOutcome>,
+        /// The newest connections of the user of a [`SessionCall::Locate`].
+        810 => connections: Vec<RegisterConnection>,
     }
 }
 
@@ -179,6 +185,10 @@ crate::wire_enum! {
         /// Reports the caller's usage of rate limits. Since version 8. The response is empty, or [`RateBalances`] if every key
         /// has a [`KeyUsage::copy`].
         245 => RateUsage(RateUsage),
+        /// Queues a frame for some of the node's connections. The response is a [`Handover`]. Since version 9.
+        810 => PushFrame(PushFrame),
+        /// Sends a request to one of the node's endpoints. The response is a [`Handover`]. Since version 9.
+        811 => CallEndpoint(CallEndpoint),
     }
 }
 

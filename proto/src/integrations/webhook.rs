@@ -78,6 +78,8 @@ crate::wire_code! {
         37 => MemberUnbanned = "member.unbanned",
         /// A user requested to join with an invite link.
         38 => MemberRequested = "member.requested",
+        /// A user clicked a button or submitted a form of the webhook's owner. It is sent once, and never queued. Since version 9.
+        810 => InteractionCreated = "interaction.created",
     }
 }
 

@@ -5,6 +5,7 @@
 //! Must not know: how calls travel.
 //! Invariants: bytes that are no call get an error and nothing else happens; what is passed on is passed on once.
 
+use super::endpoints::Endpoints;
 use super::gossip::Gossip;
 use super::subscribers::Subscribers;
 use super::transport::over_link;
@@ -18,9 +19,9 @@ use messenger_proto::ids::{NodeId, ShardId, Term};
 use messenger_proto::node_settings::NodeSettings;
 use messenger_proto::node_stats::NodeStats;
 use messenger_proto::rpc::{
-    ForgetDevice, ForgetUser, InterestChange, NodeCall, NodeStatus, NoticeCall, RateBalances, RateUsage, Redirect,
-    RegisterConnection, Relay, RowsAnswer, RowsQuery, SessionCall, SessionOutcome, ShardCall, ShardOutcome,
-    ShardRequest, StreamItem,
+    ForgetDevice, ForgetUser, Handover, InterestChange, NodeCall, NodeStatus, NoticeCall, PushFrame, RateBalances,
+    RateUsage, Redirect, RegisterConnection, Relay, RowsAnswer, RowsQuery, SessionCall, SessionOutcome, ShardCall,
+    ShardOutcome, ShardRequest, StreamItem,
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::split::Extent;
@@ -53,6 +54,8 @@ pub trait Sessions: Send + Sync + 'static {
     fn hear(&self, items: EphemeralItems);
     /// Handles notices that are delivered by interest.
     fn notices(&self, call: NoticeCall);
+    /// Queues a frame for connections of this node. Returns whether any accepted it.
+    fn push_frame(&self, push: &PushFrame) -> bool;
     /// What is known of a device is out of date.
     fn forget_device(&self, device: ForgetDevice);
     /// What is known of a user's devices is out of date.
@@ -84,6 +87,7 @@ pub struct NodeHandler {
     queries: Handle,
     gossip: Gossip,
     subscribers: Subscribers,
+    endpoints: Endpoints,
 }
 
 impl NodeHandler {
@@ -92,7 +96,7 @@ impl NodeHandler {
     #[must_use]
     pub fn new(host: Host, links: Links, sessions: Arc<dyn Sessions>, readiness: Readiness, queries: Handle) -> Self {
         let (gossip, subscribers) = (Gossip::new(host.node()), Subscribers::default());
-        Self { host, links, sessions, readiness, queries, gossip, subscribers }
+        Self { host, links, sessions, readiness, queries, gossip, subscribers, endpoints: Endpoints::default() }
     }
 
     /// The node's view of the other nodes.
@@ -105,6 +109,12 @@ impl NodeHandler {
     #[must_use]
     pub fn subscribers(&self) -> &Subscribers {
         &self.subscribers
+    }
+
+    /// The node's endpoints.
+    #[must_use]
+    pub fn endpoints(&self) -> &Endpoints {
+        &self.endpoints
     }
 
     /// The node's groups.
@@ -166,6 +176,10 @@ impl NodeHandler {
                 self.sessions.notices(call);
                 Bytes::new()
             }
+            NodeCall::PushFrame(push) => {
+                Handover { accepted: self.sessions.push_frame(&push), reply: None }.to_wire().into()
+            }
+            NodeCall::CallEndpoint(call) => self.endpoints.call(call).await.to_wire().into(),
             NodeCall::Gossip(request) => self.gossip.respond(request).to_wire().into(),
             NodeCall::ForgetDevice(device) => {
                 self.sessions.forget_device(device);
@@ -236,6 +250,7 @@ fn is_within(call: &ShardCall, extent: &Extent) -> bool {
         ShardCall::Session(SessionCall::Lease(update)) => {
             return update.opened.iter().chain(&update.closed).all(|it| extent.contains(Slot::of_user(&it.user)));
         }
+        ShardCall::Session(SessionCall::Locate(locate)) => std::slice::from_ref(&locate.user),
         ShardCall::Presence(PresenceCall::Ask(ask)) => &ask.users,
         ShardCall::Presence(PresenceCall::Shown(shown)) => &shown.users,
         ShardCall::Command(_) | ShardCall::Query(_) | ShardCall::Run(_) => &[],

@@ -5,6 +5,7 @@
 //! Must not know: HTTP, sockets, what commands mean.
 
 pub mod cross;
+pub mod endpoints;
 pub mod gossip;
 pub mod handler;
 pub mod meta;

@@ -121,6 +121,22 @@ impl NodeTransport {
             self.links.call(node, Lane::Calls, Method::Node, META_GROUP, call.to_wire().into(), deadline).await;
         answer.map_err(|error| CallError::Lost(error.to_string()))
     }
+
+    /// [`Self::tell`] with the caller's deadline.
+    ///
+    /// # Errors
+    /// [`CallError::NotSent`] only if the node certainly did not execute the call.
+    pub async fn request(&self, node: NodeId, call: NodeCall, deadline: Instant) -> Result<Bytes, CallError> {
+        if node == self.node {
+            return Ok(self.handler.node_call(call).await);
+        }
+        let response =
+            self.links.call(node, Lane::Calls, Method::Node, META_GROUP, call.to_wire().into(), deadline).await;
+        response.map_err(|error| match error {
+            LinkError::Lost(why) => CallError::Lost(why),
+            other => CallError::NotSent(other.to_string()),
+        })
+    }
 }
 
 /// Has a node that this one is linked with carry out a call to a shard.

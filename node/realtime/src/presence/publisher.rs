@@ -19,6 +19,7 @@ use messenger_base::metric_names as names;
 use messenger_base::rpc::gossip::Gossip;
 use messenger_proto::ephemeral::{Ephemeral, Presence, PresenceAnswer, PresenceCall, PresenceChange};
 use messenger_proto::ids::{DeviceId, NodeId, ShardId, Term, UserId};
+use messenger_proto::limits::CONNECTED_DEVICES_MAX;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::query::BlocksAnswer;
 use messenger_proto::rpc::{RegisterConnection, SessionCall, SessionOutcome};
@@ -85,7 +86,10 @@ impl PresencePublisher {
                 if stirs {
                     self.shared.stirred.notify_one();
                 }
-                (SessionOutcome { replaced: verdict.replaced, lease: None }, Vec::from_iter(verdict.displaced))
+                (
+                    SessionOutcome { replaced: verdict.replaced, ..SessionOutcome::default() },
+                    Vec::from_iter(verdict.displaced),
+                )
             }
             SessionCall::Unregister(session) => {
                 lock(&self.shared.table).unregister((shard, term), session, now);
@@ -99,7 +103,13 @@ impl PresencePublisher {
                     self.shared.stirred.notify_one();
                 }
                 let (lease, displaced) = applied.unzip();
-                (SessionOutcome { replaced: false, lease }, displaced.unwrap_or_default())
+                (SessionOutcome { lease, ..SessionOutcome::default() }, displaced.unwrap_or_default())
+            }
+            SessionCall::Locate(locate) => {
+                let mut connections = lock(&self.shared.table).connections_of(shard, &locate.user, now.0);
+                connections.sort_by_key(|connection| std::cmp::Reverse(connection.opened_at));
+                connections.truncate(CONNECTED_DEVICES_MAX);
+                (SessionOutcome { connections, ..SessionOutcome::default() }, Vec::new())
             }
         }
     }

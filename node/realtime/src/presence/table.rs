@@ -187,6 +187,12 @@ impl PresenceTable {
         known.any(|person| person.connections.alive(now).any(|connection| connection.device == *device))
     }
 
+    /// The live connections of a user.
+    pub(super) fn connections_of(&self, shard: ShardId, user: &UserId, now: Instant) -> Vec<RegisterConnection> {
+        let person = self.shards.get(&shard).and_then(|shard| shard.people.get(user));
+        person.map(|person| person.connections.alive(now).cloned().collect()).unwrap_or_default()
+    }
+
     /// Whether a user has a connection that is not away.
     pub(crate) fn is_active(&self, user: &UserId, now: Instant) -> bool {
         let mut known = self.shards.values().filter_map(|shard| shard.people.get(user));

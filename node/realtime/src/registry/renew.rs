@@ -105,6 +105,12 @@ impl Registrations {
         self.shared.attached().remove(&connection);
     }
 
+    /// The mailbox of a registered connection.
+    #[must_use]
+    pub fn mailbox(&self, connection: ConnectionId) -> Option<Arc<Mailbox>> {
+        self.shared.lock().mailbox(connection)
+    }
+
     /// The mailboxes of the open connections.
     #[must_use]
     pub fn mailboxes(&self) -> Vec<Arc<Mailbox>> {

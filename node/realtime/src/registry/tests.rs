@@ -40,7 +40,7 @@ impl Leader {
     fn apply(&mut self, shard: ShardId, update: &LeaseUpdate) -> SessionOutcome {
         self.registered.extend(update.opened.clone());
         let applied = self.table.update_lease((shard, Term(self.term)), update, rand::random(), |_| None, now());
-        SessionOutcome { replaced: false, lease: applied.map(|(outcome, _)| outcome) }
+        SessionOutcome { lease: applied.map(|(outcome, _)| outcome), ..SessionOutcome::default() }
     }
 
     fn respond(&mut self, request: ShardRequest) -> Option<SessionOutcome> {

@@ -336,6 +336,7 @@ impl Connection {
                     | Mail::Profile(_)
                     | Mail::ReplyThread(_)
                     | Mail::Changed(_)
+                    | Mail::Direct(_)
                     | Mail::Asset(_)),
                 ) => {
                     if let Some(frame) = self.told.frame(&mail, &self.identity) {

@@ -74,7 +74,7 @@ impl Told {
                 let news = is_told && self.profiles.are_new(&event.user, event.version);
                 news.then(|| encode::user(event, &me.user))
             }
-            Mail::ReplyThread(frame) => Some(frame.clone()),
+            Mail::ReplyThread(frame) | Mail::Direct(frame) => Some(frame.clone()),
             Mail::Changed(what) => Some(encode::changed(*what)),
             Mail::Asset(kept) => Some(encode::asset(kept)),
             Mail::Event(_) | Mail::Late(_) | Mail::Read(_) | Mail::Index(_) | Mail::Suspension(_) => None,

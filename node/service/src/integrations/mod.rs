@@ -7,6 +7,7 @@ pub mod api_keys;
 pub mod bot_commands;
 pub mod grants;
 pub mod incoming_webhooks;
+pub mod interactions;
 pub(crate) mod screening;
 pub mod send_hook;
 pub mod tasks;

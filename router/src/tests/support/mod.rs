@@ -165,7 +165,9 @@ impl World {
             }
             // Tells the shard that answered, by its number of threads.
             ShardCall::Query(_) => ShardOutcome::Answer(shard_answer(request.shard)),
-            ShardCall::Session(_) => ShardOutcome::Session(SessionOutcome { replaced: true, lease: None }),
+            ShardCall::Session(_) => {
+                ShardOutcome::Session(SessionOutcome { replaced: true, ..SessionOutcome::default() })
+            }
             ShardCall::Presence(_) => {
                 ShardOutcome::Presence(PresenceAnswer { term: Term(7), leader: NodeId(1), people: Vec::new() })
             }

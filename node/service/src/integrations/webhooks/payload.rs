@@ -134,7 +134,7 @@ impl<'a> Data<'a> {
                 data.user = Some(Resource(known.map(|(user, profile)| ProfileView::of(user, profile, true))));
             }
             E::ReportCreated => data.report = Some(Resource(parcel.report.clone().map(ReportRow::of))),
-            E::ReceiptDelivered | E::ReceiptRead | E::Test => {}
+            E::ReceiptDelivered | E::ReceiptRead | E::InteractionCreated | E::Test => {}
         }
         data
     }

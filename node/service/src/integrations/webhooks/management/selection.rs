@@ -8,7 +8,7 @@ use super::invalid;
 use messenger_proto::error::Refusal;
 use messenger_proto::webhook::EventType;
 
-/// The wildcard that selects everything except receipts.
+/// The wildcard that selects everything except receipts and interactions.
 const EVERYTHING: &str = "*";
 const WILDCARDS: [&str; 8] =
     [EVERYTHING, "message.*", "reaction.*", "thread.*", "member.*", "receipt.*", "user.*", "report.*"];
@@ -43,7 +43,7 @@ impl EventSelector {
     fn selects(self, kind: EventType, all_threads: bool) -> bool {
         if self.0 == EVERYTHING {
             let is_receipt = matches!(kind, EventType::ReceiptDelivered | EventType::ReceiptRead);
-            return !is_receipt && (all_threads || !kind.is_cluster_wide());
+            return !is_receipt && kind != EventType::InteractionCreated && (all_threads || !kind.is_cluster_wide());
         }
         self.0.strip_suffix('*').map_or(self.0 == kind.as_str(), |prefix| kind.as_str().starts_with(prefix))
     }
@@ -74,6 +74,12 @@ mod tests {
         let everything = expanded(&["*"], true).unwrap();
         assert!(everything.contains(&"report.created") && !everything.iter().any(|name| name.starts_with("receipt")));
         assert_eq!(expanded(&["receipt.read", "receipt.*"], false).unwrap(), ["receipt.delivered", "receipt.read"]);
+    }
+
+    #[test]
+    fn interactions_are_selected_only_by_name() {
+        assert!(!expanded(&["*"], true).unwrap().contains(&"interaction.created"));
+        assert_eq!(expanded(&["interaction.created"], false).unwrap(), ["interaction.created"]);
     }
 
     #[test]
