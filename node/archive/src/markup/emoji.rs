@@ -26,6 +26,28 @@ static NAMES: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| {
     names.chain([("simple_smile", "🙂"), ("thumbsup_all", "👍")]).collect()
 });
 
+/// The first name of each emoji, by its characters without variation selectors.
+static NAMES_BY_EMOJI: LazyLock<BTreeMap<String, &str>> = LazyLock::new(|| {
+    let lines = include_str!("emoji.txt").lines().filter(|line| !line.starts_with("//"));
+    let rows = lines.filter_map(|line| line.split(' ').next().zip(line.split(' ').nth(1)));
+    rows.map(|(emoji, name)| (emoji.replace('\u{fe0f}', ""), name)).collect()
+});
+
+/// The standard emoji that has this name in Slack, such as `+1::skin-tone-3`.
+#[must_use]
+pub fn emoji_named(name: &str) -> Option<&'static str> {
+    find(name, Format::Slack)
+}
+
+/// Slack's name of a standard emoji, with its first skin tone.
+#[must_use]
+pub fn emoji_name(emoji: &str) -> Option<String> {
+    let tone_of = |c: char| ('2'..='6').find(|number| modifier(*number) == Some(c));
+    let plain: String = emoji.chars().filter(|c| *c != '\u{fe0f}' && tone_of(*c).is_none()).collect();
+    let name = NAMES_BY_EMOJI.get(&plain)?;
+    Some(emoji.chars().find_map(tone_of).map_or_else(|| (*name).to_owned(), |tone| format!("{name}{SLACK_TONE}{tone}")))
+}
+
 /// The Unicode modifier for Slack's number of a skin tone.
 fn modifier(number: char) -> Option<char> {
     char::from_u32(0x1f3fb + number.to_digit(7)?.checked_sub(2)?)

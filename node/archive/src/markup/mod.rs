@@ -18,6 +18,7 @@ mod markdown;
 mod mrkdwn;
 
 pub(crate) use cards::{Parts, had_text, tree};
+pub use emoji::{emoji_name, emoji_named};
 
 use crate::model::{Format, Mention, Mentioned, UserIndex};
 use crate::skipped::Reason;

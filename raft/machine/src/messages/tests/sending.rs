@@ -207,18 +207,21 @@ fn time_never_goes_back_and_ids_grow_within_a_millisecond() {
 fn a_used_up_millisecond_moves_the_clock_on() {
     use crate::engine::rows;
     use crate::engine::rows::shard::ShardKey;
-    let mut shard = Shard::with_group(&["ann", "bob"]);
-    shard.send(GROUP, "ann", 0);
-    let mut row = rows::get(&shard.tables, &ShardKey).unwrap().unwrap();
-    row.counter = MessageId::COUNTER_MAX - 1;
-    let tables = shard.tables.clone();
-    let mut overlay = Overlay::new(&tables);
-    rows::put(&mut overlay, &ShardKey, &row);
-    shard.tables.absorb(overlay.into_writes());
-    let ids: Vec<_> = (1..4).map(|number| shard.send(GROUP, "ann", number).id).collect();
-    let times: Vec<_> = ids.iter().map(|id| id.created_at().0 - shard.now).collect();
-    assert_eq!(times, [0, 1, 1]);
-    assert!(ids.is_sorted());
+    use messenger_proto::version::Version;
+    for (version, most) in [(Version::EIGHT, MessageId::COUNTER_MAX), (Version::NINE, MessageId::SENT_COUNTER_MAX)] {
+        let mut shard = Shard::with_group(&["ann", "bob"]);
+        shard.send(GROUP, "ann", 0);
+        let mut row = rows::get(&shard.tables, &ShardKey).unwrap().unwrap();
+        (row.counter, row.version, shard.version) = (most - 1, version, version);
+        let tables = shard.tables.clone();
+        let mut overlay = Overlay::new(&tables);
+        rows::put(&mut overlay, &ShardKey, &row);
+        shard.tables.absorb(overlay.into_writes());
+        let ids: Vec<_> = (1..4).map(|number| shard.send(GROUP, "ann", number).id).collect();
+        let times: Vec<_> = ids.iter().map(|id| id.created_at().0 - shard.now).collect();
+        assert_eq!(times, [0, 1, 1]);
+        assert!(ids.is_sorted());
+    }
 }
 
 #[test]
