@@ -4,3 +4,6 @@
 //! Must not know: where shards are, or who may see what; the service layer decides that.
 
 #![forbid(unsafe_code)]
+
+mod error;
+mod ids;

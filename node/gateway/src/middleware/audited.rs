@@ -102,6 +102,11 @@ impl Gathered {
         let _ = self.0.code.set(code);
     }
 
+    /// Sets the thread of a request that names it in its body.
+    pub(crate) fn in_thread(&self, thread: ThreadId) {
+        let _ = self.0.thread.set(thread);
+    }
+
     /// The handler writes its own records, so the request is not recorded.
     pub(crate) fn discard(&self) {
         self.0.discarded.store(true, Ordering::Relaxed);

@@ -55,6 +55,8 @@ pub(crate) enum List {
     UnreadMessages,
     /// The people directory.
     PeopleDirectory,
+    /// Not a list: the ticket of a signed upload URL.
+    UploadTicket,
     /// The users who are banned from a thread.
     Bans(ThreadId),
     /// The votes in a poll.
@@ -107,6 +109,7 @@ impl CursorSeal {
             List::PeopleDirectory => mac.update(b"directory"),
             List::Votes(poll) => mac.update(&[&b"votes"[..], &poll.0.to_be_bytes()[..]].concat()),
             List::UserGroups(list) => mac.update(&[&b"user groups"[..], &list.to_be_bytes()[..]].concat()),
+            List::UploadTicket => mac.update(b"ticket of an upload"),
             List::LegalHolds => mac.update(b"holds"),
             List::Later(list) => mac.update(&[b"later", list.as_str().as_bytes()].concat()),
             List::Preserved(thread) => mac.update(&[&b"preserved"[..], &thread.0[..]].concat()),

@@ -30,6 +30,7 @@ pub(crate) mod search;
 pub(crate) mod threads;
 pub(crate) mod users;
 
+pub use integrations::slack_api;
 pub use integrations::webhooks;
 pub use organization::guest_access;
 

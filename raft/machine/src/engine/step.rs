@@ -153,7 +153,8 @@ impl<'a, T: Tables> Step<'a, T> {
     /// Makes the next message id; its time may be a millisecond ahead of `now` when a millisecond's ids are used up.
     pub(crate) fn next_message_id(&mut self, slot: Slot, command: CommandId) -> Result<MessageId, Stop> {
         self.touch();
-        let most = if self.shard.version >= Version::NINE { MessageId::SENT_COUNTER_MAX } else { MessageId::COUNTER_MAX };
+        let most =
+            if self.shard.version >= Version::NINE { MessageId::SENT_COUNTER_MAX } else { MessageId::COUNTER_MAX };
         if self.shard.counter < most {
             self.shard.counter += 1;
         } else if self.shard.last.0 < MessageId::MS_MAX {

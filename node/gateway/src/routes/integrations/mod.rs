@@ -7,5 +7,6 @@ pub(crate) mod api_keys;
 pub(crate) mod bot_commands;
 pub(crate) mod incoming_webhooks;
 pub(crate) mod oauth;
+pub mod slack_api;
 pub(crate) mod tasks;
 pub mod webhooks;

@@ -15,10 +15,11 @@ use axum::response::Response;
 use axum::routing::on;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::UserView;
+use messenger_base::auth::Identity;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::wire::Wire;
 use messenger_service::access::rates::Class;
-use messenger_service::users::profiles::{self, NamePlace};
+use messenger_service::users::profiles::{self, NamePlace, SeenUser};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -51,12 +52,23 @@ async fn list(State(state): State<GatewayState>, Caller(viewer): Caller, uri: Ur
     let limit = params.page_size();
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
     params.finish()?;
+    let (found, next) = page(&state, &viewer, cursor, limit).await?;
+    let users: Vec<_> = found.iter().map(view).collect();
+    let size = 256 + users.iter().map(UserView::size_hint).sum::<usize>();
+    let next_cursor = NextCursor(next);
+    json(&state, StatusCode::OK, &Page { users, next_cursor }, size)
+}
+
+/// Returns a page of the directory, and the cursor of the next one.
+pub(crate) async fn page(
+    state: &GatewayState,
+    viewer: &Identity,
+    cursor: Option<String>,
+    limit: u32,
+) -> Result<(Vec<SeenUser>, Option<String>), ApiError> {
     let seal = CursorSeal::new(&state.secret()?, &viewer.user, List::PeopleDirectory);
     let place = |cursor: String| NamePlace::from_wire(&seal.open(&cursor)?).map_err(|_| invalid_cursor());
     let after = cursor.map(place).transpose()?;
-    let (found, next) = profiles::directory(state.actor(&viewer), after, limit, state.now()).await?;
-    let users: Vec<_> = found.iter().map(view).collect();
-    let size = 256 + users.iter().map(UserView::size_hint).sum::<usize>();
-    let next_cursor = NextCursor(next.map(|place| seal.seal(&place.to_wire())));
-    json(&state, StatusCode::OK, &Page { users, next_cursor }, size)
+    let (found, next) = profiles::directory(state.actor(viewer), after, limit, state.now()).await?;
+    Ok((found, next.map(|place| seal.seal(&place.to_wire()))))
 }

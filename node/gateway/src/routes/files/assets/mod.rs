@@ -6,6 +6,7 @@
 
 mod about;
 pub(crate) mod download;
+pub(crate) mod presigned;
 pub(crate) mod resumable;
 
 use crate::GatewayState;
@@ -93,7 +94,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
 
 /// Whether a request's body is a file, which has a bound of its own.
 pub(crate) fn is_upload(method: &Method, path: &str) -> bool {
-    (*method == Method::POST && path == PATH)
+    (*method == Method::POST && matches!(path, PATH | presigned::UPLOAD_PATH))
         || (matches!(*method, Method::POST | Method::PATCH) && resumable::has(path))
 }
 
