@@ -23,10 +23,11 @@ use crate::files::Files;
 use crate::frames::EditFrame;
 use crate::marks::root_of;
 use crate::model::Message;
-use crate::readable::{CONTENT_MAX, Extras, FullMessage, Readable, TextDraft};
+use crate::readable::{CONTENT_MAX, Extras, Readable, TextDraft};
 use crate::rest::Rest;
 use crate::store::{StoreError, Table, Tx};
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId};
+use serde_json::Value;
 
 /// By thread and message: the [`Extras`] of readable messages that have any, and the roots of deleted replies.
 const EXTRAS: Table = Table::new("extras");
@@ -48,7 +49,7 @@ pub(crate) fn readable_record(message: &Message, readable: &Readable) -> Record 
     record_of(message, text.map_or_else(|| Read::of(RecordKind::Deleted, ""), |text| Read::of(RecordKind::Plain, text)))
 }
 
-/// Erases the mentions and the metadata of a message that is being deleted. It stays in its reply thread.
+/// Erases the mentions, the metadata and the card of a message that is being deleted. It stays in its reply thread.
 pub(super) fn erase_extras(tx: &mut Tx<'_>, record: &Record) -> Result<(), StoreError> {
     let key = message_key(record.thread, record.id);
     let root_id = match tx.get::<Extras>(EXTRAS, &key)? {
@@ -124,20 +125,21 @@ impl KeyStore {
             let known = tx.get::<Record>(HISTORY, &key)?.filter(|known| known.kind != RecordKind::Absent);
             let record = readable_record(message, readable);
             let is_new = known.is_none();
+            let extras: Extras = tx.get(EXTRAS, &key)?.unwrap_or_default();
             match known {
                 Some(known) if is_gone(&known) => {
                     return Ok(Some(Received { record: known, is_new, news: Vec::new() }));
                 }
                 Some(known) if is_gone(&record) => return self.put_gone(tx, known, RecordKind::Deleted).map(Some),
                 // History is read while frames arrive, so either can be the older one.
-                Some(known) if known.edited_at > record.edited_at => {
+                Some(known) if known.edited_at > record.edited_at || readable.extras.precedes(&extras) => {
                     return Ok(Some(Received { record: known, is_new, news: Vec::new() }));
                 }
                 None if !is_gone(&record) => keep_beside(tx, &key, message.reply_to_msg_id, readable.files.clone())?,
                 Some(_) | None => {}
             }
             tx.put(HISTORY, &key, &record)?;
-            if readable.extras != Extras::default() {
+            if readable.extras != Extras::default() || !extras.card.is_empty() {
                 tx.put(EXTRAS, &key, &readable.extras)?;
             }
             tx.delete(MISSING, &key)?;
@@ -156,13 +158,26 @@ impl KeyStore {
             let (Some(known), Some(text)) = (tx.get::<Record>(HISTORY, &key)?, &readable.content) else {
                 return Ok(None);
             };
+            let (before, new): (Extras, _) = (tx.get(EXTRAS, &key)?.unwrap_or_default(), &readable.extras);
+            // A checkpoint or the end of a stream arrives as an `edit` frame, but is not an edit.
+            let is_streamed = !new.stream_state.is_empty();
+            let edited_at = if is_streamed { String::new() } else { frame.edited_at.clone() };
             if !is_readable(tx, frame.thread_id)?
                 || known.kind != RecordKind::Plain
-                || known.edited_at > frame.edited_at
+                || known.edited_at > edited_at
+                || new.precedes(&before)
             {
                 return Ok(None);
             }
-            let record = Record { text: text.clone(), edited_at: frame.edited_at.clone(), ..known };
+            let mut after = Extras { card: new.card.clone(), ..before.clone() };
+            if is_streamed {
+                after.stream_state.clone_from(&new.stream_state);
+                after.stream_offset = new.stream_offset;
+            }
+            if after != before {
+                tx.put(EXTRAS, &key, &after)?;
+            }
+            let record = Record { text: text.clone(), edited_at, ..known };
             tx.put(HISTORY, &key, &record)?;
             Ok(Some(Received { record, is_new: false, news: Vec::new() }))
         })
@@ -216,31 +231,39 @@ impl<C: Caller> E2e<C> {
         let Some(OutgoingRow { thread, text, key, reply_to, files, .. }) = row else { return Ok(None) };
         self.key_store.require_readable(thread)?;
         let draft = TextDraft { key, files, reply_to_msg_id: reply_to, ..TextDraft::new(number, text) };
-        let (message, extras): (Message, _) = match self.caller.call(draft.call(thread)?).await {
-            Ok(answer) => (from_json(&answer)?, Extras::of(&from_json(&answer)?)),
-            Err(error) => match error.problem().and_then(|problem| problem.existing.clone()) {
-                Some(existing) if self.is_earlier_attempt(&existing, &draft.content).await? => {
-                    (*existing, Extras::default())
-                }
-                _ => return Err(error.into()),
-            },
+        let (message, stored): (Message, Value) = match self.caller.call(draft.call(thread)?).await {
+            Ok(answer) => (from_json(&answer)?, from_json(&answer)?),
+            Err(error) => {
+                let Some(existing) = error.problem().and_then(|problem| problem.existing.clone()) else {
+                    return Err(error.into());
+                };
+                let Some(stored) = self.earlier_attempt(&existing, &draft.content).await? else {
+                    return Err(error.into());
+                };
+                (*existing, stored)
+            }
         };
         // If an earlier attempt was committed and has been edited since, the queued text is outdated.
         if message.edited_at.is_none() {
-            self.key_store
-                .receive_readable(&message, &Readable { content: Some(draft.content), files: draft.files, extras })?;
+            let extras = Extras::of(&stored);
+            let derived = stored["content"].as_str().filter(|_| extras.has_card_or_stream());
+            let content = Some(derived.map_or(draft.content, str::to_owned));
+            self.key_store.receive_readable(&message, &Readable { content, files: draft.files, extras })?;
         }
         // After a crash before this write, the message is sent again with the same key and number, and is stored once.
         self.key_store.give_up_readable(number)?;
         Ok(Some(message))
     }
 
-    /// Whether the message that already has a queued text's number is that text. It is another one if the store was restored from
-    /// an older copy. A message that was edited or deleted since cannot be compared, and is assumed to be the same.
-    async fn is_earlier_attempt(&self, existing: &Message, text: &str) -> Result<bool, ClientError> {
+    /// Returns the message that already has a queued text's number, if it is that text. It is another one if the store was restored
+    /// from an older copy. A message that was edited or deleted since, or whose text the server derived, cannot be compared, and is
+    /// assumed to be the same.
+    async fn earlier_attempt(&self, existing: &Message, text: &str) -> Result<Option<Value>, ClientError> {
         let call = Call::new(http::Method::GET, format!("/v1/messages/{}", existing.id));
-        let stored: FullMessage = from_json(&self.caller.call(call).await?)?;
-        Ok(existing.edited_at.is_some() || stored.content().is_none_or(|content| content == text))
+        let stored: Value = from_json(&self.caller.call(call).await?)?;
+        let is_derived = text.is_empty() && Extras::of(&stored).has_card_or_stream();
+        let is_same = stored["content"].as_str().is_none_or(|content| content == text);
+        Ok((existing.edited_at.is_some() || is_derived || is_same).then_some(stored))
     }
 }
 

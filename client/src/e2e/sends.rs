@@ -39,6 +39,9 @@ messenger_proto::wire_struct! {
         5 => is_forwarded: bool,
         /// A JSON object, or empty.
         6 => metadata: String,
+        /// A JSON object, or empty.
+        7 => card: String,
+        8 => is_streaming: bool,
     }
 }
 

@@ -1,22 +1,67 @@
-//! Slash commands, and requests to any other route.
+//! Slash commands, cards, interactions, and requests to any other route.
 //!
-//! Owns: deciding whether a message invokes one of this user's commands, and validating a raw request.
+//! Owns: deciding whether a message invokes one of this user's commands, queueing interactions, and validating a raw request.
 //! Must not know: what a command does.
 //! Invariants: a raw request goes only to the cluster, and all of its attempts carry the same idempotency key.
 
-use super::{Command, Error, Message, MessageKind, Messenger, Result};
+use super::{Command, Error, ErrorKind, Message, MessageKind, Messenger, Result};
+use crate::EditFrame;
 use crate::call::{Call, IDEMPOTENCY_KEY, from_json, key_value};
 use crate::integrations::{SlashCommand, ThreadCommand};
+use crate::readable::{Encryption, FullMessage};
 use http::Method;
 use http::uri::PathAndQuery;
-use messenger_proto::ids::ThreadId;
+use messenger_proto::ids::{MessageId, ThreadId};
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Value, json};
+use std::time::Duration;
+use tokio::sync::{Mutex, mpsc};
+use tokio::time::Instant;
 
 /// The start of the device id of an API key.
 const KEY_DEVICE: &str = "key-";
 /// The start of the device id of an incoming webhook.
 const HOOK_DEVICE: &str = "hook-";
+/// The number of interactions that can wait to be read. Further ones are dropped.
+const INTERACTIONS_MAX: usize = 64;
+/// After this time, the server has reported to the user that the bot did not respond.
+const INTERACTION_DEADLINE: Duration = Duration::from_secs(3);
+
+/// The unread interactions. They bypass the event queue, where they would expire behind a message that is slow to handle.
+pub(super) struct Interactions {
+    sender: mpsc::Sender<(Instant, Value)>,
+    receiver: Mutex<mpsc::Receiver<(Instant, Value)>>,
+}
+
+impl Interactions {
+    pub(super) fn new() -> Self {
+        let (sender, receiver) = mpsc::channel(INTERACTIONS_MAX);
+        Self { sender, receiver: Mutex::new(receiver) }
+    }
+
+    /// Queues a frame if it is an interaction.
+    pub(super) fn offer(&self, frame: &Value) {
+        if frame["t"] == "interaction" {
+            // The server reports a dropped interaction to its user as failed.
+            let _ = self.sender.try_send((Instant::now(), frame.clone()));
+        }
+    }
+
+    async fn next(&self) -> Option<Value> {
+        let mut receiver = self.receiver.lock().await;
+        loop {
+            let (received_at, frame) = receiver.recv().await?;
+            if received_at.elapsed() < INTERACTION_DEADLINE {
+                return Some(frame);
+            }
+        }
+    }
+}
+
+/// The server validates the rest.
+pub(super) fn check_card(card: &Value) -> Result<()> {
+    if card.is_object() { Ok(()) } else { Err(Error::invalid("a card must be a JSON object")) }
+}
 
 /// Validates a raw request.
 pub(super) fn call(method: &str, path: &str, body: Option<&Value>) -> Result<Call> {
@@ -89,6 +134,73 @@ impl Messenger {
         Ok(offered.iter().any(|other| other.command.name == name && other.bot_id != message.sender_id))
     }
 
+    /// Checks that plain text may be sent to a thread. Call it before you send text with [`request`](Self::request).
+    ///
+    /// # Errors
+    /// `encryption_mismatch` if this device has seen the thread as encrypted; `readable_not_allowed`; or the kind of a thread that
+    /// this device has never seen cannot be fetched.
+    pub async fn require_readable(&self, thread: ThreadId) -> Result<()> {
+        self.ensure_open()?;
+        if self.kind_of(thread).await? == Encryption::Server {
+            return Ok(());
+        }
+        let detail = "cards, interactions and streamed messages require a server-readable thread";
+        Err(Error::new(ErrorKind::Encryption, "encryption_mismatch", detail))
+    }
+
+    /// Replaces the text and the card of one of the user's messages. The server derives an empty text from the card.
+    ///
+    /// # Errors
+    /// Those of [`require_readable`](Self::require_readable) and [`edit`](Self::edit).
+    pub async fn edit_card(
+        &self,
+        thread: ThreadId,
+        id: MessageId,
+        text: &str,
+        card: &Value,
+        reason: Option<&str>,
+    ) -> Result<()> {
+        check_card(card)?;
+        self.require_readable(thread).await?;
+        // The request names only the message, so plain text could otherwise be sent for one of an encrypted thread.
+        if self.stored_message(thread, id)?.is_none() {
+            self.message(thread, id).await?.ok_or_else(super::messages::not_in_thread)?;
+        }
+        let mut body = json!({"content": text, "card": card});
+        if let Some(reason) = reason {
+            body["edit_reason"] = reason.into();
+        }
+        let edited: FullMessage = self.request_as("PATCH", &format!("/v1/messages/{id}"), Some(&body)).await?;
+        let (Some(edited_at), Some(mut readable)) = (edited.message.edited_at, edited.readable) else { return Ok(()) };
+        // With a stream state, the store would treat the edit as a checkpoint.
+        readable.extras.stream_state.clear();
+        let frame = EditFrame { thread_id: thread, id, ciphertext: None, edited_at };
+        self.with_store(move |key_store| Ok(key_store.edited_readable(&frame, &readable).map(drop)?)).await
+    }
+
+    /// Waits for a click on one of this user's cards, or for the submission or cancellation of a form, and returns the `interaction`
+    /// frame. Respond within 3 seconds, with a [`request`](Self::request) to `/v1/interactions/responses`. Any task can call this,
+    /// whether or not another reads events. It skips interactions that have expired, and those of threads that are not readable.
+    ///
+    /// # Errors
+    /// `readable_not_allowed`; the client was closed or has ended.
+    pub async fn next_interaction(&self) -> Result<Value> {
+        self.require_readable_allowed()?;
+        self.while_running(async {
+            while let Some(frame) = self.inner.interactions.next().await {
+                let Some(thread) = frame["thread_id"].as_str().and_then(|id| id.parse::<ThreadId>().ok()) else {
+                    continue;
+                };
+                // The server could forge a click in an encrypted thread, and read the bot's response.
+                if self.require_readable(thread).await.is_ok() {
+                    return Ok(frame);
+                }
+            }
+            Err(Error::closed())
+        })
+        .await
+    }
+
     /// Sends a request to any JSON route of the API, with the client's token and retries, and returns the response, or `null` if it
     /// is empty. Nothing is encrypted or checked against what this device knows of a thread, so do not send messages this way.
     ///
@@ -115,13 +227,23 @@ impl Messenger {
 mod tests {
     use super::*;
 
+    #[tokio::test]
+    async fn only_interactions_that_can_still_be_answered_are_returned() {
+        let interactions = Interactions::new();
+        let expired = Instant::now().checked_sub(INTERACTION_DEADLINE).unwrap();
+        interactions.sender.try_send((expired, json!({"t": "interaction", "id": "old"}))).unwrap();
+        interactions.offer(&json!({"t": "chunk", "id": "other"}));
+        interactions.offer(&json!({"t": "interaction", "id": "new"}));
+        assert_eq!(interactions.next().await.unwrap()["id"], "new");
+    }
+
     #[test]
     fn a_raw_request_must_name_a_path_of_the_cluster() {
         for path in ["", "v1/users", "http://other.example/", "//other.example/", "/a b", "/a\r\nx: y", "/a#b", "/é"] {
             assert_eq!(call("GET", path, None).unwrap_err().code(), "invalid_argument", "{path:?}");
         }
         assert_eq!(call("CONNECT", "/v1/users", None).unwrap_err().code(), "invalid_argument");
-        let post = call("post", "/v1/reports?x=%20", Some(&serde_json::json!({"a": 1}))).unwrap();
+        let post = call("post", "/v1/reports?x=%20", Some(&json!({"a": 1}))).unwrap();
         assert_eq!((post.target.as_str(), &post.body[..]), ("/v1/reports?x=%20", &br#"{"a":1}"#[..]));
         assert_eq!(post.headers[0].0, IDEMPOTENCY_KEY);
     }

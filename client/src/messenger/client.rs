@@ -5,6 +5,7 @@
 //! Invariants: nothing uses the network before `connect` or a call that needs it. Once the client has ended or is closed, no task
 //! runs, and closing or dropping it releases the store's directory.
 
+use super::bots::Interactions;
 use super::event_queue::EventQueue;
 use super::members::ShownMembers;
 use super::outbox::Outbox;
@@ -45,6 +46,7 @@ pub(super) struct Inner {
     pub(super) key_store: Arc<KeyStore>,
     pub(super) e2e: E2eClient,
     pub(super) events: Arc<EventQueue>,
+    pub(super) interactions: Interactions,
     pub(super) members: Arc<ShownMembers>,
     pub(super) outbox: Outbox,
     pub(super) outbox_turn: Arc<tokio::sync::Mutex<()>>,
@@ -114,6 +116,7 @@ impl Inner {
             key_store,
             events,
             members,
+            interactions: Interactions::new(),
             outbox_turn: Arc::default(),
             erasing: Mutex::default(),
             upkeep: Upkeep::default(),

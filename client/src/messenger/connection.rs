@@ -150,6 +150,7 @@ impl Inner {
                 if let Some((thread, count)) = deletions::counted_in(&json) {
                     self.unless_stopped(self.sync_deletions(thread, count)).await?;
                 }
+                self.interactions.offer(&json);
                 self.events.emit(Event::Other(*json));
             }
         }

@@ -64,7 +64,7 @@ pub enum Event {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Change {
-    /// Its sender edited it on another device.
+    /// Its sender edited it on another device, or its stream reached a checkpoint or ended.
     Edited,
     /// It was deleted or has expired.
     Deleted,

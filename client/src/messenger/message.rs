@@ -53,6 +53,10 @@ pub struct Message {
     pub forwarded: bool,
     /// The sending application's data. It is empty in an encrypted thread.
     pub metadata: Map<String, Value>,
+    /// Its card, in the JSON of the API. `text` is then the fallback.
+    pub card: Option<Value>,
+    /// The state of a streamed message: `open`, `finished`, `stopped` or `timed_out`. While it is `open`, `text` is incomplete.
+    pub stream_state: Option<String>,
     /// Its attachments.
     pub files: Vec<MessageFile>,
     /// Its reactions.
@@ -130,6 +134,8 @@ impl Message {
             mention_all: extras.mention_all,
             forwarded: extras.forwarded,
             metadata: Map::new(),
+            card: None,
+            stream_state: None,
             files,
             reactions: record.reactions.clone(),
             is_own: record.sender == *me,
@@ -138,9 +144,11 @@ impl Message {
         }
     }
 
-    pub(crate) fn with_extras(self, Extras { root_id, mentions, mention_all, forwarded, metadata }: Extras) -> Self {
+    pub(crate) fn with_extras(self, extras: Extras) -> Self {
+        let Extras { root_id, mentions, mention_all, forwarded, metadata, card, stream_state, .. } = extras;
+        let (card, stream_state) = (serde_json::from_str(&card).ok(), Some(stream_state).filter(|it| !it.is_empty()));
         let metadata = serde_json::from_str(&metadata).unwrap_or_default();
-        Self { root_id, mentions, mention_all, forwarded, metadata, ..self }
+        Self { root_id, mentions, mention_all, forwarded, metadata, card, stream_state, ..self }
     }
 
     /// The message as it is stored. The text of an unreadable one is the reason.
@@ -179,6 +187,10 @@ pub struct SendOptions {
     pub key: Option<String>,
     /// The application's data: up to 32 keys and 4,096 bytes. Readable threads only.
     pub metadata: Map<String, Value>,
+    /// A card, in the JSON of the API. The text is its fallback, which the server derives if it is empty. Readable threads only.
+    pub card: Option<Value>,
+    /// Starts a streamed message. Append to it and finish it with [`request`](super::Messenger::request). Readable threads only.
+    pub streaming: bool,
     pub(super) is_forwarded: bool,
 }
 

@@ -55,7 +55,7 @@ fn with_stored_texts(
 }
 
 impl Messenger {
-    /// Replaces the text of one of the user's messages. The server can read `reason`, even in an encrypted thread.
+    /// Replaces the text of one of the user's messages, and removes its card. The server can read `reason`, even in an encrypted thread.
     ///
     /// # Errors
     /// `not_found` if the thread is encrypted and this device lacks the message; the server's rejection, for example because the
@@ -152,6 +152,6 @@ impl Messenger {
     }
 }
 
-fn not_in_thread() -> Error {
+pub(super) fn not_in_thread() -> Error {
     Error::new(ErrorKind::NotFound, "not_found", "this device knows no such message in the thread")
 }

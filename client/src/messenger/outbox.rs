@@ -162,6 +162,12 @@ impl WithFields {
         if let Ok(metadata) = serde_json::from_str(&send.details.metadata) {
             fields.insert("metadata".into(), metadata);
         }
+        if let Ok(card) = serde_json::from_str(&send.details.card) {
+            fields.insert("card".into(), card);
+        }
+        if send.details.is_streaming {
+            fields.insert("streaming".into(), true.into());
+        }
         Self { transport, number: send.number, fields }
     }
 }

@@ -96,7 +96,14 @@ impl Inner {
         if is_missing(&record) && before.as_ref().is_none_or(|before| before.kind != record.kind) {
             self.cannot_read(&record);
         }
-        let has_changed = |before: &Message| (before.kind, &before.record().text) != (record.kind, &record.text);
+        let now =
+            if before.is_some() && record.kind == MessageKind::Plain { Some(self.load(record.clone())?) } else { None };
+        let has_changed = |before: &Message| {
+            (before.kind, &before.record().text) != (record.kind, &record.text)
+                || now
+                    .as_ref()
+                    .is_some_and(|now| (&now.card, &now.stream_state) != (&before.card, &before.stream_state))
+        };
         let is_ignored = record.kind == MessageKind::Plain
             && !self.options.allow_unencrypted
             && !self.key_store.is_readable(record.thread)?;

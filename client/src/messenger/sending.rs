@@ -4,6 +4,7 @@
 //! Must not know: how or when it is sent.
 //! Invariants: a message is stored before its call returns, and cancelling the call never leaves a stored message unsent.
 
+use super::bots::check_card;
 use super::{Error, ErrorKind, Event, Inner, Message, Messenger, QueuedMessage, Result, SendOptions, marks};
 use crate::e2e::{NewSend, SendRow};
 use crate::files::Files;
@@ -22,10 +23,15 @@ const KEY_MAX: usize = 256;
 /// A client that only encrypts waits this long for the kind of an unknown thread, and then assumes that it is encrypted.
 const KIND_WAIT: Duration = Duration::from_secs(2);
 
+fn needs_readable(options: &SendOptions) -> bool {
+    options.card.is_some() || options.streaming
+}
+
 fn check(text: &str, options: &SendOptions) -> Result<()> {
-    if text.is_empty() && options.files.is_empty() {
+    if text.is_empty() && options.files.is_empty() && !needs_readable(options) {
         return Err(Error::invalid("a message needs a text or a file"));
     }
+    options.card.as_ref().map_or(Ok(()), check_card)?;
     if options.reply_to.is_some() && options.root_id.is_some() {
         return Err(Error::invalid("reply_to and root_id cannot be combined"));
     }
@@ -85,7 +91,11 @@ impl Messenger {
     pub async fn queue(&self, thread: ThreadId, text: &str, options: SendOptions) -> Result<ClientSeq> {
         self.ensure_running()?;
         check(text, &options)?;
-        let SendOptions { reply_to, root_id, parse_mentions, files, key, metadata, is_forwarded } = options;
+        if needs_readable(&options) {
+            self.require_readable(thread).await?;
+        }
+        let SendOptions { reply_to, root_id, parse_mentions, files, key, metadata, card, streaming, is_forwarded } =
+            options;
         let files = Files::new(files)?;
         if let Some(number) = self.queued_with(thread, key.clone()).await? {
             self.send_waiting(thread);
@@ -99,6 +109,8 @@ impl Messenger {
                 parses_mentions: parse_mentions,
                 is_forwarded,
                 metadata,
+                card: card.map(|card| card.to_string()).unwrap_or_default(),
+                is_streaming: streaming,
                 ..SendRow::default()
             };
             (text.to_owned(), reply_to, details)

@@ -61,7 +61,7 @@ pub struct Readable {
 }
 
 messenger_proto::wire_struct! {
-    /// The reply thread of a message, the users that it mentions, whether it was forwarded, and its metadata.
+    /// The reply thread of a message, the users that it mentions, whether it was forwarded, its metadata, card and stream.
     #[derive(Default)]
     pub(crate) struct Extras {
         1 => root_id: Option<MessageId>,
@@ -70,19 +70,41 @@ messenger_proto::wire_struct! {
         4 => forwarded: bool,
         /// A JSON object, or empty.
         5 => metadata: String,
+        /// A JSON object, or empty.
+        6 => card: String,
+        /// The state of a streamed message; empty for others.
+        7 => stream_state: String,
+        8 => stream_offset: u64,
     }
 }
 
 impl Extras {
     pub(crate) fn of(message: &Value) -> Self {
         let mentions = message["mentions"].as_array().into_iter().flatten();
+        let object =
+            |name: &str| message.get(name).filter(|it| it.is_object()).map(Value::to_string).unwrap_or_default();
         Self {
             root_id: message["root_id"].as_str().and_then(|id| id.parse().ok()),
             mentions: mentions.filter_map(|user| UserId::new(user.as_str()?).ok()).collect(),
             mention_all: message["mention_all"] == true,
             forwarded: message["forwarded"] == true,
-            metadata: message.get("metadata").filter(|it| it.is_object()).map(Value::to_string).unwrap_or_default(),
+            metadata: object("metadata"),
+            card: object("card"),
+            stream_state: message["stream"]["state"].as_str().unwrap_or_default().to_owned(),
+            stream_offset: message["stream"]["offset"].as_u64().unwrap_or_default(),
         }
+    }
+
+    /// Whether this is an earlier state of a streamed message than `known`. Checkpoints have no edit time to compare.
+    pub(crate) fn precedes(&self, known: &Self) -> bool {
+        self.stream_state == "open"
+            && !known.stream_state.is_empty()
+            && (known.stream_state != "open" || known.stream_offset > self.stream_offset)
+    }
+
+    /// Whether the server, and not only the send, determines the text.
+    pub(crate) fn has_card_or_stream(&self) -> bool {
+        !self.card.is_empty() || !self.stream_state.is_empty()
     }
 }
 

@@ -31,6 +31,9 @@ impl Conversation {
             Event::State(state) => self.state_changed(state).await,
             Event::Message(message) | Event::Unreadable(message) => self.message(&message).await?,
             Event::Recovered(messages) => self.recovered(&messages),
+            // A line for each checkpoint would repeat the text several times.
+            Event::Changed { message, change: Change::Edited, .. }
+                if message.stream_state.as_deref() == Some("open") => {}
             Event::Changed { before, message, change } => self.changed(before.record(), message.record(), &change),
             Event::Removed { id, .. } => {
                 if let Some(backlog) = &mut self.backlog {

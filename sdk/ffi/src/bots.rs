@@ -1,4 +1,4 @@
-//! Slash commands, and requests to routes that have no dedicated call.
+//! Slash commands, cards, interactions, and requests to routes that have no dedicated call.
 //!
 //! Owns: their exported records and calls.
 //! Must not know: what a command or a route does.
@@ -64,6 +64,10 @@ impl From<integrations::ThreadCommand> for ThreadCommand {
     }
 }
 
+pub(crate) fn parse_card(json: &str) -> Result<serde_json::Value> {
+    serde_json::from_str(json).map_err(|error| SdkError::invalid(format!("the card is not JSON: {error}")))
+}
+
 #[uniffi::export]
 impl Client {
     /// Replaces the commands that this bot offers.
@@ -87,6 +91,33 @@ impl Client {
             Ok(messenger.command(&message).await?.map(Command::from))
         })
         .await
+    }
+
+    /// Fails unless plain text may be sent to a thread.
+    pub async fn require_readable(&self, thread: String) -> Result<()> {
+        let thread = parse(&thread)?;
+        self.call(move |messenger| async move { Ok(messenger.require_readable(thread).await?) }).await
+    }
+
+    /// Replaces the text and the card of one of the user's messages.
+    pub async fn edit_card(
+        &self,
+        thread: String,
+        id: String,
+        text: String,
+        card_json: String,
+        reason: Option<String>,
+    ) -> Result<()> {
+        let (thread, id, card) = (parse(&thread)?, parse(&id)?, parse_card(&card_json)?);
+        self.call(move |messenger| async move {
+            Ok(messenger.edit_card(thread, id, &text, &card, reason.as_deref()).await?)
+        })
+        .await
+    }
+
+    /// Waits for an `interaction` frame, independently of events, and returns its JSON.
+    pub async fn next_interaction(&self) -> Result<String> {
+        self.call(|messenger| async move { Ok(messenger.next_interaction().await?.to_string()) }).await
     }
 
     /// Sends an authenticated request and retries it under one idempotency key. Returns JSON, which is `null` for an empty response.

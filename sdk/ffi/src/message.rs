@@ -61,6 +61,12 @@ pub struct Message {
     pub was_unreadable: bool,
     /// Set if the text has the form of a slash command.
     pub command: Option<Command>,
+    /// Its card, as a JSON object. `text` is then the fallback.
+    #[uniffi(default = None)]
+    pub card_json: Option<String>,
+    /// The state of a streamed message: `open`, `finished`, `stopped` or `timed_out`. While it is `open`, `text` is incomplete.
+    #[uniffi(default = None)]
+    pub stream_state: Option<String>,
 }
 
 impl From<rust::Message> for Message {
@@ -97,6 +103,8 @@ impl From<rust::Message> for Message {
             is_own: message.is_own,
             was_unreadable: message.was_unreadable,
             command,
+            card_json: message.card.map(|card| card.to_string()),
+            stream_state: message.stream_state,
         }
     }
 }

@@ -3,6 +3,7 @@
 //! Owns: the exported calls and records of the outbox.
 //! Must not know: how messages are stored, ordered or retried.
 
+use crate::bots::parse_card;
 use crate::client::Client;
 use crate::convert::{convert_all, optional_id, parse, parse_optional, signed, unsigned};
 use crate::error::{Result, SdkError};
@@ -31,6 +32,12 @@ pub struct SendOptions {
     /// The application's data, as a JSON object of up to 32 keys and 4,096 bytes. Readable threads only.
     #[uniffi(default = None)]
     pub metadata_json: Option<String>,
+    /// A card, as a JSON object. The text is its fallback, and may be empty. Readable threads only.
+    #[uniffi(default = None)]
+    pub card_json: Option<String>,
+    /// Starts a streamed message. Readable threads only.
+    #[uniffi(default = false)]
+    pub streaming: bool,
 }
 
 impl SendOptions {
@@ -43,6 +50,8 @@ impl SendOptions {
         options.key = self.key;
         options.metadata = serde_json::from_str(self.metadata_json.as_deref().unwrap_or("{}"))
             .map_err(|_| SdkError::invalid("metadata must be a JSON object"))?;
+        options.card = self.card_json.as_deref().map(parse_card).transpose()?;
+        options.streaming = self.streaming;
         Ok(options)
     }
 }

@@ -164,3 +164,47 @@ fn text_that_is_labelled_as_a_control_message_is_not_shown() {
         assert!(matches!(world.receive(1, &sent), Arrival::Control(_)));
     }
 }
+
+fn streamed(content: &str, state: &str) -> Readable {
+    Readable::of(&serde_json::json!({"content": content, "stream": {"state": state, "offset": content.len()}})).unwrap()
+}
+
+#[test]
+fn a_stream_only_advances_and_is_not_marked_as_edited() {
+    let mut world = world();
+    let message = bare(&mut world, THREAD);
+    let store = &world.key_stores[0];
+    store.pin_encryption(THREAD, Server).unwrap();
+    store.receive_readable(&message, &streamed("", "open")).unwrap();
+    let checkpoint = store.edited_readable(&edit(&message, "2"), &streamed("one two", "open")).unwrap().unwrap();
+    assert_eq!(checkpoint.record.edited_at, "");
+    store.receive_readable(&message, &streamed("one", "open")).unwrap();
+    assert_eq!(texts(store), ["one two"]);
+    // A gap is filled with the message, which has no edit time.
+    store.receive_readable(&message, &streamed("1", "finished")).unwrap();
+    assert_eq!(store.edited_readable(&edit(&message, "3"), &streamed("one two three", "open")).unwrap(), None);
+    assert_eq!(texts(store), ["1"]);
+    store.edited_readable(&edit(&message, "4"), &text("edited")).unwrap().unwrap();
+    assert_eq!(store.extras(THREAD, message.id).unwrap().stream_state, "finished");
+}
+
+#[test]
+fn a_card_is_replaced_by_an_edit_and_erased_by_a_deletion() {
+    let mut world = world();
+    let message = bare(&mut world, THREAD);
+    let store = &world.key_stores[0];
+    let card = || store.extras(THREAD, message.id).unwrap().card;
+    let with_card = Readable::of(&serde_json::json!({"content": "fallback", "card": {"blocks": []}})).unwrap();
+    store.pin_encryption(THREAD, Server).unwrap();
+    store.receive_readable(&message, &with_card).unwrap();
+    assert_eq!(card(), r#"{"blocks":[]}"#);
+    store.receive_readable(&Message { edited_at: Some("1".into()), ..message.clone() }, &text("plain")).unwrap();
+    assert_eq!(card(), "");
+    store.edited_readable(&edit(&message, "2"), &with_card).unwrap();
+    assert_eq!(card(), r#"{"blocks":[]}"#);
+    store.edited_readable(&edit(&message, "3"), &text("plain")).unwrap();
+    assert_eq!(card(), "");
+    store.edited_readable(&edit(&message, "4"), &with_card).unwrap();
+    store.deleted(&deletion(&message)).unwrap();
+    assert_eq!(card(), "");
+}
