@@ -3,6 +3,7 @@ export { Api, freshKey } from "./api.js";
 export type { Answer, ApiOptions, Call, CallOptions, Method, Options, PathOf, RawAnswer } from "./api.js";
 export { MessengerError } from "./errors.js";
 export type { ClientErrorCode, DeviceMismatch, ErrorDetails } from "./errors.js";
+export type * from "./messages/cards.js";
 export { textOf } from "./messages/cleartext.js";
 export { Conversation } from "./conversation.js";
 export type { EditOptions, HistoryOptions, SendOptions } from "./conversation.js";

@@ -5,6 +5,7 @@
  * can be acknowledged after {@link Encryption.take}, and cannot be lost after {@link Encryption.queue}.
  */
 import type { LinkPreview, Poll } from "../generated/schema.js";
+import type { Card, CardPictureCopy, StreamStatus } from "../messages/cards.js";
 
 /** An HTTP request that the encryption layer needs to send. */
 export interface ClusterCall {
@@ -128,6 +129,12 @@ export interface KeptMessage extends MessageExtras {
   readonly poll?: Poll;
   /** The previews that the server fetched for links in `text`. Readable threads only. */
   readonly linkPreviews?: readonly LinkPreview[];
+  /** Structured content to display in place of `text`. Readable threads only. */
+  readonly card?: Card;
+  /** The server's copies of the pictures that `card` names by URL. */
+  readonly cardPictures?: readonly CardPictureCopy[];
+  /** Set for a streamed reply. While it is open, `text` is its last checkpoint. */
+  readonly stream?: StreamStatus;
   /** Whether decryption is deferred: the message arrived in a replay and is decrypted when the `caught_up` frame is processed. */
   readonly waits: boolean;
 }

@@ -284,8 +284,9 @@ export class ClearText {
 
 export const isGone = ({ kind }: KeptMessage): boolean => kind === "deleted" || kind === "expired";
 
-/** Whether `message` has a later edit than the one at `editedAt`. */
-export function hasLaterEdit(message: KeptMessage, editedAt: string | undefined): boolean {
+/** Whether `message` has a later edit than the one at `editedAt`, or is further in its stream than `stream`. */
+export function isNewer(message: KeptMessage, { editedAt, stream }: Pick<KeptMessage, "editedAt" | "stream">): boolean {
+  if (message.stream && stream?.state === "open") return message.stream.state !== "open" || message.stream.offset > stream.offset;
   return message.editedAt !== undefined && (editedAt === undefined || Date.parse(editedAt) < Date.parse(message.editedAt));
 }
 
@@ -293,14 +294,18 @@ export function hasLaterEdit(message: KeptMessage, editedAt: string | undefined)
 export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
   if (isGone(message)) return message;
   switch (frame.t) {
-    case "edit":
-      return hasLaterEdit(message, frame.edited_at) ? message : { ...message, ...read(frame), editedAt: frame.edited_at };
+    case "edit": {
+      const { card, stream } = frame;
+      // The checkpoints and the end of a stream do not count as edits.
+      const version = stream ? { stream } : { editedAt: frame.edited_at };
+      return isNewer(message, version) ? message : { ...without(message, ["card"]), ...read(frame), ...version, ...(card && { card }) };
+    }
     case "del":
-      return { ...withoutContent(message), kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };
+      return { ...without(message, CONTENT), kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };
     case "poll":
       return message.poll ? { ...message, poll: { ...message.poll, ...frame.poll } } : message;
     case "link_previews":
-      return { ...message, linkPreviews: frame.link_previews };
+      return { ...message, linkPreviews: frame.link_previews, ...(frame.card_pictures && { cardPictures: frame.card_pictures }) };
     case "reaction": {
       const others = message.reactions.filter(({ emoji, by }) => emoji !== frame.emoji || by !== frame.by);
       if (frame.op !== "added") return { ...message, reactions: others };
@@ -309,14 +314,16 @@ export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
   }
 }
 
-function withoutContent(message: KeptMessage): KeptMessage {
-  const erased = ["mentions", "groupMentions", "mentionAll", "forwarded", "metadata", "poll", "linkPreviews"];
+/** The members that a deletion erases. */
+const CONTENT = ["mentions", "groupMentions", "mentionAll", "forwarded", "metadata", "poll", "linkPreviews", "card", "cardPictures", "stream"];
+
+function without(message: KeptMessage, erased: readonly string[]): KeptMessage {
   return Object.fromEntries(Object.entries(message).filter(([name]) => !erased.includes(name))) as unknown as KeptMessage;
 }
 
-function extrasOf({ root_id, reply_number, replies, mentions, group_mentions, mention_all, forwarded, metadata, poll, link_previews }: Message): Partial<KeptMessage> {
+function extrasOf({ root_id, reply_number, replies, mentions, group_mentions, mention_all, forwarded, metadata, poll, link_previews, card, card_pictures, stream }: Message): Partial<KeptMessage> {
   const summary = replies && { count: replies.count, lastReplyId: replies.last_reply_id, lastReplyAt: replies.last_reply_at };
-  const extras = { rootId: root_id, replyNumber: reply_number, replies: summary, mentions, groupMentions: group_mentions, mentionAll: mention_all, forwarded, metadata, poll, linkPreviews: link_previews };
+  const extras = { rootId: root_id, replyNumber: reply_number, replies: summary, mentions, groupMentions: group_mentions, mentionAll: mention_all, forwarded, metadata, poll, linkPreviews: link_previews, card, cardPictures: card_pictures, stream };
   return Object.fromEntries(Object.entries(extras).filter(([, value]) => value !== undefined));
 }
 

@@ -277,8 +277,8 @@ export class Live {
   }
 }
 
-function versionOf({ edited_at, deleted, reactions }: MsgFrame): string {
-  return deleted ? "deleted" : `${edited_at ?? ""} ${reactions.map(({ emoji, by }) => emoji + by.join()).join()}`;
+function versionOf({ edited_at, deleted, reactions, stream }: MsgFrame): string {
+  return deleted ? "deleted" : `${edited_at ?? ""} ${stream?.state ?? ""} ${String(stream?.offset)} ${reactions.map(({ emoji, by }) => emoji + by.join()).join()}`;
 }
 
 /** Waits for something for so many milliseconds at most. */

@@ -5,7 +5,7 @@
 // Invariant: an outdated response never undoes an edit or a deletion.
 
 import type { KeptMessage } from "../../encryption/types.js";
-import { apply, hasLaterEdit, isGone, type ChangeFrame, type ClearText, type PlainCache, type Queued } from "../../messages/cleartext.js";
+import { apply, isGone, isNewer, type ChangeFrame, type ClearText, type PlainCache, type Queued } from "../../messages/cleartext.js";
 import { rowsIn, type RowChange, type Tables } from "../../storage/tables.js";
 import { Turns } from "../files/turns.js";
 import { END } from "../messages/holes.js";
@@ -44,11 +44,11 @@ export class ReadableCache implements PlainCache {
         const before = known[index];
         if (!before)
           return this.#early.filter(({ id, thread_id }) => id === message.id && thread_id === message.threadId).reduce(apply, message);
-        if (isGone(before) || (!isGone(message) && hasLaterEdit(before, message.editedAt))) return before;
+        if (isGone(before) || (!isGone(message) && isNewer(before, message))) return before;
         // Reactions, votes and previews may have arrived on the stream since the server wrote the response.
-        const { reactions, poll, linkPreviews } = before;
+        const { reactions, poll, linkPreviews, cardPictures } = before;
         return isResponse && !isGone(message)
-          ? { ...message, reactions, ...(poll && { poll }), ...(linkPreviews && { linkPreviews }) }
+          ? { ...message, reactions, ...(poll && { poll }), ...(linkPreviews && { linkPreviews }), ...(cardPictures && { cardPictures }) }
           : message;
       });
       await this.tables.write(stored.map(rowOf), true);
