@@ -7,6 +7,7 @@
 
 #![allow(missing_docs, reason = "doc comments here are API descriptions, and most members are described by their type")]
 
+use super::card::{CardPicturesView, CardView};
 use super::error::{AnyProblem, ConflictProblem};
 use super::schema::{always, text_or};
 use super::time::Rfc3339;
@@ -176,6 +177,10 @@ frame! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "KindView")]
         envelope_type: Option<KindView<'a>>,
+        /// The new card. If it is absent, the message no longer has one.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "CardView")]
+        card: Option<CardView<'a>>,
         edited_at: Rfc3339,
     }
 }
@@ -230,13 +235,17 @@ frame! {
 }
 
 frame! {
-    /// The link previews of a message changed. The list replaces the previous one. A replay contains only the latest of
-    /// these frames for each message.
+    /// The link previews of a message, or the pictures of its card, changed. The lists replace the previous ones. A replay
+    /// contains only the latest of these frames for each message.
     "link_previews" => LinkPreviewsFrame<'a> {
         id: MessageId,
         #[serde(flatten)]
         head: Head,
         link_previews: super::view::LinkPreviewsView<'a>,
+        /// The server's copies of the pictures that the card references by URL. Absent if there are none.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "CardPicturesView")]
+        card_pictures: Option<CardPicturesView<'a>>,
     }
 }
 

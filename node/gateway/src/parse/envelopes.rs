@@ -11,6 +11,7 @@ use super::values::{Bounded, List, decode};
 use crate::routes::operation::{Parameter, parameter};
 use axum::http::Uri;
 use bytes::Bytes;
+use messenger_base::api::card::Card;
 use messenger_base::api::error::FieldError;
 use messenger_base::api::schema::{described_as, unless_alone, unless_given};
 use messenger_base::api::view::{Ciphertext, KindView};
@@ -35,6 +36,7 @@ pub const ALLOW_MISMATCH: &str = "allow_mismatch";
 const SINGLE: OneOf = OneOf { names: &["envelopes", "ciphertext"], usual: "ciphertext" };
 const DEVICE_LIST_VERSION: &str = "device_list_version";
 const CONTENT: &str = "content";
+const CARD: &str = "card";
 /// The members that only an encrypted message has.
 const ENCRYPTED: &[&str] = &["ciphertext", "envelopes", DEVICE_LIST_VERSION];
 
@@ -46,14 +48,15 @@ pub(crate) const FORMS: Forms = Forms(SINGLE);
 
 impl Forms {
     pub(crate) fn rule(self) -> impl FnMut(&mut Schema) {
-        unless_alone(CONTENT, ENCRYPTED, unless_given(DEVICE_LIST_VERSION, "ciphertext", self.0.rule()))
+        let encrypted = unless_given(DEVICE_LIST_VERSION, "ciphertext", self.0.rule());
+        unless_alone(CONTENT, ENCRYPTED, unless_alone(CARD, ENCRYPTED, encrypted))
     }
 
     /// Reports a forbidden combination, and returns the number of forms that are given.
     pub(crate) fn check(&self, object: &mut Object<'_>) -> usize {
-        if object.has(CONTENT) {
+        if let Some(readable) = [CONTENT, CARD].into_iter().find(|name| object.has(name)) {
             if let Some(other) = ENCRYPTED.iter().find(|other| object.has(other)) {
-                object.complain(CONTENT, format!("must not be given together with {other}"));
+                object.complain(readable, format!("must not be given together with {other}"));
             }
             return 1;
         }
@@ -116,6 +119,8 @@ request! {
         device_list_version: Option<DeviceListVersion>,
         /// The text, in a server-readable thread. Up to 65,536 bytes of UTF-8.
         content: Option<MessageText>,
+        /// The new card, in a server-readable thread. If it is omitted, the message no longer has one.
+        card: Option<Card>,
         /// Shown in the edit history. The server can read it, even in an encrypted thread.
         edit_reason: Option<EditReason>,
     }
@@ -142,7 +147,7 @@ impl FromJson for EditReason {
 impl MessageChange {
     /// The new content and the edit reason; `None` unless the content is in exactly one form.
     pub(crate) fn into_parts(self) -> Option<(Content, Option<String>)> {
-        let content = Content::of(self.content, self.ciphertext, self.envelopes, self.device_list_version)?;
+        let content = Content::of((self.content, self.card), self.ciphertext, self.envelopes, self.device_list_version)?;
         Some((content, self.edit_reason.map(|EditReason(reason)| reason)))
     }
 }
@@ -177,6 +182,8 @@ pub(crate) struct EnvelopeList(#[schemars(with = "List<NewEnvelope, 0, ENVELOPES
 pub(crate) enum Content {
     /// Text for a server-readable thread.
     Text(String),
+    /// The JSON of a card, and its fallback text.
+    Card { text: String, card: String },
     /// To all the same.
     Plain(Bytes),
     /// To each device its own; in order of user and device.
@@ -188,14 +195,18 @@ pub(crate) enum Content {
 impl Content {
     /// The form that is given; `None` unless that is one.
     pub(crate) fn of(
-        text: Option<MessageText>,
+        (text, card): (Option<MessageText>, Option<Card>),
         ciphertext: Option<Sealed>,
         envelopes: Option<EnvelopeList>,
         version: Option<DeviceListVersion>,
     ) -> Option<Self> {
+        let text = text.map(|Bounded(text)| text);
         match (ciphertext, envelopes, version) {
-            (None, None, None) => text.map(|Bounded(text)| Self::Text(text)),
-            _ if text.is_some() => None,
+            (None, None, None) => match card {
+                Some(card) => Some(Self::Card { text: card.text_or_fallback(text), card: card.to_json() }),
+                None => text.map(Self::Text),
+            },
+            _ if text.is_some() || card.is_some() => None,
             (Some(Sealed(ciphertext)), None, None) => Some(Self::Plain(ciphertext)),
             (None, Some(EnvelopeList(envelopes)), None) => Some(Self::Sealed(envelopes)),
             (Some(Sealed(ciphertext)), envelopes, Some(DeviceListVersion(version))) => {
@@ -209,6 +220,7 @@ impl Content {
     pub(crate) fn size(&self) -> usize {
         match self {
             Self::Text(text) => text.len(),
+            Self::Card { text, card } => text.len() + card.len(),
             Self::Plain(ciphertext) => ciphertext.len(),
             Self::Sealed(envelopes) => of_envelopes(envelopes),
             Self::Listed { ciphertext, envelopes, .. } => ciphertext.len() + of_envelopes(envelopes),
@@ -219,7 +231,7 @@ impl Content {
     pub(crate) fn common(&self) -> &[u8] {
         match self {
             Self::Plain(ciphertext) | Self::Listed { ciphertext, .. } => ciphertext,
-            Self::Text(text) => text.as_bytes(),
+            Self::Text(text) | Self::Card { text, .. } => text.as_bytes(),
             Self::Sealed(_) => &[],
         }
     }
@@ -228,6 +240,10 @@ impl Content {
     pub(crate) fn hash_envelopes(&self, hash: &mut BodyHash) {
         if matches!(self, Self::Text(_)) {
             hash.bytes(CONTENT.as_bytes());
+        }
+        if let Self::Card { card, .. } = self {
+            hash.bytes(CARD.as_bytes());
+            hash.bytes(card.as_bytes());
         }
         // The device list version is a precondition, not content: a resend may name a newer one.
         let (Self::Sealed(envelopes) | Self::Listed { envelopes, .. }) = self else { return };
@@ -256,6 +272,9 @@ impl Content {
     pub(crate) fn sealed(self, allow_mismatch: bool) -> messenger_service::messages::Sealed {
         let (ciphertext, envelopes) = match self {
             Self::Text(text) => return messenger_service::messages::Sealed::text(text),
+            Self::Card { text, card } => {
+                return messenger_service::messages::Sealed { card: Some(card), ..messenger_service::messages::Sealed::text(text) };
+            }
             Self::Plain(ciphertext) => (ciphertext, None),
             Self::Sealed(list) => (Bytes::new(), Some(Envelopes { list, allow_mismatch, device_list: None })),
             Self::Listed { ciphertext, envelopes: list, version } => {

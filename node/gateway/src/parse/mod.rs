@@ -4,6 +4,7 @@
 //! Must not know: what a request does once it is parsed.
 
 pub(crate) mod body;
+mod card;
 pub(crate) mod count;
 pub(crate) mod cursor;
 pub mod envelopes;

@@ -10,6 +10,7 @@ use super::input::{Complaint, Object, integer, text};
 use super::metadata::MetadataInput;
 use super::read::{FromJson, Members, Wrong, request};
 use super::values::{Bounded, List};
+use messenger_base::api::card::Card;
 use messenger_base::api::schema::described_as;
 use messenger_base::api::view::AttachmentView;
 use messenger_proto::asset::AssetId;
@@ -37,6 +38,9 @@ request! {
         device_list_version: Option<DeviceListVersion>,
         /// The text, in a server-readable thread. Up to 65,536 bytes of UTF-8, and empty only with attachments.
         content: Option<MessageText>,
+        /// Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and
+        /// clients that do not display cards, and is derived from the card if it is omitted.
+        card: Option<Card>,
         content_type: Option<ContentType>,
         attachments: Option<List<Attachment, 0, ATTACHMENTS_MAX>>,
         /// Shorthand for a single attachment with this id. Cannot be combined with `attachments`.
@@ -175,7 +179,7 @@ impl SendRequest {
         };
         Some(Self {
             client_seq: message.client_seq,
-            content: Content::of(message.content, message.ciphertext, message.envelopes, message.device_list_version)?,
+            content: Content::of((message.content, message.card), message.ciphertext, message.envelopes, message.device_list_version)?,
             allow_mismatch: false,
             content_type: message.content_type.unwrap_or(ContentType::Text),
             attachments: message.attachments.map_or(Vec::new(), |List(list)| list).into_iter().chain(short).collect(),

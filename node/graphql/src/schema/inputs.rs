@@ -15,6 +15,8 @@ pub(crate) struct SendMessageInput {
     pub(super) conversation_id: ID,
     /// Up to 65,536 bytes of UTF-8.
     content: Option<String>,
+    /// Structured content, in the form that REST accepts. `content` is then its fallback, and may be omitted.
+    card: Option<Value>,
     /// In base64.
     ciphertext: Option<String>,
     /// One envelope for each device, in the form that REST accepts.
@@ -51,6 +53,7 @@ impl SendMessageInput {
         let body = json!({
             "client_seq": client_seq,
             "content": self.content,
+            "card": self.card,
             "ciphertext": self.ciphertext,
             "envelopes": self.envelopes,
             "device_list_version": self.device_list_version,

@@ -4,7 +4,7 @@
 //! Must not know: who may see a message.
 //! Invariants: a message is built from the JSON that REST and realtime clients receive, so it never shows more than they do.
 
-use super::message_parts::{GroupMention, LinkPreview, Poll};
+use super::message_parts::{CardPicture, GroupMention, LinkPreview, Poll};
 use super::scalars::{BigInt, DateTime, DeliveryStatus, MessageType, Parsed};
 use super::user::User;
 use crate::failure::Failure;
@@ -51,6 +51,9 @@ struct Fields {
     forwarded: bool,
     metadata: Option<Value>,
     poll: Option<Poll>,
+    card: Option<Value>,
+    #[serde(default)]
+    card_pictures: Vec<CardPicture>,
     #[serde(default)]
     link_previews: Vec<LinkPreview>,
     created_at: Rfc3339,
@@ -202,6 +205,16 @@ impl Message {
         self.0.poll.as_ref()
     }
 
+    /// The structured content, in the form that REST returns. If it is set, `content` is its fallback.
+    async fn card(&self) -> Option<Value> {
+        self.0.card.clone()
+    }
+
+    /// The server's copies of the pictures that the card references by URL. They are added after the message is sent.
+    async fn card_pictures(&self) -> &[CardPicture] {
+        &self.0.card_pictures
+    }
+
     /// Previews of up to three of the message's links. They are added after the message is sent.
     async fn link_previews(&self) -> &[LinkPreview] {
         &self.0.link_previews
@@ -246,11 +259,13 @@ impl Message {
         let answer = messages::edits(run.actor(), self.0.id.0).await?;
         let versions = answer.versions.into_iter().map(|version| {
             run.add_loaded(version.ciphertext.as_ref().map_or(0, |bytes| bytes.len() * 4 / 3));
+            run.add_loaded(version.card.as_ref().map_or(0, String::len));
             let (ciphertext, content) = ContentView::split(version.ciphertext.as_deref(), answer.readable);
             let text = |value| if let Value::String(text) = value { Some(text) } else { None };
             MessageVersion {
                 version: BigInt(version.number.into()),
                 content: text(json!(content)),
+                card: version.card.as_deref().and_then(|card| serde_json::from_str(card).ok()),
                 ciphertext: text(json!(ciphertext)),
                 envelope_type: version.kind.as_ref().map(|kind| json!(KindView(kind))),
                 edited_at: DateTime(version.at),
@@ -267,6 +282,7 @@ pub(crate) struct MessageVersion {
     /// 0 for the original.
     version: BigInt,
     content: Option<String>,
+    card: Option<Value>,
     ciphertext: Option<String>,
     envelope_type: Option<Value>,
     /// For the original, the time when the message was sent.

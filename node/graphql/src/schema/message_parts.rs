@@ -49,6 +49,17 @@ pub(crate) struct LinkPreview {
     image: Option<LinkPreviewImage>,
 }
 
+/// The server's copy of a picture that a card references by URL.
+#[derive(Debug, Deserialize, SimpleObject)]
+pub(crate) struct CardPicture {
+    /// The URL as it is written in the card.
+    url: String,
+    /// Download the picture from `/v1/assets/{id}`.
+    id: ID,
+    width: i32,
+    height: i32,
+}
+
 /// The picture of a link preview.
 #[derive(Debug, Deserialize, SimpleObject)]
 pub(crate) struct LinkPreviewImage {

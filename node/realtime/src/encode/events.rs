@@ -5,6 +5,7 @@
 
 use super::members;
 use bytes::Bytes;
+use messenger_base::api::card::{CardPicturesView, CardView};
 use messenger_base::api::frames::{
     DelFrame, DeliveredFrame, EditFrame, Head, ImportedView, MeFrame, ReactionFrame, ReactionOp, ReadFrame,
     ThreadFrame, ThreadOp,
@@ -63,8 +64,9 @@ pub(super) fn edited(head: &Head, edited: &Edited, sealed: bool) -> Bytes {
     let (ciphertext, content) =
         if sealed { (Told::Apart, None) } else { ContentView::split(edited.ciphertext.as_deref(), edited.readable) };
     let envelope_type = edited.kind.as_ref().filter(|_| !sealed).map(KindView);
+    let card = edited.card.as_deref().map(CardView);
     let Head { thread_id, seq, at: edited_at } = *head;
-    members(&EditFrame { id: edited.of.id, thread_id, seq, ciphertext, content, envelope_type, edited_at })
+    members(&EditFrame { id: edited.of.id, thread_id, seq, ciphertext, content, envelope_type, card, edited_at })
 }
 
 pub(super) fn deleted(head: Head, deleted: &Deleted) -> Bytes {
@@ -84,7 +86,8 @@ pub(super) fn poll(head: Head, PollChanged { of, poll }: &PollChanged) -> Bytes 
 
 pub(super) fn previews(head: Head, PreviewsChanged { of, current }: &PreviewsChanged) -> Bytes {
     let previews = current.as_ref().map_or(&[][..], |current| &current.previews);
-    members(&LinkPreviewsFrame { id: of.id, head, link_previews: LinkPreviewsView(previews) })
+    let card_pictures = current.as_ref().and_then(|current| CardPicturesView::of(&current.card_pictures));
+    members(&LinkPreviewsFrame { id: of.id, head, link_previews: LinkPreviewsView(previews), card_pictures })
 }
 
 pub(super) fn pinned(head: Head, pinned: &Pinned) -> Bytes {

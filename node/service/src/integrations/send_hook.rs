@@ -9,6 +9,7 @@
 use crate::integrations::webhooks::{Exchange, SenderSettings, SignedRequest, Verdict, WebhookSender, signing};
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
+use messenger_base::api::card::Card;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::auth::Clock;
 use messenger_base::config::{Config, HookFailure};
@@ -73,6 +74,8 @@ pub(crate) struct Proposed<'a> {
     pub(crate) device: &'a DeviceId,
     pub(crate) is_incoming_webhook: bool,
     pub(crate) content: &'a str,
+    /// The JSON of the card, if the text is its fallback.
+    pub(crate) card: Option<&'a str>,
     pub(crate) content_type: ContentType,
     pub(crate) attachments: &'a [String],
     pub(crate) reply_to: Option<MessageId>,
@@ -105,6 +108,10 @@ impl Proposed<'_> {
         });
         if !self.poll_options.is_empty() {
             body["data"]["poll_options"] = json!(self.poll_options);
+        }
+        if let Some(card) = self.card.and_then(Card::stored) {
+            body["data"]["card_text"] = json!(card.fallback());
+            body["data"]["card"] = json!(card);
         }
         body.to_string()
     }
@@ -293,6 +300,7 @@ mod tests {
             device: &device,
             is_incoming_webhook: false,
             content: "hi",
+            card: None,
             content_type: ContentType::Text,
             attachments: &[],
             reply_to: None,

@@ -23,6 +23,7 @@ use crate::integrations::screening::{self, Source};
 use crate::integrations::send_hook::SendHook;
 use crate::threads::thread_limits;
 use bytes::Bytes;
+use messenger_base::api::card::Card;
 use messenger_proto::asset::AssetId;
 use messenger_proto::command::{DeleteMessage, EditMessage, MarkRead, MessageReply, React, SendMessage};
 use messenger_proto::edit_history::{EditsAnswer, EditsQuery};
@@ -84,6 +85,12 @@ impl Sealed {
     #[must_use]
     pub fn text(text: String) -> Self {
         Self { ciphertext: text.into(), envelopes: None, readable: true, card: None }
+    }
+
+    /// The content of a message with a validated card. Without a text, the fallback is derived from the card.
+    #[must_use]
+    pub fn with_card(text: Option<String>, card: &Card) -> Self {
+        Self { card: Some(card.to_json()), ..Self::text(card.text_or_fallback(text)) }
     }
 
     /// Rejects content that the active version cannot store.

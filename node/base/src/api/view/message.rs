@@ -5,6 +5,7 @@
 //! Must not know: how they were read, or who may see them.
 
 use super::{Ciphertext, ContentView, KindView, LinkPreviewsView, MetadataView, PollView, RepliesView, Told};
+use crate::api::card::{CardPicturesView, CardView};
 use crate::api::schema::{always, described_as, or_null};
 use crate::api::time::Rfc3339;
 use messenger_proto::emoji::Emoji;
@@ -152,6 +153,13 @@ pub struct MessageView<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "PollView")]
     poll: Option<PollView<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "CardView")]
+    card: Option<CardView<'a>>,
+    /// The server's copies of the pictures that the card references by URL. Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "CardPicturesView")]
+    card_pictures: Option<CardPicturesView<'a>>,
     /// Previews of up to three of the message's links. They are added after the message is sent. Absent if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "LinkPreviewsView")]
@@ -216,6 +224,8 @@ impl<'a> MessageView<'a> {
             forwarded: sent.is_some_and(|sent| sent.forwarded),
             metadata: MetadataView::of(sent.and_then(|sent| sent.metadata.as_ref())),
             poll: message.poll().map(PollView::of),
+            card: message.card().map(CardView),
+            card_pictures: CardPicturesView::of(message.card_pictures()),
             link_previews: Some(LinkPreviewsView(message.link_previews())).filter(|view| !view.0.is_empty()),
             created_at: Rfc3339(message.id.created_at()),
             edited_at: message.edited_at.map(Rfc3339),

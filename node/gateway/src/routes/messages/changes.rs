@@ -33,7 +33,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Edit a message",
         about: "Only the sender can edit a message, within the thread's `edit_seconds` (15 minutes by default). \
             Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. The \
-            previous version stays in the edit history.",
+            previous version stays in the edit history. An edit without `card` removes the message's card.",
         query: MAY_DIFFER,
         body: body::<MessageChange>(|| json!({ "ciphertext": A_CIPHERTEXT })),
         successes: &[success::<MessageView>(200, "The updated message.")],
