@@ -103,7 +103,7 @@ impl Converter<'_> {
 
     /// Whether the blocks have every word of a text. Beside blocks, the text is meant for notifications, and often repeats them.
     fn is_summary(&self, text: &str, blocks: &str) -> bool {
-        let mut alone = Converter::new(self.format, self.directory);
+        let mut alone = Converter { names: self.names, ..Converter::new(self.format, self.directory) };
         alone.text(text);
         let summary = alone.finish().text;
         let words_of_summary = words(&summary);

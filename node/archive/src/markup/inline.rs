@@ -18,6 +18,8 @@ pub(super) enum Kind {
     Code,
     Url,
     Mention(Mentioned),
+    /// Markdown that is written unchanged.
+    Markup,
 }
 
 /// Text of one kind and style.
@@ -170,6 +172,7 @@ pub(super) fn write(runs: &[Run], escaper: &Escaper) -> Output {
         let [before, text, after] = run.parts();
         let text = match run.kind {
             Kind::Code => code_span(text),
+            Kind::Markup => text.to_owned(),
             Kind::Url if stands_alone(runs, at, escaper) => text.to_owned(),
             Kind::Url => format!("<{text}>"),
             // Clients do not recognize these two words of Slack.

@@ -35,6 +35,36 @@ const SOURCE_MAX: usize = 1 << 20;
 /// they have no content.
 #[must_use]
 pub fn webhook_text(payload: &Value) -> String {
+    slack_markdown(payload, &())
+}
+
+/// Translates the ids in the mentions of a live message. `()` knows none.
+pub trait SlackNames {
+    /// The Markdown that follows `@` in a mention of this user. It is inserted unchanged.
+    fn user(&self, slack_id: &str) -> Option<String>;
+    /// The name of this channel, which follows `#`.
+    fn channel(&self, slack_id: &str) -> Option<String>;
+}
+
+impl SlackNames for () {
+    fn user(&self, _: &str) -> Option<String> {
+        None
+    }
+
+    fn channel(&self, _: &str) -> Option<String> {
+        None
+    }
+}
+
+/// Converts one of Slack's text objects, or a string, to plain text.
+#[must_use]
+pub fn slack_plain(text: &Value) -> String {
+    Converter::new(Format::Slack, &()).label(text).into_iter().map(|run| run.text).collect()
+}
+
+/// The same as [`webhook_text`], with the mentions that `names` knows.
+#[must_use]
+pub fn slack_markdown(payload: &Value, names: &dyn SlackNames) -> String {
     let parts = Parts {
         text: &cards::scalar(&payload["text"]),
         blocks: &payload["blocks"],
@@ -42,7 +72,7 @@ pub fn webhook_text(payload: &Value) -> String {
         is_app: true,
         is_formatted: payload["mrkdwn"] != false,
     };
-    let mut converter = Converter::new(Format::Slack, &());
+    let mut converter = Converter { names, ..Converter::new(Format::Slack, &()) };
     converter.message(&parts);
     converter.finish().text
 }
@@ -80,6 +110,7 @@ pub(crate) struct Converted {
 pub(crate) struct Converter<'a> {
     format: Format,
     directory: &'a dyn Directory,
+    names: &'a dyn SlackNames,
     document: Document,
     /// The number of quotes around the next block.
     depth: u8,
@@ -93,7 +124,7 @@ pub(crate) struct Converter<'a> {
 impl<'a> Converter<'a> {
     pub(crate) fn new(format: Format, directory: &'a dyn Directory) -> Self {
         let (document, result) = Default::default();
-        Self { format, directory, document, depth: 0, is_forwarded: false, files: Vec::new(), result }
+        Self { format, directory, names: &(), document, depth: 0, is_forwarded: false, files: Vec::new(), result }
     }
 
     pub(crate) fn finish(self) -> Converted {
@@ -155,6 +186,9 @@ impl<'a> Converter<'a> {
     }
 
     fn user(&mut self, id: &str, label: &str) -> Run {
+        if let Some(mention) = self.names.user(id).filter(|_| !self.is_forwarded) {
+            return Run::new(Kind::Markup, format!("@{mention}"));
+        }
         let label = Some(label.trim_start_matches('@')).filter(|label| !label.is_empty());
         let Some((index, name)) = self.directory.user_named(id) else { return self.unlinked(label.unwrap_or(id)) };
         let name = Some(name).filter(|name| *name != id && name.len() <= MENTION_MAX);
@@ -169,7 +203,8 @@ impl<'a> Converter<'a> {
 
     fn channel(&self, id: &str, label: &str) -> Run {
         let label = Some(label.trim_start_matches('#')).filter(|label| !label.is_empty());
-        let name = self.directory.channel_named(id).filter(|name| name.len() <= MENTION_MAX);
+        let live = self.names.channel(id);
+        let name = live.as_deref().or(self.directory.channel_named(id)).filter(|name| name.len() <= MENTION_MAX);
         Run::text(format!("#{}", name.or(label).unwrap_or(id)))
     }
 }

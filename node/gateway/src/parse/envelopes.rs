@@ -147,7 +147,8 @@ impl FromJson for EditReason {
 impl MessageChange {
     /// The new content and the edit reason; `None` unless the content is in exactly one form.
     pub(crate) fn into_parts(self) -> Option<(Content, Option<String>)> {
-        let content = Content::of((self.content, self.card), self.ciphertext, self.envelopes, self.device_list_version)?;
+        let content =
+            Content::of((self.content, self.card), self.ciphertext, self.envelopes, self.device_list_version)?;
         Some((content, self.edit_reason.map(|EditReason(reason)| reason)))
     }
 }
@@ -273,7 +274,10 @@ impl Content {
         let (ciphertext, envelopes) = match self {
             Self::Text(text) => return messenger_service::messages::Sealed::text(text),
             Self::Card { text, card } => {
-                return messenger_service::messages::Sealed { card: Some(card), ..messenger_service::messages::Sealed::text(text) };
+                return messenger_service::messages::Sealed {
+                    card: Some(card),
+                    ..messenger_service::messages::Sealed::text(text)
+                };
             }
             Self::Plain(ciphertext) => (ciphertext, None),
             Self::Sealed(list) => (Bytes::new(), Some(Envelopes { list, allow_mismatch, device_list: None })),

@@ -179,7 +179,12 @@ impl SendRequest {
         };
         Some(Self {
             client_seq: message.client_seq,
-            content: Content::of((message.content, message.card), message.ciphertext, message.envelopes, message.device_list_version)?,
+            content: Content::of(
+                (message.content, message.card),
+                message.ciphertext,
+                message.envelopes,
+                message.device_list_version,
+            )?,
             allow_mismatch: false,
             content_type: message.content_type.unwrap_or(ContentType::Text),
             attachments: message.attachments.map_or(Vec::new(), |List(list)| list).into_iter().chain(short).collect(),

@@ -8,6 +8,7 @@
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::limits::CIPHERTEXT_MAX;
+use messenger_service::integrations::cards::block_kit::card_of_webhook;
 use messenger_service::integrations::incoming_webhooks::Post;
 use serde_json::Value;
 use std::fmt::Write;
@@ -29,7 +30,7 @@ pub(crate) fn message(body: &[u8]) -> Result<Post, ApiError> {
         return Err(error.with_fields(vec![FieldError::new("text", "must be at most 65536 bytes")]));
     }
     let may_broadcast = has_broadcast(&payload) || payload["link_names"] == true || payload["link_names"] == 1;
-    Ok(Post { text, may_broadcast })
+    Ok(Post { text, may_broadcast, card: card_of_webhook(&payload) })
 }
 
 /// Whether a value uses Slack's syntax for a mention of everyone or of a group. Relayed text, such as a commit message with `@all`, does not.

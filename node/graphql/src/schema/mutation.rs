@@ -53,7 +53,9 @@ impl Mutation {
         id: ID,
         content: String,
         edit_reason: Option<String>,
-        #[graphql(desc = "The new card. If it is omitted, the message no longer has one.")] card: Option<serde_json::Value>,
+        #[graphql(desc = "The new card. If it is omitted, the message no longer has one.")] card: Option<
+            serde_json::Value,
+        >,
     ) -> Result<EditMessagePayload, Failure> {
         let body = json!({ "content": content, "card": card, "edit_reason": edit_reason }).to_string();
         Ok(mutate(ctx, of_message(&id), edit(Run::of(ctx), &id, body)).await?.into())

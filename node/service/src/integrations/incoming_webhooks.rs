@@ -19,6 +19,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use futures_util::future::try_join_all;
+use messenger_base::api::card::Card;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::{Holder, Identity, KeyMark, Scopes};
 use messenger_proto::accounts::{AccountQuery, ServerRole};
@@ -200,6 +201,8 @@ pub struct Post {
     pub text: String,
     /// Whether the sender intends `@all`, its aliases and the handles of user groups in the text as mentions.
     pub may_broadcast: bool,
+    /// Its blocks and attachments, for which the text is the fallback. The card is omitted before version 9.
+    pub card: Option<Card>,
 }
 
 /// Posts a message for an actor that [`authenticate`] returned.
@@ -211,10 +214,10 @@ pub async fn post(
     (rates, hook): (&Rates, &SendHook),
     key: Option<&IdempotencyKey>,
     thread: ThreadId,
-    Post { text, may_broadcast }: Post,
+    Post { text, may_broadcast, card }: Post,
 ) -> Result<Replied<MessageReply>, Refusal> {
     let key = key.map(|key| scoped_key(&actor.identity.device, key)).transpose()?;
-    // The hash omits `client_seq`, which differs between attempts.
+    // The hash omits `client_seq`, which differs between attempts, and the card, so that a retry through an older node matches.
     let mut hash = BodyHash::new("incoming webhook");
     hash.bytes(text.as_bytes());
     let everyone =
@@ -222,9 +225,10 @@ pub async fn post(
     let handles = if may_broadcast { mention_text::handles_of(&text) } else { Vec::new() };
     let groups = crate::organization::groups::mentions::by_handle(actor, thread, &handles).await?;
     let extras = SendExtras { audience: Audience { everyone, groups, ..Audience::default() }, ..SendExtras::default() };
+    let card = card.filter(|_| actor.router.version() >= Version::NINE).map(|card| card.to_json());
     let draft = Draft {
         client_seq: ClientSeq(rand::random_range(1..=ClientSeq::MAX)),
-        content: Sealed::text(text),
+        content: Sealed { card, ..Sealed::text(text) },
         content_type: ContentType::Text,
         attachments: Vec::new(),
         assets: BTreeSet::new(),

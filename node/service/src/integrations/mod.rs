@@ -5,6 +5,7 @@
 
 pub mod api_keys;
 pub mod bot_commands;
+pub mod cards;
 pub mod grants;
 pub mod incoming_webhooks;
 pub mod interactions;

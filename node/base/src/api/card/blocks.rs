@@ -3,7 +3,7 @@
 //! Owns: their JSON and schema.
 //! Must not know: which blocks are allowed where.
 
-use super::{Element, ELEMENTS_MAX, FIELDS_MAX, ID_MAX, ITEMS_MAX, LABEL_MAX, URL_MAX, VALUE_MAX};
+use super::{ELEMENTS_MAX, Element, FIELDS_MAX, ID_MAX, ITEMS_MAX, LABEL_MAX, URL_MAX, VALUE_MAX};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -240,4 +240,3 @@ pub struct Input {
     /// Any element except a button.
     pub element: Element,
 }
-

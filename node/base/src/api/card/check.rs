@@ -6,8 +6,9 @@
 
 use super::values::number;
 use super::{
-    BLOCKS_MAX, Block, Button, Card, Confirm, ELEMENTS_MAX, Element, FIELDS_MAX, Form, Group, ID_MAX, INPUT_MAX, ITEMS_MAX,
-    LABEL_MAX, Menu, MenuStyle, NumberInput, OPTIONS_MAX, Picture, Section, TextInput, URL_MAX, VALUE_MAX, flattened,
+    BLOCKS_MAX, Block, Button, Card, Confirm, ELEMENTS_MAX, Element, FIELDS_MAX, Form, Group, ID_MAX, INPUT_MAX,
+    ITEMS_MAX, LABEL_MAX, Menu, MenuStyle, NumberInput, OPTIONS_MAX, Picture, Section, TextInput, URL_MAX, VALUE_MAX,
+    flattened,
 };
 use messenger_proto::asset::AssetId;
 use messenger_proto::card::CARD_BYTES_MAX;
@@ -120,7 +121,12 @@ fn required(path: &str, text: &str, max: usize) -> Checked {
     optional(path, Some(text), max)
 }
 
-fn each<T>(name: &str, list: &mut [T], (min, max): (usize, usize), mut check: impl FnMut(&mut T) -> Checked) -> Checked {
+fn each<T>(
+    name: &str,
+    list: &mut [T],
+    (min, max): (usize, usize),
+    mut check: impl FnMut(&mut T) -> Checked,
+) -> Checked {
     if !(min..=max).contains(&list.len()) {
         return Err(Invalid::new(name, format!("must have {min} to {max} elements")));
     }
@@ -147,7 +153,8 @@ impl Ids {
     fn check(&mut self, id: &mut String, is_needed: bool) -> Checked {
         while id.is_empty() && is_needed {
             self.last += 1;
-            *id = Some(format!("{}{}", self.prefix, self.last)).filter(|id| !self.given.contains(id)).unwrap_or_default();
+            *id =
+                Some(format!("{}{}", self.prefix, self.last)).filter(|id| !self.given.contains(id)).unwrap_or_default();
         }
         optional("id", Some(id.as_str()), ID_MAX)?;
         require(id.is_empty() || self.seen.insert(id.clone()), "id", "must be unique")
@@ -162,7 +169,11 @@ enum Parent {
 }
 
 fn all_blocks(blocks: &mut [Block], parent: Parent) -> Checked {
-    require(flattened(blocks).count() <= BLOCKS_MAX, "blocks", "must have at most 100 blocks, including those in groups")?;
+    require(
+        flattened(blocks).count() <= BLOCKS_MAX,
+        "blocks",
+        "must have at most 100 blocks, including those in groups",
+    )?;
     let mut ids = Ids::new('b', flattened(blocks).map(Block::id));
     each("blocks", blocks, (0, BLOCKS_MAX), |it| block(it, parent, &mut ids))
 }
@@ -240,7 +251,9 @@ fn picture(picture: Option<&Picture>) -> Checked {
     let Some(Picture { alt, url, attachment_id }) = picture else { return Ok(()) };
     optional("picture.alt", Some(alt.as_str()), VALUE_MAX)?;
     match (url, attachment_id) {
-        (Some(url), None) => require(is_web_url(url), "picture.url", "must be an http or https URL of at most 3000 bytes"),
+        (Some(url), None) => {
+            require(is_web_url(url), "picture.url", "must be an http or https URL of at most 3000 bytes")
+        }
         (None, Some(id)) => require(id.parse::<AssetId>().is_ok(), "picture.attachment_id", "must be the id of a file"),
         _ => Err(Invalid::new("picture", "must have exactly one of url and attachment_id")),
     }
@@ -315,7 +328,11 @@ fn menu(menu: &mut Menu) -> Checked {
 fn text_input(input: &TextInput) -> Checked {
     let max = input.max_length.map_or(INPUT_MAX, |max| max as usize);
     require((1..=INPUT_MAX).contains(&max), "max_length", "must be 1 to 3000")?;
-    require(input.min_length.is_none_or(|min| min as usize <= max), "min_length", "must not exceed the maximum length")?;
+    require(
+        input.min_length.is_none_or(|min| min as usize <= max),
+        "min_length",
+        "must not exceed the maximum length",
+    )?;
     require(!(input.multiline && input.format.is_some()), "format", "must be omitted with multiline")?;
     optional("initial", input.initial.as_deref(), INPUT_MAX)
 }

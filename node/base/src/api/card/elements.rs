@@ -265,4 +265,3 @@ pub struct DateInput {
     #[schemars(length(max = LABEL_MAX))]
     pub placeholder: Option<String>,
 }
-

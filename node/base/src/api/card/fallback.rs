@@ -42,7 +42,10 @@ fn of_block(block: &Block) -> String {
         Block::Header(header) => header.text.clone(),
         Block::Section(section) => {
             let texts = section.text.clone().into_iter().chain(section.fields.iter().map(of_field));
-            joined(texts.chain(section.picture.iter().map(of_picture)).chain(section.accessory.iter().map(of_element)), "\n")
+            joined(
+                texts.chain(section.picture.iter().map(of_picture)).chain(section.accessory.iter().map(of_element)),
+                "\n",
+            )
         }
         Block::Picture(block) => joined([block.title.clone().unwrap_or_default(), of_picture(&block.picture)], "\n"),
         Block::Context(context) => {

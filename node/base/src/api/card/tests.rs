@@ -51,7 +51,10 @@ fn an_invalid_card_names_the_path_of_its_problem() {
         (json!([{ "type": "header", "text": "x", "size": 1 }]), "blocks[0]"),
         (json!([{ "type": "section", "text": " " }]), "blocks[0]"),
         (json!([divider, { "type": "header", "text": "x".repeat(301) }]), "blocks[1].text"),
-        (json!([{ "type": "divider", "id": "a" }, group(json!({ "type": "divider", "id": "a" }))]), "blocks[1].blocks[0].id"),
+        (
+            json!([{ "type": "divider", "id": "a" }, group(json!({ "type": "divider", "id": "a" }))]),
+            "blocks[1].blocks[0].id",
+        ),
         (json!([group(group(divider.clone()))]), "blocks[0].blocks[0].type"),
         (json!([{ "type": "group", "color": "red;x:y", "blocks": [divider] }]), "blocks[0].color"),
         (json!([{ "type": "input", "label": "L", "element": { "type": "text" } }]), "blocks[0].type"),
@@ -61,8 +64,14 @@ fn an_invalid_card_names_the_path_of_its_problem() {
         (picture(json!({ "alt": "", "url": "https://a.test/\"" })), "blocks[0].picture.url"),
         (picture(json!({ "alt": "", "attachment_id": "../me" })), "blocks[0].picture.attachment_id"),
         (picture(json!({ "alt": "" })), "blocks[0].picture"),
-        (actions(&json!({ "type": "menu", "options": options(&["a", "a"]) })), "blocks[0].elements[0].options[1].value"),
-        (actions(&json!({ "type": "menu", "options": options(&["a"]), "initial": ["b"] })), "blocks[0].elements[0].initial"),
+        (
+            actions(&json!({ "type": "menu", "options": options(&["a", "a"]) })),
+            "blocks[0].elements[0].options[1].value",
+        ),
+        (
+            actions(&json!({ "type": "menu", "options": options(&["a"]), "initial": ["b"] })),
+            "blocks[0].elements[0].initial",
+        ),
     ] {
         assert_eq!(card(&blocks).unwrap_err().path, path, "{:.200}", blocks.to_string());
     }
@@ -81,7 +90,10 @@ fn the_fallback_has_the_texts_labels_and_links() {
         ]},
     ]))
     .unwrap();
-    assert_eq!(card.fallback(), "Deploy\n**v2**\nBy: ann\nGraph (https://a.test/g.png)\n[Approve] Logs (https://a.test)");
+    assert_eq!(
+        card.fallback(),
+        "Deploy\n**v2**\nBy: ann\nGraph (https://a.test/g.png)\n[Approve] Logs (https://a.test)"
+    );
     assert_eq!(card.picture_urls(), ["https://a.test/g.png"]);
 }
 
@@ -89,12 +101,28 @@ fn the_fallback_has_the_texts_labels_and_links() {
 fn submitted_values_are_checked_against_their_element() {
     let cases: [(Value, &[&str], &[&[&str]]); 8] = [
         (json!({ "type": "menu", "options": options(&["a", "b"]) }), &["a"], &[&["c"], &["a", "b"], &[]]),
-        (json!({ "type": "menu", "style": "checkboxes", "options": options(&["a", "b"]) }), &["b", "a"], &[&["a", "a"]]),
-        (json!({ "type": "menu", "multiple": true, "max_selected": 1, "options": options(&["a", "b"]) }), &["a"], &[&["a", "b"]]),
-        (json!({ "type": "text", "min_length": 2, "max_length": 3 }), &["ééé"], &[&["a"], &["abcd"], &["a\nb"], &["ab", "ab"]]),
+        (
+            json!({ "type": "menu", "style": "checkboxes", "options": options(&["a", "b"]) }),
+            &["b", "a"],
+            &[&["a", "a"]],
+        ),
+        (
+            json!({ "type": "menu", "multiple": true, "max_selected": 1, "options": options(&["a", "b"]) }),
+            &["a"],
+            &[&["a", "b"]],
+        ),
+        (
+            json!({ "type": "text", "min_length": 2, "max_length": 3 }),
+            &["ééé"],
+            &[&["a"], &["abcd"], &["a\nb"], &["ab", "ab"]],
+        ),
         (json!({ "type": "text", "format": "time" }), &["23:59"], &[&["24:00"], &["1:000"]]),
         (json!({ "type": "text", "format": "email" }), &["a@b.test"], &[&["a"], &["a b@c"]]),
-        (json!({ "type": "number", "min": "-1", "max": "5" }), &["-1"], &[&["6"], &["-2"], &["1.5"], &["NaN"], &["1e0"]]),
+        (
+            json!({ "type": "number", "min": "-1", "max": "5" }),
+            &["-1"],
+            &[&["6"], &["-2"], &["1.5"], &["NaN"], &["1e0"]],
+        ),
         (json!({ "type": "date" }), &["2028-02-29"], &[&["2027-02-29"], &["20280229"]]),
     ];
     for (element, valid, invalid) in cases {

@@ -11,6 +11,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::on;
+use messenger_base::api::card::CardView;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::{Ciphertext, ContentView, KindView, Told};
@@ -53,6 +54,9 @@ struct VersionView<'a> {
     #[schemars(with = "ContentView")]
     content: Option<ContentView<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "CardView")]
+    card: Option<CardView<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "KindView")]
     envelope_type: Option<KindView<'a>>,
     /// When this version was written. For the original, the message's `created_at`.
@@ -67,6 +71,7 @@ impl<'a> VersionView<'a> {
             version: version.number,
             ciphertext,
             content,
+            card: version.card.as_deref().map(CardView),
             envelope_type: version.kind.as_ref().map(KindView),
             edited_at: Rfc3339(version.at),
             edit_reason: version.reason.as_deref(),
@@ -81,7 +86,10 @@ async fn list(
     path: MessagePath,
 ) -> Result<Response, ApiError> {
     let EditsAnswer { versions, readable } = messages::edits(state.actor(&viewer), path.id()?).await?;
-    let size = versions.iter().map(|version| 160 + version.ciphertext.as_ref().map_or(0, |text| text.len() * 4 / 3));
+    let size = versions.iter().map(|version| {
+        160 + version.ciphertext.as_ref().map_or(0, |text| text.len() * 4 / 3)
+            + version.card.as_ref().map_or(0, String::len)
+    });
     let view = EditsView { versions: versions.iter().map(|version| VersionView::of(version, readable)).collect() };
     json(&state, StatusCode::OK, &view, size.sum())
 }

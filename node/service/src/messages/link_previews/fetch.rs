@@ -46,6 +46,7 @@ const USER_AGENT: &str = "Mozilla/5.0 (compatible; MessengerBot/1.0; link previe
 /// The contents of a preview.
 #[derive(Debug)]
 pub(super) struct Summary {
+    /// Empty for a picture without a file name.
     pub(super) title: String,
     pub(super) description: Option<String>,
     pub(super) site_name: Option<String>,
@@ -124,7 +125,18 @@ impl Fetcher {
 
     /// The summary of a link in a message of `sender`, if it has one.
     pub(super) async fn summary(&self, sender: &UserId, link: &str) -> Option<Arc<Summary>> {
+        self.usable(sender, link, |summary| !summary.title.is_empty()).await
+    }
+
+    /// The summary of a picture's URL in a card of `sender`, if it has a picture.
+    pub(super) async fn picture(&self, sender: &UserId, link: &str) -> Option<Arc<Summary>> {
+        self.media.as_ref()?;
+        self.usable(sender, link, |summary| summary.picture.is_some()).await
+    }
+
+    async fn usable(&self, sender: &UserId, link: &str, is_usable: fn(&Summary) -> bool) -> Option<Arc<Summary>> {
         let result = self.cached_or_fetched(sender, link).await;
+        let result = result.and_then(|found| if is_usable(&found.0) { Ok(found) } else { Err(Skip::Empty) });
         let outcome = match &result {
             Ok((_, true)) => "cached",
             Ok((_, false)) => "fetched",
@@ -189,7 +201,7 @@ impl Fetcher {
         let (url, media_type, body) = match self.download(url, "text/html, image/*;q=0.8").await? {
             Download::Page(url, media_type, body) => (url, media_type, body),
             Download::Picture(bytes) => {
-                let (title, picture) = file_name.zip(self.scale(bytes).await).ok_or(Skip::Empty)?;
+                let (title, picture) = (file_name.unwrap_or_default(), self.scale(bytes).await.ok_or(Skip::Empty)?);
                 return Ok(Summary { title, description: None, site_name: None, picture: Some(picture) });
             }
         };

@@ -1,7 +1,8 @@
 //! Link previews: the job that fetches and stores them, and their removal by the sender.
 //!
 //! When a readable message with a link is sent or edited, its shard enqueues a job. The job reads the current text, finds its
-//! [`links`], [`fetch`]es each [`page`], stores the pictures as files of the sender, and proposes the new list.
+//! [`links`], [`fetch`]es each [`page`], stores the pictures as files of the sender, and proposes the new list. For a
+//! message with a card, it fetches the card's pictures instead.
 //!
 //! Owns: the order of these steps.
 //! Must not know: HTML, HTTP, or which previews the shard accepts.
@@ -20,8 +21,10 @@ use crate::files::media::{Hashing, Media};
 use bytes::Bytes;
 use fetch::Fetcher;
 use futures_util::future::join_all;
+use messenger_base::api::card::Card;
 use messenger_base::config::LinkPreviewsConfig;
-use messenger_proto::asset::{AssetAbout, AttachAsset, BeginAsset, ExtendAsset, WholeAsset};
+use messenger_proto::asset::{AssetAbout, AssetId, AttachAsset, BeginAsset, ExtendAsset, WholeAsset};
+use messenger_proto::card::CardPicture;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::MessageId;
 use messenger_proto::link_previews::{
@@ -72,6 +75,9 @@ impl Previewer {
         let Some(fetcher) = &self.fetcher else { return Ok(()) };
         let mut message = router.ask(LinksQuery { id }, deadline()).await?;
         let Some(text) = message.text.take() else { return Ok(()) };
+        if let Some(card) = message.card.as_deref().and_then(Card::stored) {
+            return self.update_card(router, fetcher, (id, &message), &card).await;
+        }
         let urls = tokio::task::spawn_blocking(move || links::find(&text)).await;
         let mut urls = urls.map_err(|_| Refusal::new(ErrorCode::Internal, "failed to find the links in a message"))?;
         urls.retain(|url| !message.removed.contains(&url_hash(url)));
@@ -99,6 +105,39 @@ impl Previewer {
         if previews != message.previews {
             attach(router, &message, &mut previews).await?;
             let op = SetLinkPreviews { id, written: message.written, previews, card_pictures: Vec::new() };
+            router.run(CommandHeader::INTERNAL, op, deadline()).await?;
+        }
+        Ok(())
+    }
+
+    /// Updates the stored pictures of a message to match its card.
+    async fn update_card(
+        &self,
+        router: &Router,
+        fetcher: &Fetcher,
+        (id, message): (MessageId, &MessageLinks),
+        card: &Card,
+    ) -> Result<(), Refusal> {
+        let mut urls = card.picture_urls();
+        let mut card_pictures = message.card_pictures.clone();
+        card_pictures.retain(|known| urls.contains(&known.url.as_str()));
+        urls.retain(|url| card_pictures.iter().all(|known| known.url != *url));
+        let summaries = join_all(urls.iter().map(|url| fetcher.picture(&message.sender, url))).await;
+        let mut stored = Vec::new();
+        for (url, summary) in urls.into_iter().zip(summaries) {
+            if let Some(picture) = summary.as_ref().and_then(|summary| summary.picture.as_ref())
+                && let Some(image) = self.store(router, message, picture).await?
+            {
+                stored.push(CardPicture { url: url.to_owned(), image });
+            }
+        }
+        for picture in stored {
+            if attach_one(router, message, picture.image.asset).await? {
+                card_pictures.push(picture);
+            }
+        }
+        if card_pictures != message.card_pictures {
+            let op = SetLinkPreviews { id, written: message.written, previews: Vec::new(), card_pictures };
             router.run(CommandHeader::INTERNAL, op, deadline()).await?;
         }
         Ok(())
@@ -137,12 +176,17 @@ impl Previewer {
 async fn attach(router: &Router, message: &MessageLinks, previews: &mut [LinkPreview]) -> Result<(), Refusal> {
     for preview in previews.iter_mut().filter(|preview| preview.id == 0) {
         let Some(PreviewImage { asset, .. }) = preview.image else { continue };
-        let op = AttachAsset { asset, thread: message.thread, by: message.sender.clone(), may_read: false };
-        if unless_rejected(router.run(CommandHeader::INTERNAL, op, deadline()).await)?.is_none() {
+        if !attach_one(router, message, asset).await? {
             preview.image = None;
         }
     }
     Ok(())
+}
+
+/// Returns whether the file still exists.
+async fn attach_one(router: &Router, message: &MessageLinks, asset: AssetId) -> Result<bool, Refusal> {
+    let op = AttachAsset { asset, thread: message.thread, by: message.sender.clone(), may_read: false };
+    Ok(unless_rejected(router.run(CommandHeader::INTERNAL, op, deadline()).await)?.is_some())
 }
 
 /// Turns a refusal that a retry would repeat into `None`.

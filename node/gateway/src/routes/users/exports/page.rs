@@ -8,6 +8,7 @@
 use super::document::{PAGE, readable_text};
 use super::stream::{Broken, Download};
 use crate::GatewayState;
+use messenger_base::api::card::Card;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::auth::Identity;
 use messenger_proto::ids::{Millis, Seq, UserId};
@@ -114,6 +115,11 @@ fn article(message: &Message, names: &Names) -> String {
         None if message.readable => note("The text of this message is not available."),
         None => note("This message is end-to-end encrypted."),
     });
+    if let Some(text) =
+        Card::of(message).map(|card| card.fallback()).filter(|text| message.content() != Some(text.as_str()))
+    {
+        lines.push(format!("<p class=\"text\" dir=\"auto\">{}</p>", Escaped(&text)));
+    }
     for option in message.poll().iter().flat_map(|poll| &poll.options) {
         lines.push(note(&format!("Poll option: <bdi>{}</bdi> (votes: {})", Escaped(&option.text), option.votes)));
     }
