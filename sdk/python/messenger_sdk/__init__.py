@@ -3,7 +3,7 @@
 `Messenger` is the asyncio interface, and `blocking.Messenger` has the same methods without `await`.
 """
 
-from . import blocking, events, linking, webhooks
+from . import blocking, events, interactions, linking, webhooks
 from ._callbacks import Progress, TokenProvider
 from ._messenger import Messenger, Opening, mention
 from .errors import (
@@ -23,6 +23,7 @@ from .errors import (
     UnavailableError,
 )
 from .events import Event
+from .interactions import Interaction
 from .models import (
     Audience,
     BackupState,
@@ -80,6 +81,7 @@ __all__ = [
     "Event",
     "FileInfo",
     "Highlight",
+    "Interaction",
     "InternalError",
     "InvalidRequestError",
     "Member",
@@ -122,6 +124,7 @@ __all__ = [
     "UserPage",
     "blocking",
     "events",
+    "interactions",
     "linking",
     "mention",
     "webhooks",

@@ -40,7 +40,7 @@ ERROR_CLASSES: dict[str, type[MessengerError]] = {
     "INTERNAL": errors.InternalError,
 }
 # The generated names of the fields that contain JSON text.
-JSON_FIELDS = {"details": "details_json", "frame": "json", "metadata": "metadata_json"}
+JSON_FIELDS = {"card": "card_json", "details": "details_json", "frame": "json", "metadata": "metadata_json"}
 # The generator attaches this class at run time, where a type checker cannot see it.
 Failure: Any = getattr(_native.SdkError, "Failure")  # noqa: B009
 
@@ -167,21 +167,24 @@ def lower_file(file: FileInfo) -> _native.FileInfo:
     return _native.FileInfo(**fields, thumbnail=thumbnail and _native.Thumbnail(**thumbnail))
 
 
-def lower_metadata(metadata: Mapping[str, Any] | None) -> str | None:
-    if metadata is None:
+def lower_json(name: str, value: Mapping[str, Any] | None) -> str | None:
+    def json_object(member: object) -> dict[Any, Any]:
+        if not isinstance(member, Mapping):
+            raise TypeError(f"{name} can contain only JSON values, not {type(member).__name__}")
+        return dict(member)
+
+    if value is None:
         return None
-    if not isinstance(metadata, Mapping):
-        raise TypeError(f"metadata must be a mapping, not {type(metadata).__name__}")
-    try:
-        return json.dumps(metadata, allow_nan=False, default=_json_object)
-    except ValueError as error:
-        raise invalid_argument(f"metadata is not valid JSON: {error}") from None
-
-
-def _json_object(value: object) -> dict[Any, Any]:
     if not isinstance(value, Mapping):
-        raise TypeError(f"metadata can contain only JSON values, not {type(value).__name__}")
-    return dict(value)
+        raise TypeError(f"{name} must be a mapping, not {type(value).__name__}")
+    try:
+        return json.dumps(value, allow_nan=False, default=json_object)
+    except ValueError as error:
+        raise invalid_argument(f"{name} is not valid JSON: {error}") from None
+
+
+def without_none(**members: object) -> dict[str, object]:
+    return {name: value for name, value in members.items() if value is not None}
 
 
 def lower_audience(audience: Audience | None) -> _native.Audience | None:

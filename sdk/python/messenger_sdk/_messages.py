@@ -20,7 +20,7 @@ from ._convert import (
     lower_bound,
     lower_file,
     lower_filter,
-    lower_metadata,
+    lower_json,
     public_errors,
 )
 from ._runtime import native_call, within
@@ -44,16 +44,24 @@ class MessageCalls:
         parse_mentions: bool = False,
         key: str | None = None,
         metadata: Mapping[str, Any] | None = None,
+        card: Mapping[str, Any] | None = None,
     ) -> int:
         """Store a message in the outbox and return its `client_seq`. It is sent in the background, also after a restart.
 
         `reply_to` quotes a message, and `root_id` replies in a message's reply thread. `parse_mentions` enables the markup that
         `mention` returns. A repeated call with the same `key` in the same thread queues nothing, for 30 days.
-        `metadata` is your JSON data, of up to 32 keys and 4,096 bytes. It requires a readable thread.
+        `metadata` is your JSON data, of up to 32 keys and 4,096 bytes. It requires a readable thread, and so does `card`,
+        which readers see instead of `text`. The server derives an empty `text` from the card.
         """
         attached = [lower_file(file) for file in files]
         options = _native.SendOptions(
-            reply_to=reply_to, root_id=root_id, files=attached, parse_mentions=parse_mentions, key=key, metadata_json=lower_metadata(metadata)
+            reply_to=reply_to,
+            root_id=root_id,
+            files=attached,
+            parse_mentions=parse_mentions,
+            key=key,
+            metadata_json=lower_json("metadata", metadata),
+            card_json=lower_json("card", card),
         )
         return await self._client.queue(thread_id, text, options)
 
@@ -69,6 +77,7 @@ class MessageCalls:
         parse_mentions: bool = False,
         key: str | None = None,
         metadata: Mapping[str, Any] | None = None,
+        card: Mapping[str, Any] | None = None,
         timeout: float | None = None,
     ) -> Message:
         """Queue a message like `queue`, and wait until the server has committed it.
@@ -77,7 +86,13 @@ class MessageCalls:
         """
         attached = [lower_file(file) for file in files]
         options = _native.SendOptions(
-            reply_to=reply_to, root_id=root_id, files=attached, parse_mentions=parse_mentions, key=key, metadata_json=lower_metadata(metadata)
+            reply_to=reply_to,
+            root_id=root_id,
+            files=attached,
+            parse_mentions=parse_mentions,
+            key=key,
+            metadata_json=lower_json("metadata", metadata),
+            card_json=lower_json("card", card),
         )
         return await self.sent(thread_id, await self._client.queue(thread_id, text, options), timeout=timeout)
 
@@ -156,9 +171,12 @@ class MessageCalls:
         return lift_optional(Message, await self._client.get_message(thread_id, message_id))
 
     @native_call
-    async def edit(self, message: Message, text: str, *, reason: str | None = None) -> None:
-        """Replace the text of one of the user's messages."""
-        await self._client.edit(*ids_of(message), text, reason)
+    async def edit(self, message: Message, text: str, *, reason: str | None = None, card: Mapping[str, Any] | None = None) -> None:
+        """Replace the text and the card of one of the user's messages. Without `card`, the card is removed."""
+        if (card_json := lower_json("card", card)) is None:
+            await self._client.edit(*ids_of(message), text, reason)
+        else:
+            await self._client.edit_card(*ids_of(message), text, card_json, reason)
 
     @native_call
     async def edits(self, message: Message) -> list[MessageVersion]:

@@ -9,6 +9,7 @@ from contextlib import suppress
 from typing import Any
 
 from . import _native
+from ._bots import BotCalls
 from ._callbacks import TokenCallback, TokenProvider
 from ._convert import lift, lower_options, public_errors
 from ._devices import DeviceCalls
@@ -21,7 +22,7 @@ from .events import Event
 from .models import ConnectionState, Message, Options
 
 
-class Messenger(MessageCalls, ThreadCalls, DeviceCalls):
+class Messenger(MessageCalls, ThreadCalls, DeviceCalls, BotCalls):
     """One signed-in device. Create it with one of the static methods.
 
     `async with` connects it, and closes it at the end. A failed call raises a `MessengerError`.

@@ -11,18 +11,19 @@ import asyncio
 import atexit
 import concurrent.futures
 import functools
+import json
 import os
 import sys
 import threading
 import time
 import traceback
 import weakref
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from contextvars import ContextVar
 from typing import Any, ParamSpec, TypeVar
 
 from . import _native
-from ._convert import public_errors
+from ._convert import lower_json, public_errors
 from ._native import messenger_ffi
 
 P = ParamSpec("P")
@@ -129,6 +130,12 @@ def native_call(method: Callable[P, Coroutine[Any, Any, T]]) -> Callable[P, Coro
         return await run(lambda: method(*args, **kwargs))
 
     return wrapper
+
+
+async def post(client: _native.Client, path: str, body: Mapping[str, Any] | None) -> Any:
+    """Send a POST request from any event loop, and return the parsed response."""
+    text = lower_json("the request", body)
+    return json.loads(await run(lambda: client.request("POST", path, text)))
 
 
 async def within(timeout: float | None, call: Awaitable[T]) -> T:

@@ -12,12 +12,14 @@ from collections.abc import Callable, Iterator
 from typing import Any, Generic, TypeVar
 
 from . import _messenger, linking
+from . import interactions as _interactions
+from ._bots import InteractionCursor
 from ._inbox import Cursor, any_event, incoming_message
 from ._runtime import run_blocking
 from .events import Event
 from .models import Message
 
-__all__ = ["Link", "Messenger"]
+__all__ = ["Interaction", "Link", "Messenger"]
 
 _T = TypeVar("_T")
 
@@ -48,6 +50,8 @@ def _wait(function: Callable[..., Any], /, *args: object, **kwargs: object) -> o
     result = run_blocking(lambda: function(*args, **kwargs))
     if isinstance(result, _messenger.Messenger):
         return Messenger(result)
+    if isinstance(result, _interactions.Interaction):
+        return Interaction(result)
     return Link(result) if isinstance(result, linking.Link) else result
 
 
@@ -64,6 +68,19 @@ class _Events(Generic[_T]):
         if found is None:
             raise StopIteration
         return self._cursor.deliver(*found)
+
+
+class _Interactions:
+    def __init__(self, cursor: InteractionCursor) -> None:
+        self._cursor = cursor
+
+    def __iter__(self) -> _Interactions:
+        return self
+
+    def __next__(self) -> Interaction:
+        if (interaction := run_blocking(self._cursor.fetch)) is None:
+            raise StopIteration
+        return Interaction(interaction)
 
 
 @_mirrors(_messenger.Messenger)
@@ -83,6 +100,11 @@ class Messenger:
         self._inner.connect()
         return _Events(Cursor(self._inner._inbox, incoming_message, timeout))
 
+    def interactions(self, *, timeout: float | None = None) -> Iterator[Interaction]:
+        """Connect, and iterate over clicks and forms, on a separate thread. See `messenger_sdk.Messenger.interactions`."""
+        self._inner.connect()
+        return _Interactions(InteractionCursor(self._inner._client, timeout))
+
     def __enter__(self) -> Messenger:
         self._inner.connect()
         return self
@@ -100,3 +122,14 @@ class Link:
 
     def __init__(self, inner: linking.Link) -> None:
         self._inner = inner
+
+
+@_mirrors(_interactions.Interaction)
+class Interaction:
+    """A click, a submitted or canceled form, or a slash command. A bot can respond to it for 30 minutes."""
+
+    def __init__(self, inner: _interactions.Interaction) -> None:
+        self._inner = inner
+
+    def __repr__(self) -> str:
+        return repr(self._inner)

@@ -5,7 +5,9 @@ from datetime import datetime
 from typing import Any
 
 from . import _messenger, linking
+from . import interactions as _interactions
 from ._callbacks import Progress, TokenProvider
+from ._streams import Chunks, FinalCard
 from .events import Event
 from .linking import Confirmation, LinkStep
 from .models import (
@@ -36,7 +38,7 @@ from .models import (
     UserPage,
 )
 
-__all__ = ["Link", "Messenger"]
+__all__ = ["Interaction", "Link", "Messenger"]
 
 class Messenger:
     """One signed-in device. Create it with one of the static methods. `with` connects it, and closes it at the end."""
@@ -46,6 +48,8 @@ class Messenger:
         """Connect, and iterate over all events. See `messenger_sdk.Messenger.events`."""
     def messages(self, *, timeout: float | None = None) -> Iterator[Message]:
         """Connect, and iterate over new messages from other users. See `messenger_sdk.Messenger.messages`."""
+    def interactions(self, *, timeout: float | None = None) -> Iterator[Interaction]:
+        """Connect, and iterate over clicks and forms, on a separate thread. See `messenger_sdk.Messenger.interactions`."""
     def __enter__(self) -> Messenger: ...
     def __exit__(self, *exception: object) -> None: ...
     def __repr__(self) -> str: ...
@@ -96,14 +100,15 @@ class Messenger:
         """Delete this device on the server, remove the stored session and close."""
     def close(self) -> None:
         """Close the connection and the store. Messages in the outbox are sent after the next start; see `flush`."""
-    def queue(self, thread_id: str, text: str, *, reply_to: str | None = None, root_id: str | None = None, files: Iterable[FileInfo] = (), parse_mentions: bool = False, key: str | None = None, metadata: Mapping[str, Any] | None = None) -> int:
+    def queue(self, thread_id: str, text: str, *, reply_to: str | None = None, root_id: str | None = None, files: Iterable[FileInfo] = (), parse_mentions: bool = False, key: str | None = None, metadata: Mapping[str, Any] | None = None, card: Mapping[str, Any] | None = None) -> int:
         """Store a message in the outbox and return its `client_seq`. It is sent in the background, also after a restart.
 
         `reply_to` quotes a message, and `root_id` replies in a message's reply thread. `parse_mentions` enables the markup that
         `mention` returns. A repeated call with the same `key` in the same thread queues nothing, for 30 days.
-        `metadata` is your JSON data, of up to 32 keys and 4,096 bytes. It requires a readable thread.
+        `metadata` is your JSON data, of up to 32 keys and 4,096 bytes. It requires a readable thread, and so does `card`,
+        which readers see instead of `text`. The server derives an empty `text` from the card.
         """
-    def send(self, thread_id: str, text: str, *, reply_to: str | None = None, root_id: str | None = None, files: Iterable[FileInfo] = (), parse_mentions: bool = False, key: str | None = None, metadata: Mapping[str, Any] | None = None, timeout: float | None = None) -> Message:
+    def send(self, thread_id: str, text: str, *, reply_to: str | None = None, root_id: str | None = None, files: Iterable[FileInfo] = (), parse_mentions: bool = False, key: str | None = None, metadata: Mapping[str, Any] | None = None, card: Mapping[str, Any] | None = None, timeout: float | None = None) -> Message:
         """Queue a message like `queue`, and wait until the server has committed it.
 
         It waits through outages, for up to `timeout` seconds. After a `TimeoutError`, the message is still in the outbox.
@@ -138,8 +143,8 @@ class Messenger:
         """Return the latest messages on this device, or those before a message id, oldest first. It works offline."""
     def get_message(self, thread_id: str, message_id: str) -> Message | None:
         """Return one message."""
-    def edit(self, message: Message, text: str, *, reason: str | None = None) -> None:
-        """Replace the text of one of the user's messages."""
+    def edit(self, message: Message, text: str, *, reason: str | None = None, card: Mapping[str, Any] | None = None) -> None:
+        """Replace the text and the card of one of the user's messages. Without `card`, the card is removed."""
     def edits(self, message: Message) -> list[MessageVersion]:
         """Return the edit history of a message."""
     def delete(self, message: Message) -> None:
@@ -252,6 +257,85 @@ class Messenger:
         """Restore the backup and return the number of messages. After an error, a repeated call continues."""
     def link(self) -> Link:
         """Start linking. Call it on both devices; the one with more messages provides them."""
+    def stream(self, thread_id: str, chunks: Chunks, *, reply_to: str | None = None, root_id: str | None = None, metadata: Mapping[str, Any] | None = None, card: FinalCard | None = None, idle_timeout: float | None = 300) -> Message:
+        """Send a message to a readable thread, append the text of an iterator as it arrives, and return the complete message.
+
+        If a reader stops the stream, the iterator is closed, and the result's `stream_state` is `stopped`. If the iterator raises
+        or yields nothing for `idle_timeout` seconds, or if the call is canceled, the message is finished with the text so far and
+        the exception propagates. An iterator that is not asynchronous runs on a background thread.
+
+        `card` replaces the displayed text at the end. It can be a function that receives the complete text.
+        """
+    def stream_reply(self, message: Message, chunks: Chunks, *, card: FinalCard | None = None, idle_timeout: float | None = 300) -> Message:
+        """Call `stream` with a reply that quotes a message, or that continues its reply thread."""
+    def stop_stream(self, message: Message) -> Message:
+        """Stop a message that any user is streaming, and return it with the text so far."""
+    def interaction_of(self, source: Message | Mapping[str, Any]) -> Interaction:
+        """Return the interaction in the `data` of an `interaction.created` webhook, or for a message that invokes a command of this bot."""
+    def send_private(self, thread_id: str, user_id: str, text: str = '', *, card: Mapping[str, Any] | None = None, root_id: str | None = None) -> bool:
+        """Show a message to one member of a readable thread, and return whether a device received it. It requires an API key."""
+    def update_form(self, form_id: str, form: Mapping[str, Any], *, callback_id: str = '', metadata: str = '', notify_on_cancel: bool = False) -> None:
+        """Replace an open form, including its `callback_id` and `metadata`."""
+
+class Interaction:
+    """A click, a submitted or canceled form, or a slash command. A bot can respond to it for 30 minutes."""
+
+    def __init__(self, inner: _interactions.Interaction) -> None: ...
+    def __repr__(self) -> str: ...
+    @property
+    def type(self) -> str:
+        """`click`, `submit`, `cancel` or `command`."""
+    @property
+    def user_id(self) -> str:
+        """The user who clicked, as the server authenticated them."""
+    @property
+    def thread_id(self) -> str:
+        """The thread in which it happened."""
+    @property
+    def message_id(self) -> str | None:
+        """The stored message from which it originates, if there is one."""
+    @property
+    def block_id(self) -> str | None:
+        """The block of the element that was clicked."""
+    @property
+    def element_id(self) -> str | None:
+        """The button or menu that was clicked."""
+    @property
+    def values(self) -> list[str]:
+        """The value of the button, or the values of the chosen options."""
+    @property
+    def inputs(self) -> dict[str, list[str]]:
+        """The values of a form's inputs, by block id. An input that is not set has an empty list."""
+    @property
+    def form_id(self) -> str | None:
+        """Identifies the form for `Messenger.update_form`."""
+    @property
+    def callback_id(self) -> str | None:
+        """The `callback_id` with which the form was opened."""
+    @property
+    def metadata(self) -> str | None:
+        """The `metadata` with which the form was opened."""
+    @property
+    def data(self) -> Mapping[str, Any]:
+        """The interaction as the server sent it, including the clicked `message` or `private_message`."""
+    def acknowledge(self) -> None:
+        """Report success to the user, which closes a submitted form. It does nothing if the user already has a response."""
+    def update_message(self, text: str = '', *, card: Mapping[str, Any] | None = None) -> None:
+        """Replace the text and the card of the clicked message. Without `card`, the card is removed."""
+    def delete_message(self) -> None:
+        """Delete the clicked message."""
+    def reply_privately(self, text: str = '', *, card: Mapping[str, Any] | None = None) -> None:
+        """Show a message only to this user. It is not stored."""
+    def open_form(self, form: Mapping[str, Any], *, callback_id: str = '', metadata: str = '', notify_on_cancel: bool = False) -> str:
+        """Open a form on the user's device, within 60 seconds of the interaction, and return its id. The user cannot read `metadata`."""
+    def show_errors(self, errors: Mapping[str, str]) -> None:
+        """Keep a submitted form open, and show a text under each of the given block ids."""
+    def replace_form(self, form: Mapping[str, Any], *, callback_id: str = '', metadata: str = '', notify_on_cancel: bool = False) -> None:
+        """Replace a submitted form with another."""
+    def push_form(self, form: Mapping[str, Any], *, callback_id: str = '', metadata: str = '', notify_on_cancel: bool = False) -> None:
+        """Open another form above a submitted one."""
+    def close_forms(self) -> None:
+        """Close a submitted form and all forms below it."""
 
 class Link:
     """One side of a device link in progress. `messenger_sdk.linking` has the steps."""

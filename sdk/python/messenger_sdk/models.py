@@ -160,6 +160,10 @@ class Message:
     """Whether it arrives late, after an `Unreadable` event."""
     command: Command | None
     """Set if the text has the form of a slash command, for any bot. See `Messenger.command`."""
+    card: Mapping[str, Any] | None = field(default=None, hash=False)
+    """Its card, in the JSON format of the API. `text` is then the fallback."""
+    stream_state: str | None = None
+    """For a streamed message: `open`, `finished`, `stopped` or `timed_out`. While it is `open`, `text` is incomplete."""
 
 
 @dataclass(frozen=True, kw_only=True)

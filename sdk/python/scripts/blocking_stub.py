@@ -16,7 +16,9 @@ SOURCES = {
         ("_messages", "MessageCalls"),
         ("_threads", "ThreadCalls"),
         ("_devices", "DeviceCalls"),
+        ("_bots", "BotCalls"),
     ],
+    "Interaction": [("blocking", "Interaction"), ("interactions", "Interaction")],
     "Link": [("blocking", "Link"), ("linking", "Link")],
 }
 HEADER = """\
@@ -27,13 +29,15 @@ from datetime import datetime
 from typing import Any
 
 from . import _messenger, linking
+from . import interactions as _interactions
 from ._callbacks import Progress, TokenProvider
+from ._streams import Chunks, FinalCard
 from .events import Event
 from .linking import Confirmation, LinkStep
 from .models import (
 {models})
 
-__all__ = ["Link", "Messenger"]
+__all__ = ["Interaction", "Link", "Messenger"]
 """
 
 

@@ -44,6 +44,8 @@ def synchronous(options: Options) -> list[Message]:
             number: int = bot.reply(message, message.text)
             message.text = str(number)  # misc
         bot.send("thread", "text", keys="key")  # call-arg
+        bot.stream("thread", iter([1]))  # list-item
+        next(bot.interactions()).update_message(card="text")  # arg-type
         bot.link().confirm(accepted="yes")  # arg-type
         try:
             return bot.history(bot.open_direct(bot.user_id).id)
@@ -69,7 +71,10 @@ def public(owner):
     return {name for name in dir(owner) if not name.startswith("_")}
 
 
-@pytest.mark.parametrize(("asynchronous", "synchronous"), [(messenger_sdk.Messenger, blocking.Messenger), (linking.Link, blocking.Link)])
+@pytest.mark.parametrize(
+    ("asynchronous", "synchronous"),
+    [(messenger_sdk.Messenger, blocking.Messenger), (linking.Link, blocking.Link), (messenger_sdk.Interaction, blocking.Interaction)],
+)
 def test_the_blocking_interface_has_the_same_members(asynchronous, synchronous):
     assert public(synchronous) == public(asynchronous)
     for name in public(synchronous):
