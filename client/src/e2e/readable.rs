@@ -139,7 +139,7 @@ impl KeyStore {
                 Some(_) | None => {}
             }
             tx.put(HISTORY, &key, &record)?;
-            if readable.extras != Extras::default() || !extras.card.is_empty() {
+            if readable.extras != Extras::default() || extras.has_card_or_stream() {
                 tx.put(EXTRAS, &key, &readable.extras)?;
             }
             tx.delete(MISSING, &key)?;
@@ -160,8 +160,7 @@ impl KeyStore {
             };
             let (before, new): (Extras, _) = (tx.get(EXTRAS, &key)?.unwrap_or_default(), &readable.extras);
             // A checkpoint or the end of a stream arrives as an `edit` frame, but is not an edit.
-            let is_streamed = !new.stream_state.is_empty();
-            let edited_at = if is_streamed { String::new() } else { frame.edited_at.clone() };
+            let edited_at = if new.stream_state.is_empty() { frame.edited_at.clone() } else { String::new() };
             if !is_readable(tx, frame.thread_id)?
                 || known.kind != RecordKind::Plain
                 || known.edited_at > edited_at
@@ -169,13 +168,9 @@ impl KeyStore {
             {
                 return Ok(None);
             }
-            let mut after = Extras { card: new.card.clone(), ..before.clone() };
-            if is_streamed {
-                after.stream_state.clone_from(&new.stream_state);
-                after.stream_offset = new.stream_offset;
-            }
-            if after != before {
-                tx.put(EXTRAS, &key, &after)?;
+            if before.has_card_or_stream() || new.has_card_or_stream() {
+                let (card, stream_state) = (new.card.clone(), new.stream_state.clone());
+                tx.put(EXTRAS, &key, &Extras { card, stream_state, stream_offset: new.stream_offset, ..before })?;
             }
             let record = Record { text: text.clone(), edited_at, ..known };
             tx.put(HISTORY, &key, &record)?;

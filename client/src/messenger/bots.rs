@@ -171,9 +171,7 @@ impl Messenger {
             body["edit_reason"] = reason.into();
         }
         let edited: FullMessage = self.request_as("PATCH", &format!("/v1/messages/{id}"), Some(&body)).await?;
-        let (Some(edited_at), Some(mut readable)) = (edited.message.edited_at, edited.readable) else { return Ok(()) };
-        // With a stream state, the store would treat the edit as a checkpoint.
-        readable.extras.stream_state.clear();
+        let (Some(edited_at), Some(readable)) = (edited.message.edited_at, edited.readable) else { return Ok(()) };
         let frame = EditFrame { thread_id: thread, id, ciphertext: None, edited_at };
         self.with_store(move |key_store| Ok(key_store.edited_readable(&frame, &readable).map(drop)?)).await
     }

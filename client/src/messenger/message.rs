@@ -53,7 +53,7 @@ pub struct Message {
     pub forwarded: bool,
     /// The sending application's data. It is empty in an encrypted thread.
     pub metadata: Map<String, Value>,
-    /// Its card, in the JSON of the API. `text` is then the fallback.
+    /// Its card, in the JSON of the API. Unless the message was streamed, `text` is then only a fallback.
     pub card: Option<Value>,
     /// The state of a streamed message: `open`, `finished`, `stopped` or `timed_out`. While it is `open`, `text` is incomplete.
     pub stream_state: Option<String>,

@@ -61,7 +61,7 @@ pub struct Message {
     pub was_unreadable: bool,
     /// Set if the text has the form of a slash command.
     pub command: Option<Command>,
-    /// Its card, as a JSON object. `text` is then the fallback.
+    /// Its card, as a JSON object. Unless the message was streamed, `text` is then only a fallback.
     #[uniffi(default = None)]
     pub card_json: Option<String>,
     /// The state of a streamed message: `open`, `finished`, `stopped` or `timed_out`. While it is `open`, `text` is incomplete.

@@ -10,7 +10,7 @@ from typing import Any
 from . import _native
 from ._convert import ids_of, lift, lift_optional, lower_json, public_errors, without_none
 from ._runtime import native_call, post, run, within
-from ._streams import OUTAGE_S, Chunks, FinalCard, StreamWriter, retried
+from ._streams import OUTAGE_S, Chunks, StreamWriter, retried
 from .errors import MessengerError, NotFoundError
 from .interactions import Interaction, acknowledge_or_log, form_members
 from .models import ConnectionState, Message, Status
@@ -27,7 +27,7 @@ class BotCalls:
         reply_to: str | None = None,
         root_id: str | None = None,
         metadata: Mapping[str, Any] | None = None,
-        card: FinalCard | None = None,
+        card: Mapping[str, Any] | None = None,
         idle_timeout: float | None = 300,
     ) -> Message:
         """Send a message to a readable thread, append the text of an iterator as it arrives, and return the complete message.
@@ -36,17 +36,20 @@ class BotCalls:
         or yields nothing for `idle_timeout` seconds, or if the call is canceled, the message is finished with the text so far and
         the exception propagates. An iterator that is not asynchronous runs on a background thread.
 
-        `card` replaces the displayed text at the end. It can be a function that receives the complete text.
+        `card` is shown below the text if the iterator ends normally.
         """
         if isinstance(chunks, str | bytes):
             raise TypeError("expected an iterator of strings; send() sends a complete text")
+        lower_json("card", card)
         options = _native.SendOptions(reply_to=reply_to, root_id=root_id, metadata_json=lower_json("metadata", metadata), streaming=True)
         started = await self._start_stream(thread_id, options)
         path = _path_of(started)
         await StreamWriter(lambda route, body: post(self._client, f"{path}/{route}", body), idle_timeout).write(chunks, card)
         return await retried(lambda: self._current(started))
 
-    async def stream_reply(self, message: Message, chunks: Chunks, *, card: FinalCard | None = None, idle_timeout: float | None = 300) -> Message:
+    async def stream_reply(
+        self, message: Message, chunks: Chunks, *, card: Mapping[str, Any] | None = None, idle_timeout: float | None = 300
+    ) -> Message:
         """Call `stream` with a reply that quotes a message, or that continues its reply thread."""
         thread_id, message_id = ids_of(message)
         reply_to = None if message.root_id else message_id

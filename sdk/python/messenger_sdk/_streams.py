@@ -15,7 +15,7 @@ from collections.abc import AsyncGenerator, AsyncIterable, Awaitable, Callable, 
 from contextlib import suppress
 from typing import Any, TypeVar
 
-from ._convert import lower_json, without_none
+from ._convert import without_none
 from ._runtime import within
 from .errors import InvalidRequestError, MessengerError
 
@@ -23,8 +23,6 @@ T = TypeVar("T")
 
 Chunks = AsyncIterable[str] | Iterable[str]
 """The text of a streamed message, in pieces of any size."""
-FinalCard = Mapping[str, Any] | Callable[[str], Mapping[str, Any]]
-"""A card, or a function that builds one from the complete text."""
 
 TEXT_BYTES_MAX = 65_536
 # The server closes a stream after this long without an append, so longer retries are useless.
@@ -60,7 +58,7 @@ class StreamWriter:
         self._text = bytearray()
         self._chunk_at = time.monotonic()
 
-    async def write(self, chunks: Chunks, card: FinalCard | None) -> None:
+    async def write(self, chunks: Chunks, card: Mapping[str, Any] | None) -> None:
         """Return when the stream is closed. If anything raises, first try to finish it with the text so far."""
         try:
             collecting = asyncio.ensure_future(self._collect(chunks))
@@ -71,8 +69,6 @@ class StreamWriter:
             finally:
                 collecting.cancel()
                 await asyncio.gather(collecting, return_exceptions=True)
-            final = card(self._text.decode()) if callable(card) else card
-            lower_json("card", final)
         except asyncio.CancelledError:
             with suppress(MessengerError, TimeoutError):
                 await within(_CANCELED_FINISH_S, self._finish())
@@ -82,9 +78,9 @@ class StreamWriter:
                 await self._finish()
             raise
         try:
-            await self._finish(final)
+            await self._finish(card)
         except InvalidRequestError:
-            if final is not None:
+            if card is not None:
                 await self._finish()
             raise
 

@@ -7,7 +7,7 @@ from typing import Any
 from . import _messenger, linking
 from . import interactions as _interactions
 from ._callbacks import Progress, TokenProvider
-from ._streams import Chunks, FinalCard
+from ._streams import Chunks
 from .events import Event
 from .linking import Confirmation, LinkStep
 from .models import (
@@ -257,16 +257,16 @@ class Messenger:
         """Restore the backup and return the number of messages. After an error, a repeated call continues."""
     def link(self) -> Link:
         """Start linking. Call it on both devices; the one with more messages provides them."""
-    def stream(self, thread_id: str, chunks: Chunks, *, reply_to: str | None = None, root_id: str | None = None, metadata: Mapping[str, Any] | None = None, card: FinalCard | None = None, idle_timeout: float | None = 300) -> Message:
+    def stream(self, thread_id: str, chunks: Chunks, *, reply_to: str | None = None, root_id: str | None = None, metadata: Mapping[str, Any] | None = None, card: Mapping[str, Any] | None = None, idle_timeout: float | None = 300) -> Message:
         """Send a message to a readable thread, append the text of an iterator as it arrives, and return the complete message.
 
         If a reader stops the stream, the iterator is closed, and the result's `stream_state` is `stopped`. If the iterator raises
         or yields nothing for `idle_timeout` seconds, or if the call is canceled, the message is finished with the text so far and
         the exception propagates. An iterator that is not asynchronous runs on a background thread.
 
-        `card` replaces the displayed text at the end. It can be a function that receives the complete text.
+        `card` is shown below the text if the iterator ends normally.
         """
-    def stream_reply(self, message: Message, chunks: Chunks, *, card: FinalCard | None = None, idle_timeout: float | None = 300) -> Message:
+    def stream_reply(self, message: Message, chunks: Chunks, *, card: Mapping[str, Any] | None = None, idle_timeout: float | None = 300) -> Message:
         """Call `stream` with a reply that quotes a message, or that continues its reply thread."""
     def stop_stream(self, message: Message) -> Message:
         """Stop a message that any user is streaming, and return it with the text so far."""

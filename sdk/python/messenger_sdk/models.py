@@ -161,7 +161,7 @@ class Message:
     command: Command | None
     """Set if the text has the form of a slash command, for any bot. See `Messenger.command`."""
     card: Mapping[str, Any] | None = field(default=None, hash=False)
-    """Its card, in the JSON format of the API. `text` is then the fallback."""
+    """Its card, in the JSON format of the API. Unless the message was streamed, `text` is then only a fallback."""
     stream_state: str | None = None
     """For a streamed message: `open`, `finished`, `stopped` or `timed_out`. While it is `open`, `text` is incomplete."""
 

@@ -31,7 +31,7 @@ from typing import Any
 from . import _messenger, linking
 from . import interactions as _interactions
 from ._callbacks import Progress, TokenProvider
-from ._streams import Chunks, FinalCard
+from ._streams import Chunks
 from .events import Event
 from .linking import Confirmation, LinkStep
 from .models import (

@@ -185,7 +185,8 @@ fn a_stream_only_advances_and_is_not_marked_as_edited() {
     assert_eq!(store.edited_readable(&edit(&message, "3"), &streamed("one two three", "open")).unwrap(), None);
     assert_eq!(texts(store), ["1"]);
     store.edited_readable(&edit(&message, "4"), &text("edited")).unwrap().unwrap();
-    assert_eq!(store.extras(THREAD, message.id).unwrap().stream_state, "finished");
+    assert_eq!(store.extras(THREAD, message.id).unwrap().stream_state, "");
+    assert_eq!(store.edited_readable(&edit(&message, "5"), &streamed("1", "finished")).unwrap(), None);
 }
 
 #[test]
