@@ -84,6 +84,7 @@ BEYOND_SCHEMAS = {
 GOES_ALONG = {"nonce", "session", "state"}
 # Which URLs use HTTPS and have a public address.
 URL_FIELDS = {"callback_url", "url"}
+CARD_FIELD = re.compile(r"(^|\.)(card|form)($|\.)|^blocks\[")
 # Schemas count characters.
 TOO_MANY_BYTES = re.compile(r"must be (at most|1 to) [\d,]+ bytes(, or an integer)?")
 
@@ -111,6 +112,8 @@ def filter_failure(_context: object, failure: Failure, _case: object, response: 
     try:
         problem = json.loads(response.content)
         errors = [error for error in problem["errors"] if error["field"] not in GOES_ALONG | URL_FIELDS]
+        # Which blocks and elements of a card or form belong together.
+        errors = [error for error in errors if not CARD_FIELD.search(error["field"])]
         if problem["instance"] == "/v1/graphql":
             # `query` is optional in the description, because a WebSocket upgrade has none.
             errors = [error for error in errors if (error["field"], error["message"]) != ("query", "is required")]

@@ -1,6 +1,7 @@
 //! Tests of integrations: webhooks, bots, apps, API keys and background tasks.
 
 pub(crate) mod bots;
+pub(crate) mod cards;
 pub(crate) mod machine_clients;
 pub(crate) mod tasks;
 pub(crate) mod webhook_delivery;

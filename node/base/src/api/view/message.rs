@@ -252,6 +252,12 @@ impl<'a> MessageView<'a> {
         Self { receipts: None, poll: self.poll.map(PollView::for_all), ..self }
     }
 
+    /// The view for a push notification, which has too little space for a card.
+    #[must_use]
+    pub fn without_card(self) -> Self {
+        Self { card: None, card_pictures: None, ..self }
+    }
+
     /// The view for an export, which may be passed on and so omits the viewer's vote in an anonymous poll.
     #[must_use]
     pub fn for_export(self) -> Self {

@@ -1,6 +1,7 @@
 //! Tests of sending, reading and acknowledging messages.
 
 pub(crate) mod batches;
+pub(crate) mod cards;
 pub(crate) mod changes;
 pub(crate) mod history;
 pub(crate) mod pins;

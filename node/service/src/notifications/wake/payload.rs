@@ -72,7 +72,8 @@ impl Addressee<'_> {
             message: None,
         };
         let short = serde_json::to_string(&payload)?;
-        let whole = serde_json::to_string(&MessagePayload { message: message.map(MessageView::of), ..payload })?;
+        let view = message.map(|message| MessageView::of(message).without_card());
+        let whole = serde_json::to_string(&MessagePayload { message: view, ..payload })?;
         Ok(if message.is_some() && whole.len() <= NOTIFICATION_MAX {
             Payload { sealed: whole, fallback: Some(short), display }
         } else {

@@ -51,7 +51,8 @@ impl Pushes {
             "badge": to.badge,
         });
         let short = payload.to_string();
-        payload["message"] = serde_json::to_value(MessageView::of(&message)).map_err(Failure::for_good)?;
+        payload["message"] =
+            serde_json::to_value(MessageView::of(&message).without_card()).map_err(Failure::for_good)?;
         let whole = Some(payload.to_string()).filter(|whole| whole.len() <= NOTIFICATION_MAX);
         let notification = Notification {
             id: job.0,

@@ -1,6 +1,7 @@
 //! Tests of messages: sending, editing, reactions, replies, receipts and history.
 
 pub(crate) mod activity;
+pub(crate) mod cards;
 pub(crate) mod changes;
 pub(crate) mod disappear;
 pub(crate) mod edit_history;

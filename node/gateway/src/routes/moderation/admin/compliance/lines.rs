@@ -5,6 +5,7 @@
 
 use super::csv;
 use super::files::FileView;
+use messenger_base::api::card::Card;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::{BallotView, MessageView};
 use messenger_proto::compliance::{ExportedMember, ExportedThread, ExportedVersion};
@@ -14,7 +15,7 @@ use messenger_proto::polls::Poll;
 use serde::Serialize;
 
 /// The first row of a CSV file.
-pub(super) const COLUMNS: [&str; 19] = [
+pub(super) const COLUMNS: [&str; 20] = [
     "thread_id",
     "thread_kind",
     "thread_name",
@@ -34,6 +35,7 @@ pub(super) const COLUMNS: [&str; 19] = [
     "reply_to_msg_id",
     "poll",
     "files",
+    "card",
 ];
 
 /// A line, whose only field names its type.
@@ -177,6 +179,7 @@ pub(super) fn push_row(
             &id(message.reply_to),
             &message.poll().map(poll_cell).unwrap_or_default(),
             &files.iter().map(file_cell).collect::<Vec<_>>().join("\n"),
+            &Card::of(message).map(|card| card.fallback()).unwrap_or_default(),
         ],
     );
 }
