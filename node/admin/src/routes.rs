@@ -54,7 +54,7 @@ impl FromRef<Shared> for Arc<OverviewCache> {
 }
 
 /// Every feature's routes.
-const FEATURES: [&[Route]; 23] = [
+const FEATURES: [&[Route]; 24] = [
     super::ROUTES,
     console::ROUTES,
     audit::ROUTES,
@@ -69,6 +69,7 @@ const FEATURES: [&[Route]; 23] = [
     api_keys::ROUTES,
     apps::ROUTES,
     webhooks::ROUTES,
+    super::slack_apps::ROUTES,
     nodes::ROUTES,
     leaving::ROUTES,
     moves::ROUTES,

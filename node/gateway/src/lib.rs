@@ -142,7 +142,9 @@ impl GatewayState {
         (self.0.parts.tell)(item);
     }
 
-    fn bearers(&self) -> &Bearers {
+    /// Authenticates tokens and API keys.
+    #[must_use]
+    pub fn bearers(&self) -> &Bearers {
         &self.0.parts.bearers
     }
 

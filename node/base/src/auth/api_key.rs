@@ -56,7 +56,13 @@ impl ApiKeyText {
     /// Reads one.
     #[must_use]
     pub fn read(text: &str) -> Option<Self> {
-        let encoded = text.strip_prefix(PREFIX).filter(|_| text.len() <= LENGTH_MAX)?;
+        Self::read_after(PREFIX, text)
+    }
+
+    /// Reads a key that was written with another prefix.
+    #[must_use]
+    pub fn read_after(prefix: &str, text: &str) -> Option<Self> {
+        let encoded = text.strip_prefix(prefix).filter(|_| text.len() <= LENGTH_MAX)?;
         let Content { user, device, secret } =
             Content::decode_from(URL_SAFE_NO_PAD.decode(encoded).ok()?.into()).ok()?;
         Some(Self { user, device, secret: secret.as_ref().try_into().ok()? })
@@ -65,9 +71,22 @@ impl ApiKeyText {
     /// The text, to be shown to whom it is given and to nobody else.
     #[must_use]
     pub fn text(&self) -> String {
+        self.text_after(PREFIX)
+    }
+
+    /// The key of the same device whose secret can be computed from this one only with `pepper`.
+    #[must_use]
+    pub fn derived(&self, pepper: &[u8; 32]) -> Self {
+        let secret = Sha256::new().chain_update(b"derived API key").chain_update(pepper).chain_update(self.secret);
+        Self { secret: secret.finalize().into(), ..self.clone() }
+    }
+
+    /// [`Self::text`] with another prefix.
+    #[must_use]
+    pub fn text_after(&self, prefix: &str) -> String {
         let (user, device) = (self.user.clone(), self.device.clone());
         let content = Content { user, device, secret: Bytes::copy_from_slice(&self.secret) };
-        format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(content.to_wire()))
+        format!("{prefix}{}", URL_SAFE_NO_PAD.encode(content.to_wire()))
     }
 
     /// What is kept of the secret. It is as long as the hash and drawn at random, so nobody finds it by trying.

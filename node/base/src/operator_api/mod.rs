@@ -21,6 +21,7 @@ mod regions;
 mod reports;
 mod senders;
 mod settings;
+mod slack_apps;
 mod splits;
 mod status;
 mod user_groups;
@@ -46,6 +47,7 @@ pub use regions::RegionsRow;
 pub use reports::{ReportRow, Reports};
 pub use senders::{FanOut, SenderRow, Senders};
 pub use settings::{MissingSections, SettingDifference, SettingValue, SettingsRow};
+pub use slack_apps::{SavedSlackApp, SlackAppCredentials, SlackAppList, SlackAppRow};
 pub use splits::{AutoSplitChanged, SplitRow, SplitState, Splits, SplitsRow};
 pub use status::{ClusterStatus, MetaRow, NodeRow, NodeStanding, ReplicaRow, ReplicaRows, Role, ShardRow};
 pub use user_groups::{

@@ -226,6 +226,10 @@ impl Operation {
                 "The client id of the app.",
                 Shape::inline(|_| json_schema!({ "type": "string", "pattern": "^app-[0-9a-f]{32}$" })),
             ),
+            "app_id" => (
+                "The id of the Slack app.",
+                Shape::inline(|_| json_schema!({ "type": "string", "pattern": "^A[0-9A-F]{16}$" })),
+            ),
             "asset_id" => (
                 "The file id.",
                 Shape::inline(|_| json_schema!({ "type": "string", "pattern": "^asset-[0-7][0-9A-HJKMNP-TV-Z]{25}$" })),

@@ -31,6 +31,7 @@ pub(crate) mod threads;
 pub(crate) mod users;
 
 pub use integrations::slack_api;
+pub use integrations::slack_apps;
 pub use integrations::webhooks;
 pub use organization::guest_access;
 
@@ -126,6 +127,7 @@ const FEATURES: &[&[Operation]] = &[
     moderation::admin::reports::OPERATIONS,
     channels::admin::OPERATIONS,
     moderation::admin::keys::OPERATIONS,
+    slack_apps::OPERATIONS,
     moderation::admin::storage::OPERATIONS,
     organization::scim::status::OPERATIONS,
     organization::ldap::OPERATIONS,

@@ -199,6 +199,8 @@ fn is_beyond_schemas(path: &str, body: &Value) -> bool {
         // The name and the handle of a user group have rules that no pattern states.
         || path == "/v1/admin/user-groups"
         || path.starts_with("/v1/admin/emoji/")
+        // A manifest is a document inside a string.
+        || (path == "/v1/admin/slack-apps" && body["manifest"] != crate::routes::slack_apps::EXAMPLE)
 }
 
 #[tokio::test]
@@ -221,6 +223,7 @@ async fn a_body_is_read_if_its_schema_allows_it_and_only_then() {
         let at = at.replace("{factor_id}", &"0".repeat(32)).replace("{emoji_name}", "party");
         let at = at.replace("{user_id}", "bob").replace("{reminder_id}", MESSAGE).replace("{scheduled_id}", MESSAGE);
         let at = at.replace("{group_id}", &"0".repeat(32));
+        let at = at.replace("{app_id}", "A0000000000000000");
         let is_for_admins = at == "/v1/users/batch" || at.starts_with("/v1/admin/");
         let bodies = whole_bodies(schema["$ref"].as_str().unwrap());
         for body in bodies.iter().chain([&example]).flat_map(variants) {

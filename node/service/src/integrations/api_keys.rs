@@ -9,6 +9,7 @@ use crate::accounts::credentials::CreatingSession;
 use crate::actor::Actor;
 use messenger_base::auth::{ApiKeyText, Identity};
 use messenger_base::config::Network;
+use messenger_proto::accounts::Account;
 use messenger_proto::api_key::{
     API_KEYS_PAGE_MAX, ApiKey, ApiKeysQuery, CreateApiKey, DeleteApiKey, KeyScope, ListedApiKey,
 };
@@ -51,6 +52,26 @@ pub async fn create(
     admin: Option<&Identity>,
     deadline: Instant,
 ) -> Result<ApiKeyText, Refusal> {
+    let text = ApiKeyText::draw(new.user.clone());
+    store(router, new, &text, admin, deadline).await?;
+    Ok(text)
+}
+
+/// Whether no person can sign in to the account, or has been given a code to do so.
+#[must_use]
+pub fn is_bot(account: &Account) -> bool {
+    let has_credentials = account.has_sign_in_method() || account.has_two_factor();
+    !has_credentials && account.email.is_none() && account.reset.is_none()
+}
+
+/// [`create`] for a key that the caller has drawn.
+pub(crate) async fn store(
+    router: &Router,
+    new: NewApiKey,
+    text: &ApiKeyText,
+    admin: Option<&Identity>,
+    deadline: Instant,
+) -> Result<(), Refusal> {
     if new.scopes.contains(&KeyScope::Scim) {
         if new.scopes.len() > 1 {
             let refusal = Refusal::new(ErrorCode::InvalidRequest, "must not combine scim with another scope");
@@ -65,7 +86,6 @@ pub async fn create(
         None => None,
     };
     let NewApiKey { user, name, scopes, networks, expires_at } = new;
-    let text = ApiKeyText::draw(user);
     let key = ApiKey {
         hash: text.hash(),
         name,
@@ -77,9 +97,8 @@ pub async fn create(
         issuer,
         by_operator: admin.is_none() && router.version() >= Version::NINE,
     };
-    let create = CreateApiKey { user: text.user.clone(), device: text.device.clone(), key: key.into() };
-    router.run(once(None), create, deadline).await?;
-    Ok(text)
+    let create = CreateApiKey { user, device: text.device.clone(), key: key.into() };
+    router.run(once(None), create, deadline).await.map(drop)
 }
 
 /// All keys of a user.

@@ -11,5 +11,6 @@ pub mod incoming_webhooks;
 pub mod interactions;
 pub(crate) mod screening;
 pub mod send_hook;
+pub mod slack_apps;
 pub mod tasks;
 pub mod webhooks;

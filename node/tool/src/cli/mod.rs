@@ -45,6 +45,7 @@ pub mod secrets;
 pub mod serve;
 pub mod setup;
 pub mod shell;
+pub mod slack_app;
 pub mod token;
 pub mod user;
 pub mod webhooks;
@@ -103,6 +104,7 @@ enum Command {
     Group(organization::group::GroupArgs),
     Key(key::KeyArgs),
     App(app::AppArgs),
+    SlackApp(slack_app::SlackAppArgs),
     Webhooks(webhooks::WebhooksArgs),
     Audit(audit::AuditArgs),
     Reports(reports::ReportsArgs),
@@ -244,6 +246,7 @@ fn run(command: Command) -> Result<(), CliError> {
         Command::Group(args) => block_on(organization::group::run(args)),
         Command::Key(args) => block_on(key::run(args)),
         Command::App(args) => block_on(app::run(args)),
+        Command::SlackApp(args) => block_on(slack_app::run(args)),
         Command::Webhooks(args) => block_on(webhooks::run(args)),
         Command::Audit(args) => block_on(audit::run(args)),
         Command::Reports(args) => block_on(reports::run(args)),

@@ -8,5 +8,6 @@ pub(crate) mod bot_commands;
 pub(crate) mod incoming_webhooks;
 pub(crate) mod oauth;
 pub mod slack_api;
+pub mod slack_apps;
 pub(crate) mod tasks;
 pub mod webhooks;

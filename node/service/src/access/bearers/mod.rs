@@ -93,8 +93,13 @@ impl Known {
 }
 
 /// Reads a key. One that has ended with the admin who created it counts as revoked, even if it has not been deleted yet.
-async fn look_up(router: &Router, key: &ApiKeyText, deadline: Instant) -> Result<ApiKeyAnswer, Refusal> {
-    let answer = router.ask(ApiKeyQuery { user: key.user.clone(), device: key.device.clone() }, deadline).await?;
+async fn look_up(
+    router: &Router,
+    user: &UserId,
+    device: &DeviceId,
+    deadline: Instant,
+) -> Result<ApiKeyAnswer, Refusal> {
+    let answer = router.ask(ApiKeyQuery { user: user.clone(), device: device.clone() }, deadline).await?;
     if let Some(issuer) = answer.key.as_ref().and_then(|row| row.issuer.as_deref()) {
         let admin = router.ask(AccountQuery { user: issuer.user.clone() }, deadline).await?.account;
         if !admin.is_some_and(|account| account.honors_as_admin(Some(issuer))) {
@@ -145,6 +150,27 @@ impl Bearers {
         rates.guard(Listener::Clients, address, || known?.admit(address, (self.0.clock)()))
     }
 
+    /// The identity of an API key, for work that the cluster does on its behalf, or `None` if the key has ended. The caller
+    /// must still check it against the revocations.
+    ///
+    /// # Errors
+    /// A shard's refusal.
+    pub async fn of_key(&self, user: &UserId, device: &DeviceId) -> Result<Option<Arc<Identity>>, Refusal> {
+        let (id, asked) = ((user.clone(), device.clone()), Instant::now());
+        let mut known = self.keys().get(&id).filter(|known| asked.duration_since(known.answered) < FRESH).cloned();
+        if known.is_none() {
+            let row = look_up(&self.0.router, user, device, asked + PATIENCE).await?.key;
+            known = row.and_then(|row| Known::of(user, device, &row, asked));
+            // With an earlier `asked`, the next request with the key still records its use.
+            let earlier = asked.checked_sub(FRESH).unwrap_or(asked);
+            match &known {
+                Some(known) => drop(self.keys().put(id, Known { asked: earlier, ..known.clone() })),
+                None => drop(self.keys().pop(&id)),
+            }
+        }
+        Ok(known.map(|known| known.identity).filter(|identity| (self.0.clock)() < identity.expires_at))
+    }
+
     /// Whether what a key signed is still believed; API keys are, as nobody signs them.
     #[must_use]
     pub fn believes(&self, mark: KeyMark) -> bool {
@@ -174,7 +200,7 @@ impl Bearers {
             return Err(AuthError::UnknownApiKey);
         }
         let (user, device, asked) = (key.user.clone(), key.device.clone(), Instant::now());
-        let answer = look_up(router, key, asked + PATIENCE).await;
+        let answer = look_up(router, &user, &device, asked + PATIENCE).await;
         let answer = answer.map_err(|refusal| {
             tracing::debug!(%refusal, "API key lookup failed");
             AuthError::Unconfirmed

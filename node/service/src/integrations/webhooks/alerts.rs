@@ -63,6 +63,13 @@ pub(super) fn job(kind: AlertKind, webhook: &Webhook, subject: JobSubject, now: 
 
 /// The subject and the text of an alert.
 fn letter(kind: AlertKind, webhook: &Webhook, disabled_at: Millis) -> (String, String) {
+    if let (Some(_), Some(bot)) = (&webhook.slack, &webhook.owner) {
+        let subject = format!("The Slack app of the bot user {bot} {}", kind.summary());
+        let advice = "To see its state: messenger slack-app list\n\
+            To enable it after failures: messenger slack-app update\n\
+            To enable it with new credentials: messenger slack-app rotate";
+        return (subject.clone(), format!("{subject}.\n\n{advice}\n"));
+    }
     let url = webhook.url.as_deref().and_then(|url| Url::parse(url).ok());
     let host = url.as_ref().and_then(Url::host_str).unwrap_or("a local listener");
     let (path, summary) = (format!("/v1/webhooks/{}", webhook.id), kind.summary());

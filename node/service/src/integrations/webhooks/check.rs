@@ -80,6 +80,12 @@ async fn is_authorized(router: &Router, webhook: &Webhook, now: Millis) -> Resul
     if known.suspended || known.profile.is_some_and(|profile| profile.deleted) || (needs_admin && !is_admin) {
         return Ok(false);
     }
+    // The issuer of a Slack app is the admin who last changed its endpoints.
+    if let (Some(_), Some(issuer)) = (&webhook.slack, &webhook.issuer)
+        && !issuers::is_honored(router, issuer, deadline()).await?
+    {
+        return Ok(false);
+    }
     let Some(device) = &webhook.key else { return Ok(true) };
     let key = router.ask(ApiKeyQuery { user: user.clone(), device: device.clone() }, deadline()).await?.key;
     let Some(key) = key.filter(|key| key.expires_at.is_none_or(|end| now < end)) else { return Ok(false) };
@@ -187,7 +193,10 @@ impl Webhooks {
         for webhook in &registry.webhooks {
             let queues: Vec<_> = statistics.of(webhook.id).collect();
             gauges.backlog += queues.iter().map(|queue| f64::from(queue.waiting)).sum::<f64>();
-            gauges.dead_letters += queues.iter().map(|queue| f64::from(queue.dead)).sum::<f64>();
+            // The dead letters of a Slack app cannot be replayed.
+            if webhook.slack.is_none() {
+                gauges.dead_letters += queues.iter().map(|queue| f64::from(queue.dead)).sum::<f64>();
+            }
             if webhook.disabled.is_none() && webhook.url.is_some() {
                 let found = assess(&webhook.notices, &queues, &config, now);
                 gauges.failing += f64::from(found.notices.failing_since.is_some());

@@ -8,6 +8,7 @@
 use super::breaker::{Breaker, Timings, Transition};
 use super::payload::{payload, request_headers};
 use super::sender::{Exchange, Verdict, WebhookSender};
+use super::slack::{self, AppAttempt, AppFailure};
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, stream};
 use lru::LruCache;
@@ -26,6 +27,8 @@ use tokio::time::{Instant, timeout_at};
 
 /// No attempt begins later than this after its batch was loaded, which bounds the age of the resource in a payload.
 const BEGIN_WITHIN: Duration = Duration::from_secs(5);
+/// How long the deliveries of a Slack app wait after one was postponed.
+const POSTPONED_FOR: Duration = Duration::from_secs(1);
 /// Endpoints whose state is kept. The state of deleted webhooks is evicted first, because it is not used.
 const ENDPOINTS_MAX: NonZeroUsize = NonZeroUsize::new(2 * WEBHOOKS_MAX).unwrap();
 
@@ -84,7 +87,8 @@ impl HttpCourier {
         let [window, pause, attempt] =
             [config.breaker_window_ms, config.breaker_pause_ms, config.timeout_ms].map(Duration::from_millis);
         let (concurrency, timings) = (config.concurrency as usize, Timings { window, pause, attempt });
-        let settings = EndpointSettings { url: webhook.url.clone()?, concurrency, timings };
+        let url = webhook.url.clone().or_else(|| webhook.slack.is_some().then(String::new))?;
+        let settings = EndpointSettings { url, concurrency, timings };
         let mut endpoints = self.endpoints.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(endpoint) = endpoints.get(&webhook.id).filter(|endpoint| endpoint.settings == settings) {
             return Some(Arc::clone(endpoint));
@@ -107,6 +111,9 @@ impl HttpCourier {
         // A free permit is granted even after the deadline.
         let now = Some(Instant::now()).filter(|now| *now < latest && !endpoint.is_disabling())?;
         let admission = endpoint.breaker().admit(now)?;
+        if webhook.slack.is_some() {
+            return self.attempt_app(webhook, endpoint, &parcel).await;
+        }
         let (at, body) = (self.clock.agreed(), payload(webhook, &parcel));
         let headers = request_headers(webhook, &parcel.delivery, &body, at);
         let exchange = self.sender.send(&endpoint.settings.url, (headers, body), at, None).await;
@@ -133,6 +140,35 @@ impl HttpCourier {
             None => {}
         }
         Some(self.sender.outcome(&parcel.delivery, at, &exchange))
+    }
+
+    /// Makes one attempt for a Slack app. Failures do not open the breaker, because an event has only four attempts.
+    async fn attempt_app(&self, webhook: &Webhook, endpoint: &Endpoint, parcel: &Parcel) -> Option<Attempted> {
+        let (at, delivery) = (self.clock.agreed(), &parcel.delivery);
+        let result = match self.sender.app_courier() {
+            _ if slack::is_stale(delivery, at) => {
+                AppAttempt::Failed(AppFailure { may_retry: false, ..AppFailure::new("the event has expired") })
+            }
+            Some(courier) => courier.attempt(webhook, parcel).await,
+            None => AppAttempt::Postponed,
+        };
+        let failure = match result {
+            AppAttempt::Postponed => {
+                endpoint.breaker().pause(Instant::now() + POSTPONED_FOR);
+                return None;
+            }
+            AppAttempt::Skipped => None,
+            AppAttempt::Delivered => {
+                counter!(WEBHOOK_ATTEMPTS, RESULT => label(Verdict::Delivered)).increment(1);
+                None
+            }
+            AppAttempt::Failed(failure) => {
+                counter!(WEBHOOK_ATTEMPTS, RESULT => label(Verdict::Failed)).increment(1);
+                tracing::debug!(webhook = %webhook.id, error = %failure.error, "a Slack app did not acknowledge an event");
+                Some(failure)
+            }
+        };
+        Some(slack::outcome(delivery, (at, self.clock.agreed()), failure, self.sender.config().retry_base_ms))
     }
 }
 

@@ -21,12 +21,14 @@ mod registry;
 mod schedule;
 mod sender;
 pub mod signing;
+mod slack;
 #[cfg(test)]
 mod tests;
 
 pub use payload::{payload, request_headers};
 pub use registry::{Statistics, reconcile, statistics, sync};
 pub use sender::{CALLBACK_POLICY, Exchange, SenderSettings, SignedRequest, Verdict, WebhookSender};
+pub use slack::{AppAttempt, AppCourier, AppFailure, AppRequest};
 
 use crate::notifications::account_mail::Mails;
 use crate::notifications::mail;

@@ -5,6 +5,7 @@
 //! Invariants: the URL is checked against the current settings before every request. No HTTP client exists until the first
 //! request, unless certificate authorities are configured.
 
+use super::slack::AppCourier;
 use super::{schedule, signing};
 use crate::notifications::outbound::{self, HostSetting, OutboundError, PrivateHosts, Response, SystemNames};
 use arc_swap::ArcSwap;
@@ -13,7 +14,7 @@ use messenger_proto::ids::Millis;
 use messenger_raft::group::jobs::kinds::{Failure, Policy};
 use reqwest::dns::Resolve;
 use reqwest::{Certificate, Client, Url};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -143,6 +144,8 @@ impl SenderSettings {
 #[derive(Clone)]
 pub struct WebhookSender {
     settings: Arc<ArcSwap<SenderSettings>>,
+    /// Weak, because the courier holds the router, which holds the jobs that hold this sender.
+    app_courier: Arc<OnceLock<Weak<dyn AppCourier>>>,
 }
 
 impl Default for WebhookSender {
@@ -155,7 +158,16 @@ impl WebhookSender {
     /// A sender with these settings.
     #[must_use]
     pub fn new(settings: SenderSettings) -> Self {
-        Self { settings: Arc::new(ArcSwap::from_pointee(settings)) }
+        Self { settings: Arc::new(ArcSwap::from_pointee(settings)), app_courier: Arc::default() }
+    }
+
+    /// Sets the courier of Slack apps. Only the first call has an effect.
+    pub fn serve_apps(&self, courier: Weak<dyn AppCourier>) {
+        self.app_courier.get_or_init(|| courier);
+    }
+
+    pub(super) fn app_courier(&self) -> Option<Arc<dyn AppCourier>> {
+        self.app_courier.get()?.upgrade()
     }
 
     /// Applies new settings. Requests in flight finish with the old ones.
@@ -229,9 +241,21 @@ impl WebhookSender {
     pub(super) async fn send(
         &self,
         url: &str,
+        request: (Vec<(&'static str, String)>, String),
+        now: Millis,
+        timeout: Option<Duration>,
+    ) -> Exchange {
+        self.send_and_inspect(url, request, now, timeout, |_| {}).await
+    }
+
+    /// [`Self::send`], which also passes the headers of the response to `inspect`.
+    pub(super) async fn send_and_inspect(
+        &self,
+        url: &str,
         (headers, body): (Vec<(&'static str, String)>, String),
         now: Millis,
         timeout: Option<Duration>,
+        inspect: impl FnOnce(&http::HeaderMap) + Send,
     ) -> Exchange {
         let (settings, started) = (self.settings.load_full(), Instant::now());
         let mut retry_after = None;
@@ -241,6 +265,7 @@ impl WebhookSender {
             let request = settings.client()?.post(url).timeout(timeout).body(body);
             let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
             let response = request.send().await?;
+            inspect(response.headers());
             retry_after = outbound::retry_after(response.headers(), now);
             Ok(Response::read(response, RESPONSE_MAX).await)
         };

@@ -35,14 +35,14 @@ pub fn parse_secret(text: &str) -> Option<Bytes> {
     SECRET_BYTES.contains(&secret.len()).then(|| secret.into())
 }
 
-fn sign(key: &[u8], prefix: &str, body: &str) -> [u8; 32] {
+pub(super) fn sign(key: &[u8], prefix: &str, body: &str) -> [u8; 32] {
     let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC accepts keys of any length");
     mac.update(prefix.as_bytes());
     mac.update(body.as_bytes());
     mac.finalize().into_bytes().into()
 }
 
-fn hex(bytes: &[u8]) -> impl Iterator<Item = char> {
+pub(super) fn hex(bytes: &[u8]) -> impl Iterator<Item = char> {
     bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]).filter_map(|digit| char::from_digit(digit.into(), 16))
 }
 

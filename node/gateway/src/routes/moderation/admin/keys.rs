@@ -24,14 +24,14 @@ use axum::routing::on;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::schema::inline_schema;
 use messenger_base::api::time::Rfc3339;
-use messenger_proto::accounts::{Account, ServerRole};
+use messenger_proto::accounts::ServerRole;
 use messenger_proto::api_key::{API_KEY_NAME_MAX, KeyScope, ListedApiKey};
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::limits::PROFILE_NAME_MAX;
 use messenger_service::accounts::Username;
 use messenger_service::accounts::flows::{NewAccount, new_user};
-use messenger_service::integrations::api_keys::{self, NewApiKey};
+use messenger_service::integrations::api_keys::{self, NewApiKey, is_bot};
 use messenger_service::moderation::administration;
 use messenger_service::moderation::audit::Target;
 use messenger_service::users::profiles;
@@ -176,12 +176,6 @@ struct CreatedKey {
     device_id: DeviceId,
     /// The bearer token.
     key: String,
-}
-
-/// Whether no person can sign in to the account, or has been given a code to do so.
-fn is_bot(account: &Account) -> bool {
-    let has_credentials = account.has_sign_in_method() || account.has_two_factor();
-    !has_credentials && account.email.is_none() && account.reset.is_none()
 }
 
 /// `GET /v1/admin/keys`

@@ -1,0 +1,97 @@
+//! Tests of Slack manifests and tokens.
+
+use super::{Manifest, TokenKind, key_of_token};
+use messenger_base::auth::ApiKeyText;
+use messenger_proto::ids::UserId;
+use messenger_proto::thread_id::ClusterSecret;
+use messenger_proto::webhook::EventType;
+use proptest::prelude::*;
+use serde_json::json;
+
+const YAML: &str = "
+_metadata:
+  major_version: 1
+display_information:
+  name: Deploy Bot # a comment
+features:
+  app_home: {home_tab_enabled: false}
+  shortcuts:
+    - name: Start
+  slash_commands:
+    - command: /Deploy
+      url: https://example.com/unused
+      description: 'true'
+oauth_config:
+  scopes:
+    bot: [chat:write, commands]
+settings:
+  event_subscriptions:
+    bot_events:
+      - app_mention
+      - app_home_opened
+  interactivity:
+  socket_mode_enabled: true
+";
+
+#[test]
+fn a_manifest_keeps_what_is_supported_and_reports_the_rest() {
+    let (manifest, warnings) = Manifest::parse(YAML).unwrap();
+    let expected = [
+        "features.shortcuts is not supported.",
+        "The scope app_mentions:read was added, because app_mention requires it.",
+        "The event app_home_opened is not supported.",
+    ];
+    assert_eq!(warnings, expected);
+    assert_eq!((manifest.bot_name(), manifest.urls().count()), ("Deploy Bot", 0));
+    assert_eq!(manifest.queued_events(), [EventType::MessageCreated, EventType::CommandInvoked]);
+    let command = manifest.bot_commands().remove(0);
+    assert_eq!((command.name.as_str(), command.description.as_deref()), ("deploy", Some("true")));
+    assert_eq!(Manifest::parse(&manifest.to_json()), Ok((manifest, Vec::new())));
+}
+
+#[test]
+fn an_error_names_the_member() {
+    let with = |member: &str, value| json!({ "display_information": { "name": "A" }, member: value }).to_string();
+    let command = |name| json!({ "command": name, "url": "https://example.com" });
+    for (text, expected) in [
+        (String::new(), "must be a Slack app manifest"),
+        ("{".into(), "is not valid JSON"),
+        ("a: [".into(), "is not valid YAML"),
+        ("a: &x [1]\nb: *x".into(), "aliases are not supported"),
+        (format!("a: {}{}", "[".repeat(40), "]".repeat(40)), "nested too deeply"),
+        ("{}".into(), "display_information.name is required"),
+        (with("settings", json!({ "socket_mode_enabled": "yes" })), "settings.socket_mode_enabled: invalid type"),
+        (with("settings", json!({ "interactivity": { "is_enabled": true } })), "interactivity.request_url is required"),
+        (
+            with("settings", json!({ "event_subscriptions": { "bot_events": ["pin_added"] } })),
+            "request_url is required",
+        ),
+        (with("features", json!({ "slash_commands": [command("go")] })), "[0].command must be a slash"),
+        (with("features", json!({ "slash_commands": [command("/go"), command("/GO")] })), "[1].command is used"),
+        (with("oauth_config", json!({ "scopes": { "bot": ["a\nb"] } })), "oauth_config.scopes.bot must be"),
+    ] {
+        let error = Manifest::parse(&text).unwrap_err();
+        assert!(error.contains(expected), "{text}: {error}");
+    }
+}
+
+#[test]
+fn a_token_does_not_reveal_its_key() {
+    let (shown, secret) = (ApiKeyText::draw(UserId::new("bot").unwrap()), ClusterSecret([1; 32]));
+    let token = TokenKind::Bot.text(&shown);
+    let (kind, key) = key_of_token(&token, &secret).unwrap();
+    assert_eq!((kind, &key.user, &key.device), (TokenKind::Bot, &shown.user, &shown.device));
+    assert!(token.starts_with("xoxb-") && !shown.has(&key.hash()));
+    assert_ne!(key_of_token(&token, &ClusterSecret([2; 32])).unwrap().1, key);
+    assert_eq!(key_of_token(&shown.text(), &secret), None);
+}
+
+proptest! {
+    #[test]
+    fn a_damaged_manifest_is_rejected_or_stable(at in 0..YAML.len(), removed in 0_usize..8, added in "[ -~\n]{0,4}") {
+        let text = format!("{}{added}{}", &YAML[..at], &YAML[(at + removed).min(YAML.len())..]);
+        if let Ok((manifest, _)) = Manifest::parse(&text) {
+            prop_assert_eq!(Manifest::parse(&manifest.to_json()), Ok((manifest, Vec::new())));
+        }
+    }
+}
