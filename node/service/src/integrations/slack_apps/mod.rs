@@ -37,7 +37,7 @@ use tokio::time::Instant;
 /// The value of the `token` member of Slack's payloads, which signatures have replaced. It is no secret.
 pub const LEGACY_TOKEN: &str = "unused";
 /// The upper half of the id of every app's webhook.
-const ID_PREFIX: u128 = 0x736c_6163_6b << 64;
+const ID_PREFIX: u128 = 0x73_6c61_636b << 64;
 /// How long a change waits for the shards to receive it.
 const SYNC_WITHIN: Duration = Duration::from_secs(2);
 /// How long an app has to answer a challenge.
