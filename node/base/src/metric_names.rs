@@ -39,6 +39,10 @@ pub const AUDIT_LOST: &str = "messenger_audit_lost_total";
 pub const SEND_HOOK_CALLS: &str = "messenger_send_hook_calls_total";
 /// The duration of a call of the send hook.
 pub const SEND_HOOK_SECONDS: &str = "messenger_send_hook_seconds";
+/// Clicks and form submissions that were sent to a bot, by `outcome`: `acknowledged`, `unacknowledged` or `overloaded`.
+pub const INTERACTIONS: &str = "messenger_interactions_total";
+/// The time that an interaction waited for its bot.
+pub const INTERACTION_SECONDS: &str = "messenger_interaction_seconds";
 /// Links for which a preview was wanted, by `outcome`: `fetched`, `cached`, `empty`, `forbidden`, `limited`, `timeout` or `failed`.
 pub const LINK_PREVIEWS: &str = "messenger_link_previews_total";
 /// The time to fetch a page and its picture.
@@ -206,6 +210,8 @@ pub fn describe() {
     describe_counter!(AUDIT_LOST, Unit::Count, "Audit records that could not be written");
     describe_counter!(SEND_HOOK_CALLS, Unit::Count, "Calls of the send hook, by outcome");
     describe_histogram!(SEND_HOOK_SECONDS, Unit::Seconds, "Duration of a call of the send hook");
+    describe_counter!(INTERACTIONS, Unit::Count, "Interactions that were sent to a bot, by outcome");
+    describe_histogram!(INTERACTION_SECONDS, Unit::Seconds, "Time that an interaction waited for its bot");
     describe_counter!(LINK_PREVIEWS, Unit::Count, "Links for which a preview was wanted, by outcome");
     describe_histogram!(LINK_PREVIEW_SECONDS, Unit::Seconds, "Time to fetch a linked page and its picture");
     describe_counter!(SPANS_LOST, Unit::Count, "Trace spans that were not delivered to a collector");

@@ -47,6 +47,7 @@ use messenger_service::accounts::Accounts;
 use messenger_service::accounts::flows::AccountContext;
 use messenger_service::actor::Actor;
 use messenger_service::files::media::Media;
+use messenger_service::integrations::interactions::Interactions;
 use messenger_service::integrations::send_hook::SendHook;
 use messenger_service::integrations::webhooks::WebhookSender;
 use messenger_service::moderation::audit::Audit;
@@ -117,6 +118,7 @@ struct Inner {
     metrics: GatewayMetrics,
     compressor: Compressor,
     events: OnceLock<Box<dyn EventSource>>,
+    interactions: Interactions,
 }
 
 /// The gateway's shared state; a cheap handle to clone.
@@ -129,7 +131,16 @@ impl GatewayState {
     pub fn new(parts: GatewayParts) -> Self {
         let (admission, metrics) = (Admission::new(parts.admission), GatewayMetrics::new());
         parts.media.iter().for_each(Media::count);
-        Self(Arc::new(Inner { parts, admission, metrics, compressor: Compressor::new(), events: OnceLock::new() }))
+        let (sender, hook) = (parts.webhook_sender.clone(), parts.send_hook.clone());
+        let interactions = Interactions::new(parts.router.clone(), sender, hook, Arc::clone(&parts.clock));
+        Self(Arc::new(Inner {
+            parts,
+            admission,
+            metrics,
+            compressor: Compressor::new(),
+            events: OnceLock::new(),
+            interactions,
+        }))
     }
 
     /// The way to the shards.
@@ -233,6 +244,12 @@ impl GatewayState {
 
     fn pusher(&self) -> &Pusher {
         &self.0.parts.pusher
+    }
+
+    /// The use cases of clicks, forms and private messages.
+    #[must_use]
+    pub fn interactions(&self) -> &Interactions {
+        &self.0.interactions
     }
 
     /// The hook that reviews readable text before it is stored.

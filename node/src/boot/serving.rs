@@ -260,7 +260,7 @@ impl Shared {
 
     fn gateway(&self, config: &Config, node: &Node, realtime: &Realtime, pages: Pages) -> GatewayState {
         let teller = realtime.clone();
-        GatewayState::new(GatewayParts {
+        let gateway = GatewayState::new(GatewayParts {
             tell: Arc::new(move |item| teller.tell(item)),
             router: node.router.clone(),
             bearers: self.bearers.clone(),
@@ -281,7 +281,9 @@ impl Shared {
             media: node.media.clone(),
             pusher: node.pusher.clone(),
             webhook_sender: node.webhook_sender.clone(),
-        })
+        });
+        gateway.interactions().connections().connect(node.transport.clone());
+        gateway
     }
 
     fn share_rates(&self, node: &Node) -> impl Future<Output = ()> + use<> {

@@ -2,6 +2,7 @@
 
 pub(crate) mod bots;
 pub(crate) mod cards;
+pub(crate) mod interactions;
 pub(crate) mod machine_clients;
 pub(crate) mod tasks;
 pub(crate) mod webhook_delivery;

@@ -7,6 +7,7 @@
 pub mod card;
 pub mod error;
 pub mod frames;
+pub mod interactions;
 pub mod ldap;
 pub mod peer;
 pub mod schema;

@@ -18,6 +18,7 @@ use messenger_base::api::frames::{
     UserFrame,
 };
 use messenger_base::api::frames::{LinkPreviewsFrame, PollFrame};
+use messenger_base::api::interactions::{FormFrame, InteractionFrame, PrivateMessageFrame};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
 
@@ -63,6 +64,9 @@ pub(super) const FROM_NODE: &[Frame] = &[
     frame::<MeFrame>(),
     frame::<ChangedFrame>(),
     frame::<ReplyThreadFrame>(),
+    frame::<InteractionFrame>(),
+    frame::<FormFrame>(),
+    frame::<PrivateMessageFrame>(),
     frame::<SentFrame>(),
     frame::<ErrorFrame>(),
     frame::<AuthenticatedFrame>(),

@@ -95,6 +95,8 @@ const FEATURES: &[&[Operation]] = &[
     messages::own_deletions::OPERATIONS,
     integrations::incoming_webhooks::OPERATIONS,
     integrations::bot_commands::OPERATIONS,
+    integrations::interactions::OPERATIONS,
+    integrations::interactions::responses::OPERATIONS,
     // Before the user whose id would be `search`.
     search::people::OPERATIONS,
     search::people_directory::OPERATIONS,

@@ -196,6 +196,8 @@ fn is_beyond_schemas(path: &str, body: &Value) -> bool {
         || (path == "/v1/admin/compliance-exports" && body["user_ids"][0].is_null())
         || body["passkey"].to_string().len() > 16_384
         || body["keywords"][0].as_str().is_some_and(|keyword| !keyword.contains(char::is_alphanumeric))
+        // A form has rules that its schema does not state.
+        || path == "/v1/interactions/form-updates"
         // The name and the handle of a user group have rules that no pattern states.
         || path == "/v1/admin/user-groups"
         || path.starts_with("/v1/admin/emoji/")

@@ -338,8 +338,18 @@ pub async fn edit(
     actor: Actor<'_>,
     hook: &SendHook,
     id: MessageId,
-    mut content: Sealed,
+    content: Sealed,
     reason: Option<String>,
+) -> Result<Message, Refusal> {
+    edit_within(actor, hook, id, (content, reason), thread_limits::Window::Normal).await
+}
+
+pub(crate) async fn edit_within(
+    actor: Actor<'_>,
+    hook: &SendHook,
+    id: MessageId,
+    (mut content, reason): (Sealed, Option<String>),
+    window: thread_limits::Window,
 ) -> Result<Message, Refusal> {
     content.check_version(actor.router.version())?;
     let reason = reason.filter(|reason| !reason.is_empty());
@@ -351,7 +361,7 @@ pub async fn edit(
     }
     let Sealed { ciphertext, envelopes, readable, card } = content;
     let (user, device) = (actor.identity.user.clone(), Some(actor.identity.device.clone()));
-    let cluster_limits = thread_limits::for_command(actor).await?;
+    let cluster_limits = window.apply(thread_limits::for_command(actor).await?);
     let op = EditMessage { id, actor: user, ciphertext, envelopes, device, readable, reason, cluster_limits, card };
     let reply = actor.do_once(op).await?;
     Ok(actor.redact_edited(reply.message))

@@ -44,6 +44,26 @@ pub(crate) async fn for_command(actor: Actor<'_>) -> Result<Option<Limits>, Refu
     Ok((limits != Limits::default()).then_some(limits))
 }
 
+/// Whether the cluster's time limits apply to an edit or a deletion. A thread's own limits always do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Window {
+    Normal,
+    /// Any age is allowed, unless the cluster forbids the action. Requires version 9.
+    Lifted,
+}
+
+impl Window {
+    /// Adjusts the result of [`for_command`].
+    pub(crate) fn apply(self, limits: Option<Limits>) -> Option<Limits> {
+        if self == Self::Normal {
+            return limits;
+        }
+        let lift = |seconds| if seconds == 0 { 0 } else { messenger_proto::thread_limits::UNLIMITED_S };
+        let limits = limits.unwrap_or_default();
+        Some(Limits { edit_s: lift(limits.edit_s), delete_s: lift(limits.delete_s), ..limits })
+    }
+}
+
 /// Sets the cluster's limits.
 ///
 /// # Errors
@@ -78,4 +98,18 @@ pub async fn set_for_thread(actor: Actor<'_>, thread: ThreadId, change: LimitsCh
     let ThreadLimits { own, cluster } = of_thread(actor, thread).await?;
     actor.do_once(SetThreadLimits { thread, actor: actor.identity.user.clone(), change, cluster }).await?;
     Ok(ThreadLimits { own: change.apply(own), cluster })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lifted_window_has_no_end_unless_the_action_is_forbidden() {
+        use messenger_proto::thread_limits::UNLIMITED_S;
+        let limits = Limits { edit_s: 60, delete_s: 0, pins: 5 };
+        assert_eq!(Window::Normal.apply(Some(limits)), Some(limits));
+        assert_eq!(Window::Lifted.apply(Some(limits)), Some(Limits { edit_s: UNLIMITED_S, ..limits }));
+        assert_eq!(Window::Lifted.apply(None).map(|limits| limits.delete_s), Some(UNLIMITED_S));
+    }
 }

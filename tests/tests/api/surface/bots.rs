@@ -1,7 +1,8 @@
-//! Incoming webhooks, slash commands and the send hook: their routes and errors.
+//! Incoming webhooks, slash commands, interactions and the send hook: their routes and errors.
 
 use crate::api::surface::scene::{Scene, post};
 use crate::integrations::bots::{HOOK, configure_hook};
+use crate::integrations::interactions::{self, stage};
 use http::Method;
 use messenger_proto::ids::ThreadId;
 use messenger_proto::slot::Slot;
@@ -31,6 +32,19 @@ pub async fn all(scene: &Scene) {
         tool.post(&[], "late").await.expect_problem(401, "unauthenticated");
     }
     after_a_deletion(scene, &hers).await;
+    Box::pin(clicks_and_forms(scene)).await;
+}
+
+async fn clicks_and_forms(scene: &Scene) {
+    let (ann, ben, bot) = (scene.phone(1, "ann"), scene.phone(2, "ben"), scene.phone(2, "bot"));
+    let key = scene.bearing(1, &bot.user, stage::create_key(&scene.cluster, &bot.user, "chat.read,chat.write"));
+    let thread = scene.readable_group(&ann, &[&ben.user, &bot.user]).await;
+    let mut stage = stage::Stage::of([ann, ben, bot, key], thread).await;
+    interactions::stored_messages(&mut stage).await;
+    interactions::forms(&mut stage).await;
+    interactions::private_messages(&mut stage).await;
+    interactions::commands(&stage).await;
+    interactions::refusals(&mut stage, &scene.phone(2, "late")).await;
 }
 
 /// A tool that posts to an incoming webhook through node 2.

@@ -36,6 +36,8 @@ fn input(id: &str) -> (&'static str, Option<Value>) {
         "markRead" => json!({"up_to_msg_id": "{message_id}"}),
         "addReaction" => json!({"emoji": "x"}),
         "addPin" => json!({"message_id": "{message_id}"}),
+        "clickCard" => json!({"block_id": "a", "element_id": "b"}),
+        "createInteraction" => json!({"state": "none", "type": "cancel"}),
         "voteInPoll" => json!({"options": [0]}),
         "updateReplyThread" => json!({"following": true}),
         "deleteMessagesForMe" => json!({"message_ids": ["{message_id}"]}),
@@ -52,7 +54,9 @@ fn failure_when_visible(id: &str) -> Option<u16> {
     match id {
         // The guest is not an admin of the channel.
         "updateParticipant" | "removeParticipant" => Some(403),
-        "getUserNamedBatch" => Some(404),
+        // A click needs a card, and a submission needs a form; see `integrations/interactions`.
+        "createInteraction" => Some(410),
+        "clickCard" | "getUserNamedBatch" => Some(404),
         // These need an upgrade and the id of an event.
         "connect" => Some(426),
         "acknowledgeEvents" => Some(400),

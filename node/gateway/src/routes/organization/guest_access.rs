@@ -79,6 +79,7 @@ const SCOPED: &[&str] = &[
     "listEdits", "listRecipients", "markRead", "addReaction", "removeReaction", "listPins", "addPin", "removePin",
     "removeLinkPreview", "voteInPoll", "closePoll", "listPollVotes", "getReplyThread", "updateReplyThread",
     "listReplyThreads", "listFollowedReplyThreads", "deleteMessagesForMe", "listMessagesDeletedForMe",
+    "clickCard", "createInteraction",
     "getUnread", "listUnreadMessages", "listInbox", "searchMessages",
     "listSavedMessages", "saveMessage", "unsaveMessage", "listReminders", "createReminder", "scheduleMessage",
     "listScheduledMessages",
@@ -100,6 +101,7 @@ const REFUSED: &[&str] = &[
     "createWebhook", "listWebhooks", "getWebhook", "updateWebhook", "deleteWebhook", "rotateWebhookSecret",
     "testWebhook", "listWebhookDeliveries", "getWebhookDelivery", "resendWebhookDelivery", "listWebhookDeadLetters",
     "replayWebhookDeadLetters", "pollWebhookRequests", "reportWebhookResults",
+    "respondToInteraction", "updateForm", "sendPrivateMessage", "createCommandToken",
     "createUsers", "beginImport",
     "listUserGroups", "getUserGroup", "listUserGroupMembers",
 ];

@@ -147,13 +147,13 @@ impl Connections {
     /// connection may have received it.
     pub(super) async fn push_to_one(
         &self,
-        (user, preferred): (&UserId, &DeviceId),
+        (user, preferred): (&UserId, Option<&DeviceId>),
         members: Bytes,
         deadline: Instant,
     ) -> Result<bool, Refusal> {
         let mut connections = self.locate(user, deadline).await?;
         connections
-            .sort_by_key(|connection| (connection.device != *preferred, std::cmp::Reverse(connection.opened_at)));
+            .sort_by_key(|connection| (Some(&connection.device) != preferred, std::cmp::Reverse(connection.opened_at)));
         for connection in connections {
             let (node, members) = (connection.node, members.clone());
             let call = NodeCall::PushFrame(PushFrame { connections: vec![connection], members });

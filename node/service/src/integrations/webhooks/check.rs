@@ -68,7 +68,7 @@ async fn read(router: &Router) -> Result<(Statistics, Registry), Failure> {
 }
 
 /// Whether the webhook's owner could still create it with the same API key or password.
-async fn is_authorized(router: &Router, webhook: &Webhook, now: Millis) -> Result<bool, Refusal> {
+pub(crate) async fn is_authorized(router: &Router, webhook: &Webhook, now: Millis) -> Result<bool, Refusal> {
     let Some(user) = &webhook.owner else { return Ok(true) };
     let known = router.ask(AccountQuery { user: user.clone() }, deadline()).await?;
     let trusted = known.account.as_ref().filter(|account| account.honors_as_admin(webhook.issuer.as_deref()));

@@ -25,6 +25,7 @@ mod slack;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use check::is_authorized;
 pub use payload::{payload, request_headers};
 pub use registry::{Statistics, reconcile, statistics, sync};
 pub use sender::{CALLBACK_POLICY, Exchange, SenderSettings, SignedRequest, Verdict, WebhookSender};
