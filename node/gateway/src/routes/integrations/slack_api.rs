@@ -65,6 +65,19 @@ impl CallRecord {
         Self(gathered)
     }
 
+    /// The record of a request, for a caller that does not know its route.
+    #[must_use]
+    pub fn unrouted(request: &Request) -> Self {
+        Self(request.extensions().get::<Gathered>().cloned())
+    }
+
+    /// Sets the identity that the request has proved.
+    pub fn identified(&self, identity: &std::sync::Arc<Identity>) {
+        if let Some(gathered) = &self.0 {
+            gathered.identified(identity);
+        }
+    }
+
     /// Sets the name of the method that is called.
     pub fn called(&self, method: &str) {
         if let Some(gathered) = &self.0 {

@@ -299,6 +299,10 @@ impl Manifest {
         &self.oauth_config.scopes.bot
     }
 
+    pub(super) fn set_only_scope(&mut self, scope: &str) {
+        self.oauth_config.scopes.bot = vec![scope.to_owned()];
+    }
+
     /// The events that the app subscribes to.
     #[must_use]
     pub fn events(&self) -> &[String] {

@@ -171,6 +171,14 @@ impl App {
         self.manifest.scopes().iter().any(|granted| granted == scope)
     }
 
+    /// A copy for one call that Slack allows without the scope that it otherwise needs.
+    #[must_use]
+    pub fn with_only_scope(&self, scope: &str) -> Self {
+        let mut app = self.clone();
+        app.manifest.set_only_scope(scope);
+        app
+    }
+
     /// The API key of the app's current token of this kind.
     #[must_use]
     pub fn key(&self, kind: TokenKind) -> &DeviceId {

@@ -1,0 +1,94 @@
+//! Delivery of queued events to Slack apps.
+//!
+//! The leader of a thread's shard passes each queued event to [`AppCourier::attempt`]. It reads the thread as the bot, renders the
+//! event as none, one or two of Slack's events or as a slash command, and sends them over HTTP or Socket Mode.
+//!
+//! Owns: which events an app may receive, URL verification, and the retry headers.
+//! Must not know: the queue or the retry schedule.
+//! Invariants: nothing of an encrypted thread is sent, and nothing after the bot token has ended. An HTTP endpoint receives events
+//! only after it has answered a challenge.
+
+mod commands;
+mod payloads;
+
+use crate::Slack;
+use crate::apps::{Kind, Unacknowledged, retry_reason};
+use crate::render::Authors;
+use messenger_gateway::routes::graphql::actor;
+use messenger_proto::delivery::Parcel;
+use messenger_proto::error::Refusal;
+use messenger_proto::webhook::{EventType, Webhook};
+use messenger_service::integrations::slack_apps::{App, TokenKind};
+use messenger_service::integrations::webhooks::{AppAttempt, AppCourier};
+use messenger_service::threads;
+use serde_json::Value;
+use std::time::Duration;
+use tokio::time::Instant;
+
+#[async_trait::async_trait]
+impl AppCourier for Slack {
+    async fn attempt(&self, webhook: &Webhook, parcel: &Parcel) -> AppAttempt {
+        let Some(app) = App::of(webhook.clone()).filter(|app| payloads::may_concern(app, parcel)) else {
+            return AppAttempt::Skipped;
+        };
+        match self.deliver_parcel(app, parcel).await {
+            Ok(attempt) => attempt,
+            Err(refusal) if refusal.code.status() >= 500 => AppAttempt::Postponed,
+            // For example, the bot has left the thread.
+            Err(_) => AppAttempt::Skipped,
+        }
+    }
+}
+
+impl From<Unacknowledged> for AppAttempt {
+    fn from(error: Unacknowledged) -> Self {
+        match error {
+            Unacknowledged::Offline => Self::Postponed,
+            Unacknowledged::Failed(failure) => Self::Failed(failure),
+        }
+    }
+}
+
+impl Slack {
+    async fn deliver_parcel(&self, app: App, parcel: &Parcel) -> Result<AppAttempt, Refusal> {
+        let event = &parcel.delivery.event;
+        let (Some(thread), Some(identity)) = (event.thread, self.identity(&app, TokenKind::Bot).await?) else {
+            return Ok(AppAttempt::Skipped);
+        };
+        let bot = actor(&self.gateway, &identity);
+        let thread = threads::one(bot, thread).await?;
+        if !thread.encryption.is_readable() {
+            return Ok(AppAttempt::Skipped);
+        }
+        if let (EventType::CommandInvoked, Some(message)) = (event.kind, &parcel.message) {
+            return Box::pin(commands::deliver(self, (app, identity), &thread, message)).await;
+        }
+        let authors = Authors::load(bot, parcel.message.as_slice(), self.base_url(&app)).await?;
+        let payloads = payloads::render(&app, parcel, &thread, &authors);
+        if payloads.is_empty() {
+            return Ok(AppAttempt::Skipped);
+        }
+        let attempts = &parcel.delivery.attempts;
+        let retry = attempts.last().map(|last| (attempts.len(), retry_reason(last.status, last.error.as_deref())));
+        let sent = self.send_events(&app, &payloads, Kind::Event(retry)).await;
+        Ok(sent.map_or_else(AppAttempt::from, |()| AppAttempt::Delivered))
+    }
+
+    async fn send_events(&self, app: &App, payloads: &[Value], kind: Kind) -> Result<(), Unacknowledged> {
+        let (gateway, url) = (&self.gateway, app.manifest.request_url());
+        if url.is_some() && !app.is_verified() {
+            app.challenge(gateway.webhook_sender(), gateway.now()).await.map_err(Unacknowledged::Failed)?;
+            if let Err(refusal) = app.note_verified(gateway.router(), gateway.deadline()).await {
+                tracing::debug!(%refusal, "failed to record the verification of a Slack app; the next event repeats it");
+            }
+        }
+        // Both events of a message share the time limit, so that the attempt ends before its batch is canceled.
+        let deadline = self.acknowledgement_deadline();
+        let sends: Vec<_> = payloads.iter().map(|payload| self.send((app, url), kind, payload, deadline)).collect();
+        futures_util::future::join_all(sends).await.into_iter().try_for_each(|result| result.map(drop))
+    }
+
+    fn acknowledgement_deadline(&self) -> Instant {
+        Instant::now() + Duration::from_millis(self.gateway.webhook_sender().config().timeout_ms)
+    }
+}

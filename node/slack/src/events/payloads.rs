@@ -1,0 +1,135 @@
+//! Queued events in the format of Slack's Events API.
+//!
+//! Owns: which of Slack's events a queued event becomes, and their JSON.
+//! Must not know: how they are sent, or whether the app may read the thread.
+//! Invariants: an event has the same `event_id` in every attempt, and the two events of one message have different ones.
+
+use crate::ids;
+use crate::render::{self, Authors};
+use messenger_proto::bot_commands::Invocation;
+use messenger_proto::delivery::{Parcel, WebhookEvent};
+use messenger_proto::model::{Message, Thread};
+use messenger_proto::webhook::EventType;
+use messenger_service::integrations::slack_apps::{App, LEGACY_TOKEN, SlashCommand, app_id};
+use serde_json::{Value, json};
+
+/// The command of the app that a message names, and its arguments.
+pub(super) fn command<'a>(app: &'a App, message: &'a Message) -> Option<(&'a SlashCommand, &'a str)> {
+    let invocation = Invocation::parse(message.content()?)?;
+    let is_named = |command: &&SlashCommand| command.command.strip_prefix('/') == Some(invocation.name.as_str());
+    Some((app.manifest.commands().iter().find(is_named)?, invocation.arguments))
+}
+
+/// Rules out, without a query, the new messages that an app does not want. Most apps want only their mentions.
+pub(super) fn may_concern(app: &App, parcel: &Parcel) -> bool {
+    parcel.delivery.event.kind != EventType::MessageCreated
+        || app.manifest.events().iter().any(|event| event.starts_with("message."))
+        || parcel.message.as_ref().is_some_and(|message| render::mentions(message, &app.bot))
+}
+
+/// The envelopes of the events that the app subscribes to.
+pub(super) fn render(app: &App, parcel: &Parcel, thread: &Thread, authors: &Authors) -> Vec<Value> {
+    let (source, bot) = (&parcel.delivery.event, ids::user(&app.bot));
+    let candidates = match &parcel.message {
+        Some(message) => of_message(app, source, (thread, message), authors),
+        None => of_member(source, thread).into_iter().collect(),
+    };
+    let is_wanted = |(name, _): &(&str, Value)| app.manifest.events().iter().any(|event| event == name);
+    let wrap = |(name, mut event): (&str, Value)| {
+        event["event_ts"] = ids::ts_at(source.at).into();
+        json!({
+            "token": LEGACY_TOKEN,
+            "team_id": ids::TEAM,
+            "context_team_id": ids::TEAM,
+            "context_enterprise_id": null,
+            "api_app_id": app_id(&app.bot),
+            "type": "event_callback",
+            "event_id": format!("Ev{}{}", source.id, if name == "app_mention" { "M" } else { "" }),
+            "event_time": source.at.0 / 1_000,
+            "event": event,
+            "authorizations": [
+                { "enterprise_id": null, "team_id": ids::TEAM, "user_id": bot, "is_bot": true, "is_enterprise_install": false },
+            ],
+            "is_ext_shared_channel": false,
+        })
+    };
+    candidates.into_iter().filter(is_wanted).map(wrap).collect()
+}
+
+/// The events about a message, each with the name of its subscription.
+fn of_message(
+    app: &App,
+    source: &WebhookEvent,
+    (thread, message): (&Thread, &Message),
+    authors: &Authors,
+) -> Vec<(&'static str, Value)> {
+    let (channel, channel_type) = (ids::channel(thread.id, thread.kind), render::channel_type(thread));
+    let subscription = match channel_type {
+        "channel" => "message.channels",
+        "group" => "message.groups",
+        "im" => "message.im",
+        _ => "message.mpim",
+    };
+    let (ts, sender, actor) = (ids::ts(message.id), ids::user(&message.sender), source.actor.as_ref().map(ids::user));
+    // The earlier text is not sent, because an edit or a deletion may have been made to remove it.
+    let change = |subtype: &str, member: &str, value: Value| {
+        let event = json!({
+            "type": "message", "subtype": subtype, "hidden": true, "channel": channel, "channel_type": channel_type,
+            "ts": ids::ts_at(source.at), member: value,
+            "previous_message": { "type": "message", "user": sender, "ts": ts, "text": "" },
+        });
+        vec![(subscription, event)]
+    };
+    let reaction = |name: &'static str| {
+        let event = json!({
+            "type": name, "user": actor, "item_user": sender, "item": { "type": "message", "channel": channel, "ts": ts },
+            "reaction": source.emoji.as_ref().map(|emoji| render::emoji_name(emoji.as_str())),
+        });
+        vec![(name, event)]
+    };
+    let pin = |name: &'static str| {
+        let item = json!({ "type": "message", "channel": channel, "message": { "type": "message", "ts": ts } });
+        vec![(name, json!({ "type": name, "user": actor, "channel_id": channel, "item": item }))]
+    };
+    match source.kind {
+        EventType::MessageDeleted => change("message_deleted", "deleted_ts", json!(ts)),
+        _ if message.deleted => Vec::new(),
+        EventType::MessageUpdated => change("message_changed", "message", render::message(message, authors)),
+        EventType::ReactionAdded => reaction("reaction_added"),
+        EventType::ReactionRemoved => reaction("reaction_removed"),
+        EventType::MessagePinned => pin("pin_added"),
+        EventType::MessageUnpinned => pin("pin_removed"),
+        // In Slack, a slash command is not a message.
+        EventType::MessageCreated if command(app, message).is_none() => {
+            let mut event = render::message(message, authors);
+            event["channel"] = json!(channel);
+            let is_mention = channel_type != "im" && message.sender != app.bot && render::mentions(message, &app.bot);
+            let mut mention = event.clone();
+            (mention["type"], event["channel_type"]) = ("app_mention".into(), channel_type.into());
+            if event.get("files").is_some() {
+                event["subtype"] = "file_share".into();
+            }
+            [(subscription, event)].into_iter().chain(is_mention.then_some(("app_mention", mention))).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn of_member(source: &WebhookEvent, thread: &Thread) -> Option<(&'static str, Value)> {
+    let name = match source.kind {
+        EventType::MemberAdded => "member_joined_channel",
+        EventType::MemberRemoved => "member_left_channel",
+        _ => return None,
+    };
+    let user = source.user.as_ref()?;
+    let channel_type = if render::channel_type(thread) == "channel" { "C" } else { "G" };
+    let mut event = json!({
+        "type": name, "user": ids::user(user), "team": ids::TEAM,
+        "channel": ids::channel(thread.id, thread.kind), "channel_type": channel_type,
+    });
+    if let Some(inviter) = source.actor.as_ref().filter(|actor| source.kind == EventType::MemberAdded && *actor != user)
+    {
+        event["inviter"] = ids::user(inviter).into();
+    }
+    Some((name, event))
+}

@@ -1,0 +1,142 @@
+//! Clicks and forms of Slack apps.
+//!
+//! The service checks a user's click or submission, and passes it to [`Handler::deliver`]. It is sent to the app as `block_actions`,
+//! `view_submission` or `view_closed`. The interaction's token serves as the `trigger_id` and is part of the `response_url`.
+//!
+//! Owns: those payloads, and the meaning of the app's acknowledgement.
+//! Must not know: who may click, or what a token allows.
+
+pub(crate) mod responses;
+pub(crate) mod views;
+
+use crate::apps::Kind as Request;
+use crate::render::{self, Authors};
+use crate::{Slack, ids};
+use messenger_base::api::card::{Card, Element};
+use messenger_gateway::routes::graphql::actor;
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::model::Thread;
+use messenger_service::actor::Actor;
+use messenger_service::integrations::cards::block_kit;
+use messenger_service::integrations::interactions::{
+    Action, Handler, Interaction, Kind, Outcome, Source, bot_unavailable,
+};
+use messenger_service::integrations::slack_apps::{App, LEGACY_TOKEN, TokenKind, app_id};
+use messenger_service::threads;
+use messenger_service::users::profiles;
+use serde_json::{Value, json};
+use tokio::time::{Instant, timeout_at};
+
+#[async_trait::async_trait]
+impl Handler for Slack {
+    async fn deliver(&self, interaction: &Interaction, deadline: Instant) -> Option<Result<Outcome, Refusal>> {
+        // If the registry does not respond, a native bot must still receive its interactions.
+        let halfway = Instant::now() + deadline.saturating_duration_since(Instant::now()) / 2;
+        let app = timeout_at(halfway, self.app(&interaction.bot, |_| false)).await.ok()?.ok()??;
+        Some(self.interact(&app, interaction, deadline).await)
+    }
+}
+
+impl Slack {
+    async fn interact(&self, app: &App, interaction: &Interaction, deadline: Instant) -> Result<Outcome, Refusal> {
+        let identity = self.identity(app, TokenKind::Bot).await?;
+        let identity = identity.filter(|_| app.manifest.is_interactive()).ok_or_else(bot_unavailable)?;
+        let bot = Actor { deadline, ..actor(&self.gateway, &identity) };
+        let payload = payload(self, app, bot, interaction).await.map_err(|_| bot_unavailable())?;
+        let response =
+            self.send((app, app.manifest.interactivity_url()), Request::Interaction, &payload, deadline).await;
+        let response = response.map_err(|_| bot_unavailable())?;
+        if !matches!(interaction.kind, Kind::Submit { .. }) {
+            return Ok(Outcome::Accepted);
+        }
+        views::outcome(actor(&self.gateway, &identity), &response).await.map_err(|error| {
+            tracing::info!(app = %app.id(), error = error.code(), "a Slack app returned an invalid response to a form");
+            bot_unavailable()
+        })
+    }
+}
+
+/// A user's username, or the user id if there is none.
+pub(crate) async fn username(bot: Actor<'_>, user: &UserId) -> Result<String, Refusal> {
+    // The time affects only presence, which is not used.
+    let seen = profiles::several(bot, std::slice::from_ref(user), Millis(0)).await?.pop();
+    Ok(seen.and_then(|seen| seen.profile.username).map_or_else(|| user.to_string(), |name| name.text))
+}
+
+/// The name of a thread in the payload of a command or a click.
+pub(crate) fn channel_name(thread: &Thread) -> String {
+    match (&thread.title, render::channel_type(thread)) {
+        (_, "im") => "directmessage".to_owned(),
+        (Some(title), _) => render::channel_name(title),
+        (None, _) => "privategroup".to_owned(),
+    }
+}
+
+fn action(element: Option<&Element>, action: &Action, at: Millis) -> Value {
+    let mut entry = element.map_or_else(|| json!({}), |element| block_kit::element_state(element, &action.values));
+    entry["block_id"] = json!(action.block_id);
+    entry["action_id"] = json!(action.element_id);
+    entry["action_ts"] = ids::ts_at(at).into();
+    entry
+}
+
+async fn payload(slack: &Slack, app: &App, bot: Actor<'_>, interaction: &Interaction) -> Result<Value, Refusal> {
+    let Interaction { token, user, source, kind, created_at, .. } = interaction;
+    let (thread, name) = tokio::try_join!(threads::one(bot, interaction.thread), username(bot, user))?;
+    let (kind_name, click, inputs) = match kind {
+        Kind::Click { action, values } => ("block_actions", Some(action), values.as_slice()),
+        Kind::Submit { values } => ("view_submission", None, values.as_slice()),
+        Kind::Cancel => ("view_closed", None, [].as_slice()),
+    };
+    let mut payload = json!({
+        "type": kind_name,
+        "token": LEGACY_TOKEN,
+        "api_app_id": app_id(&app.bot),
+        "team": { "id": ids::TEAM, "domain": "messenger" },
+        "user": { "id": ids::user(user), "username": name, "name": name, "team_id": ids::TEAM },
+        "enterprise": null,
+        "is_enterprise_install": false,
+        "trigger_id": token,
+    });
+    let (card, message_ts) = match source {
+        Source::Form(open) => {
+            payload["view"] = views::render(&app.bot, &open.id, &open.form, inputs);
+            match (click, kind) {
+                (Some(click), _) => {
+                    let element = open.form.form.element(&click.block_id, &click.element_id);
+                    payload["actions"] = json!([action(element, click, *created_at)]);
+                    payload["container"] = json!({ "type": "view", "view_id": open.id });
+                }
+                (None, Kind::Cancel) => payload["is_cleared"] = false.into(),
+                (None, _) => payload["response_urls"] = json!([]),
+            }
+            return Ok(payload);
+        }
+        Source::Message(message) => {
+            let base_url = slack.base_url(app).to_owned();
+            payload["message"] = render::message(message, &Authors { bots: [app.bot.clone()].into(), base_url });
+            (Card::of(message), ids::ts(message.id))
+        }
+        Source::Private(private) => (private.card.clone(), ids::ts_at(*created_at)),
+    };
+    let channel = ids::channel(thread.id, thread.kind);
+    let is_ephemeral = matches!(source, Source::Private(_));
+    payload["container"] =
+        json!({ "type": "message", "message_ts": message_ts, "channel_id": channel, "is_ephemeral": is_ephemeral });
+    if let Some(root) = payload["message"].get("thread_ts").cloned() {
+        payload["container"]["thread_ts"] = root;
+    }
+    payload["channel"] = json!({ "id": channel, "name": channel_name(&thread) });
+    payload["response_url"] = responses::url(slack, app, token).into();
+    payload["state"] = json!({ "values": {} });
+    if let Some(click) = click {
+        let element = card.as_ref().and_then(|card| card.element(&click.block_id, &click.element_id));
+        if let Some(element) = element.filter(|element| !matches!(element, Element::Button(_))) {
+            let state = block_kit::element_state(element, &click.values);
+            payload["state"]["values"][&click.block_id][&click.element_id] = state;
+        }
+        payload["actions"] = json!([action(element, click, *created_at)]);
+    }
+    Ok(payload)
+}

@@ -1,0 +1,125 @@
+//! Modal views, which are forms.
+//!
+//! Owns: `views.open`, `views.push` and `views.update`, the view object, and the response actions of a submission.
+//! Must not know: how a form reaches the user.
+//! Invariants: `private_metadata` travels only in the form's sealed state, so the user cannot read or change it.
+
+use crate::api::content::Directory;
+use crate::auth::Caller;
+use crate::error::SlackError;
+use crate::{Slack, ids, render};
+use messenger_gateway::routes::graphql::actor;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::UserId;
+use messenger_service::actor::Actor;
+use messenger_service::integrations::cards::block_kit;
+use messenger_service::integrations::interactions::{Action, NewForm, Outcome};
+use messenger_service::integrations::slack_apps::{app_id, bot_id};
+use serde_json::{Map, Value, json};
+
+/// The members of a view that a form does not have, and the maximum length of each in characters.
+const EXTRAS: [(&str, usize); 2] = [("private_metadata", 3_000), ("external_id", 255)];
+
+fn invalid(why: impl Into<String>) -> SlackError {
+    SlackError::new("invalid_arguments").because(why)
+}
+
+/// Converts a view, which a form body carries as JSON text.
+async fn read(bot: Actor<'_>, view: Option<&Value>) -> Result<NewForm, SlackError> {
+    let view: Value = match view {
+        Some(Value::String(text)) => serde_json::from_str(text).map_err(|_| invalid("view must be JSON"))?,
+        Some(view) => view.clone(),
+        None => return Err(invalid("missing required field: view")),
+    };
+    if view["type"] != "modal" {
+        return Err(invalid("view.type must be modal"));
+    }
+    let mut extras = Map::new();
+    for (name, limit) in EXTRAS {
+        let text = view[name].as_str().unwrap_or_default();
+        if text.chars().count() > limit {
+            return Err(invalid(format!("view.{name} must have at most {limit} characters")));
+        }
+        extras.insert(name.to_owned(), text.into());
+    }
+    let names = Directory::load(bot, &view).await?;
+    Ok(NewForm {
+        form: block_kit::form_from_slack(&view, &names).map_err(|problem| invalid(format!("view: {problem}")))?,
+        callback_id: view["callback_id"].as_str().unwrap_or_default().to_owned(),
+        metadata: Value::Object(extras).to_string(),
+        notify_on_cancel: view["notify_on_close"] == true,
+    })
+}
+
+/// The view object of a form, with the values of its inputs.
+pub(super) fn render(bot: &UserId, id: &str, form: &NewForm, inputs: &[Action]) -> Value {
+    let mut view = block_kit::form_to_slack(&form.form, &render::mrkdwn);
+    let mut values = json!({});
+    for Action { block_id, element_id, values: chosen } in inputs {
+        if let Some(element) = form.form.element(block_id, element_id) {
+            values[block_id][element_id] = block_kit::element_state(element, chosen);
+        }
+    }
+    let extras: Value = serde_json::from_str(&form.metadata).unwrap_or_default();
+    for (name, _) in EXTRAS {
+        view[name] = extras[name].as_str().unwrap_or_default().into();
+    }
+    let members = [
+        ("id", json!(id)),
+        ("root_view_id", json!(id)),
+        ("previous_view_id", Value::Null),
+        ("team_id", json!(ids::TEAM)),
+        ("app_installed_team_id", json!(ids::TEAM)),
+        ("app_id", json!(app_id(bot))),
+        ("bot_id", json!(bot_id(bot))),
+        ("callback_id", json!(form.callback_id)),
+        ("notify_on_close", json!(form.notify_on_cancel)),
+        ("clear_on_close", json!(false)),
+        ("hash", json!("0.0")),
+        ("state", json!({ "values": values })),
+    ];
+    for (name, value) in members {
+        view[name] = value;
+    }
+    view
+}
+
+/// What the acknowledgement of a `view_submission` asks for.
+pub(super) async fn outcome(bot: Actor<'_>, response: &Value) -> Result<Outcome, SlackError> {
+    Ok(match response["response_action"].as_str() {
+        None => Outcome::Accepted,
+        Some("clear") => Outcome::CloseAll,
+        Some("update") => Outcome::Replace(Box::new(read(bot, response.get("view")).await?)),
+        Some("push") => Outcome::Push(Box::new(read(bot, response.get("view")).await?)),
+        Some("errors") => {
+            let errors = serde_json::from_value(response["errors"].clone());
+            Outcome::Errors(errors.map_err(|_| invalid("errors must map block ids to texts"))?)
+        }
+        Some(_) => return Err(invalid("response_action must be clear, update, push or errors")),
+    })
+}
+
+/// Runs one of the `views.*` methods.
+pub(crate) async fn call(
+    slack: &Slack,
+    caller: &Caller,
+    method: &str,
+    args: &Map<String, Value>,
+) -> Result<Value, SlackError> {
+    let (target, expired) = match method {
+        "views.open" | "views.push" => ("trigger_id", "expired_trigger_id"),
+        "views.update" => ("view_id", "not_found"),
+        _ => return Err(SlackError::new("unknown_method").because(format!("{method} is not supported."))),
+    };
+    let id =
+        args.get(target).and_then(Value::as_str).ok_or_else(|| invalid(format!("missing required field: {target}")))?;
+    let (bot, interactions) = (actor(&slack.gateway, &caller.client.identity), slack.gateway.interactions());
+    let form = read(bot, args.get("view")).await?;
+    let sent = if target == "view_id" {
+        interactions.update_form(bot, id, form.clone()).await
+    } else {
+        interactions.open_form(bot, id, form.clone()).await
+    };
+    let sent = sent.map_err(|refusal| SlackError::naming(refusal, &[(ErrorCode::InteractionExpired, expired)]))?;
+    Ok(json!({ "view": render(&caller.app.bot, &sent.id, &form, &[]) }))
+}
