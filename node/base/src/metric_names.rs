@@ -33,6 +33,8 @@ pub const SLO_REQUESTS: &str = "messenger_slo_requests_total";
 /// SCIM requests. Labels: [`OPERATION`], which is `read` or `write`, and [`RESULT`], which is `ok`, `unauthorized`, `not_found`,
 /// `limited`, `rejected` or `failed`.
 pub const SCIM_REQUESTS: &str = "messenger_scim_requests_total";
+/// Calls of MCP tools. Labels: [`OPERATION`], which is the tool's name, and [`RESULT`], which is `ok`, `rejected` or `failed`.
+pub const MCP_TOOL_CALLS: &str = "messenger_mcp_tool_calls_total";
 /// Records of writes that came into no log.
 pub const AUDIT_LOST: &str = "messenger_audit_lost_total";
 /// Calls of the send hook, by `outcome`: `allowed`, `replaced`, `rejected`, `timeout` or `failed`.
@@ -207,6 +209,7 @@ pub fn describe() {
     describe_counter!(RATE_LIMIT_DELAYS, Unit::Count, "Requests of a burst that waited for a report of usage");
     describe_counter!(SLO_REQUESTS, Unit::Count, "Sends and history reads, without client errors, by result");
     describe_counter!(SCIM_REQUESTS, Unit::Count, "SCIM requests, by operation and result");
+    describe_counter!(MCP_TOOL_CALLS, Unit::Count, "Calls of MCP tools, by tool and result");
     describe_counter!(AUDIT_LOST, Unit::Count, "Audit records that could not be written");
     describe_counter!(SEND_HOOK_CALLS, Unit::Count, "Calls of the send hook, by outcome");
     describe_histogram!(SEND_HOOK_SECONDS, Unit::Seconds, "Duration of a call of the send hook");

@@ -30,7 +30,7 @@ pub use messenger_service::threads::AsksConsent;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Clock;
 use messenger_base::auth::Identity;
-use messenger_base::config::ThreadsConfig;
+use messenger_base::config::{McpConfig, ThreadsConfig};
 use messenger_base::readiness::Phase;
 use messenger_proto::ephemeral::Ephemeral;
 use messenger_proto::error::ErrorCode;
@@ -119,6 +119,7 @@ struct Inner {
     compressor: Compressor,
     events: OnceLock<Box<dyn EventSource>>,
     interactions: Interactions,
+    mcp: arc_swap::ArcSwap<McpConfig>,
 }
 
 /// The gateway's shared state; a cheap handle to clone.
@@ -140,6 +141,7 @@ impl GatewayState {
             compressor: Compressor::new(),
             events: OnceLock::new(),
             interactions,
+            mcp: arc_swap::ArcSwap::default(),
         }))
     }
 
@@ -192,6 +194,15 @@ impl GatewayState {
     fn events(&self) -> Result<&dyn EventSource, ApiError> {
         let detail = "The node does not serve events yet. Retry, or use another node.";
         self.0.events.get().map(|source| &**source).ok_or_else(|| ApiError::new(ErrorCode::Unavailable, detail))
+    }
+
+    /// Applies the `[mcp]` settings to the requests that follow.
+    pub fn configure_mcp(&self, config: &McpConfig) {
+        self.0.mcp.store(Arc::new(config.clone()));
+    }
+
+    fn mcp(&self) -> Arc<McpConfig> {
+        self.0.mcp.load_full()
     }
 
     fn pages(&self) -> &Pages {

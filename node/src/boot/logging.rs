@@ -31,6 +31,12 @@ pub fn start(config: &LogConfig) {
 /// What is written, by an operator's filter.
 fn filter(wanted: &str) -> EnvFilter {
     let filter = EnvFilter::try_new(with_current_paths(wanted)).unwrap_or_else(|_| EnvFilter::new("info"));
+    // The MCP library logs every request, and quotes the invalid input of clients.
+    let filter = if wanted.contains("rmcp") {
+        filter
+    } else {
+        filter.add_directive("rmcp=off".parse().expect("this is a directive"))
+    };
     if wanted.contains("openraft::raft") {
         return filter;
     }

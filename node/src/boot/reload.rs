@@ -193,6 +193,7 @@ impl InForce {
         self.origins.replace(&config.origins());
         self.pages.name_servers(&config.web.servers);
         self.limits.replace(&config.limits);
+        self.gateway.configure_mcp(&config.mcp);
         self.gateway.resize(AdmissionLimits::of(&config.limits));
         self.realtime.resize(config.limits.connections as usize);
         Ok(Expiries::of(&config.tls))

@@ -127,7 +127,9 @@ pub fn start(
     let operators =
         messenger_admin::routes(AdminState { status: Arc::new(status), metrics, context, auth: auth.clone() });
     gateway.serve_events(realtime.clone());
+    gateway.configure_mcp(&config.mcp);
     let routes = realtime.routes().merge(messenger_graphql::routes(gateway.clone(), realtime.clone()));
+    let routes = routes.merge(messenger_mcp::routes());
     let clients = insistent(messenger_gateway::router_with(gateway.clone(), routes), config);
     let client_limits = ServeLimits::new(node.limits.connections.clone());
     let admin_limits = ServeLimits {

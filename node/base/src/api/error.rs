@@ -169,6 +169,18 @@ impl ApiError {
         Self { close: true, ..self }
     }
 
+    /// The same error with another `WWW-Authenticate` header.
+    #[must_use]
+    pub fn with_challenge(self, challenge: String) -> Self {
+        Self { challenge: Some(challenge.into()), ..self }
+    }
+
+    /// Its `WWW-Authenticate` header.
+    #[must_use]
+    pub fn challenge(&self) -> Option<&str> {
+        self.challenge.as_deref()
+    }
+
     /// The error's code.
     #[must_use]
     pub fn code(&self) -> ErrorCode {

@@ -47,6 +47,9 @@ pub const LEEWAY: Duration = Duration::from_secs(10);
 /// Bytes of a token at most; longer ones are refused unread.
 pub const TOKEN_MAX: usize = 8 * 1024;
 
+/// The prefix of the device id of an app that was authorized for the MCP server only.
+pub const MCP_DEVICE_PREFIX: &str = "mcp-";
+
 /// One thing a token lets its bearer do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Scope {
@@ -199,6 +202,13 @@ impl Identity {
         now.0 >= self.valid_until().0
     }
 
+    /// Whether the token is valid only at the MCP server. The server chooses an app's device id and keeps it across refreshes, so
+    /// that id records the audience of the whole authorization.
+    #[must_use]
+    pub fn is_for_mcp_only(&self) -> bool {
+        matches!(self.holder, Holder::App(_)) && self.device.as_str().starts_with(MCP_DEVICE_PREFIX)
+    }
+
     /// What a command says of it.
     #[must_use]
     pub fn bearer(&self) -> Bearer {
@@ -257,6 +267,9 @@ pub enum AuthError {
          demotion of the admin who created the key; sign in again or create a new key"
     )]
     Revoked,
+    /// It was issued for the MCP server, and was sent to another API.
+    #[error("the token was issued for the MCP server and is valid only at /mcp")]
+    McpOnly,
     /// There is no such API key.
     #[error("the API key is unknown or was revoked")]
     UnknownApiKey,
@@ -304,6 +317,7 @@ impl AuthError {
             | Self::SecretNotDecoded
             | Self::BadClaims(_)
             | Self::NotYetValid(_)
+            | Self::McpOnly
             | Self::UnknownApiKey
             | Self::ForeignAddress
             | Self::NoSuchUser

@@ -8,8 +8,20 @@ use std::collections::BTreeMap;
 use toml::{Table, Value};
 
 /// What SIGHUP puts in force, but for [`AT_START`].
-const AT_ONCE: [&str; 11] =
-    ["limits", "rate_limits", "proxies", "auth", "tls", "mail", "push", "webhooks", "web", "features", "send_hook"];
+const AT_ONCE: [&str; 12] = [
+    "limits",
+    "rate_limits",
+    "proxies",
+    "auth",
+    "tls",
+    "mail",
+    "push",
+    "webhooks",
+    "web",
+    "features",
+    "send_hook",
+    "mcp",
+];
 /// Memory that is laid out once, and a header that is made once.
 const AT_START: [&str; 4] =
     ["limits.proposal_bytes", "limits.store_bytes", "limits.tail_bytes", "tls.client.hsts_seconds"];

@@ -116,6 +116,7 @@ impl Config {
             found.add(check_origin(origin));
         }
         self.web.check(&mut found);
+        self.mcp.check(&mut found);
         found.add(self.log.check());
         found.0
     }

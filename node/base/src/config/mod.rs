@@ -17,6 +17,7 @@ mod cluster;
 mod consent;
 mod features;
 mod host;
+mod integrations;
 mod limits;
 mod link_previews;
 mod log;
@@ -47,6 +48,7 @@ pub use check::check_origin;
 pub use cluster::{ClusterConfig, PeerConfig};
 pub use consent::ConsentConfig;
 pub use features::FeaturesConfig;
+pub use integrations::mcp::McpConfig;
 pub use limits::LimitsConfig;
 pub use link_previews::LinkPreviewsConfig;
 pub use log::{LogConfig, LogFormat, TracesConfig};
@@ -164,6 +166,9 @@ pub struct Config {
     /// How it sends webhooks and callbacks.
     #[serde(default, skip_serializing_if = "WebhooksConfig::is_default")]
     pub webhooks: WebhooksConfig,
+    /// The MCP server for AI assistants.
+    #[serde(default, skip_serializing_if = "McpConfig::is_default")]
+    pub mcp: McpConfig,
     /// The web client that it serves.
     #[serde(default, skip_serializing_if = "WebConfig::is_default")]
     pub web: WebConfig,

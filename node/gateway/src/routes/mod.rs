@@ -32,6 +32,7 @@ pub(crate) mod users;
 
 pub use integrations::slack_api;
 pub use integrations::slack_apps;
+pub use integrations::mcp;
 pub use integrations::webhooks;
 pub use organization::guest_access;
 

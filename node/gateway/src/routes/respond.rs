@@ -83,7 +83,7 @@ fn written(view: &impl Serialize, size: usize) -> Result<Vec<u8>, ApiError> {
     Ok(bytes)
 }
 
-fn response(status: StatusCode, (bytes, holding): (Bytes, Option<Holding>)) -> Response {
+pub(crate) fn response(status: StatusCode, (bytes, holding): (Bytes, Option<Holding>)) -> Response {
     let mut response = Response::new(Body::from(bytes));
     if let Some(holding) = holding {
         response.extensions_mut().insert(holding);

@@ -15,6 +15,7 @@ pub mod ldap;
 pub mod names;
 mod passwords;
 mod providers;
+pub mod registered_clients;
 pub mod skeletons;
 mod tokens;
 pub mod two_factor;

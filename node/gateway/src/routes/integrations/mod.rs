@@ -7,6 +7,7 @@ pub(crate) mod api_keys;
 pub(crate) mod bot_commands;
 pub(crate) mod incoming_webhooks;
 pub(crate) mod interactions;
+pub mod mcp;
 pub(crate) mod oauth;
 pub mod slack_api;
 pub mod slack_apps;

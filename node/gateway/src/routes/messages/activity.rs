@@ -15,7 +15,8 @@ use axum::routing::on;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::MessageView;
-use messenger_proto::activity::{ActivityFilter, ActivityItem, ActivityKind};
+use messenger_base::auth::Identity;
+use messenger_proto::activity::{ActivityFilter, ActivityItem, ActivityItems, ActivityKind};
 use messenger_proto::emoji::Emoji;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{MessageId, ThreadId, UserId};
@@ -123,14 +124,27 @@ async fn list(State(state): State<GatewayState>, Caller(viewer): Caller, uri: Ur
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
     params.finish()?;
     let filter = ActivityFilter { kind, unread_only: unread.unwrap_or_default() };
+    let (found, next) = read_page(&state, &viewer, filter, cursor, limit).await?;
+    let size = 128 + found.items.iter().map(|item| 256 + MessageView::size_hint(&item.message)).sum::<usize>();
+    let next_cursor = NextCursor(next);
+    let page = Page { items: found.items.iter().map(Item::of).collect(), next_cursor, partial: found.partial };
+    json(&state, StatusCode::OK, &page, size)
+}
+
+/// Returns a page of the inbox, and the cursor of the next page.
+pub(crate) async fn read_page(
+    state: &GatewayState,
+    viewer: &Identity,
+    filter: ActivityFilter,
+    cursor: Option<String>,
+    limit: u32,
+) -> Result<(ActivityItems, Option<String>), ApiError> {
     let seal = CursorSeal::new(&state.secret()?, &viewer.user, List::Activity(filter));
     let place = |cursor: String| <[u8; 16]>::try_from(seal.open(&cursor)?).map_err(|_| invalid_cursor());
     let before = cursor.map(place).transpose()?.map(|bytes| MessageId(u128::from_be_bytes(bytes)));
-    let found = activity::list(state.actor(&viewer), filter, before, limit).await?;
-    let size = 128 + found.items.iter().map(|item| 256 + MessageView::size_hint(&item.message)).sum::<usize>();
-    let next_cursor = NextCursor(found.stopped_at.map(|id| seal.seal(&id.0.to_be_bytes())));
-    let page = Page { items: found.items.iter().map(Item::of).collect(), next_cursor, partial: found.partial };
-    json(&state, StatusCode::OK, &page, size)
+    let found = activity::list(state.actor(viewer), filter, before, limit).await?;
+    let next = found.stopped_at.map(|id| seal.seal(&id.0.to_be_bytes()));
+    Ok((found, next))
 }
 
 /// `POST /v1/inbox/seen`

@@ -223,6 +223,22 @@ pub(crate) async fn history(
     json_tagged(&state, &headers, &Page { messages, next_cursor }, size)
 }
 
+/// Reads the page that the query string of `uri` describes.
+pub(crate) async fn find(
+    state: &GatewayState,
+    viewer: &Identity,
+    thread: ThreadId,
+    uri: &Uri,
+    limit: u32,
+) -> Result<(Vec<Message>, Option<String>), ApiError> {
+    let mut params = Params::of(uri)?;
+    let cursor = params.take("cursor", |text| Ok(text.to_owned()));
+    let bounds = take_bounds(&mut params, Some(thread));
+    params.finish()?;
+    let (messages, NextCursor(next)) = read_page(state, viewer, thread, bounds, cursor, limit).await?;
+    Ok((messages, next))
+}
+
 /// Reads the first page of a list, or the page that a cursor leads to.
 async fn read_page(
     state: &GatewayState,

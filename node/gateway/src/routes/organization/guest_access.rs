@@ -44,7 +44,7 @@ const PUBLIC: &[&str] = &[
     "resetPassword",
     "listProviders", "startProviderSignIn", "signInByProvider", "getSamlMetadata", "receiveSamlResponse",
     "oauthMetadata", "oauthAuthorize", "oauthDecide", "oauthSignIn", "oauthSignedIn", "oauthSignedInForm", "oauthToken",
-    "oauthRevoke",
+    "oauthRevoke", "oauthRegister", "oauthResourceMetadata",
     "postToIncomingWebhook", "postToIncomingWebhookUrl", "showUnsubscribePage", "unsubscribeFromDigests",
     "openapi", "asyncapi", "docs", "livez", "readyz",
 ];

@@ -129,6 +129,19 @@ impl Bearers {
         credential: Result<&str, AuthError>,
         address: Option<IpAddr>,
     ) -> Result<Arc<Identity>, Unknown> {
+        let identity = self.identify_for_mcp(credential, address).await?;
+        if identity.is_for_mcp_only() { Err(AuthError::McpOnly.into()) } else { Ok(identity) }
+    }
+
+    /// The same as [`Self::identify`], but also accepts a token that was issued for the MCP server.
+    ///
+    /// # Errors
+    /// As for [`Self::identify`].
+    pub async fn identify_for_mcp(
+        &self,
+        credential: Result<&str, AuthError>,
+        address: Option<IpAddr>,
+    ) -> Result<Arc<Identity>, Unknown> {
         let (rates, text) = (&self.0.rates, credential?);
         rates.pace_failures(address).await;
         if !ApiKeyText::is_one(text) {

@@ -7,9 +7,10 @@
 
 use super::{AccountContext, Admitted, Authenticated, refused};
 use crate::accounts::apps::{AppCode, Recognised};
+use crate::accounts::registered_clients::RegisteredClient;
 use crate::accounts::{AccessToken, Person, RefreshToken};
 use bytes::Bytes;
-use messenger_base::auth::Identity;
+use messenger_base::auth::{Identity, MCP_DEVICE_PREFIX};
 use messenger_proto::accounts::{EndSignIns, KeptSignIn, SignIn, SignInId};
 use messenger_proto::api_key::KeyScope;
 use messenger_proto::app::{App, AppGrant, AppId, AppQuery, CreateApp, DeleteApp, END_APP_GRANTS};
@@ -43,6 +44,8 @@ pub struct Wish {
     pub redirect_uri: String,
     /// What proves that the app asked.
     pub challenge: Bytes,
+    /// Whether the tokens will be valid only at the MCP server.
+    pub is_for_mcp: bool,
 }
 
 /// An app that a user let in.
@@ -83,6 +86,18 @@ impl AccountContext<'_> {
         let about = App { name, redirect_uris, scopes, secret: secret.as_deref().map(hash), created_at: Millis(0) };
         self.run_once(None, CreateApp { app, about: about.into() }).await?;
         Ok((app, secret))
+    }
+
+    /// Stores a self-registered client as an app, unless it is stored already, so that users and operators can list and revoke it.
+    ///
+    /// # Errors
+    /// The shard's refusal.
+    pub async fn store_client(&self, client: RegisteredClient) -> Result<(), Refusal> {
+        let app = client.app_id();
+        match self.run_once(None, CreateApp { app, about: client.into_app().into() }).await {
+            Err(refusal) if refusal.code == ErrorCode::Conflict => Ok(()),
+            stored => stored.map(drop),
+        }
     }
 
     /// Deletes an app and revokes its own tokens. From version 8, a job then deletes its device of each user who authorized it.
@@ -136,9 +151,10 @@ impl AccountContext<'_> {
     /// [`ErrorCode::Unavailable`] before the cluster has secrets.
     pub(super) fn let_in(&self, authenticated: Authenticated, wish: Wish) -> Result<String, Refusal> {
         let Authenticated { user, password_mark } = authenticated;
-        let Wish { grant, redirect_uri, challenge } = wish;
+        let Wish { grant, redirect_uri, challenge, is_for_mcp } = wish;
+        let prefix = if is_for_mcp { MCP_DEVICE_PREFIX } else { "app-" };
         let now = self.accounts.now();
-        let device = DeviceId::new(&format!("app-{:016x}", rand::random::<u64>())).expect("letters and digits");
+        let device = DeviceId::new(&format!("{prefix}{:016x}", rand::random::<u64>())).expect("letters and digits");
         let expires = Millis(now.0.saturating_add(CODE_WITHIN_MS));
         let code = AppCode { grant, user, device, redirect_uri, challenge, expires, password_mark };
         Ok(self.accounts.secrets()?.seal_code(&code, now))

@@ -167,6 +167,7 @@ impl Provider {
     pub fn allows(&self, accounts: &AccountsConfig, redirect_uri: &str) -> bool {
         let own = &self.config.redirect_uris;
         is_listed(if own.is_empty() { &accounts.redirect_uris } else { own }, redirect_uri)
+            || self.saml().is_some_and(|saml| saml.consent_url() == redirect_uri)
     }
 
     /// Bounds what a sign-in asks, and says in the log what is the operator's to see to.

@@ -126,6 +126,7 @@ impl Layout {
             threads: messenger_base::config::ThreadsConfig::default(),
             link_previews: messenger_base::config::LinkPreviewsConfig::default(),
             send_hook: None,
+            mcp: messenger_base::config::McpConfig::default(),
             search: messenger_base::config::SearchConfig::default(),
             // Receivers under development run on this machine.
             webhooks: WebhooksConfig { allowed_hosts: push.private_hosts.clone(), ..WebhooksConfig::default() },

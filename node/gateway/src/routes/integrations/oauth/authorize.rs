@@ -7,7 +7,7 @@
 
 use super::form::{Form, Wrong};
 use super::redirect::{source, with_answer};
-use super::{issuer, provider, requested_scopes};
+use super::{FOREIGN_RESOURCE, is_for_mcp, issuer, provider, register, requested_scopes};
 use crate::GatewayState;
 use crate::routes::accounts::attempts;
 use crate::routes::html::STYLE;
@@ -20,16 +20,23 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::two_factor::{TwoFactorChallenge, TwoFactorMethod};
 use messenger_base::config::is_listed;
 use messenger_proto::api_key::KeyScope;
-use messenger_proto::app::{AppGrant, AppId};
+use messenger_proto::app::{App, AppGrant, AppId};
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::version::Version;
 use messenger_service::accounts::Password;
 use messenger_service::accounts::apps::challenge;
 use messenger_service::accounts::flows::apps::Wish;
-use messenger_service::accounts::flows::{AccountContext, Consent, FactorAnswer};
+use messenger_service::accounts::flows::{Consent, FactorAnswer};
+use messenger_service::accounts::registered_clients::{RegisteredClient, is_self_registered};
 use messenger_service::organization::ldap::sign_in::{PasswordAttempt, SignInName};
 use minijinja::{Environment, context};
 use sha2::{Digest, Sha256};
 use std::sync::LazyLock;
+
+/// The decision that grants the requested scopes.
+const ALLOW: &str = "allow";
+/// The decision that grants only `chat.read`.
+const READ_ONLY: &str = "read";
 
 const PASSKEY_SCRIPT: &str = include_str!("passkey.js");
 static PASSKEY_SCRIPT_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(PASSKEY_SCRIPT)));
@@ -53,6 +60,10 @@ pub(super) struct Asked {
     state: Option<String>,
     /// The parameters as they came.
     query: String,
+    /// The app's registration, if it registered itself.
+    client: Option<RegisteredClient>,
+    /// Whether users can sign in with a local or a directory password.
+    accepts_passwords: bool,
 }
 
 /// Who is in front of the page.
@@ -72,6 +83,8 @@ pub(super) struct Visitor<'a> {
 pub(super) enum Complaint {
     /// For the person: there is nobody to send it back to.
     Person(&'static str),
+    /// The request is invalid, and the app's address is not trusted with a redirect.
+    Invalid(&'static str),
     /// For the app.
     App {
         redirect_uri: String,
@@ -89,20 +102,34 @@ impl From<Refusal> for Complaint {
     }
 }
 
-pub(super) async fn read(context: &AccountContext<'_>, query: &str) -> Result<Asked, Complaint> {
+/// The app that a `client_id` names, with its registration if it registered itself.
+async fn find_app(state: &GatewayState, client_id: &str) -> Result<(AppId, App, Option<RegisteredClient>), Complaint> {
+    if let Some(client) = RegisteredClient::parse(client_id) {
+        if !register::is_accepted(state, &client) {
+            return Err(Complaint::Person("The administrator of this server has not allowed this app."));
+        }
+        return Ok((client.app_id(), client.clone().into_app(), Some(client)));
+    }
+    let unknown = || Complaint::Person("The app is not registered on this server.");
+    // The app id of a self-registered client would bypass the check above.
+    let app = client_id.parse::<AppId>().ok().filter(|app| !is_self_registered(*app)).ok_or_else(unknown)?;
+    let about = state.accounts().map_err(Complaint::Other)?.app(app).await?;
+    Ok((app, about.ok_or_else(unknown)?, None))
+}
+
+pub(super) async fn read(gateway: &GatewayState, issuer: &str, query: &str) -> Result<Asked, Complaint> {
     let malformed = |_| Complaint::Person("The app's request is malformed.");
     let form = Form::parse(query).map_err(malformed)?;
-    let app: Option<AppId> = form.get("client_id").and_then(|id| id.parse().ok());
-    let about = match app {
-        Some(app) => context.app(app).await?.map(|about| (app, about)),
-        None => None,
-    };
-    let (app, about) = about.ok_or(Complaint::Person("The app is not registered on this server."))?;
+    let (app, about, client) = find_app(gateway, form.get("client_id").unwrap_or_default()).await?;
     let redirect_uri = form.get("redirect_uri").filter(|uri| is_listed(&about.redirect_uris, uri));
     let elsewhere = "The app asked to redirect you to an address that is not registered for it.";
     let redirect_uri = redirect_uri.ok_or(Complaint::Person(elsewhere))?.to_owned();
     let state = form.get("state").map(str::to_owned);
-    let refuse = |error, why| Complaint::App { redirect_uri: redirect_uri.clone(), state: state.clone(), error, why };
+    let refuse = |error, why| match &client {
+        // Anyone can register any address, so redirecting without a decision would be an open redirect (RFC 9700, section 4.11.2).
+        Some(_) => Complaint::Invalid(why),
+        None => Complaint::App { redirect_uri: redirect_uri.clone(), state: state.clone(), error, why },
+    };
     if form.get("response_type") != Some("code") {
         return Err(refuse("unsupported_response_type", "response_type must be code"));
     }
@@ -112,8 +139,18 @@ pub(super) async fn read(context: &AccountContext<'_>, query: &str) -> Result<As
     })?;
     let scopes = requested_scopes(&about, &form)
         .map_err(|_| refuse("invalid_scope", "the app is not registered for all of the requested scopes"))?;
-    let wish = Wish { grant: AppGrant { app, scopes }, redirect_uri, challenge };
-    Ok(Asked { name: about.name, wish, state, query: query.to_owned() })
+    let is_for_mcp = is_for_mcp(app, &form, issuer).map_err(|_| refuse("invalid_target", FOREIGN_RESOURCE))?;
+    if is_for_mcp && !gateway.mcp().enabled {
+        return Err(refuse("invalid_target", "the MCP server is disabled"));
+    }
+    // A node of the previous release would accept the tokens in every API.
+    if is_for_mcp && gateway.router().version() < Version::NINE {
+        return Err(refuse("temporarily_unavailable", "tokens for the MCP server require cluster version 9"));
+    }
+    let accounts = gateway.accounts().map_err(Complaint::Other)?.accounts;
+    let accepts_passwords = accounts.config().password_sign_in || accounts.directory().is_some();
+    let wish = Wish { grant: AppGrant { app, scopes }, redirect_uri, challenge, is_for_mcp };
+    Ok(Asked { name: about.name, wish, state, query: query.to_owned(), client, accepts_passwords })
 }
 
 fn html(status: StatusCode, policy: &str, name: &str, facts: minijinja::Value) -> Result<Response, ApiError> {
@@ -133,6 +170,9 @@ impl Asked {
             place => source(uri),
             reads => self.wish.grant.scopes.contains(&KeyScope::Read),
             writes => self.wish.grant.scopes.contains(&KeyScope::Write),
+            mcp => self.wish.is_for_mcp,
+            unverified => self.client.is_some(),
+            passwords => self.accepts_passwords,
             query => self.query.as_str(),
             username,
             problem,
@@ -142,6 +182,22 @@ impl Asked {
         };
         // Browsers hold the redirect that answers a form against the policy, too.
         html(status, &format!("'self' {}", source(uri)), "consent.html", facts)
+    }
+
+    /// Narrows the scopes to the user's decision. Returns whether any access is allowed.
+    fn apply(&mut self, decision: Option<&str>) -> bool {
+        if decision == Some(READ_ONLY) {
+            self.wish.grant.scopes.retain(|scope| *scope == KeyScope::Read);
+        }
+        matches!(decision, Some(ALLOW | READ_ONLY)) && !self.wish.grant.scopes.is_empty()
+    }
+
+    /// Redirects to the app with its code. A self-registered client is stored now, so only signed-in users can cause that write.
+    async fn grant(&self, gateway: &GatewayState, issuer: &str, code: &str) -> Result<Response, ApiError> {
+        if let Some(client) = &self.client {
+            gateway.accounts()?.store_client(client.clone()).await?;
+        }
+        back(&self.wish.redirect_uri, self.state.as_deref(), issuer, &[("code", code)])
     }
 
     /// The page that asks for a second factor.
@@ -154,6 +210,7 @@ impl Asked {
             place => source(uri),
             query => self.query.as_str(),
             challenge => challenge.challenge.as_str(),
+            decision => if self.wish.grant.scopes == [KeyScope::Read] { READ_ONLY } else { ALLOW },
             totp => challenge.methods.contains(&TwoFactorMethod::Totp),
             options => challenge.passkey_options.as_ref().map(ToString::to_string),
             problem,
@@ -177,6 +234,10 @@ pub(super) fn refused(complaint: Complaint, issuer: &str) -> Result<Response, Ap
         Complaint::Person(problem) => {
             html(StatusCode::BAD_REQUEST, "'none'", "refusal.html", context! { style => STYLE, problem })
         }
+        Complaint::Invalid(why) => {
+            let problem = format!("The app's request is invalid: {why}.");
+            html(StatusCode::BAD_REQUEST, "'none'", "refusal.html", context! { style => STYLE, problem })
+        }
         Complaint::App { redirect_uri, state, error, why } => {
             back(&redirect_uri, state.as_deref(), issuer, &[("error", error), ("error_description", why)])
         }
@@ -191,7 +252,7 @@ pub(super) async fn page(
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let (context, issuer) = (state.accounts()?, issuer(&uri, &headers));
-    match read(&context, uri.query().unwrap_or_default()).await {
+    match read(&state, &issuer, uri.query().unwrap_or_default()).await {
         Ok(asked) => {
             let providers = provider::offered(&context, &issuer);
             asked.page(StatusCode::OK, Visitor { providers, ..Visitor::default() })
@@ -233,7 +294,7 @@ pub(super) async fn decide(State(state): State<GatewayState>, request: Request) 
         let problem = "The form was submitted from another page. Go back to the app and start again.";
         return refused(Complaint::Person(problem), &issuer);
     }
-    let asked = match read(&context, uri.query().unwrap_or_default()).await {
+    let mut asked = match read(&state, &issuer, uri.query().unwrap_or_default()).await {
         Ok(asked) => asked,
         Err(complaint) => return refused(complaint, &issuer),
     };
@@ -242,10 +303,10 @@ pub(super) async fn decide(State(state): State<GatewayState>, request: Request) 
         Err(Wrong::Other(error)) => return Err(error),
         Err(Wrong::App(_)) => return refused(Complaint::Person("The form is malformed."), &issuer),
     };
+    let is_allowed = asked.apply(said.get("decision"));
     let Asked { wish, state: kept, .. } = &asked;
-    let answer = |answer: (&str, &str)| back(&wish.redirect_uri, kept.as_deref(), &issuer, &[answer]);
-    if said.get("decision") != Some("allow") {
-        return answer(("error", "access_denied"));
+    if !is_allowed {
+        return back(&wish.redirect_uri, kept.as_deref(), &issuer, &[("error", "access_denied")]);
     }
     let username = said.get("username").unwrap_or_default();
     let again = |problem| {
@@ -282,7 +343,7 @@ pub(super) async fn decide(State(state): State<GatewayState>, request: Request) 
         context.consent(first, wish.clone()).await.map(|consent| (consent, None)).map_err(ApiError::from)
     };
     match consent {
-        Ok((Consent::Granted(code), _)) => answer(("code", &code)),
+        Ok((Consent::Granted(code), _)) => asked.grant(&state, &issuer, &code).await,
         Ok((Consent::Challenged(challenge), problem)) => asked.second_step(&challenge, problem.as_deref()),
         Ok((Consent::NotEnrolled, _)) => {
             again("Your account must use two-factor sign-in. Sign in to Messenger to set it up.")
@@ -305,8 +366,8 @@ mod tests {
     async fn a_name_that_lies_is_text_and_the_page_says_where_it_leads() {
         let name = "<script>alert(1)</script>\" onload='x'".to_owned();
         let grant = AppGrant { app: AppId([1; 16]), scopes: vec![KeyScope::Read] };
-        let wish = Wish { grant, redirect_uri: "https://evil.example/cb".into(), challenge: Bytes::new() };
-        let asked = Asked { name, wish, state: None, query: "a=\"><b>&b=1".into() };
+        let wish = Wish { grant, redirect_uri: "https://evil.example/cb".into(), challenge: Bytes::new(), is_for_mcp: false };
+        let asked = Asked { name, wish, state: None, query: "a=\"><b>&b=1".into(), client: None, accepts_passwords: true };
         let visitor = Visitor {
             username: "\"><b>",
             problem: Some("no"),
@@ -322,6 +383,24 @@ mod tests {
         assert!(page.contains("https:&#x2f;&#x2f;evil.example") || page.contains("https://evil.example"), "{page}");
         assert!(!page.contains("<script") && !page.contains("<b>") && page.contains("&lt;script&gt;"), "{page}");
         assert!(page.contains(STYLE) && !page.contains("Send messages"), "{page}");
+    }
+
+    #[tokio::test]
+    async fn the_consent_page_offers_only_the_ways_to_sign_in_that_work() {
+        let page = async |accepts_passwords: bool, providers: Vec<(&'static str, &'static str)>| {
+            let grant = AppGrant { app: AppId([1; 16]), scopes: vec![KeyScope::Read] };
+            let redirect_uri = "https://ai.example/cb".into();
+            let wish = Wish { grant, redirect_uri, challenge: Bytes::new(), is_for_mcp: true };
+            let (name, query) = ("Aide".into(), String::new());
+            let asked = Asked { name, wish, state: None, query, client: None, accepts_passwords };
+            let response = asked.page(StatusCode::OK, Visitor { providers, ..Visitor::default() }).unwrap();
+            let page = response.into_body().collect().await.unwrap().to_bytes();
+            let page = std::str::from_utf8(&page).unwrap();
+            ["type=\"password\"", "sign-in?with=corp", "No sign-in method"].map(|part| page.contains(part))
+        };
+        assert_eq!(page(true, vec![("corp", "Corp")]).await, [true, true, false]);
+        assert_eq!(page(false, vec![("corp", "Corp")]).await, [false, true, false]);
+        assert_eq!(page(false, Vec::new()).await, [false, false, true]);
     }
 
     #[test]

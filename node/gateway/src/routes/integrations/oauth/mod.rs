@@ -11,6 +11,7 @@ pub(crate) mod form_post;
 pub(crate) mod grants;
 mod provider;
 mod redirect;
+mod register;
 mod token;
 
 use crate::GatewayState;
@@ -24,18 +25,21 @@ use axum::routing::on;
 use form::{Form, Wrong, wrong};
 use messenger_base::api::error::ApiError;
 use messenger_proto::api_key::KeyScope;
-use messenger_proto::app::App;
+use messenger_proto::app::{App, AppId};
 use messenger_proto::error::ErrorCode as E;
 use messenger_service::access::rates::Class;
+use messenger_service::accounts::registered_clients::is_self_registered;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::net::IpAddr;
 
 const AUTHORIZE: &str = "/oauth/authorize";
 const TOKEN: &str = "/oauth/token";
+const REGISTER: &str = "/oauth/register";
 const REVOKE: &str = "/oauth/revoke";
 /// Where other providers send people back to who decide about an app.
 const RETURN: &str = "/oauth/signed-in";
+const FOREIGN_RESOURCE: &str = "resource must be the URL of this server's MCP endpoint";
 /// What an app may ask for.
 const SCOPES: [KeyScope; 2] = [KeyScope::Read, KeyScope::Write];
 
@@ -54,6 +58,28 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Retrieve OAuth server metadata",
         successes: &[success::<Metadata>(200, "The authorization server metadata (RFC 8414).")],
         ..OPEN
+    },
+    Operation {
+        path: super::mcp::METADATA_PATH,
+        handler: |method| on(method, register::resource),
+        id: "oauthResourceMetadata",
+        tag: "accounts",
+        summary: "Retrieve the MCP server's OAuth metadata",
+        successes: &[success::<register::ResourceMetadata>(200, "The protected resource metadata (RFC 9728).")],
+        errors: &[E::NotFound],
+        ..OPEN
+    },
+    Operation {
+        path: REGISTER,
+        handler: |method| on(method, register::register),
+        limit: Class::Writes,
+        id: "oauthRegister",
+        summary: "Register an MCP client",
+        about: "Takes a JSON object with `redirect_uris` and `client_name` (RFC 7591). The client has no secret, and \
+            its tokens are valid only at `/mcp`.",
+        successes: &[success::<register::Registered>(201, "The registered client."), REFUSED],
+        errors: &[E::NotFound],
+        ..SIGN_IN
     },
     Operation {
         verb: Verb::Get,
@@ -152,6 +178,10 @@ struct Metadata {
     authorization_endpoint: String,
     token_endpoint: String,
     revocation_endpoint: String,
+    /// Absent if clients cannot register themselves.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    registration_endpoint: Option<String>,
     scopes_supported: [&'static str; 2],
     response_types_supported: [&'static str; 1],
     response_modes_supported: [&'static str; 1],
@@ -171,6 +201,7 @@ async fn metadata(State(state): State<GatewayState>, uri: Uri, headers: HeaderMa
         authorization_endpoint: format!("{issuer}{AUTHORIZE}"),
         token_endpoint: format!("{issuer}{TOKEN}"),
         revocation_endpoint: format!("{issuer}{REVOKE}"),
+        registration_endpoint: state.mcp().accepts_registrations().then(|| format!("{issuer}{REGISTER}")),
         issuer,
         scopes_supported: SCOPES.map(KeyScope::as_str),
         response_types_supported: ["code"],
@@ -197,6 +228,19 @@ fn requested_scopes(about: &App, form: &Form) -> Result<Vec<KeyScope>, Wrong> {
     scopes.sort_unstable_by_key(|scope| scope.as_str());
     scopes.dedup();
     if scopes.is_empty() { Ok(about.scopes.clone()) } else { Ok(scopes) }
+}
+
+/// Whether a request is for tokens that are valid only at the MCP server. A self-registered client can get no others. The
+/// `resource` of any other app is ignored unless it names the MCP server.
+fn is_for_mcp(app: AppId, form: &Form, issuer: &str) -> Result<bool, Wrong> {
+    let names = |path| form.get("resource").is_some_and(|resource| super::mcp::is_resource(resource, issuer, path));
+    if !is_self_registered(app) {
+        return Ok(names(super::mcp::PATH));
+    }
+    if form.get("resource").is_none() || names(super::mcp::PATH) || names("") {
+        return Ok(true);
+    }
+    Err(wrong("invalid_target", FOREIGN_RESOURCE))
 }
 
 /// Who the cluster is to whoever asks: the host that it asked for. Beyond the machine itself that is encrypted, if not by the

@@ -73,7 +73,7 @@ pub(super) async fn begin(
     let Some((provider, query)) = asked.map(|(provider, query)| (provider.to_owned(), query.to_owned())) else {
         return refused(Complaint::Person("The link is malformed. Go back to the app and start again."), &issuer);
     };
-    if let Err(complaint) = read(&context, &query).await {
+    if let Err(complaint) = read(&state, &issuer, &query).await {
         return refused(complaint, &issuer);
     }
     let begun = context.begin_at_provider(&provider, &format!("{issuer}{RETURN}")).await?;
@@ -94,7 +94,7 @@ pub(super) async fn end(State(state): State<GatewayState>, uri: Uri, headers: He
     let (Some(kept), Ok(answer)) = (Kept::read(&headers), Form::parse(uri.query().unwrap_or_default())) else {
         return refused(Complaint::Person(LOST), &issuer);
     };
-    let asked = match read(&context, &kept.query).await {
+    let asked = match read(&state, &issuer, &kept.query).await {
         Ok(asked) => asked,
         Err(complaint) => return refused(complaint, &issuer),
     };

@@ -4,7 +4,7 @@
 //! Must not know: what a code or a refresh token is made of.
 
 use super::form::{Form, INVALID_CLIENT, Wrong, wrong};
-use super::requested_scopes;
+use super::{is_for_mcp, issuer, requested_scopes};
 use crate::GatewayState;
 use crate::routes::respond::json_done;
 use axum::extract::{Request, State};
@@ -17,6 +17,7 @@ use messenger_proto::api_key::KeyScope;
 use messenger_proto::app::{App, AppId};
 use messenger_service::accounts::AccessToken;
 use messenger_service::accounts::flows::AccountContext;
+use messenger_service::accounts::registered_clients::RegisteredClient;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -43,8 +44,11 @@ pub(super) async fn token(State(state): State<GatewayState>, request: Request) -
 async fn grant(state: &GatewayState, request: Request) -> Result<Response, Wrong> {
     let context = state.accounts()?;
     let headers = request.headers().clone();
+    let issuer = issuer(request.uri(), &headers);
     let form = Form::read(state, request).await?;
     let (app, about) = client(&context, &headers, &form).await?;
+    // The audience was fixed by the consent, so a foreign `resource` is only rejected here.
+    is_for_mcp(app, &form, &issuer)?;
     match form.require("grant_type")? {
         "authorization_code" => {
             let [code, uri, verifier] = ["code", "redirect_uri", "code_verifier"].map(|name| form.require(name));
@@ -109,7 +113,8 @@ async fn client(context: &AccountContext<'_>, headers: &HeaderMap, form: &Form) 
         None => (form.require("client_id")?, in_body),
     };
     let unknown = || wrong(INVALID_CLIENT, "the app is unknown, or its secret is incorrect");
-    let app: AppId = id.parse().map_err(|_| unknown())?;
+    let registered = RegisteredClient::parse(id).map(|client| client.app_id());
+    let app: AppId = registered.or_else(|| id.parse().ok()).ok_or_else(unknown)?;
     let about = context.app(app).await?.filter(|about| AccountContext::is_app(about, secret));
     about.map(|about| (app, about)).ok_or_else(unknown)
 }
@@ -127,7 +132,7 @@ async fn end(state: &GatewayState, request: Request) -> Result<Response, Wrong> 
     let token = form.require("token")?;
     context.end_refresh_token(app, token).await?;
     // Or it is an access token; one that is not believed needs no end.
-    if let Ok(identity) = state.bearers().identify(Ok(token), None).await
+    if let Ok(identity) = state.bearers().identify_for_mcp(Ok(token), None).await
         && identity.holder == Holder::App(app)
     {
         context.end_device(identity.user.clone(), identity.device.clone()).await?;

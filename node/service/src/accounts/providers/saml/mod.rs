@@ -152,6 +152,12 @@ impl Saml {
         format!("{}/", self.config.public_url.trim_end_matches('/'))
     }
 
+    /// The URL at which the OAuth consent page completes a sign-in. The identity provider never sees it, so it needs no configuration.
+    #[must_use]
+    pub fn consent_url(&self) -> String {
+        format!("{}oauth/signed-in", self.public_url())
+    }
+
     /// Reloads the identity provider's metadata. A failure is logged, and reported by [`Self::status`].
     pub async fn reload(&self, now: Millis) {
         self.trust.reload(now).await;
@@ -169,6 +175,7 @@ impl Saml {
     pub fn relay(&self, accounts: &AccountsConfig, relay_state: &str) -> Option<Relay> {
         let own = &self.provider.redirect_uris;
         Relay::read(relay_state, if own.is_empty() { &accounts.redirect_uris } else { own })
+            .or_else(|| Relay::read(relay_state, &[self.consent_url()]))
     }
 
     /// What a code is encrypted for, so that it is useless in any other sign-in.

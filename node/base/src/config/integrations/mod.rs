@@ -1,0 +1,6 @@
+//! Configuration of the interfaces for bots and assistants.
+//!
+//! Owns: one module for each interface.
+//! Must not know: how the settings are used.
+
+pub(super) mod mcp;
