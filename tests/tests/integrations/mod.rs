@@ -3,7 +3,10 @@
 pub(crate) mod bots;
 pub(crate) mod cards;
 pub(crate) mod interactions;
+#[cfg(feature = "interop")]
+mod interop;
 pub(crate) mod machine_clients;
+mod mcp;
 pub(crate) mod tasks;
 pub(crate) mod webhook_delivery;
 pub(crate) mod webhook_management;

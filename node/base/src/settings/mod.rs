@@ -27,7 +27,7 @@ pub const LEADER_ZONES: &str = "cluster.leader_zones";
 /// The name under which a node reports its encryption keys.
 pub const ENCRYPTION_KEYS: &str = "auth.keys.encryption_keys";
 /// The sections and keys that are compared, except for those in [`LOCAL`].
-const COMPARED: [&str; 18] = [
+const COMPARED: [&str; 19] = [
     "accounts",
     "media",
     "mail",
@@ -43,6 +43,7 @@ const COMPARED: [&str; 18] = [
     "cluster.round_trip_ms",
     LEADER_ZONES,
     "send_hook",
+    "mcp",
     "tls.acme.names",
     "tls.acme.directory",
     "tls.acme.email",

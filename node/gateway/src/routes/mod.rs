@@ -30,9 +30,9 @@ pub(crate) mod search;
 pub(crate) mod threads;
 pub(crate) mod users;
 
+pub use integrations::mcp;
 pub use integrations::slack_api;
 pub use integrations::slack_apps;
-pub use integrations::mcp;
 pub use integrations::webhooks;
 pub use organization::guest_access;
 

@@ -19,6 +19,13 @@ pub async fn all(scene: &Scene, person: &Device, (username, password): (&str, &s
         http.request(Method::POST, path, &headers, form(fields)).await.expect("an answer")
     };
     let _ = get("/.well-known/oauth-authorization-server").await.expect(200);
+    let _ = get("/.well-known/oauth-protected-resource/mcp").await.expect(200);
+    let register = async |body: String| {
+        let headers = [("content-type", "application/json")];
+        http.request(Method::POST, "/oauth/register", &headers, body).await.expect("a response")
+    };
+    let _ = register(format!(r#"{{"redirect_uris":["{REDIRECT_URI}"]}}"#)).await.expect(201);
+    let _ = register("{}".to_owned()).await.expect(400);
     let admin = format!("http://{}", scene.cluster.admin_addr(1));
     let options = ["--public", "--redirect-uri", REDIRECT_URI, "--scopes", "chat.read", "--admin", &admin];
     let made = scene.cluster.messenger(&[&["app", "create", "Calendar"], &options[..]].concat());
@@ -56,7 +63,7 @@ pub async fn all(scene: &Scene, person: &Device, (username, password): (&str, &s
     let _ = post("/oauth/revoke", &[("client_id", &client_id), ("token", &token)]).await.expect(200);
     let _ = post("/oauth/signed-in", &[("code", "c"), ("state", "s")]).await.expect(303);
     let _ = post("/oauth/signed-in", &[("user", "{}")]).await.expect(400);
-    for path in ["/oauth/authorize", "/oauth/token", "/oauth/revoke", "/oauth/signed-in"] {
+    for path in ["/oauth/authorize", "/oauth/token", "/oauth/revoke", "/oauth/signed-in", "/oauth/register"] {
         let large = vec![b' '; 1024 * 1024 + 1];
         let refused = http.request(Method::POST, path, &[FORM], large).await.expect("an answer");
         refused.expect_problem(413, "body_too_large");

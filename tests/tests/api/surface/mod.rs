@@ -65,12 +65,19 @@ const fn of_a_managed_account(item: fn() -> Item) -> Elsewhere {
     Elsewhere { item, why: "a directory must manage the account", file, test }
 }
 
+const fn without_mcp(item: fn() -> Item) -> Elsewhere {
+    let test = "an_operator_restricts_or_disables_the_server_without_a_restart";
+    Elsewhere { item, why: "the MCP server must be off", file: "tests/tests/integrations/mcp/oauth.rs", test }
+}
+
 fn forbidden(route: &str) -> Item {
     Item::Problem(route.to_owned(), "forbidden".to_owned())
 }
 
 /// What takes longer than a test may, or cannot be brought about from outside.
 const ELSEWHERE: &[Elsewhere] = &[
+    without_mcp(|| Item::Problem("POST /oauth/register".to_owned(), "not_found".to_owned())),
+    without_mcp(|| Item::Problem("GET /.well-known/oauth-protected-resource/mcp".to_owned(), "not_found".to_owned())),
     without_passwords(|| forbidden("POST /v1/auth/login")),
     without_passwords(|| forbidden("POST /v1/auth/passkey")),
     without_passwords(|| forbidden("POST /v1/auth/password")),

@@ -218,3 +218,38 @@ async fn admins_see_the_status_and_test_the_metadata() {
     // The metadata that was loaded last stays in use.
     setup.sign_in("ann").await.expect(200);
 }
+
+#[tokio::test]
+async fn a_saml_user_authorizes_an_app_without_a_listed_redirect_uri() {
+    let setup = Setup::new(json!({}));
+    setup.sign_in("ann").await.expect(200);
+    let (browser, host) = (setup.world.bearing(""), ("host", "chat.example"));
+    let client = browser.post("/oauth/register", &json!({ "redirect_uris": [HOME] })).await.expect(201);
+    let query = format!(
+        "response_type=code&client_id={}&redirect_uri={HOME}&code_challenge_method=S256&code_challenge={}",
+        client["client_id"].as_str().unwrap(),
+        "A".repeat(43)
+    );
+    let get = async |path: &str, cookie: &str| {
+        browser.request(Method::GET, path, &[host, ("cookie", cookie)], Body::empty()).await
+    };
+    let page = get(&format!("/oauth/authorize?{query}"), "").await;
+    assert!(String::from_utf8_lossy(&page.body).contains("sign-in?with=corp"));
+
+    let away = get(&format!("/oauth/sign-in?with=corp&{query}"), "").await.expect_empty(303);
+    let (url, cookie) = (away.header("location").unwrap(), away.header("set-cookie").unwrap());
+    let started = Started {
+        session: Value::Null,
+        request_id: saml::request_id(&parameter(url, "SAMLRequest").unwrap()),
+        relay_state: parameter(url, "RelayState").unwrap(),
+    };
+    let location = setup.post(&response(&setup.signer, &started, "ann"), &started.relay_state).await;
+    let back = location.strip_prefix("https://chat.example").unwrap();
+    let page = get(back, cookie.split(';').next().unwrap()).await;
+    let page = String::from_utf8_lossy(&page.body);
+    let recognised = page.split('"').find(|part| part.starts_with("mre_")).unwrap_or_else(|| panic!("{page}"));
+    let headers = [host, ("content-type", "application/x-www-form-urlencoded"), ("sec-fetch-site", "same-origin")];
+    let form = Body::from(format!("decision=allow&recognised={recognised}"));
+    let granted = browser.request(Method::POST, &format!("/oauth/authorize?{query}"), &headers, form).await;
+    assert!(parameter(granted.expect_empty(303).header("location").unwrap(), "code").is_some());
+}

@@ -366,8 +366,10 @@ mod tests {
     async fn a_name_that_lies_is_text_and_the_page_says_where_it_leads() {
         let name = "<script>alert(1)</script>\" onload='x'".to_owned();
         let grant = AppGrant { app: AppId([1; 16]), scopes: vec![KeyScope::Read] };
-        let wish = Wish { grant, redirect_uri: "https://evil.example/cb".into(), challenge: Bytes::new(), is_for_mcp: false };
-        let asked = Asked { name, wish, state: None, query: "a=\"><b>&b=1".into(), client: None, accepts_passwords: true };
+        let wish =
+            Wish { grant, redirect_uri: "https://evil.example/cb".into(), challenge: Bytes::new(), is_for_mcp: false };
+        let asked =
+            Asked { name, wish, state: None, query: "a=\"><b>&b=1".into(), client: None, accepts_passwords: true };
         let visitor = Visitor {
             username: "\"><b>",
             problem: Some("no"),

@@ -1,0 +1,3 @@
+//! Slow tests against third-party bot frameworks and MCP clients; see `make test-bots`.
+
+mod mcp;
