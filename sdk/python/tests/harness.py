@@ -118,10 +118,10 @@ class Cluster:
         assert done.returncode == 0, done.stderr
         return done.stdout.strip()
 
-    def drain(self, node):
-        """Send SIGTERM, and return a function that waits for the node to exit."""
+    def drain(self, node, how=signal.SIGTERM):
+        """Send a signal, and return a function that waits for the node to exit."""
         handle = os.pidfd_open(self._pids[node])
-        signal.pidfd_send_signal(handle, signal.SIGTERM)
+        signal.pidfd_send_signal(handle, how)
 
         def wait():
             assert select.select([handle], [], [], PATIENCE)[0], "the node did not exit"
