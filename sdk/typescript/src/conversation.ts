@@ -1,5 +1,9 @@
 /** One thread, as a client writes and reads it. */
 import type { Answer, Api } from "./api.js";
+import { contentMembers } from "./bots/interaction.js";
+import { StreamWriter, type Chunks, type WriteOptions } from "./bots/stream-writer.js";
+import type { Card } from "./messages/cards.js";
+import { textOf } from "./messages/cleartext.js";
 import type { Contents } from "./messages/contents.js";
 import type { Deletions } from "./messages/deletions.js";
 import type { KeptMessage, MessageExtras, MessageFile, PollOptions, QueuedMessage, ThreadEncryption } from "./encryption/types.js";
@@ -9,7 +13,7 @@ import type { Files, FileToSend, UploadOptions } from "./files/files.js";
 import { forwardedFile } from "./files/forward.js";
 import type { Poll, Thread } from "./generated/schema.js";
 import { rangeOf, reactionsOf, versionsOf, type HistoryRange, type MessageVersion, type TimedReaction } from "./messages/history.js";
-import { requirePlain, throwIfAborted, type Kinds } from "./messages/kinds.js";
+import { mismatch, requirePlain, throwIfAborted, type Kinds } from "./messages/kinds.js";
 import { hasMentions } from "./messages/marks.js";
 import type { Outbox } from "./messages/outbox.js";
 import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions, type ReplyThreadState } from "./messages/replies.js";
@@ -40,6 +44,8 @@ export interface SendOptions {
   readonly metadata?: Readonly<Record<string, unknown>>;
   /** Makes the message a poll, whose question is the text. Readable threads only. */
   readonly poll?: PollOptions;
+  /** Structured content that readers see instead of the text. The server derives an empty text from it. Readable threads only. */
+  readonly card?: Card;
   /** Up to 16 attachments: files to upload, or results of {@link Conversation.upload}. */
   readonly files?: readonly (Blob | FileToSend | MessageFile)[];
   /** Reports upload progress, in bytes across all files. */
@@ -47,6 +53,8 @@ export interface SendOptions {
   /** Aborts the call until the message is queued, including its file uploads. Use `messenger.discard` after that. */
   readonly signal?: AbortSignal;
 }
+
+export interface StreamOptions extends Pick<SendOptions, "replyTo" | "rootId" | "metadata">, WriteOptions {}
 
 export interface HistoryOptions {
   /** Set to `false` to leave out the replies in reply threads. Default: `true`. */
@@ -56,7 +64,12 @@ export interface HistoryOptions {
 export interface EditOptions {
   /** Up to 256 characters that are shown in the edit history. The server can read them, even in an encrypted thread. */
   readonly reason?: string;
+  /** The new card. An edit without one removes the message's card. Readable threads only. */
+  readonly card?: Card;
 }
+
+/** The start of a stream is given up after this long, because its iterator is waiting. */
+const START_LIMIT_MS = 60_000;
 
 /** A handle to a thread. Creating one sends no request. */
 export class Conversation {
@@ -98,6 +111,61 @@ export class Conversation {
     return this.#commit(await this.#store(message.text, { ...options, files }, { forwarded: true }));
   }
 
+  /**
+   * Sends a message to a readable thread, appends the text of an iterator as it arrives, and resolves with the complete message. If a
+   * reader stops the stream, the iterator is closed, and the result's `stream.state` is `stopped`. If the iterator throws or times out,
+   * the message is finished with the text so far, and the call rejects.
+   */
+  async stream(chunks: Chunks, { card, idleTimeout, signal, ...rest }: StreamOptions = {}): Promise<KeptMessage> {
+    if (typeof chunks !== "function" && !(Symbol.asyncIterator in Object(chunks))) throw new TypeError("stream requires an async iterator of strings");
+    const { api } = this.#parts;
+    const path = { thread_id: this.id, message_id: (await this.#start(rest, signal)).id };
+    const writer = new StreamWriter(
+      {
+        append: (body) => api.post("/v1/threads/{thread_id}/messages/{message_id}/stream", { path, body }),
+        finish: (body) => api.post("/v1/threads/{thread_id}/messages/{message_id}/stream/finish", { path, body }),
+      },
+      { card, idleTimeout, signal },
+    );
+    return textOf(await writer.write(chunks));
+  }
+
+  async #start(options: SendOptions, given: AbortSignal | undefined): Promise<KeptMessage> {
+    const signal = AbortSignal.any([AbortSignal.timeout(START_LIMIT_MS), ...(given ? [given] : [])]);
+    const queued = await this.#store("", { ...options, signal }, { streaming: true });
+    try {
+      return await abortable(this.#commit(queued), signal);
+    } catch (error) {
+      // A later run would otherwise send a message that never gets any text.
+      await this.#parts.contents.giveUp(queued.clientSeq);
+      throw error;
+    }
+  }
+
+  /** Stops a message that any user is streaming, and returns it with the text so far. */
+  async stopStream(messageId: string): Promise<KeptMessage> {
+    await this.#requireReadable();
+    return textOf(await this.#parts.api.post("/v1/threads/{thread_id}/messages/{message_id}/stream/stop", { path: { thread_id: this.id, message_id: messageId } }));
+  }
+
+  /** Displays a message to one member of a readable thread, and returns whether a device received it. It requires an API key. */
+  async sendPrivate(userId: string, text: string, { card, rootId }: Pick<SendOptions, "card" | "rootId"> = {}): Promise<boolean> {
+    await this.#requireReadable();
+    const body = { user_id: userId, ...contentMembers(text, card), ...(rootId === undefined ? {} : { root_id: rootId }) };
+    return (await this.#parts.api.post("/v1/threads/{thread_id}/private-messages", { path: { thread_id: this.id }, body })).delivered;
+  }
+
+  async #requireReadable(signal?: AbortSignal): Promise<void> {
+    const { kinds } = this.#parts;
+    kinds.requireOptIn();
+    const kind = await kinds.forSend(this.id, signal).catch((error: unknown) => {
+      // A key with only `chat.write` cannot request the kind, so the server checks it.
+      if (error instanceof MessengerError && error.code === "missing_scope") return "server";
+      throw error;
+    });
+    if (kind !== "server") throw mismatch("cards, interactions and streamed messages require a server-readable thread");
+  }
+
   async #commit(message: QueuedMessage): Promise<KeptMessage> {
     const committed = this.#parts.outbox.committed(message.clientSeq);
     this.#parts.outbox.add(message);
@@ -116,10 +184,11 @@ export class Conversation {
     return message;
   }
 
-  async #store(text: string, sendOptions: SendOptions, extras: MessageExtras = {}): Promise<QueuedMessage> {
-    const { replyTo, rootId, parseMentions, metadata, poll, files: given = [], onProgress, signal } = sendOptions;
+  async #store(text: string, sendOptions: SendOptions, extras: MessageExtras & Pick<QueuedMessage, "streaming"> = {}): Promise<QueuedMessage> {
+    const { replyTo, rootId, parseMentions, metadata, poll, card, files: given = [], onProgress, signal } = sendOptions;
     if (replyTo !== undefined && rootId !== undefined) throw new TypeError("replyTo and rootId cannot be combined");
     const { contents } = this.#parts;
+    if (card || extras.streaming) await this.#requireReadable(signal);
     const encryption = await contents.encryptionForSend(this.id, signal);
     if (poll && encryption) throw new TypeError("a poll requires a server-readable thread");
     const files = await this.#uploadAll(given, encryption !== undefined, onProgress, signal);
@@ -129,6 +198,7 @@ export class Conversation {
       ...(rootId === undefined ? {} : { rootId }),
       ...(metadata === undefined ? {} : { metadata }),
       ...(poll && { poll }),
+      ...(card && { card }),
       ...(files.length === 0 ? {} : { files }),
       ...(parseMentions || !hasMentions(text) ? {} : { ignoresMentions: true }),
       ...extras,
@@ -173,8 +243,10 @@ export class Conversation {
   }
 
   /** Edits one of the user's own messages. By default, the server accepts edits for 15 minutes after sending. */
-  async edit(messageId: string, text: string, { reason }: EditOptions = {}): Promise<void> {
-    const message = await this.#parts.contents.edit(this.id, messageId, text, reason);
+  async edit(messageId: string, text: string, { reason, card }: EditOptions = {}): Promise<void> {
+    const { contents } = this.#parts;
+    if (card) await this.#requireReadable();
+    const message = await (card ? contents.plain.edit(this.id, messageId, text, reason, card) : contents.edit(this.id, messageId, text, reason));
     if (message) await this.#parts.changed(message);
   }
 
@@ -301,4 +373,18 @@ export class Conversation {
   stopped(): void {
     this.#parts.typing.stopped(this.id);
   }
+}
+
+/** Rejects as soon as `signal` aborts. */
+function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => {
+      reject(new MessengerError("The message was not sent", { code: "aborted", cause: signal.reason }));
+    };
+    if (signal.aborted) abort();
+    signal.addEventListener("abort", abort, { once: true });
+    promise.then(resolve, reject).finally(() => {
+      signal.removeEventListener("abort", abort);
+    });
+  });
 }

@@ -11,7 +11,7 @@ import { Contents, type ContentsOptions } from "./messages/contents.js";
 import { SendFields } from "./messages/marks.js";
 import { Outbox, type OutboxOptions } from "./messages/outbox.js";
 import { GapReader } from "./realtime/gap.js";
-import { Live, type LiveFrame, type LiveState } from "./realtime/live.js";
+import { Live, type LiveFrame, type LiveOptions, type LiveState } from "./realtime/live.js";
 import { isSendResponse, SendingApi } from "./realtime/sending.js";
 import { Typing } from "./realtime/typing.js";
 import type { Servers } from "./servers.js";
@@ -59,6 +59,8 @@ export interface CoreOptions extends Omit<ContentsOptions, keyof Access>, Pick<O
   readonly onSent?: OutboxOptions["onSent"];
   /** The frame is acknowledged when this resolves. */
   readonly onFrame: (frame: LiveFrame) => Promise<void>;
+  /** Observes each frame as it arrives, even while the handler of an earlier one is running. */
+  readonly onArrival?: LiveOptions["onArrival"];
   readonly onState: (state: LiveState) => void;
   readonly onWake: () => void;
 }
@@ -102,7 +104,10 @@ export class Core {
     const live = new Live({
       servers: api.servers,
       tokens,
-      onArrival: this.#options.sendOverSocket === false ? undefined : sending.receive.bind(sending),
+      onArrival: (frame, link) => {
+        if (this.#options.sendOverSocket !== false) sending.receive(frame, link);
+        this.#options.onArrival?.(frame, link);
+      },
       onFrame: (frame) => this.take(frame),
       onState: (state) => {
         // A connection that was slow to close can end after its successor has started.

@@ -15,6 +15,8 @@ export type ClientErrorCode =
   | "aborted"
   /** The client was closed. */
   | "closed"
+  /** The text of a streamed message exceeded the limit, and was truncated. */
+  | "too_long"
   /** Too many operations are already queued. */
   | "full"
   /** The device's storage failed. */

@@ -1,4 +1,5 @@
 /** What a client tells: events by name, and their handlers. */
+import type { Interaction } from "./bots/interaction.js";
 import type { DeviceNews, KeptMessage, QueuedMessage } from "./encryption/types.js";
 import type {
   AssetFrame,
@@ -13,11 +14,11 @@ import type {
 import type { LiveState } from "./realtime/live.js";
 import type { ReplyThreadState } from "./messages/replies.js";
 
-/** The events and their payloads. Payloads are plain data, except for errors. */
+/** The events and their payloads. Payloads are plain data, except for errors and interactions. */
 export interface MessengerEvents {
   /** A message that is new to this device, including the user's own messages. */
   message: KeptMessage;
-  /** The current state of a message after an edit, a deletion, a reaction, a vote, a link preview or a delayed decryption. */
+  /** The current state of a message after an edit, a deletion, a reaction, a vote, a link preview, a stream's checkpoint or end, or a delayed decryption. */
   changed: KeptMessage;
   /** A message that should no longer be displayed, for example because the user deleted it for themselves on any device. */
   removed: { readonly id: string };
@@ -44,6 +45,12 @@ export interface MessengerEvents {
   me: MeFrame;
   /** The user followed or unfollowed a reply thread or read its replies, on any device. It is not replayed after a reconnect. */
   replyThread: ReplyThreadState;
+  /**
+   * A user clicked one of this bot's cards, or submitted or cancelled one of its forms. It is emitted at once, even while other handlers
+   * are running. A click is already acknowledged. A submitted form is closed when the handlers finish, unless one responded otherwise
+   * or threw. The user sees an error if that takes more than 3 seconds.
+   */
+  interaction: Interaction;
   /** A frame that has no event of its own, such as one of a type that a later server release added. */
   frame: { readonly t: string };
   /** The server finished processing an unencrypted file that the user uploaded. Other users can now download it. */
@@ -81,18 +88,21 @@ export class Events {
     return (this.#handlers.get(name)?.size ?? 0) > 0;
   }
 
-  /** Calls the handlers, and comes back when all are done. What one throws is an `error` event. */
-  async emit<E extends EventName>(name: E, event: MessengerEvents[E]): Promise<void> {
+  /** Calls the handlers in order, and returns whether none threw. What one throws is an `error` event. */
+  async emit<E extends EventName>(name: E, event: MessengerEvents[E]): Promise<boolean> {
+    let isHandled = true;
     const handlers = [...(this.#handlers.get(name) ?? [])] as Handler<E>[];
     if (name === "error" && handlers.length === 0) uncaught(event);
     for (const handler of handlers) {
       try {
         await handler(event);
       } catch (error) {
+        isHandled = false;
         if (name === "error") uncaught(error);
         else await this.emit("error", error);
       }
     }
+    return isHandled;
   }
 }
 

@@ -1,12 +1,15 @@
 /** Messenger client for browsers and Node.js. */
 export { Api, freshKey } from "./api.js";
 export type { Answer, ApiOptions, Call, CallOptions, Method, Options, PathOf, RawAnswer } from "./api.js";
+export { Interaction } from "./bots/interaction.js";
+export type { FormOptions, InteractionData } from "./bots/interaction.js";
+export type { Chunks } from "./bots/stream-writer.js";
 export { MessengerError } from "./errors.js";
 export type { ClientErrorCode, DeviceMismatch, ErrorDetails } from "./errors.js";
 export type * from "./messages/cards.js";
 export { textOf } from "./messages/cleartext.js";
 export { Conversation } from "./conversation.js";
-export type { EditOptions, HistoryOptions, SendOptions } from "./conversation.js";
+export type { EditOptions, HistoryOptions, SendOptions, StreamOptions } from "./conversation.js";
 export { EncryptionError } from "./encryption/types.js";
 export type * from "./encryption/types.js";
 export type { EventName, Handler, MessengerEvents } from "./events.js";

@@ -1,5 +1,9 @@
 /** A user's device: conversations, events, and what keeps both going. */
 import { Api, type Answer } from "./api.js";
+import { identityOf } from "./bots/api-key.js";
+import { emitInteraction } from "./bots/emitting.js";
+import { formMembers, Interaction, type FormOptions } from "./bots/interaction.js";
+import type { Form } from "./messages/cards.js";
 import type { Contents } from "./messages/contents.js";
 import { closedError, Core, openAccess, type Access } from "./core.js";
 import { Conversation } from "./conversation.js";
@@ -9,7 +13,7 @@ import type { DeviceNews, Encryption, EncryptionOptions, FullEncryption, KeptMes
 import { MessengerError } from "./errors.js";
 import { Events, type EventName, type Handler } from "./events.js";
 import type { Credentials, GapFrame, Privacy, PrivacyChange, ProviderSignIn, Registration, SignedIn, Thread, ThreadPage, User, UserPage } from "./generated/schema.js";
-import { capabilitiesOf, Kinds, mismatch, reportedKind } from "./messages/kinds.js";
+import { capabilitiesOf, Kinds, mismatch, reportedKind, requirePlain } from "./messages/kinds.js";
 import type { LiveFrame, LiveState } from "./realtime/live.js";
 import { unmarked } from "./messages/marks.js";
 import { Members } from "./members.js";
@@ -21,7 +25,7 @@ import { Servers } from "./servers.js";
 import { newDeviceId, Session } from "./session.js";
 import { memoryStorage } from "./storage/memory.js";
 import type { Storage } from "./storage/types.js";
-import { bearerOf, tokensOf, type TokenSource } from "./token.js";
+import { tokensOf, type TokenSource } from "./token.js";
 import { Files } from "./files/files.js";
 
 /** Messages remembered against repeats. */
@@ -105,6 +109,9 @@ export class Messenger {
       sendOverSocket: options.sendOverSocket,
       deliver: async (message) => (await this.#content.deliver(message)) ?? this.#committed(message),
       onFrame: (frame) => this.#take(frame),
+      onArrival: (frame) => {
+        if (frame.t === "interaction") void emitInteraction({ api, events: this.#events, kinds: this.#kinds }, frame);
+      },
       onState: this.#hear.bind(this),
       onWake: this.files.wake.bind(this.files),
       onReadable: (taken) => this.#show(taken, () => true),
@@ -152,8 +159,8 @@ export class Messenger {
   }
 
   /**
-   * Creates a client that uses externally issued tokens, for example from your own backend. `token` is called whenever a new token is
-   * needed, and receives the rejected token if there is one.
+   * Creates a client that uses an API key, or externally issued tokens such as those of your own backend. `token` is called whenever a
+   * new token is needed, and receives the rejected token if there is one.
    */
   static async withTokens(
     options: MessengerOptions,
@@ -163,7 +170,7 @@ export class Messenger {
   }
 
   static async #of(options: MessengerOptions, place: Place, tokens: TokenSource): Promise<Messenger> {
-    const { userId, deviceId } = tokens instanceof Session ? tokens : bearerOf(await tokens.token());
+    const { userId, deviceId } = tokens instanceof Session ? tokens : identityOf(await tokens.token());
     let tell: (news: DeviceNews) => void = () => undefined;
     const access = await openAccess(place.servers, { userId, deviceId, tokens }, options.encryption, (news) => {
       tell(news);
@@ -319,6 +326,18 @@ export class Messenger {
     this.#core.wake();
   }
 
+  /** Returns the interaction for a message that invokes one of this bot's slash commands, to reply privately or open a form. */
+  async interactionOf({ id, threadId, senderId }: KeptMessage): Promise<Interaction> {
+    await requirePlain(this.#kinds, threadId);
+    const { token } = await this.api.post("/v1/threads/{thread_id}/messages/{message_id}/interaction-token", { path: { thread_id: threadId, message_id: id } });
+    return new Interaction(this.api, { type: "command", token, user_id: senderId, thread_id: threadId, message_id: id });
+  }
+
+  /** Replaces an open form, including its `callbackId` and `metadata`. */
+  async updateForm(formId: string, form: Form, options: FormOptions = {}): Promise<void> {
+    await this.api.post("/v1/interactions/form-updates", { body: { form_id: formId, ...formMembers(form, options) } });
+  }
+
   /** Sets the user's presence on this device. */
   presence(status: "online" | "away"): void {
     this.#core.live?.presence(status);
@@ -428,6 +447,9 @@ export class Messenger {
       case "reply_thread":
         await this.#events.emit("replyThread", await stateOf(this.#content, frame));
         return;
+      case "interaction":
+        // It was emitted on arrival.
+        return;
       case "asset":
       case "delivered":
       case "read":
@@ -460,7 +482,7 @@ export class Messenger {
 
   /** Tells of a message, unless it was told as it is. */
   async #tell(message: KeptMessage, name: "message" | "changed"): Promise<void> {
-    const version = JSON.stringify([message.kind, message.text, message.editedAt, message.reactions, message.poll, message.linkPreviews]);
+    const version = JSON.stringify([message.kind, message.text, message.editedAt, message.reactions, message.poll, message.linkPreviews, message.card, message.cardPictures, message.stream]);
     if (this.#shown.has(message.id, version)) return;
     this.#shown.add(message.id, version);
     await this.#events.emit(name, message);

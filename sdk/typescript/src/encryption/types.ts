@@ -176,6 +176,9 @@ export type DeviceNews =
 /** A message in the send queue. */
 export interface QueuedMessage extends MessageExtras {
   readonly poll?: PollOptions;
+  readonly card?: Card;
+  /** Whether it starts a streamed message. */
+  readonly streaming?: boolean;
   /** @internal The seconds after which the message disappears. */
   readonly ttlSeconds?: number;
   readonly clientSeq: number;

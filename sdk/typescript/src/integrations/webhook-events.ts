@@ -1,4 +1,5 @@
 /** The bodies of webhook requests and task callbacks, in payload version `2026-12-26`. */
+import type { InteractionData } from "../bots/interaction.js";
 import type { Message, Task, Thread, User } from "../generated/schema.js";
 
 /** The members that all events have. Later releases may add event types and members. */
@@ -75,6 +76,8 @@ export interface WebhookEventData {
   "receipt.delivered": Omit<MessageEventData, "message">;
   "receipt.read": Omit<MessageEventData, "message">;
   "command.invoked": CommandEventData;
+  /** Pass it to the constructor of `Interaction`. */
+  "interaction.created": InteractionData;
   "user.created": UserEventData;
   "user.updated": UserEventData;
   "user.suspended": UserEventData;

@@ -117,7 +117,7 @@ export class ClearText {
     return candidates.filter(({ thread_id }) => admitted.has(thread_id)).map(textOf);
   }
 
-  async queue(threadId: string, text: string, options: QueueOptions & MessageExtras & Pick<QueuedMessage, "poll"> = {}): Promise<number> {
+  async queue(threadId: string, text: string, options: QueueOptions & MessageExtras & Pick<QueuedMessage, "poll" | "card" | "streaming"> = {}): Promise<number> {
     // One after the other, so that each has a number of its own.
     const queued = this.#queueing.then(async () => {
       await requirePlain(this.#kinds, threadId);
@@ -165,7 +165,7 @@ export class ClearText {
   }
 
   async #send(queued: Queued, signal: AbortSignal): Promise<Message> {
-    const { clientSeq, threadId, text, replyTo, files, metadata, poll, key } = queued;
+    const { clientSeq, threadId, text, replyTo, files, metadata, poll, card, streaming, key } = queued;
     const rest = {
       client_seq: clientSeq,
       ...(replyTo === undefined ? {} : { reply_to_msg_id: replyTo }),
@@ -173,6 +173,8 @@ export class ClearText {
       // An encrypted thread rejects these, which is better than dropping them silently.
       ...(metadata === undefined ? {} : { metadata }),
       ...(poll && { poll }),
+      ...(card && { card }),
+      ...(streaming && { streaming }),
     };
     return this.#write(threadId, text, signal, async (body) => {
       try {
@@ -182,7 +184,7 @@ export class ClearText {
       } catch (error) {
         // A key is forgotten after a day, the number is not: the message arrived long ago.
         const existing = error instanceof MessengerError ? error.existing : undefined;
-        if (existing?.deleted || existing?.edited_at) return existing;
+        if (existing?.deleted || existing?.edited_at || (existing && !text && (existing.card ?? existing.stream))) return existing;
         if (existing && ("content" in body ? existing.content === body.content : existing.ciphertext === body.ciphertext)) return existing;
         throw error;
       }
@@ -228,8 +230,8 @@ export class ClearText {
     return this.#storage.delete(this.#placeOf(clientSeq));
   }
 
-  async edit(threadId: string, messageId: string, text: string, reason?: string): Promise<KeptMessage | null> {
-    const rest = reason === undefined ? {} : { edit_reason: reason };
+  async edit(threadId: string, messageId: string, text: string, reason?: string, card?: KeptMessage["card"]): Promise<KeptMessage | null> {
+    const rest = { ...(reason === undefined ? {} : { edit_reason: reason }), ...(card && { card }) };
     const message = await this.#write(threadId, text, undefined, (body) =>
       this.#api.patch("/v1/messages/{message_id}", { path: { message_id: messageId }, key: freshKey(), body: { ...rest, ...body } }),
     );
