@@ -83,11 +83,11 @@ class BotCalls:
     @native_call
     async def send_private(
         self, thread_id: str, user_id: str, text: str = "", *, card: Mapping[str, Any] | None = None, root_id: str | None = None
-    ) -> bool:
-        """Show a message to one member of a readable thread, and return whether a device received it. It requires an API key."""
+    ) -> None:
+        """Show a message to one member of a readable thread, if they are connected. It is not stored, and requires an API key."""
         await self._client.require_readable(thread_id)
         body = without_none(user_id=user_id, content=text or None, card=card, root_id=root_id)
-        return bool((await post(self._client, f"/v1/threads/{thread_id}/private-messages", body))["delivered"])
+        await post(self._client, f"/v1/threads/{thread_id}/private-messages", body)
 
     async def update_form(
         self, form_id: str, form: Mapping[str, Any], *, callback_id: str = "", metadata: str = "", notify_on_cancel: bool = False

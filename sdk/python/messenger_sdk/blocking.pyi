@@ -272,8 +272,8 @@ class Messenger:
         """Stop a message that any user is streaming, and return it with the text so far."""
     def interaction_of(self, source: Message | Mapping[str, Any]) -> Interaction:
         """Return the interaction in the `data` of an `interaction.created` webhook, or for a message that invokes a command of this bot."""
-    def send_private(self, thread_id: str, user_id: str, text: str = '', *, card: Mapping[str, Any] | None = None, root_id: str | None = None) -> bool:
-        """Show a message to one member of a readable thread, and return whether a device received it. It requires an API key."""
+    def send_private(self, thread_id: str, user_id: str, text: str = '', *, card: Mapping[str, Any] | None = None, root_id: str | None = None) -> None:
+        """Show a message to one member of a readable thread, if they are connected. It is not stored, and requires an API key."""
     def update_form(self, form_id: str, form: Mapping[str, Any], *, callback_id: str = '', metadata: str = '', notify_on_cancel: bool = False) -> None:
         """Replace an open form, including its `callback_id` and `metadata`."""
 

@@ -150,7 +150,7 @@ def test_a_slash_command_gets_private_replies(helper, person):
     ann.send(thread.id, "/secret", timeout=PATIENCE)
     helper.interaction_of(next(helper.messages(timeout=PATIENCE))).reply_privately("first")
     assert next_frame(ann, "private_message")["content"] == "first"
-    assert helper.send_private(thread.id, ann.user_id, card=DONE)
+    helper.send_private(thread.id, ann.user_id, card=DONE)
     assert next_frame(ann, "private_message")["card"] == DONE
 
 

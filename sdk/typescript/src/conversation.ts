@@ -148,11 +148,11 @@ export class Conversation {
     return textOf(await this.#parts.api.post("/v1/threads/{thread_id}/messages/{message_id}/stream/stop", { path: { thread_id: this.id, message_id: messageId } }));
   }
 
-  /** Displays a message to one member of a readable thread, and returns whether a device received it. It requires an API key. */
-  async sendPrivate(userId: string, text: string, { card, rootId }: Pick<SendOptions, "card" | "rootId"> = {}): Promise<boolean> {
+  /** Displays a message to one member of a readable thread, if they are connected. It is not stored, and requires an API key. */
+  async sendPrivate(userId: string, text: string, { card, rootId }: Pick<SendOptions, "card" | "rootId"> = {}): Promise<void> {
     await this.#requireReadable();
     const body = { user_id: userId, ...contentMembers(text, card), ...(rootId === undefined ? {} : { root_id: rootId }) };
-    return (await this.#parts.api.post("/v1/threads/{thread_id}/private-messages", { path: { thread_id: this.id }, body })).delivered;
+    await this.#parts.api.post("/v1/threads/{thread_id}/private-messages", { path: { thread_id: this.id }, body });
   }
 
   async #requireReadable(signal?: AbortSignal): Promise<void> {

@@ -123,7 +123,8 @@ void test("a bot handles a click and a form while a message handler is busy", as
   const done: Card = { blocks: [{ type: "header", text: "Deployed" }] };
   await thread.edit(sent.id, sent.text, { card: done });
   await until("the card has changed", () => latest(ann, sent.id)?.card?.blocks[0]?.type === "header");
-  assert.equal(await thread.sendPrivate(ann.userId, "Only for you"), true);
+  await thread.sendPrivate(ann.userId, "Only for you");
+  await until("the private message has arrived", async () => (await frame("private_message"))["content"] === "Only for you");
 });
 
 void test("no card, stream or private message is sent to an encrypted thread", async (context) => {
