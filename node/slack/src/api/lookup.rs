@@ -1,0 +1,183 @@
+//! Finding the conversation and the message that arguments name.
+//!
+//! Owns: channel ids, names and user ids as destinations; the scopes of each type of conversation; the search for a `ts`.
+//! Must not know: what a method does with them.
+//! Invariants: an end-to-end encrypted thread, and a private one that the bot is not in, are reported like one that does not exist.
+
+use super::{Call, SlackError};
+use crate::ids::{self, Ts};
+use crate::render;
+use messenger_gateway::routes::graphql as rest;
+use messenger_proto::channel::ChannelEntry;
+use messenger_proto::error::{ErrorCode as E, Refusal};
+use messenger_proto::ids::{MessageId, ThreadId, UserId};
+use messenger_proto::limits::PAGE_MAX;
+use messenger_proto::model::{Message, Thread};
+use messenger_proto::query::{HistoryRange, IdBound};
+use messenger_service::actor::Actor;
+use messenger_service::users::profiles;
+use messenger_service::{channels, messages, threads};
+use serde_json::json;
+
+/// The types of conversation, in the order of the lists of scopes below.
+pub(super) const TYPES: [&str; 4] = ["channel", "group", "im", "mpim"];
+pub(super) const READ: &[&str] = &["channels:read", "groups:read", "im:read", "mpim:read"];
+pub(super) const HISTORY: &[&str] = &["channels:history", "groups:history", "im:history", "mpim:history"];
+pub(super) const MANAGE: &[&str] = &["channels:manage", "groups:write", "im:write", "mpim:write"];
+
+/// The scope of a list that applies to a type of conversation.
+pub(super) fn scope_for(scopes: &[&'static str], kind: &str) -> &'static str {
+    TYPES.iter().zip(scopes).find(|(one, _)| **one == kind).map_or("", |(_, scope)| *scope)
+}
+
+pub(super) fn channel_not_found() -> SlackError {
+    SlackError::new("channel_not_found")
+}
+
+fn is_hidden(refusal: &Refusal) -> bool {
+    matches!(refusal.code, E::NotFound | E::NotAMember | E::Forbidden | E::Banned | E::NotAGroup | E::InvalidRequest)
+}
+
+/// A conversation that the bot can see.
+pub(super) enum Visible {
+    Joined(Box<Thread>),
+    Public(Box<ChannelEntry>),
+}
+
+pub(super) async fn visible(actor: Actor<'_>, id: ThreadId) -> Result<Option<Visible>, Refusal> {
+    match threads::one(actor, id).await {
+        Ok(thread) => return Ok(thread.encryption.is_readable().then(|| Visible::Joined(Box::new(thread)))),
+        Err(refusal) if refusal.code == E::NotFound => return Ok(None),
+        Err(refusal) if is_hidden(&refusal) => {}
+        Err(refusal) => return Err(refusal),
+    }
+    match channels::preview(actor, id, 0).await {
+        Ok(preview) => Ok(Some(Visible::Public(Box::new(preview.entry)))),
+        Err(refusal) if is_hidden(&refusal) => Ok(None),
+        Err(refusal) => Err(refusal),
+    }
+}
+
+pub(super) async fn find(call: Call<'_>, id: ThreadId) -> Result<Visible, SlackError> {
+    call.subject.thread.get_or_init(|| id);
+    visible(call.actor(), id).await?.ok_or_else(channel_not_found)
+}
+
+/// The id in the argument `name`.
+pub(super) fn channel_id(call: Call<'_>, name: &str) -> Result<ThreadId, SlackError> {
+    ids::parse_channel(&call.args.required(name)?).ok_or_else(channel_not_found)
+}
+
+/// A thread of which the bot is a member.
+pub(super) async fn joined(call: Call<'_>, id: ThreadId) -> Result<Thread, SlackError> {
+    match find(call, id).await? {
+        Visible::Joined(thread) => Ok(*thread),
+        Visible::Public(_) => Err(SlackError::new("not_in_channel")),
+    }
+}
+
+/// The thread in the argument `channel`.
+pub(super) async fn channel(call: Call<'_>) -> Result<Thread, SlackError> {
+    joined(call, channel_id(call, "channel")?).await
+}
+
+/// The same, if the app has the scope in `scopes` for its type.
+pub(super) async fn channel_with(call: Call<'_>, scopes: &[&'static str]) -> Result<Thread, SlackError> {
+    let thread = channel(call).await?;
+    call.require_scope(&[scope_for(scopes, render::channel_type(&thread))])?;
+    Ok(thread)
+}
+
+/// The thread to post in: a channel's id, the name of a public channel, or a user's id for a direct message.
+pub(super) async fn destination(call: Call<'_>, text: &str) -> Result<Thread, SlackError> {
+    if let Some(user) = ids::parse_user(text) {
+        let unknown = |error: SlackError| if error.code() == "user_not_found" { channel_not_found() } else { error };
+        return direct(call, user).await.map(|(thread, _)| thread).map_err(unknown);
+    }
+    let id = match ids::parse_channel(text) {
+        Some(id) => id,
+        None => named(call, text).await?,
+    };
+    let thread = match find(call, id).await? {
+        Visible::Joined(thread) => *thread,
+        Visible::Public(entry) if entry.settings.archived => return Err(SlackError::new("is_archived")),
+        Visible::Public(_) if call.caller.app.has_scope("chat:write.public") => {
+            channels::join(call.actor(), id, false).await?
+        }
+        Visible::Public(_) => return Err(SlackError::new("not_in_channel")),
+    };
+    if thread.channel.is_some_and(|channel| channel.settings.archived) {
+        return Err(SlackError::new("is_archived"));
+    }
+    Ok(thread)
+}
+
+/// The only public channel with a name.
+async fn named(call: Call<'_>, text: &str) -> Result<ThreadId, SlackError> {
+    let name = render::channel_name(text);
+    let words: Vec<&str> = name.split('-').filter(|word| !word.is_empty()).take(4).collect();
+    let query = words.join(" ");
+    let page = rest::list_channels(call.gateway(), call.identity(), (&query, true), None, PAGE_MAX).await;
+    let page = page.map_err(|error| SlackError::naming(error, &[(E::InvalidRequest, "channel_not_found")]))?;
+    let has_name = |entry: &&ChannelEntry| entry.title.as_deref().is_some_and(|title| render::channel_name(title) == name);
+    match page.items.iter().filter(has_name).collect::<Vec<_>>()[..] {
+        [entry] => Ok(entry.id),
+        _ => Err(channel_not_found()),
+    }
+}
+
+/// Rejects ids that no user has, which the use cases would treat as new users.
+pub(super) async fn check_users(call: Call<'_>, users: &[UserId]) -> Result<(), SlackError> {
+    let seen = profiles::several(call.actor(), users, call.gateway().now()).await?;
+    if seen.len() < users.len() { Err(SlackError::new("user_not_found")) } else { Ok(()) }
+}
+
+/// Opens the server-readable 1:1 with a user. Also returns whether it is new.
+pub(super) async fn direct(call: Call<'_>, user: UserId) -> Result<(Thread, bool), SlackError> {
+    let id = call.gateway().secret()?.pair(&call.identity().user, &user, messenger_proto::model::Encryption::Server);
+    call.subject.thread.get_or_init(|| id);
+    if let Some(Visible::Joined(thread)) = visible(call.actor(), id).await? {
+        return Ok((*thread, false));
+    }
+    check_users(call, std::slice::from_ref(&user)).await?;
+    rest::charge(call.gateway(), &call.caller.client, rest::class_of("createThread")?).outcome?;
+    let body = json!({ "type": "1_TO_1", "participants": [user.as_str()], "encryption": "server" }).to_string();
+    let reply = rest::create_thread(call.gateway(), call.identity(), None, body.as_bytes()).await?.body;
+    Ok((reply.thread, reply.created))
+}
+
+/// The message with a `ts`, even if it is deleted.
+pub(super) async fn message_at(actor: Actor<'_>, thread: ThreadId, ts: Ts) -> Result<Option<Message>, Refusal> {
+    for id in ts.predecessors(thread) {
+        let page = messages::history(actor, thread, HistoryRange::OldestAfterMessage(IdBound { id }), 1).await?;
+        match page.messages.into_iter().next() {
+            Some(message) if Ts::of(message.id) == ts => return Ok(Some(message)),
+            Some(_) => {}
+            None => break,
+        }
+    }
+    Ok(None)
+}
+
+/// The message whose `ts` is in the argument `name`.
+pub(super) async fn message(call: Call<'_>, thread: &Thread, name: &str) -> Result<Message, SlackError> {
+    let not_found = || SlackError::new("message_not_found");
+    let ts = Ts::parse(&call.args.required(name)?).ok_or_else(not_found)?;
+    let message = message_at(call.actor(), thread.id, ts).await?;
+    let message = message.filter(|message| !message.deleted).ok_or_else(not_found)?;
+    call.subject.message.get_or_init(|| message.id);
+    Ok(message)
+}
+
+/// The root of the reply thread that a message starts or is in.
+pub(super) fn root_of(message: &Message) -> MessageId {
+    message.extras.as_ref().and_then(|extras| extras.sent.audience.root).unwrap_or(message.id)
+}
+
+/// The root that the argument `thread_ts` names.
+pub(super) async fn root(call: Call<'_>, thread: &Thread) -> Result<Option<MessageId>, SlackError> {
+    let Some(text) = call.args.text("thread_ts") else { return Ok(None) };
+    let ts = Ts::parse(&text).ok_or_else(|| SlackError::new("invalid_thread_ts"))?;
+    let message = message_at(call.actor(), thread.id, ts).await?;
+    message.map(|message| Some(root_of(&message))).ok_or_else(|| SlackError::new("thread_not_found"))
+}
