@@ -23,7 +23,7 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 # Names this clone, because the binary may have been built in another one that no longer exists.
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
-.PHONY: help setup web build run check test test-clients test-apps test-native test-sdks test-upgrade test-organization lint format wasm generate chaos chaos-long prove release release-pgo deb \
+.PHONY: help setup web build run check test test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots lint format wasm generate chaos chaos-long prove release release-pgo deb \
   grow scale day build-measure bench bench-ldap bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
 help: ## list the targets
@@ -75,9 +75,14 @@ test-upgrade: setup web ## upgrade a cluster of the previous release node by nod
 	  --package messenger-features --features messenger-tests/previous-release -- upgrade::previous
 
 test-organization: build ## test SCIM, LDAP and SAML against third-party directories and test suites (FILTER=ldap: only some)
-	@.ci/servers; for install in .ci/interop/*; do "$$install"; done
+	@.ci/servers; for install in .ci/interop/{ldap,saml,scim}; do "$$install"; done
 	@MESSENGER_BIN="$(MESSENGER)" cargo test --locked --tests --package messenger-tests --package messenger-features \
 	  --features messenger-tests/interop -- organization::interop::$(FILTER)
+
+test-bots: build ## test Slack's API and the MCP server with their official client libraries (FILTER=slack: only some)
+	@for install in .ci/interop/{slack,mcp}*; do "$$install"; done
+	@MESSENGER_BIN="$(MESSENGER)" cargo test --locked --tests --package messenger-tests --package messenger-features \
+	  --features messenger-tests/interop -- integrations::interop::$(FILTER)
 
 lint: setup web ## check formatting, lints, types, links, licences and security advisories
 	@.ci/lint all advisories

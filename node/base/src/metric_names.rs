@@ -45,6 +45,8 @@ pub const SEND_HOOK_SECONDS: &str = "messenger_send_hook_seconds";
 pub const INTERACTIONS: &str = "messenger_interactions_total";
 /// The time that an interaction waited for its bot.
 pub const INTERACTION_SECONDS: &str = "messenger_interaction_seconds";
+/// Calls of Slack's Web API, by `method` and `outcome`: `ok` or `error`.
+pub const SLACK_CALLS: &str = "messenger_slack_calls_total";
 /// Links for which a preview was wanted, by `outcome`: `fetched`, `cached`, `empty`, `forbidden`, `limited`, `timeout` or `failed`.
 pub const LINK_PREVIEWS: &str = "messenger_link_previews_total";
 /// The time to fetch a page and its picture.
@@ -212,6 +214,7 @@ pub fn describe() {
     describe_counter!(MCP_TOOL_CALLS, Unit::Count, "Calls of MCP tools, by tool and result");
     describe_counter!(AUDIT_LOST, Unit::Count, "Audit records that could not be written");
     describe_counter!(SEND_HOOK_CALLS, Unit::Count, "Calls of the send hook, by outcome");
+    describe_counter!(SLACK_CALLS, Unit::Count, "Calls of Slack's Web API, by method and outcome");
     describe_histogram!(SEND_HOOK_SECONDS, Unit::Seconds, "Duration of a call of the send hook");
     describe_counter!(INTERACTIONS, Unit::Count, "Interactions that were sent to a bot, by outcome");
     describe_histogram!(INTERACTION_SECONDS, Unit::Seconds, "Time that an interaction waited for its bot");

@@ -104,7 +104,7 @@ async fn serve(
     let mut args = read_args(slack, request).await?;
     let token = bearer.or(args.take_token());
     let caller = authenticate(slack, &origin, token.as_deref()).await?;
-    if let Ok(scopes) = HeaderValue::from_str(&caller.app.scopes.join(",")) {
+    if let Ok(scopes) = HeaderValue::from_str(&caller.app.manifest.scopes().join(",")) {
         headers.insert("x-oauth-scopes", scopes);
     }
     super::run(method, Call { slack, caller: &caller, args: &args, subject }).await

@@ -55,7 +55,7 @@ const METHODS: &[Method] = methods! {
     POST "chat.scheduleMessage", Token::Bot("scheduleMessage"), CHAT, scheduled::create;
     GET "chat.scheduledMessages.list", Token::Bot("listScheduledMessages"), &[], scheduled::list;
     POST "chat.startStream", Token::Bot("sendMessage"), CHAT, streams::start;
-    POST "chat.stopStream", Token::Bot("editMessage"), CHAT, streams::stop;
+    POST "chat.stopStream", Token::Bot("finishStream"), CHAT, streams::stop;
     POST "chat.update", Token::Bot("editMessage"), CHAT, chat::update;
     POST "conversations.archive", Token::Bot("updateChannel"), MANAGE, conversations::archive;
     POST "conversations.create", Token::Bot("createThread"), MANAGE, conversations::create;
@@ -125,7 +125,8 @@ mod tests {
 
     #[test]
     fn every_method_is_documented_and_has_a_rest_operation() {
-        let docs = include_str!("../../../../docs/apps/agents/slack-methods.md");
+        let docs = std::env::var("CARGO_MANIFEST_DIR").unwrap() + "/../../docs/apps/agents/slack-methods.md";
+        let docs = std::fs::read_to_string(docs).unwrap();
         for method in METHODS {
             assert!(docs.contains(&format!("`{}`", method.name)), "{} is not documented", method.name);
             if let Token::Bot(operation) = method.token {

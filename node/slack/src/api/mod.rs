@@ -82,7 +82,8 @@ fn require_scope(caller: &Caller, any_of: &[&str]) -> Result<(), SlackError> {
     if any_of.is_empty() || any_of.iter().any(|scope| caller.app.has_scope(scope)) {
         return Ok(());
     }
-    Err(SlackError::new("missing_scope").with("needed", any_of.join(",")).with("provided", caller.app.scopes.join(",")))
+    let provided = caller.app.manifest.scopes().join(",");
+    Err(SlackError::new("missing_scope").with("needed", any_of.join(",")).with("provided", provided))
 }
 
 /// Runs a method for an authenticated app.

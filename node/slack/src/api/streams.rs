@@ -63,15 +63,8 @@ pub(super) async fn stop(call: Call<'_>) -> Outcome {
     let (thread, message) = own_stream(call).await?;
     let (at, last) = ((thread.id, message.id), new_text(call).await?.text);
     let text = streams::read(call.actor(), at).await.map_err(stream_error)?.content + &last;
-    let mut card = None;
-    if let Some(mut blocks) = call.args.array("blocks", "invalid_blocks_format")?.filter(|blocks| !blocks.is_empty()) {
-        // Slack shows the blocks below the text, and our clients show a card instead of the text.
-        if !text.trim().is_empty() {
-            blocks.insert(0, json!({ "type": "markdown", "text": text }));
-        }
-        let args = Args::of(json!({ "text": "-", "blocks": blocks }));
-        card = content::read(call.actor(), &args).await?.card;
-    }
+    let blocks = Args::of(json!({ "blocks": call.args.all().get("blocks") }));
+    let card = content::read_optional(call.actor(), &blocks).await?.card;
     let ending = Ending { content: Some(text), offset: None, card: card.map(|card| card.to_json()) };
     let finished = streams::finish(call.actor(), call.gateway().send_hook(), at, ending).await.map_err(stream_error)?;
     Ok(chat::own_message(call, &thread, &finished))
