@@ -7,6 +7,7 @@ pub(crate) mod interactions;
 mod interop;
 pub(crate) mod machine_clients;
 mod mcp;
+pub(crate) mod slack_api;
 pub(crate) mod tasks;
 pub(crate) mod webhook_delivery;
 pub(crate) mod webhook_management;

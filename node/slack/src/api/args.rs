@@ -141,7 +141,10 @@ mod tests {
         let multipart = [part("text", "a é"), part("blocks", "[1]"), part("on", "True"), "--x--\r\n".into()].concat();
         for (content_type, body) in [
             (FORM, "text=a+%C3%A9&blocks=%5B1%5D&on=1&empty=".to_owned()),
-            ("Application/JSON;charset=utf-8", json!({"text": "a é", "blocks": [1], "on": true, "empty": null}).to_string()),
+            (
+                "Application/JSON;charset=utf-8",
+                json!({"text": "a é", "blocks": [1], "on": true, "empty": null}).to_string(),
+            ),
             ("multipart/form-data; boundary=x", multipart),
         ] {
             let args = parse(content_type, body).unwrap();

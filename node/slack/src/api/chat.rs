@@ -5,8 +5,8 @@
 
 use super::content::{self, Content};
 use super::{Args, Call, Outcome, SlackError, lookup};
-use crate::render::{self, Authors};
 use crate::ids;
+use crate::render::{self, Authors};
 use messenger_base::api::card::Card;
 use messenger_base::api::error::ApiError;
 use messenger_gateway::parse::input::Object;
@@ -54,7 +54,8 @@ pub(super) async fn send(call: Call<'_>, thread: &Thread, post: Post) -> Result<
         body["client_seq"] = (u128::from_be_bytes(Origin::minted().id.0) as u64 & ClientSeq::MAX).into();
         body["root_id"] = post.root.map(|root| root.to_string()).into();
         body["mentions"] = post.content.mentions.iter().map(UserId::as_str).collect();
-        body["mention_all"] = (post.content.mentions_everyone && may_mention_everyone(thread, &call.identity().user)).into();
+        body["mention_all"] =
+            (post.content.mentions_everyone && may_mention_everyone(thread, &call.identity().user)).into();
         for (name, value) in post.members {
             body[name] = value;
         }

@@ -16,8 +16,8 @@ use messenger_proto::limits::{DESCRIPTION_MAX, PROFILES_MAX, TITLE_MAX};
 use messenger_proto::model::{TextChange, Thread};
 use messenger_service::actor::idempotency::{BodyHash, IdempotencyKey, Origin};
 use messenger_service::channels::{self, MemberFilter};
-use messenger_service::threads::{self, ThreadChange};
 use messenger_service::messages;
+use messenger_service::threads::{self, ThreadChange};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 

@@ -46,7 +46,8 @@ pub(super) async fn begin(call: Call<'_>) -> Outcome {
 /// A file as our clients describe it in a message.
 fn attachment(KeptAsset { id, asset }: &KeptAsset) -> Value {
     let about = &asset.about;
-    let mut object = json!({ "id": id.to_string(), "name": about.name, "mime_type": about.file_type, "size": asset.size });
+    let mut object =
+        json!({ "id": id.to_string(), "name": about.name, "mime_type": about.file_type, "size": asset.size });
     if let Some((width, height)) = about.width.zip(about.height) {
         (object["width"], object["height"]) = (width.into(), height.into());
     }

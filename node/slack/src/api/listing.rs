@@ -57,7 +57,8 @@ pub(super) async fn members(call: Call<'_>) -> Outcome {
 
 /// The requested types of conversation, if the app has their scopes.
 fn types(call: Call<'_>) -> Result<Vec<&'static str>, SlackError> {
-    let find = |name: &String| TYPE_NAMES.iter().zip(TYPES).find(|(one, _)| **one == name.as_str()).map(|(_, kind)| kind);
+    let find =
+        |name: &String| TYPE_NAMES.iter().zip(TYPES).find(|(one, _)| **one == name.as_str()).map(|(_, kind)| kind);
     let types: Option<Vec<_>> = call.args.list("types").iter().map(find).collect();
     let mut types = types.ok_or_else(|| SlackError::new("invalid_types"))?;
     if types.is_empty() {

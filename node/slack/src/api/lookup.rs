@@ -119,7 +119,8 @@ async fn named(call: Call<'_>, text: &str) -> Result<ThreadId, SlackError> {
     let query = words.join(" ");
     let page = rest::list_channels(call.gateway(), call.identity(), (&query, true), None, PAGE_MAX).await;
     let page = page.map_err(|error| SlackError::naming(error, &[(E::InvalidRequest, "channel_not_found")]))?;
-    let has_name = |entry: &&ChannelEntry| entry.title.as_deref().is_some_and(|title| render::channel_name(title) == name);
+    let has_name =
+        |entry: &&ChannelEntry| entry.title.as_deref().is_some_and(|title| render::channel_name(title) == name);
     match page.items.iter().filter(has_name).collect::<Vec<_>>()[..] {
         [entry] => Ok(entry.id),
         _ => Err(channel_not_found()),

@@ -46,7 +46,8 @@ pub(super) async fn create(call: Call<'_>) -> Outcome {
 
 pub(super) async fn cancel(call: Call<'_>) -> Outcome {
     const UNKNOWN: &str = "invalid_scheduled_message_id";
-    let id = ids::parse_scheduled(&call.args.required("scheduled_message_id")?).ok_or_else(|| SlackError::new(UNKNOWN))?;
+    let id =
+        ids::parse_scheduled(&call.args.required("scheduled_message_id")?).ok_or_else(|| SlackError::new(UNKNOWN))?;
     let cancelled = scheduled::cancel(call.actor(), id).await;
     cancelled.map_err(|error| SlackError::naming(error, &[(E::NotFound, UNKNOWN), (E::Conflict, UNKNOWN)]))?;
     Ok(json!({}))
@@ -59,7 +60,9 @@ pub(super) async fn list(call: Call<'_>) -> Outcome {
     let seconds = call.args.number("oldest")?.unwrap_or(0)..=call.args.number("latest")?.unwrap_or(u64::MAX);
     let mut page = scheduled::list(call.actor(), from, PAGE_MAX.min(call.args.limit(100)? as u32)).await?;
     page.messages.retain(|message| {
-        message.error.is_none() && only.is_none_or(|id| id == message.thread) && seconds.contains(&(message.send_at.0 / 1_000))
+        message.error.is_none()
+            && only.is_none_or(|id| id == message.thread)
+            && seconds.contains(&(message.send_at.0 / 1_000))
     });
     let ids_of_threads: Vec<_> = page.messages.iter().map(|message| message.thread).collect();
     let summaries = threads::summaries(call.actor(), &ids_of_threads).await?;

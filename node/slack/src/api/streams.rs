@@ -25,7 +25,9 @@ fn stream_error(refusal: Refusal) -> SlackError {
 async fn new_text(call: Call<'_>) -> Result<Content, SlackError> {
     let chunks = call.args.array("chunks", "invalid_chunks")?.unwrap_or_default();
     let mut text = call.args.text("markdown_text").unwrap_or_default().into_owned();
-    text.extend(chunks.iter().filter(|chunk| chunk["type"] == "markdown_text").filter_map(|chunk| chunk["text"].as_str()));
+    text.extend(
+        chunks.iter().filter(|chunk| chunk["type"] == "markdown_text").filter_map(|chunk| chunk["text"].as_str()),
+    );
     content::markdown(call.actor(), &text).await
 }
 

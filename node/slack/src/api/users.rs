@@ -9,7 +9,6 @@ use crate::{ids, render};
 use messenger_gateway::routes::slack_api;
 use messenger_proto::ephemeral::PresenceStatus;
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::slack_app::SlackAppId;
 use messenger_service::integrations::slack_apps::{App, app_id, bot_id};
 use messenger_service::users::profiles::{self, SeenUser};
 use serde_json::{Value, json};
@@ -80,8 +79,8 @@ pub(super) async fn list(call: Call<'_>) -> Outcome {
 pub(super) async fn bot(call: Call<'_>) -> Outcome {
     let not_found = || SlackError::new("bot_not_found");
     let id = call.args.required("bot")?;
-    let id = id.strip_prefix('B').and_then(|digits| u64::from_str_radix(digits, 16).ok()).ok_or_else(not_found)?;
-    let app = App::find(call.gateway().router(), SlackAppId(id), call.gateway().deadline()).await?.ok_or_else(not_found)?;
+    let id = id.strip_prefix('B').and_then(|digits| format!("A{digits}").parse().ok()).ok_or_else(not_found)?;
+    let app = App::find(call.gateway().router(), id, call.gateway().deadline()).await?.ok_or_else(not_found)?;
     let seen = profiles::one(call.actor(), app.bot, call.gateway().now()).await?;
     let user = described(&seen);
     Ok(json!({

@@ -236,7 +236,10 @@ mod tests {
             ("> quoted\n> twice\n\nafter", "&gt; quoted\n&gt; twice\n\nafter"),
             ("```sh\nls <a> @here\n```\nafter", "```ls &lt;a&gt; @here```\nafter"),
             ("see https://a.example/?b=1&c=2.", "see <https://a.example/?b=1&amp;c=2>."),
-            ("[Build 7](https://ci.example/7) <https://b.example>", "<https://ci.example/7|Build 7> <https://b.example>"),
+            (
+                "[Build 7](https://ci.example/7) <https://b.example>",
+                "<https://ci.example/7|Build 7> <https://b.example>",
+            ),
             ("@[Ann B](ann) hello, @here", "<@U1616E6E> hello, <!here>"),
             ("ann@all.example @allan", "ann@all.example @allan"),
             (link, "<#C0000000000000000000000000000000A|ops>"),

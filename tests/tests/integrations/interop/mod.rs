@@ -1,3 +1,4 @@
 //! Slow tests against third-party bot frameworks and MCP clients; see `make test-bots`.
 
 mod mcp;
+mod slack;

@@ -43,6 +43,7 @@ async fn only_an_apps_bot_token_with_the_scope_reaches_its_readable_threads() {
     requires_scopes(&cluster, &ann).await;
     hides_encrypted_and_foreign_threads(&cluster, &ann, &app).await;
     follows_slacks_conventions(&app).await;
+    is_rate_limited(&cluster, &app).await;
     ends_with_its_credentials(&cluster, &ann, &app).await;
 }
 
@@ -84,9 +85,11 @@ async fn requires_scopes(cluster: &Cluster, ann: &Device) {
     // A scope applies to one type of conversation.
     let reader = App::create(cluster, ann, &manifest("reader", &["channels:history", "channels:read"])).await;
     let private = json!({"channel": channel_id(&ann.readable_group("Plans", &[&reader.user]).await), "types": "im"});
-    for (method, needed) in
-        [("conversations.history", "groups:history"), ("conversations.info", "groups:read"), ("conversations.list", "im:read")]
-    {
+    for (method, needed) in [
+        ("conversations.history", "groups:history"),
+        ("conversations.info", "groups:read"),
+        ("conversations.list", "im:read"),
+    ] {
         assert_eq!(reader.fails(method, private.clone(), "missing_scope").await["needed"], needed);
     }
 }
@@ -100,7 +103,8 @@ async fn hides_encrypted_and_foreign_threads(cluster: &Cluster, ann: &Device, ap
     ann.send(&encrypted, "secret").await;
     let own = channel_id(&ann.readable_group("Plans", &[&app.user]).await);
     let ts = app.ok("chat.postMessage", json!({"channel": own, "text": "Hello"})).await["ts"].clone();
-    let without_channel = ["conversations.create", "conversations.list", "chat.deleteScheduledMessage", "chat.scheduledMessages.list"];
+    let without_channel =
+        ["conversations.create", "conversations.list", "chat.deleteScheduledMessage", "chat.scheduledMessages.list"];
     let has_channel = |method: &String| {
         ["chat.", "conversations.", "reactions.", "pins.", "assistant."].iter().any(|start| method.starts_with(start))
             && !without_channel.contains(&method.as_str())
@@ -119,7 +123,8 @@ async fn hides_encrypted_and_foreign_threads(cluster: &Cluster, ann: &Device, ap
     app.fails("chat.delete", json!({"channel": other, "ts": ts}), "message_not_found").await;
     // A user who blocks the bot gets no direct message from it.
     let _ = bob.put(&format!("/v1/users/me/blocks/{}", app.user), &json!({})).await.expect(204);
-    let _ = app.call_with(&app.token, "chat.postMessage", &json!({"channel": user_id(&bob.user), "text": "Hello"})).await;
+    let _ =
+        app.call_with(&app.token, "chat.postMessage", &json!({"channel": user_id(&bob.user), "text": "Hello"})).await;
     assert!(!bob.get("/v1/threads").await.expect(200).to_string().contains(&app.user));
 }
 
@@ -138,9 +143,21 @@ async fn follows_slacks_conventions(app: &App) {
     assert_eq!(app.fails("dnd.info", json!({}), "unknown_method").await["req_method"], "dnd.info");
 }
 
+async fn is_rate_limited(cluster: &Cluster, app: &App) {
+    let limits = "window_s = 86400\nper_user = 1\nper_device = 1\nper_address = 0".parse::<toml::Table>().unwrap();
+    cluster.reload(1, |config| {
+        drop(config["rate_limits"].as_table_mut().unwrap().insert("threads".into(), limits.into()))
+    });
+    let create = async |name: &str| app.call_with(&app.token, "conversations.create", &json!({"name": name})).await;
+    let (_, limited) = (create("first").await, create("second").await);
+    assert_eq!(limited.expect(429)["error"], "ratelimited");
+    assert!(limited.header("retry-after").unwrap().parse::<u32>().unwrap() > 0);
+}
+
 async fn ends_with_its_credentials(cluster: &Cluster, ann: &Device, app: &App) {
     let becomes = async |error: Value| {
-        let is_reached = async || (app.call_with(&app.token, "auth.test", &json!({})).await.json()["error"] == error).then_some(());
+        let is_reached =
+            async || (app.call_with(&app.token, "auth.test", &json!({})).await.json()["error"] == error).then_some(());
         eventually(&error.to_string(), is_reached).await;
     };
     operate(cluster, &["user", "suspend", "--id", &app.user]);

@@ -22,13 +22,15 @@ async fn an_app_finds_and_manages_conversations() {
     let bot = app.ok("bots.info", json!({"bot": announced["message"]["bot_id"]})).await;
     assert_eq!(bot["bot"]["user_id"], user_id(&herald.user));
 
-    let private = app.ok("conversations.create", json!({"name": "incident", "is_private": true})).await["channel"]["id"].clone();
+    let private =
+        app.ok("conversations.create", json!({"name": "incident", "is_private": true})).await["channel"]["id"].clone();
     manages(&app, &private, &bob_id).await;
     let direct = app.ok("chat.postMessage", json!({"channel": bob_id, "text": "Hello"})).await["channel"].clone();
     assert!(direct.as_str().unwrap().starts_with('D'));
     assert_eq!(app.ok("conversations.open", json!({"users": bob_id})).await["channel"]["id"], direct);
     app.fails("chat.postMessage", json!({"channel": "U0123456789ABCDEF", "text": "Hello"}), "channel_not_found").await;
-    let open = async |users: String| app.ok("conversations.open", json!({"users": users})).await["channel"]["id"].clone();
+    let open =
+        async |users: String| app.ok("conversations.open", json!({"users": users})).await["channel"]["id"].clone();
     let group = open(format!("{ann_id},{bob_id}")).await;
     assert_eq!(open(format!("{bob_id},{ann_id}")).await, group);
 
@@ -53,7 +55,10 @@ async fn manages(app: &App, channel: &Value, user: &str) {
     let args = json!({"channel": channel, "users": user, "user": user, "name": "outage", "topic": "Down", "limit": 1});
     app.ok("conversations.invite", args.clone()).await;
     app.fails("conversations.invite", args.clone(), "already_in_channel").await;
-    assert_eq!(app.all("conversations.members", args.clone(), "members").await, [json!(user_id(&app.user)), json!(user)]);
+    assert_eq!(
+        app.all("conversations.members", args.clone(), "members").await,
+        [json!(user_id(&app.user)), json!(user)]
+    );
     assert_eq!(app.ok("conversations.rename", args.clone()).await["channel"]["name"], "outage");
     assert_eq!(app.ok("conversations.setTopic", args.clone()).await["channel"]["topic"]["value"], "Down");
     app.ok("conversations.archive", args.clone()).await;

@@ -82,7 +82,8 @@ impl Scene<'_> {
         let ts = [self.post("1").await, self.post("2").await, self.post("3").await];
         let first = app.ok("chat.postMessage", json!({"channel": channel, "text": "a", "thread_ts": ts[1]})).await;
         // A reply to a reply goes under the same root.
-        let second = app.ok("chat.postMessage", json!({"channel": channel, "text": "b", "thread_ts": first["ts"]})).await;
+        let second =
+            app.ok("chat.postMessage", json!({"channel": channel, "text": "b", "thread_ts": first["ts"]})).await;
         assert_eq!(second["message"]["thread_ts"], ts[1]);
         for (mut args, expected) in [
             (json!({"limit": 2}), vec!["3", "2", "1"]),
@@ -93,7 +94,8 @@ impl Scene<'_> {
             args["channel"] = json!(channel);
             assert_eq!(each(&app.all("conversations.history", args, "messages").await, "text"), expected);
         }
-        let replies = app.all("conversations.replies", json!({"channel": channel, "ts": ts[1], "limit": 1}), "messages").await;
+        let replies =
+            app.all("conversations.replies", json!({"channel": channel, "ts": ts[1], "limit": 1}), "messages").await;
         assert_eq!((each(&replies, "text"), &replies[0]["reply_count"]), (vec!["2", "a", "2", "b"], &json!(2)));
         let later = json!({"channel": channel, "ts": ts[1], "oldest": first["ts"]});
         assert_eq!(each(&app.all("conversations.replies", later, "messages").await, "text"), ["2", "b"]);
@@ -121,7 +123,8 @@ impl Scene<'_> {
     async fn streams(&self) {
         let Self { app, ann, channel, thread } = self;
         let ts = &app.ok("chat.startStream", json!({"channel": channel})).await["ts"];
-        let chunk = |text: &str| json!({"channel": channel, "ts": ts, "chunks": [{"type": "markdown_text", "text": text}]});
+        let chunk =
+            |text: &str| json!({"channel": channel, "ts": ts, "chunks": [{"type": "markdown_text", "text": text}]});
         app.ok("chat.appendStream", chunk("One ")).await;
         app.ok("chat.appendStream", json!({"channel": channel, "ts": ts, "markdown_text": "**two** "})).await;
         for _ in 0..2 {
@@ -132,7 +135,8 @@ impl Scene<'_> {
         let ts = &app.ok("chat.startStream", json!({"channel": channel, "markdown_text": "Long"})).await["ts"];
         let stop = format!("/v1/threads/{thread}/messages/{}/stream/stop", text(&self.newest().await, "id"));
         let _ = ann.post(&stop, &[], &json!({})).await.expect(200);
-        app.fails("chat.appendStream", json!({"channel": channel, "ts": ts, "markdown_text": "er"}), "stopped_by_user").await;
+        app.fails("chat.appendStream", json!({"channel": channel, "ts": ts, "markdown_text": "er"}), "stopped_by_user")
+            .await;
     }
 
     async fn schedules_and_posts_privately(&self) {
@@ -181,7 +185,9 @@ impl Scene<'_> {
         // A form can be larger than the limits of other bodies.
         let content = "x".repeat(3 << 20);
         let begun = app.ok("files.getUploadURLExternal", json!({"filename": "b.txt", "length": content.len()})).await;
-        let form = format!("--b\r\nContent-Disposition: form-data; name=\"body\"; filename=\"b\"\r\n\r\n{content}\r\n--b--\r\n");
+        let form = format!(
+            "--b\r\nContent-Disposition: form-data; name=\"body\"; filename=\"b\"\r\n\r\n{content}\r\n--b--\r\n"
+        );
         let headers = [("content-type", "multipart/form-data; boundary=b")];
         let stored = app.request(Method::POST, &path_of(text(&begun, "upload_url")), &headers, &form).await;
         assert_eq!(stored.body, format!("OK - {}", content.len()));

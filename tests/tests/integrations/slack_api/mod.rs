@@ -58,7 +58,8 @@ pub(crate) struct App {
 
 impl App {
     pub(crate) async fn create(cluster: &Cluster, admin: &Device, manifest: &Value) -> Self {
-        let created = admin.post("/v1/admin/slack-apps", &[], &json!({"manifest": manifest.to_string()})).await.expect(201);
+        let created =
+            admin.post("/v1/admin/slack-apps", &[], &json!({"manifest": manifest.to_string()})).await.expect(201);
         let (app, credentials) = (&created["app"], created["credentials"].clone());
         let (token, http) = (text(&credentials, "bot_token"), Http::new(cluster.client_addr(1)));
         Self { id: text(app, "id"), user: text(app, "bot_user_id"), token, credentials, http }
