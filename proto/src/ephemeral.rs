@@ -19,6 +19,8 @@ crate::wire_enum! {
         2 => Presence(PresenceChange),
         3 => Privacy(PrivacyChange),
         4 => Block(BlockChange),
+        /// Since version 9.
+        820 => Chunk(crate::streams::Chunk),
     }
 }
 

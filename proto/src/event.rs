@@ -126,6 +126,8 @@ crate::wire_struct! {
         4 => readable: bool,
         /// The JSON of the card that accompanies `ciphertext`; `None` in storage. Since version 9.
         800 => card: Option<String>,
+        /// Set if the event is a checkpoint or the end of a streamed reply, not an edit. It describes `ciphertext`. Since version 9.
+        820 => stream: Option<crate::streams::StreamStatus>,
     }
 }
 

@@ -66,7 +66,11 @@ impl Op {
         };
         let has_card =
             |op: &crate::command::SendMessage| op.extras.as_ref().is_some_and(|extras| extras.card.is_some());
+        let has_stream =
+            |op: &crate::command::SendMessage| op.extras.as_ref().is_some_and(|extras| extras.stream.is_some());
         match self {
+            Self::SendMessage(op) if has_stream(op) => true,
+            Self::SendMessages(batch) if batch.items.iter().any(|item| has_stream(&item.message)) => true,
             Self::SendMessage(op) if has_card(op) => true,
             Self::SendMessages(batch) if batch.items.iter().any(|item| has_card(&item.message)) => true,
             Self::EditMessage(op) if op.card.is_some() => true,

@@ -20,6 +20,7 @@ use messenger_proto::rpc::{
     CommandOutcome, CommandRun, LeaseOutcome, LeaseUpdate, SessionCall, SessionOutcome, ShardCall, ShardOutcome,
 };
 use messenger_proto::slot::Slot;
+use messenger_proto::streams::{StreamCall, StreamOutcome};
 use messenger_proto::split::SlotTable;
 use messenger_proto::thread_limits::Limits as ClusterLimits;
 use messenger_proto::version::Version;
@@ -253,6 +254,18 @@ impl Router {
     pub async fn session(&self, slot: Slot, call: SessionCall, deadline: Instant) -> Result<SessionOutcome, Refusal> {
         match self.shared.forward(slot, ShardCall::Session(call), deadline).await? {
             ShardOutcome::Session(outcome) => Ok(outcome),
+            _ => Err(mismatch()),
+        }
+    }
+
+    /// Reads or appends to a streamed reply at the leader of its thread's shard.
+    ///
+    /// # Errors
+    /// As [`Router::command`].
+    pub async fn stream(&self, call: StreamCall, deadline: Instant) -> Result<StreamOutcome, Refusal> {
+        let slot = call.query.slot();
+        match self.shared.forward(slot, ShardCall::Stream(call), deadline).await? {
+            ShardOutcome::Stream(outcome) => Ok(outcome),
             _ => Err(mismatch()),
         }
     }

@@ -61,6 +61,7 @@ impl RetryState {
     pub(crate) fn new(call: &ShardCall, deadline: Instant) -> Self {
         let has_effects = match call {
             ShardCall::Command(_) | ShardCall::Run(_) | ShardCall::Session(_) => true,
+            ShardCall::Stream(call) => call.append.is_some(),
             ShardCall::Query(_) | ShardCall::Presence(_) => false,
         };
         Self {
@@ -118,6 +119,7 @@ impl RetryState {
                 | ShardOutcome::Run(_)
                 | ShardOutcome::Answer(_)
                 | ShardOutcome::Session(_)
+                | ShardOutcome::Stream(_)
                 | ShardOutcome::Presence(_)),
             ) => {
                 return (Verdict::Done(Ok(outcome)), RouteFeedback::Leads);

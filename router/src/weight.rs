@@ -15,6 +15,7 @@ pub(crate) fn of_call(call: &ShardCall) -> usize {
         ShardCall::Query(query) => query.weight(),
         ShardCall::Session(SessionCall::Lease(update)) => BASE + 2 * (update.opened.len() + update.closed.len()) * ITEM,
         ShardCall::Session(_) => BASE,
+        ShardCall::Stream(call) => BASE + call.append.as_ref().map_or(0, |append| append.text.len()),
         ShardCall::Presence(PresenceCall::Ask(ask)) => BASE + ask.users.len() * ITEM,
         ShardCall::Presence(PresenceCall::Shown(shown)) => BASE + shown.users.len() * ITEM,
     }

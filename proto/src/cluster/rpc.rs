@@ -53,6 +53,8 @@ crate::wire_enum! {
         20 => Presence(PresenceCall),
         /// Since version 7.
         21 => Run(CommandRun),
+        /// Since version 9.
+        820 => Stream(crate::streams::StreamCall),
     }
 }
 
@@ -71,6 +73,7 @@ crate::wire_enum! {
         5 => Session(SessionOutcome),
         20 => Presence(PresenceAnswer),
         21 => Run(RunOutcome),
+        820 => Stream(crate::streams::StreamOutcome),
     }
 }
 

@@ -11,5 +11,6 @@ pub mod delivery;
 pub mod incoming_webhook;
 pub mod send_check;
 pub mod slack_app;
+pub mod streams;
 pub mod task;
 pub mod webhook;

@@ -71,6 +71,8 @@ crate::wire_struct! {
         640 => poll: Option<crate::polls::NewPoll>,
         /// The JSON of a card. Readable messages only. Since version 9.
         800 => card: Option<String>,
+        /// Readable messages only. Since version 9. A stored message has [`MessageExtras::stream`] instead.
+        820 => stream: Option<crate::streams::StreamStart>,
     }
 }
 
@@ -111,6 +113,8 @@ crate::wire_struct! {
         690 => notify: Option<crate::wake::Notify>,
         /// Since version 9.
         800 => card_pictures: Vec<crate::card::CardPicture>,
+        /// Since version 9.
+        820 => stream: Option<crate::streams::StreamStatus>,
     }
 }
 
@@ -121,6 +125,7 @@ impl MessageExtras {
         self.sent = SendExtras { audience, ..SendExtras::default() };
         (self.poll, self.link_previews) = (None, Vec::new());
         self.card_pictures = Vec::new();
+        self.stream = None;
     }
 
     /// Removes the replies, votes and previews that the message has received since it was sent.

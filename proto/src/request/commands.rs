@@ -37,6 +37,7 @@ macro_rules! command_table {
                 $crate::link_previews::weight(&op.previews) + $crate::card::weight(&op.card_pictures)
             };
             646 => RemoveLinkPreview($crate::link_previews::RemoveLinkPreview) -> Done, message;
+            820 => WriteStream($crate::streams::WriteStream) -> Option<MessageReply>, message, $crate::streams::WriteStream::weight;
             16 => ExpireMessages(ExpireMessages) -> Done, for_shard, |op| op.due.len() * ITEM;
             660 => SetSaved($crate::later::SetSaved) -> Done, user, |op| op.messages.len() * ITEM;
             661 => CreateReminder($crate::later::CreateReminder) -> $crate::later::Reminder, user;

@@ -28,6 +28,7 @@ macro_rules! query_table {
             750 => LdapState($crate::ldap::LdapStateQuery) -> LdapState(Box<$crate::ldap::LdapState>), webhooks;
             640 => Votes($crate::polls::VotesQuery) -> Votes($crate::polls::VotesAnswer), message;
             645 => Links($crate::link_previews::LinksQuery) -> Links($crate::link_previews::MessageLinks), message;
+            820 => Stream($crate::streams::StreamQuery) -> Stream($crate::streams::StoredStream), message;
             40 => Privacy(PrivacyQuery) -> Privacy(PrivacyAnswer), for_shard, |query| query.users.len() * ITEM;
             20 => Devices(DevicesQuery) -> Devices(DevicesAnswer), user;
             202 => DeviceList(DeviceListQuery) -> DeviceList(DeviceList), thread;

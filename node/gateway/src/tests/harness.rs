@@ -143,6 +143,10 @@ impl Memory {
                     Err(refusal) => ShardOutcome::Refused(refusal),
                 }
             }
+            ShardCall::Stream(call) => match self.shard(request.shard).query(&call.query.into()) {
+                Ok(_) => unreachable!("no test streams a reply"),
+                Err(refusal) => ShardOutcome::Refused(refusal),
+            },
             ShardCall::Presence(_) => {
                 ShardOutcome::Presence(PresenceAnswer { term: Term(1), leader: NodeId(1), people: Vec::new() })
             }

@@ -191,6 +191,7 @@ impl Shared {
                     Err(refusal) => ShardOutcome::Refused(refusal),
                 }
             }
+            ShardCall::Stream(_) => unreachable!("no test streams a reply"),
             ShardCall::Presence(call) => {
                 let (leader, term) = self.leader();
                 ShardOutcome::Presence(leader.presence(request.shard, term, call))

@@ -141,6 +141,7 @@ fn append<T: Tables>(
             changed: Seq(0),
             control: false,
             notify: None,
+            streamed: false,
             audience: (audience != Audience::default()).then(|| Box::new(audience)),
         },
         device: number.device.clone(),

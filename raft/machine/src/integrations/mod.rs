@@ -10,6 +10,7 @@ pub(crate) mod cards;
 pub(crate) mod incoming_webhooks;
 pub(crate) mod rows;
 pub(crate) mod send_check;
+pub(crate) mod streams;
 pub(crate) mod tasks;
 #[cfg(test)]
 pub(crate) mod tests;

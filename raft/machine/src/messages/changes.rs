@@ -25,7 +25,7 @@ use crate::engine::rule::{Replay, Rule, reused};
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{TableError, Tables};
 use crate::files::named_assets;
-use crate::integrations::cards;
+use crate::integrations::{cards, streams};
 use crate::moderation::preserved;
 use crate::notifications::withdrawal;
 use crate::threads::membership::members;
@@ -70,6 +70,7 @@ fn edit<T: Tables>(step: &mut Step<'_, T>, op: &EditMessage) -> Result<Outcome, 
     crate::threads::thread_policy::permits_edit(step, key.thread, op)?;
     crate::channels::check_open(&step.rows, key.thread, &step.head(key.thread)?)?;
     check_present(step, &row)?;
+    streams::check_editable(&row)?;
     let has_attachments = !row.attachments.is_empty();
     Form { is_text: op.readable, bytes: &op.ciphertext, envelopes: op.envelopes.as_ref(), has_attachments }
         .check(row.readable)?;
@@ -109,7 +110,7 @@ fn edit<T: Tables>(step: &mut Step<'_, T>, op: &EditMessage) -> Result<Outcome, 
         envelopes::put(step, key, &sealed.unwrap_or_default());
         row.edited_at = Some(step.now);
         let body = |of| {
-            ThreadEventBody::Edited(Edited { of, ciphertext: None, kind: None, readable: op.readable, card: None })
+            ThreadEventBody::Edited(Edited { of, ciphertext: None, kind: None, readable: op.readable, card: None, stream: None })
         };
         change(step, key, &mut row, body)?;
         link_previews::edited(step, key, &mut row)?;
@@ -236,6 +237,7 @@ pub(crate) fn take_away<T: Tables>(
 fn clear<T: Tables>(step: &mut Step<'_, T>, key: MessageKey, row: &mut MessageRow) -> Result<(), TableError> {
     row.ciphertext = None;
     cards::set(row, None);
+    streams::forget(row);
     if std::mem::take(&mut row.enveloped) {
         envelopes::forget(step, key)?;
     }

@@ -33,6 +33,7 @@ use crate::engine::rule::{Replay, Rule, reused};
 use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::{TableError, Tables};
 use crate::files::named_assets;
+use crate::integrations::streams;
 use crate::messages::readable::Form;
 use crate::messages::rows::client_seq::{ClientSeqKey, ClientSeqRow};
 use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow};
@@ -110,7 +111,8 @@ fn send<T: Tables>(step: &mut Step<'_, T>, op: &SendMessage, command: &Command) 
     let (seq, rev) = head.next_event()?;
     let key = MessageKey { thread: op.thread, seq };
     let extras = replies::sent(step, op, &mut head, &LastMessage { id, seq })?;
-    let row = MessageRow { extras, ..new_row(op, meta(step, op, id, rev), head.readable) };
+    let mut row = MessageRow { extras, ..new_row(op, meta(step, op, id, rev), head.readable) };
+    streams::start(step, op, &mut row, command.id)?;
     head.last = Some(LastMessage { id, seq });
     let sealed = sealed.unwrap_or_default();
     step.put(&key, &row);
@@ -191,6 +193,7 @@ fn meta<T: Tables>(step: &Step<'_, T>, op: &SendMessage, id: MessageId, rev: Rev
         control,
         notify: op.notify,
         audience: replies::audience(op),
+        streamed: false,
     }
 }
 
@@ -264,7 +267,9 @@ fn validate<T: Tables>(step: &Step<'_, T>, op: &SendMessage, head: &HeadRow, sen
     if head.deserted {
         return refuse(ErrorCode::UserDeleted, "the other user's account was deleted");
     }
-    let has_attachments = !op.attachments.is_empty();
+    streams::validate(step, op)?;
+    // A stream may begin without text, like a message with attachments.
+    let has_attachments = !op.attachments.is_empty() || streams::of_sent(op).is_some();
     Form { is_text: op.readable, bytes: &op.ciphertext, envelopes: op.envelopes.as_ref(), has_attachments }
         .check(head.readable)?;
     if op.ciphertext.len() > CIPHERTEXT_MAX {

@@ -137,6 +137,7 @@ mod tests {
             control: false,
             notify: None,
             audience: None,
+            streamed: false,
         };
         MessageRow {
             meta,

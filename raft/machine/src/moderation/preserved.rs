@@ -116,6 +116,30 @@ pub(crate) fn keep<T: Tables>(
     store(step, vacant, &version)
 }
 
+/// In a held thread, preserves streamed text that the thread's next event replaces without an edit.
+pub(crate) fn keep_superseded<T: Tables>(
+    step: &mut Step<'_, T>,
+    key: MessageKey,
+    row: &MessageRow,
+    text: Bytes,
+) -> Result<(), Stop> {
+    if !is_held(&step.rows, key.thread)? {
+        return Ok(());
+    }
+    // The position of the original stays vacant for the final text.
+    let position = VersionPosition { message: key.seq, written: step.head(key.thread)?.seq.next() };
+    let version = PreservedVersion {
+        message: Message { ciphertext: Some(text), ..row.clone().into_message(key) },
+        number: 0,
+        edit_reason: None,
+        removed_at: step.now,
+        deletion: None,
+        envelopes: Vec::new(),
+        assets: row.assets.clone(),
+    };
+    store(step, PreservedVersionKey { thread: key.thread, position }, &version)
+}
+
 /// Whether a command that deletes many messages has preserved so much that it must leave the rest to the next command.
 pub(crate) fn is_command_full<T: Tables>(step: &Step<'_, T>) -> bool {
     let KeyRange { from, to } = KeyWriter::of::<PreservedVersionKey>().range();

@@ -86,6 +86,30 @@ fn schedule<T: Tables>(
     leave(step, NewJob { kind: WAKE, subject: thread.into(), due, payload: burst.to_wire().into() }, command)
 }
 
+fn may_notify(head: &HeadRow, meta: &MessageMeta) -> bool {
+    head.pushes && !meta.control && (!head.channel || meta.audience.is_some() || head.has_subscribers)
+}
+
+/// The burst of a streamed reply. It ends when an ordinary burst would, because reading the message must end its notification.
+fn burst_of_stream(seq: Seq, meta: &MessageMeta) -> Burst {
+    Burst { after: Seq(seq.0.saturating_sub(1)), until: Millis(meta.id.created_at().0.saturating_add(WAKE_AFTER_MS)) }
+}
+
+/// Enqueues the notification of a streamed reply, now that its text is complete.
+pub(crate) fn stream_closed<T: Tables>(
+    step: &mut Step<'_, T>,
+    MessageKey { thread, seq }: MessageKey,
+    meta: &MessageMeta,
+    command: CommandId,
+) -> Result<(), Stop> {
+    let (head, burst) = (step.head(thread)?, burst_of_stream(seq, meta));
+    if may_notify(&head, meta) {
+        let due = burst.until.max(step.now);
+        schedule(step, (thread, &head), (burst, due), command)?;
+    }
+    Ok(())
+}
+
 /// A message was stored: has its burst looked into, if it begins one.
 pub(crate) fn sent<T: Tables>(
     step: &mut Step<'_, T>,
@@ -94,8 +118,7 @@ pub(crate) fn sent<T: Tables>(
     command: CommandId,
 ) -> Result<(), Stop> {
     let at = meta.id.created_at();
-    let notifies_nobody = meta.control || (head.channel && meta.audience.is_none() && !head.has_subscribers);
-    if !head.pushes || notifies_nobody || head.burst_until.is_some_and(|until| at < until) {
+    if !may_notify(head, meta) || meta.streamed || head.burst_until.is_some_and(|until| at < until) {
         return Ok(());
     }
     let until = Millis(at.0.saturating_add(WAKE_AFTER_MS));
@@ -191,6 +214,13 @@ pub(crate) fn notifying(
         // These have a separate limit, so that one member's subscription cannot displace the replies that another follows.
         messages.extend(messages_of(tables, thread, burst, |meta| meta.deleted == deleted && meta.audience.is_none())?);
         messages.sort_by_key(|(seq, _)| *seq);
+    }
+    if !deleted {
+        // A streamed reply is the only message of its burst, and is in no burst that an earlier message began.
+        if messages.first().is_some_and(|(seq, meta)| meta.streamed && burst_of_stream(*seq, meta) == *burst) {
+            messages.truncate(1);
+        }
+        messages.retain(|(seq, meta)| !meta.streamed || seq.0.saturating_sub(1) == burst.after.0);
     }
     Ok(messages)
 }

@@ -22,7 +22,7 @@ fn is_shard_wide(call: &ShardCall) -> bool {
         ShardCall::Command(command) => command.op.is_shard_wide(),
         ShardCall::Run(run) => run.commands.iter().any(|command| command.op.is_shard_wide()),
         ShardCall::Query(query) => query.is_shard_wide(),
-        ShardCall::Session(_) | ShardCall::Presence(_) => false,
+        ShardCall::Session(_) | ShardCall::Presence(_) | ShardCall::Stream(_) => false,
     }
 }
 
@@ -67,8 +67,8 @@ impl Host {
             ShardCall::Command(command) => replica.command(command, deadline).await,
             ShardCall::Run(run) => replica.run(&run.commands, deadline).await,
             ShardCall::Query(query) => Ok(replica.query(query, deadline).await),
-            ShardCall::Session(_) | ShardCall::Presence(_) => {
-                let detail = "session and presence calls are handled by the node, not by a replica";
+            ShardCall::Session(_) | ShardCall::Presence(_) | ShardCall::Stream(_) => {
+                let detail = "session, presence and stream calls are handled by the node, not by a replica";
                 Ok(ShardOutcome::Refused(Refusal::new(ErrorCode::Internal, detail)))
             }
         }?;

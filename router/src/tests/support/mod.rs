@@ -168,6 +168,7 @@ impl World {
             ShardCall::Session(_) => {
                 ShardOutcome::Session(SessionOutcome { replaced: true, ..SessionOutcome::default() })
             }
+            ShardCall::Stream(_) => unreachable!("no test streams a reply"),
             ShardCall::Presence(_) => {
                 ShardOutcome::Presence(PresenceAnswer { term: Term(7), leader: NodeId(1), people: Vec::new() })
             }

@@ -19,6 +19,7 @@ use messenger_proto::event::{Event, Subject, ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{CommandId, Millis, ReportId, ThreadId, UserId};
 use messenger_proto::model::ReceiptKind;
 use messenger_proto::slot::Slot;
+use messenger_proto::streams::StreamStatus;
 use messenger_proto::thread_policy::{JoinRequestState, PolicyUpdate};
 use messenger_proto::version::Version;
 use messenger_proto::webhook::EventType;
@@ -201,6 +202,7 @@ fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
     };
     let actor = match op {
         Op::EditMessage(op) => Some(&op.actor),
+        Op::WriteStream(op) => op.actor.as_ref(),
         Op::DeleteMessage(op) => Some(&op.actor),
         _ => None,
     };
@@ -210,6 +212,7 @@ fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
             message: Some(Subject { id: message.id, seq: message.seq }),
             ..about(EventType::MessageCreated, Some(&message.sender))
         },
+        Body::Edited(edited) if edited.stream.is_some_and(StreamStatus::is_open) => return None,
         Body::Edited(_) => about(EventType::MessageUpdated, actor),
         Body::Deleted(deleted) => {
             WebhookEvent { reason: Some(deleted.reason), ..about(EventType::MessageDeleted, actor) }

@@ -73,7 +73,8 @@ impl<T: Tables> Missed<'_, T> {
     /// Whether a message says something since the user left that it did not say before.
     fn was_edited_later(&self, row: &MessageRow) -> bool {
         let is_later = |edited_at| self.left_at.is_some_and(|left_at| edited_at >= left_at);
-        row.meta.changed > self.end.seq && row.edited_at.is_some_and(is_later)
+        let written_at = row.edited_at.or(row.stream().map(|stream| stream.written_at));
+        row.meta.changed > self.end.seq && written_at.is_some_and(is_later)
     }
 
     /// A message as its user's device sees it, without what others did to it after the user had left.
@@ -191,6 +192,7 @@ impl<T: Tables> Missed<'_, T> {
             return Ok(());
         }
         let message = self.visibility.message(self.tables, Some(&self.query.device), key, row)?;
+        edited.stream = edited.stream.and(message.stream());
         edited.card = message.card().map(str::to_owned);
         edited.ciphertext = message.ciphertext;
         edited.kind = message.enveloped.and_then(|enveloped| enveloped.kind);

@@ -16,11 +16,13 @@ use messenger_proto::card::CardPicture;
 use messenger_proto::emoji::Emoji;
 use messenger_proto::envelope::{EnvelopeKind, Enveloped};
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, Millis, Rev, Seq, ThreadId, UserId};
+use messenger_proto::job::JobId;
 use messenger_proto::link_previews::LinkPreview;
 use messenger_proto::metadata::Metadata;
 use messenger_proto::model::{ContentType, Message, Reaction};
 use messenger_proto::polls::Poll;
 use messenger_proto::replies::{Audience, MessageExtras, ReplySummary, SendExtras};
+use messenger_proto::streams::StreamStatus;
 use messenger_proto::wake::Notify;
 use messenger_proto::wire::Wire;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
@@ -96,6 +98,22 @@ messenger_proto::wire_struct! {
         641 => previews: Option<StoredPreviews>,
         /// The JSON of the card. Since version 9.
         800 => card: Option<String>,
+        /// Since version 9.
+        820 => stream: Option<StreamRow>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The stream of a streamed reply.
+    #[derive(Copy)]
+    pub struct StreamRow {
+        1 => status: StreamStatus,
+        2 => timeout_s: u32,
+        3 => checkpoints: u32,
+        /// The time of the start, the latest checkpoint or the end.
+        4 => written_at: Millis,
+        /// The job that closes it after the timeout.
+        5 => job: JobId,
     }
 }
 
@@ -144,6 +162,8 @@ messenger_proto::wire_struct! {
         7 => notify: Option<Notify>,
         /// It outlives a deletion, so that the message's notifications can be withdrawn. Since version 8.
         40 => audience: Option<Box<Audience>>,
+        /// It began as a streamed reply, and notifies only when its stream closes. Since version 9.
+        820 => streamed: bool,
     }
 }
 
@@ -232,17 +252,29 @@ impl MessageRow {
         self.extras.as_ref()?.card.as_deref()
     }
 
+    /// The stream, unless the message was not streamed, or was edited or deleted since.
+    #[must_use]
+    pub fn stream(&self) -> Option<&StreamRow> {
+        self.extras.as_ref()?.stream.as_ref()
+    }
+
+    /// Whether the message has an open stream.
+    #[must_use]
+    pub fn is_streaming(&self) -> bool {
+        self.stream().is_some_and(|stream| stream.status.is_open())
+    }
+
     fn take_extras(&mut self) -> Option<Box<MessageExtras>> {
         if self.extras.is_none() && self.meta.audience.is_none() && self.meta.notify.is_none() {
             return None;
         }
-        let RowExtras { forwarded, metadata, reply_number, replies, poll, previews, card } =
+        let RowExtras { forwarded, metadata, reply_number, replies, poll, previews, card, stream } =
             *self.extras.take().unwrap_or_default();
         let audience = Audience { group_members: Vec::new(), ..*self.meta.audience.take().unwrap_or_default() };
         let sent = SendExtras { audience, forwarded, metadata, card, ..SendExtras::default() };
         let StoredPreviews { list: link_previews, card_pictures, .. } = previews.unwrap_or_default();
         let mut extras =
-            MessageExtras { sent, reply_number, replies, poll, link_previews, notify: self.meta.notify, card_pictures };
+            MessageExtras { sent, reply_number, replies, poll, link_previews, notify: self.meta.notify, card_pictures, stream: stream.map(|stream| stream.status) };
         if self.meta.deleted {
             extras.erase_content();
         }
@@ -300,6 +332,7 @@ mod tests {
                     control: !deleted,
                     notify: time.map(|_| Notify::Urgent),
                     audience: None,
+                    streamed: deleted,
                 },
                 device,
                 client_seq: ClientSeq(client_seq),

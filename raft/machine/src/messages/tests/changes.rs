@@ -44,6 +44,7 @@ fn an_edit_is_stored_told_and_answered() {
         kind: None,
         readable: false,
         card: None,
+        stream: None,
     });
     assert_eq!(told.body, body);
     assert_eq!(shard.thread(GROUP, "bob").unwrap().last_message, Some(sent.id), "an edit is no message");
