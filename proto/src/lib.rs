@@ -50,8 +50,8 @@ pub use devices::{device_list, envelope, keys, private_data};
 pub use files::{asset, file_name};
 pub use imports::import;
 pub use integrations::card;
-pub use integrations::{api_key, app, bot_commands, delivery, incoming_webhook, send_check, slack_app, task, webhook};
 pub use integrations::streams;
+pub use integrations::{api_key, app, bot_commands, delivery, incoming_webhook, send_check, slack_app, task, webhook};
 pub use messages::{
     activity, custom_emoji, edit_history, emoji, expiry, later, mention_text, message_batch, own_deletions, pins,
     replies, unread, unread_messages,

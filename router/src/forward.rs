@@ -20,8 +20,8 @@ use messenger_proto::rpc::{
     CommandOutcome, CommandRun, LeaseOutcome, LeaseUpdate, SessionCall, SessionOutcome, ShardCall, ShardOutcome,
 };
 use messenger_proto::slot::Slot;
-use messenger_proto::streams::{StreamCall, StreamOutcome};
 use messenger_proto::split::SlotTable;
+use messenger_proto::streams::{StreamCall, StreamOutcome};
 use messenger_proto::thread_limits::Limits as ClusterLimits;
 use messenger_proto::version::Version;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -47,6 +47,10 @@ pub const INTERACTIONS: &str = "messenger_interactions_total";
 pub const INTERACTION_SECONDS: &str = "messenger_interaction_seconds";
 /// Calls of Slack's Web API, by `method` and `outcome`: `ok` or `error`.
 pub const SLACK_CALLS: &str = "messenger_slack_calls_total";
+/// Appends to streamed replies that this node executed as a leader, by `outcome`: `accepted`, `gap` or `closed`.
+pub const STREAM_APPENDS: &str = "messenger_stream_appends_total";
+/// Streamed replies that this node closed after their timeout.
+pub const STREAM_TIMEOUTS: &str = "messenger_stream_timeouts_total";
 /// Links for which a preview was wanted, by `outcome`: `fetched`, `cached`, `empty`, `forbidden`, `limited`, `timeout` or `failed`.
 pub const LINK_PREVIEWS: &str = "messenger_link_previews_total";
 /// The time to fetch a page and its picture.
@@ -218,6 +222,8 @@ pub fn describe() {
     describe_histogram!(SEND_HOOK_SECONDS, Unit::Seconds, "Duration of a call of the send hook");
     describe_counter!(INTERACTIONS, Unit::Count, "Interactions that were sent to a bot, by outcome");
     describe_histogram!(INTERACTION_SECONDS, Unit::Seconds, "Time that an interaction waited for its bot");
+    describe_counter!(STREAM_APPENDS, Unit::Count, "Appends to streamed replies, by outcome");
+    describe_counter!(STREAM_TIMEOUTS, Unit::Count, "Streamed replies that were closed after their timeout");
     describe_counter!(LINK_PREVIEWS, Unit::Count, "Links for which a preview was wanted, by outcome");
     describe_histogram!(LINK_PREVIEW_SECONDS, Unit::Seconds, "Time to fetch a linked page and its picture");
     describe_counter!(SPANS_LOST, Unit::Count, "Trace spans that were not delivered to a collector");

@@ -9,9 +9,11 @@
 mod answers;
 mod ephemeral;
 mod events;
+mod streams;
 
 pub use self::answers::{authenticated, error, sent, subscribed};
 pub use self::ephemeral::{presence, typing};
+pub use self::streams::{appended, chunk};
 
 use super::event::{EventKind, OwnRead, SharedEvent};
 use super::session::{Frame, FrameBody};

@@ -123,6 +123,21 @@ pub struct EphemeralFrame {
     pub stops: bool,
 }
 
+/// A chunk of a streamed reply, with the members of its frame.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SharedChunk {
+    /// The reply's thread.
+    pub thread: ThreadId,
+    /// The reply's sender.
+    pub sender: UserId,
+    /// The device that appended it, which does not receive it.
+    pub device: DeviceId,
+    /// The members who may see it.
+    pub readers: messenger_proto::streams::Readers,
+    /// As [`SharedEvent::body`].
+    pub body: Bytes,
+}
+
 /// What an [`EphemeralFrame`] is about; of the same kind and user, a later one takes the place of an earlier one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EphemeralKind {

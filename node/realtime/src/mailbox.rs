@@ -6,7 +6,7 @@
 //! taken before the mail that came after them. What is ephemeral lies beside the mail, at most [`EPHEMERAL_MAX`] of it,
 //! is taken when there is no mail, and leaves no mark.
 
-use super::event::{EphemeralFrame, EphemeralKind, LateReads, OwnRead, SharedEvent};
+use super::event::{EphemeralFrame, EphemeralKind, LateReads, OwnRead, SharedChunk, SharedEvent};
 use messenger_base::auth::{Identity, KeyMark};
 use messenger_proto::asset::{Asset, KeptAsset};
 use messenger_proto::event::UserEvent;
@@ -53,6 +53,8 @@ pub enum Mail {
     ReplyThread(bytes::Bytes),
     /// One of the user's collections changed.
     Changed(messenger_proto::changed::Collection),
+    /// Text was appended to a streamed reply.
+    Chunk(Arc<SharedChunk>),
     /// A frame that is addressed to this connection: its members.
     Direct(bytes::Bytes),
 }
@@ -69,6 +71,7 @@ impl Mail {
             Self::Suspension(_) => size_of::<SuspensionEvent>(),
             Self::ReplyThread(frame) | Self::Direct(frame) => size_of::<Self>() + frame.len(),
             Self::Changed(_) => size_of::<Self>(),
+            Self::Chunk(chunk) => size_of::<SharedChunk>() + chunk.body.len(),
             Self::Member(_) => size_of::<MemberDevices>(),
             // Sessions share it.
             Self::Profile(_) => size_of::<ProfileEvent>(),
@@ -221,7 +224,9 @@ impl Mailbox {
         }
         let weight = mail.weight();
         let mut inner = self.lock();
-        let fits = inner.bytes == 0 || inner.bytes + weight <= MAILBOX_BYTES;
+        // Chunks leave half of the mailbox to stored events, whose loss costs a read from storage.
+        let capacity = if matches!(mail, Mail::Chunk(_)) { MAILBOX_BYTES / 2 } else { MAILBOX_BYTES };
+        let fits = inner.bytes == 0 || inner.bytes + weight <= capacity;
         match &mail {
             // Storage will tell it: more of a thread that lost something is of no use.
             Mail::Event(event) if !fits || inner.losses.threads.contains(&event.thread) => {
@@ -238,6 +243,7 @@ impl Mailbox {
             }
             // It is news for those who listen, and kept nowhere.
             Mail::Member(_)
+            | Mail::Chunk(_)
             | Mail::Profile(_)
             | Mail::ReplyThread(_)
             | Mail::Asset(_)

@@ -11,7 +11,7 @@ use messenger_admin::Comparison;
 use messenger_base::rpc::handler::Sessions;
 use messenger_base::rpc::transport::NodeTransport;
 use messenger_proto::audit::{AuditPage, AuditQuery, SendersAnswer, SendersQuery};
-use messenger_proto::ephemeral::{EphemeralItems, PresenceAnswer, PresenceCall};
+use messenger_proto::ephemeral::{Ephemeral, EphemeralItems, PresenceAnswer, PresenceCall};
 use messenger_proto::ids::{DeviceId, NodeId, ShardId, Term, UserId};
 use messenger_proto::meta::{ClusterState, NodeState};
 use messenger_proto::node_settings::NodeSettings;
@@ -117,6 +117,12 @@ impl Sessions for NodeSessions {
 
     fn push_frame(&self, push: &PushFrame) -> bool {
         self.realtime.load_full().is_some_and(|realtime| realtime.push_frame(push))
+    }
+
+    fn publish(&self, item: &Ephemeral) {
+        if let Some(realtime) = self.realtime.load_full() {
+            realtime.tell(item);
+        }
     }
 
     fn forget_device(&self, device: ForgetDevice) {

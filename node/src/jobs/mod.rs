@@ -16,6 +16,7 @@ pub(crate) mod later;
 pub(crate) mod ldap;
 mod messages;
 mod retention;
+mod streams;
 mod tasks;
 mod user_groups;
 
@@ -56,6 +57,7 @@ pub(crate) fn kinds(
     });
     let kinds = grants::register(retention::register(kinds, &cross), &cross);
     let kinds = guests::register(kinds, &cross);
+    let kinds = streams::register(kinds, &cross);
     let kinds = user_groups::register(kinds, &cross);
     let kinds = messages::register(kinds, &cross, Previewer::new(previews, media.clone()));
     let kinds = imports::register(kinds, mails.clone(), webhooks.sender().clone(), media.clone(), scratch);

@@ -300,6 +300,12 @@ impl Replica {
         self.with_metrics(|metrics| metrics.current_leader.map(NodeId))
     }
 
+    /// The index of the last entry that this replica has applied.
+    #[must_use]
+    pub fn applied_index(&self) -> LogIndex {
+        self.0.store.applied(self.0.group).map_or(LogIndex(0), |applied| applied.index)
+    }
+
     /// The term in which this replica leads, if it does.
     #[must_use]
     pub fn leading_term(&self) -> Option<Term> {

@@ -52,6 +52,10 @@ macro_rules! frame {
     };
 }
 
+mod streams;
+
+pub use self::streams::{AppendedFrame, ChunkFrame};
+
 /// What the client called its frame: a string or a number, as it came.
 #[derive(Clone, Copy, Serialize)]
 pub struct RequestId<'a>(pub &'a RawValue);
@@ -161,7 +165,8 @@ frame! {
 }
 
 frame! {
-    /// A message was edited.
+    /// A message was edited. With `stream`, it is a checkpoint or the end of a streamed reply instead, which replaces the
+    /// content but does not mark the message as edited.
     #[schemars(transform = always("ciphertext"))]
     "edit" => EditFrame<'a> {
         id: MessageId,
@@ -181,7 +186,13 @@ frame! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "CardView")]
         card: Option<CardView<'a>>,
-        edited_at: Rfc3339,
+        /// Absent if the frame has `stream`.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "Rfc3339")]
+        edited_at: Option<Rfc3339>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "super::view::StreamView")]
+        stream: Option<super::view::StreamView>,
     }
 }
 

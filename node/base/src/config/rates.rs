@@ -16,6 +16,13 @@ pub const WINDOW_S_MAX: u32 = 86_400;
 /// Allows the first synchronization of 50,000 users, at two requests each, in under five minutes.
 const SCIM: ClassLimits = ClassLimits { window_s: 60, per_user: 30_000, per_device: 30_000, per_address: 60_000 };
 
+/// Allows one API key 250 replies at once, at 20 appends a second each.
+const APPENDS: ClassLimits = ClassLimits { window_s: 10, per_user: 50_000, per_device: 50_000, per_address: 100_000 };
+
+fn is_default_for_appends(limits: &ClassLimits) -> bool {
+    *limits == APPENDS
+}
+
 fn is_default_for_scim(limits: &ClassLimits) -> bool {
     *limits == SCIM
 }
@@ -48,6 +55,9 @@ pub struct RateLimitsConfig {
     // The default is not written, so that the previous release can read a generated file.
     #[serde(skip_serializing_if = "is_default_for_scim")]
     pub scim: ClassLimits,
+    /// Appends to streamed replies, by POST or frame.
+    #[serde(skip_serializing_if = "is_default_for_appends")]
+    pub appends: ClassLimits,
     /// Tokens that are not believed.
     pub failed_auth: FailedAuthLimits,
 }
@@ -123,6 +133,7 @@ impl Default for RateLimitsConfig {
             searches: class(60, 60, 60, 600),
             exports: class(3_600, 10, 10, 100),
             scim: SCIM,
+            appends: APPENDS,
             failed_auth: FailedAuthLimits { window_s: 60, per_address: 300 },
         }
     }
@@ -152,6 +163,7 @@ impl RateLimitsConfig {
             searches: class,
             exports: class,
             scim: SCIM,
+            appends: APPENDS,
             failed_auth: FailedAuthLimits { window_s, per_address: most },
         }
     }
@@ -175,6 +187,7 @@ impl RateLimitsConfig {
             class("searches", self.searches),
             class("exports", self.exports),
             class("scim", self.scim),
+            class("appends", self.appends),
             (name, window_s, of_keys),
             ("failed_auth", failed.window_s, vec![("per_address", failed.per_address)]),
         ];

@@ -7,13 +7,14 @@
 
 use super::endpoints::Endpoints;
 use super::gossip::Gossip;
+use super::streams::StreamBuffers;
 use super::subscribers::Subscribers;
 use super::transport::over_link;
 use crate::readiness::Readiness;
 use bytes::Bytes;
 use futures_util::stream::BoxStream;
 use messenger_proto::audit::{AuditPage, AuditQuery, SendersAnswer, SendersQuery};
-use messenger_proto::ephemeral::{EphemeralItems, PresenceAnswer, PresenceCall};
+use messenger_proto::ephemeral::{Ephemeral, EphemeralItems, PresenceAnswer, PresenceCall};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{NodeId, ShardId, Term};
 use messenger_proto::node_settings::NodeSettings;
@@ -54,6 +55,8 @@ pub trait Sessions: Send + Sync + 'static {
     fn hear(&self, items: EphemeralItems);
     /// Handles notices that are delivered by interest.
     fn notices(&self, call: NoticeCall);
+    /// Publishes an item to the nodes that need it, including this one.
+    fn publish(&self, item: &Ephemeral);
     /// Queues a frame for connections of this node. Returns whether any accepted it.
     fn push_frame(&self, push: &PushFrame) -> bool;
     /// What is known of a device is out of date.
@@ -88,6 +91,7 @@ pub struct NodeHandler {
     gossip: Gossip,
     subscribers: Subscribers,
     endpoints: Endpoints,
+    streams: StreamBuffers,
 }
 
 impl NodeHandler {
@@ -96,7 +100,17 @@ impl NodeHandler {
     #[must_use]
     pub fn new(host: Host, links: Links, sessions: Arc<dyn Sessions>, readiness: Readiness, queries: Handle) -> Self {
         let (gossip, subscribers) = (Gossip::new(host.node()), Subscribers::default());
-        Self { host, links, sessions, readiness, queries, gossip, subscribers, endpoints: Endpoints::default() }
+        Self {
+            host,
+            links,
+            sessions,
+            readiness,
+            queries,
+            gossip,
+            subscribers,
+            endpoints: Endpoints::default(),
+            streams: StreamBuffers::default(),
+        }
     }
 
     /// The node's view of the other nodes.
@@ -126,6 +140,13 @@ impl NodeHandler {
     /// Carries out a call to a shard.
     pub async fn shard_call(&self, request: &ShardRequest) -> ShardOutcome {
         let shard = request.shard;
+        if let ShardCall::Stream(call) = &request.call {
+            let (outcome, chunk) = Box::pin(self.streams.call(&self.host, request, call)).await;
+            if let Some(chunk) = chunk {
+                self.sessions.publish(&Ephemeral::Chunk(chunk));
+            }
+            return outcome;
+        }
         if !matches!(request.call, ShardCall::Session(_) | ShardCall::Presence(_)) {
             return self.group_call(GroupId::of_shard(shard), request).await;
         }
@@ -173,6 +194,7 @@ impl NodeHandler {
                 Bytes::new()
             }
             NodeCall::Notices(call) => {
+                self.streams.follow(&self.host, &call);
                 self.sessions.notices(call);
                 Bytes::new()
             }
@@ -253,7 +275,7 @@ fn is_within(call: &ShardCall, extent: &Extent) -> bool {
         ShardCall::Session(SessionCall::Locate(locate)) => std::slice::from_ref(&locate.user),
         ShardCall::Presence(PresenceCall::Ask(ask)) => &ask.users,
         ShardCall::Presence(PresenceCall::Shown(shown)) => &shown.users,
-        ShardCall::Command(_) | ShardCall::Query(_) | ShardCall::Run(_) => &[],
+        ShardCall::Command(_) | ShardCall::Query(_) | ShardCall::Run(_) | ShardCall::Stream(_) => &[],
     };
     users.iter().all(|user| extent.contains(Slot::of_user(user)))
 }
@@ -266,7 +288,7 @@ impl LinkHandler for NodeHandler {
             Method::Shard => {
                 let request = ShardRequest::decode_from(body).map_err(unreadable)?;
                 tracing::debug!(%from, shard = %request.shard, "handling a call");
-                if !matches!(request.call, ShardCall::Query(_)) {
+                if !matches!(request.call, ShardCall::Query(_) | ShardCall::Stream(_)) {
                     return Ok(self.shard_call(&request).await.to_wire().into());
                 }
                 let handler = self.clone();

@@ -11,5 +11,6 @@ pub mod handler;
 pub mod meta;
 pub mod observed;
 pub mod settings;
+mod streams;
 pub mod subscribers;
 pub mod transport;

@@ -4,7 +4,7 @@
 //! Must not know: how a record is kept; what a request says beyond a hash of its bytes and the ids in its path.
 //! Invariants: every request that may change something is recorded once, whether it is carried out, refused anywhere on the
 //! way, or abandoned by its client; one that only reads is not, except under `/v1/admin/`. Of a path only its ids are kept: an emoji is what someone
-//! says. Votes in polls are never recorded. Nothing here waits.
+//! says. Votes in polls and appends to streamed replies are never recorded. Nothing here waits.
 
 use crate::GatewayState;
 use crate::routes::devices::prekeys::TAKEN_AT;
@@ -75,7 +75,9 @@ impl Gathered {
     /// It found its route; `path` is what it asked for.
     pub(crate) fn routed(&self, route: &'static str, path: &str) {
         let _ = self.0.route.set((route, target_of(route, path)));
-        if route == crate::routes::messages::polls::VOTE_PATH {
+        if route == crate::routes::messages::polls::VOTE_PATH
+            || route == crate::routes::integrations::streams::STREAM_PATH
+        {
             self.discard();
         }
     }

@@ -136,13 +136,15 @@ async fn limit(
     if let Ok(admitted) = &identity {
         let (since, room) = (Instant::now(), (class == Class::Sends).then(|| state.rates().look_at_send()));
         // Keys are claimed at other users' shards, which do not know whether the caller was revoked. SCIM writes there too.
-        let decides = if operation.verb == Verb::Get || matches!(class, Class::KeyFetches | Class::Scim) {
-            Decides::Gateway
-        } else if THREAD_WRITES.contains(&operation.id) && state.decides_writes() == Decides::Shard {
-            Decides::ThreadShard
-        } else {
-            state.decides_writes()
-        };
+        // An append is not a command, so no shard checks its token.
+        let decides =
+            if operation.verb == Verb::Get || matches!(class, Class::KeyFetches | Class::Scim | Class::Appends) {
+                Decides::Gateway
+            } else if THREAD_WRITES.contains(&operation.id) && state.decides_writes() == Decides::Shard {
+                Decides::ThreadShard
+            } else {
+                state.decides_writes()
+            };
         if let Err(revoked) = state.revocations().check(admitted, decides).await {
             identity = Err(revoked.into());
         }

@@ -7,10 +7,11 @@
 
 use super::schemas::{self, to};
 use crate::parse::said::{
-    AuthFrame, ClientAckFrame, DeliveredMarkFrame, PongFrame, PresenceStateFrame, ReadMarkFrame, SendFrame,
-    SubscribeFrame, TypingStateFrame,
+    AppendFrame, AuthFrame, ClientAckFrame, DeliveredMarkFrame, PongFrame, PresenceStateFrame, ReadMarkFrame,
+    SendFrame, SubscribeFrame, TypingStateFrame,
 };
 use crate::routes::operation::Shape;
+use messenger_base::api::frames::{AppendedFrame, ChunkFrame};
 use messenger_base::api::frames::{
     AssetFrame, AuthenticatedFrame, CaughtUpFrame, ChangedFrame, DelFrame, DeliveredFrame, DeviceFrame, EditFrame,
     ErrorFrame, GapFrame, HelloFrame, Kind, MeFrame, MsgFrame, PingFrame, PrekeysLowFrame, PresenceFrame,
@@ -54,6 +55,8 @@ pub(super) const FROM_NODE: &[Frame] = &[
     frame::<PingFrame>(),
     frame::<MsgFrame>(),
     frame::<EditFrame>(),
+    frame::<ChunkFrame>(),
+    frame::<AppendedFrame>(),
     frame::<DelFrame>(),
     frame::<ReactionFrame>(),
     frame::<PollFrame>(),
@@ -79,6 +82,7 @@ pub(super) const FROM_CLIENT: &[Frame] = &[
     frame::<ClientAckFrame>(),
     frame::<PongFrame>(),
     frame::<SendFrame>(),
+    frame::<AppendFrame>(),
     frame::<ReadMarkFrame>(),
     frame::<DeliveredMarkFrame>(),
     frame::<TypingStateFrame>(),

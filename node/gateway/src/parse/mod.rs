@@ -15,4 +15,5 @@ pub mod read;
 pub mod said;
 pub mod send;
 pub(crate) mod slack;
+pub mod streams;
 pub mod values;

@@ -10,6 +10,7 @@
 use super::input::{integer, text};
 use super::read::{Among, FromJson, Wrong, request};
 use super::send::NewMessage;
+use super::streams::NewChunk;
 use super::values::List;
 use messenger_base::api::frames::Kind;
 use messenger_proto::ids::{MessageId, ThreadId};
@@ -58,6 +59,17 @@ said! {
         pub allow_mismatch: Option<bool>,
         #[schemars(flatten)]
         pub message: Among<NewMessage>,
+    }
+}
+
+said! {
+    /// Appends to a streamed reply, like `POST /v1/threads/{thread_id}/messages/{message_id}/stream`. The node replies with
+    /// `appended` or `error`. The frames of one reply are executed in order, so you need not wait for each response.
+    "append" => AppendFrame {
+        pub thread_id: ThreadId,
+        pub id: MessageId,
+        #[schemars(flatten)]
+        pub chunk: Among<NewChunk>,
     }
 }
 

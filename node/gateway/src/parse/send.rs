@@ -9,6 +9,7 @@ use super::envelopes::{Content, DeviceListVersion, EnvelopeList, FORMS, MessageT
 use super::input::{Complaint, Object, integer, text};
 use super::metadata::MetadataInput;
 use super::read::{FromJson, Members, Wrong, request};
+use super::streams::StreamTimeout;
 use super::values::{Bounded, List};
 use messenger_base::api::card::Card;
 use messenger_base::api::schema::described_as;
@@ -19,6 +20,7 @@ use messenger_proto::limits::{ATTACHMENT_MAX, ATTACHMENTS_MAX, TTL_MAX};
 use messenger_proto::model::ContentType;
 use messenger_proto::polls::{self, POLL_OPTION_BYTES_MAX, POLL_OPTIONS_MAX, POLL_OPTIONS_MIN};
 use messenger_proto::replies::{Audience, MENTIONS_MAX, SendExtras};
+use messenger_proto::streams::{STREAM_TIMEOUT_DEFAULT_S, StreamStart, offset_of};
 use messenger_proto::user_groups::{GROUP_MENTIONS_MAX, GroupId, MentionedGroup};
 use messenger_proto::wake::Notify;
 use messenger_proto::wire::Wire;
@@ -66,6 +68,10 @@ request! {
         metadata: Option<MetadataInput>,
         /// Makes the message a poll, with `content` as its question. Server-readable threads only.
         poll: Option<NewPoll>,
+        /// Starts a streamed reply, to which you can then append. `content` may be empty. Server-readable threads only.
+        streaming: Option<bool>,
+        /// With `streaming`: the longest pause between two appends, after which the server closes the stream. The default is 60.
+        stream_timeout_seconds: Option<StreamTimeout>,
     }
     one_of FORMS;
     not_both ["attachments", "attachment_id"];
@@ -175,6 +181,10 @@ impl SendRequest {
             forwarded: message.forwarded.unwrap_or_default(),
             metadata: message.metadata.map(|MetadataInput(metadata)| metadata).filter(|metadata| !metadata.is_empty()),
             poll: message.poll.map(Into::into),
+            stream: (message.streaming == Some(true)).then(|| StreamStart {
+                offset: message.content.as_ref().map_or(0, |text| offset_of(&text.0)),
+                timeout_s: message.stream_timeout_seconds.map_or(STREAM_TIMEOUT_DEFAULT_S, |timeout| timeout.0),
+            }),
             card: None,
         };
         Some(Self {

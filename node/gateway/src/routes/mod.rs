@@ -98,6 +98,7 @@ const FEATURES: &[&[Operation]] = &[
     integrations::bot_commands::OPERATIONS,
     integrations::interactions::OPERATIONS,
     integrations::interactions::responses::OPERATIONS,
+    integrations::streams::OPERATIONS,
     // Before the user whose id would be `search`.
     search::people::OPERATIONS,
     search::people_directory::OPERATIONS,

@@ -65,8 +65,21 @@ pub(super) fn edited(head: &Head, edited: &Edited, sealed: bool) -> Bytes {
         if sealed { (Told::Apart, None) } else { ContentView::split(edited.ciphertext.as_deref(), edited.readable) };
     let envelope_type = edited.kind.as_ref().filter(|_| !sealed).map(KindView);
     let card = edited.card.as_deref().map(CardView);
-    let Head { thread_id, seq, at: edited_at } = *head;
-    members(&EditFrame { id: edited.of.id, thread_id, seq, ciphertext, content, envelope_type, card, edited_at })
+    let Head { thread_id, seq, at } = *head;
+    let stream = edited.stream.map(messenger_base::api::view::StreamView::of);
+    // Released clients would store this time, and then ignore the message's later states, whose `edited_at` is null.
+    let edited_at = stream.is_none().then_some(at);
+    members(&EditFrame {
+        id: edited.of.id,
+        thread_id,
+        seq,
+        ciphertext,
+        content,
+        envelope_type,
+        card,
+        edited_at,
+        stream,
+    })
 }
 
 pub(super) fn deleted(head: Head, deleted: &Deleted) -> Bytes {

@@ -45,6 +45,12 @@ impl Away {
         true
     }
 
+    /// Whether the user blocks another one.
+    #[must_use]
+    pub fn contains(&self, other: &UserId) -> bool {
+        self.users.contains(other)
+    }
+
     /// The list, and the version up to which it is complete.
     #[must_use]
     pub fn list(&self) -> (Vec<UserId>, u64) {

@@ -49,6 +49,7 @@ impl Notice {
     pub(super) fn topics(&self) -> Vec<Topic> {
         match &self.item {
             Ephemeral::Typing(typing) => vec![Topic::Thread(typing.thread)],
+            Ephemeral::Chunk(chunk) => vec![Topic::Thread(chunk.thread)],
             Ephemeral::Presence(change) => change.threads.iter().copied().map(Topic::Thread).collect(),
             Ephemeral::Privacy(change) => vec![Topic::User(change.user.clone())],
             Ephemeral::Block(change) => vec![Topic::User(change.user.clone()), Topic::User(change.other.clone())],

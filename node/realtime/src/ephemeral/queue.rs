@@ -2,7 +2,7 @@
 //!
 //! Owns: its bounds, and what is dropped beyond them.
 //! Must not know: tasks, nodes.
-//! Invariants: at most [`SMALL_MAX`] small items (typing, and word that a setting changed) of [`SMALL_BYTES`], and
+//! Invariants: at most [`SMALL_MAX`] small items (typing, chunks, and word that a setting changed) of [`SMALL_BYTES`], and
 //! [`PRESENCE_BYTES`] of presence wait, and one presence per user, the latest; what does not fit takes the place of the
 //! oldest, of a typing if there is one; small items never take the place of presence.
 
@@ -50,11 +50,13 @@ pub(super) fn weight(item: &impl Borrow<Ephemeral>) -> usize {
         Ephemeral::Typing(typing) => 256 + NAME * typing.away.len(),
         Ephemeral::Presence(change) => 256 + 20 * change.threads.len() + NAME * change.away.len(),
         Ephemeral::Privacy(_) | Ephemeral::Block(_) => 256,
+        Ephemeral::Chunk(chunk) => 256 + chunk.weight(),
     }
 }
 
-fn is_typing(item: &impl Borrow<Ephemeral>) -> bool {
-    matches!(item.borrow(), Ephemeral::Typing(_))
+/// Whether an item is dropped first, and is not sent again after a failure.
+fn is_transient(item: &impl Borrow<Ephemeral>) -> bool {
+    matches!(item.borrow(), Ephemeral::Typing(_) | Ephemeral::Chunk(_))
 }
 
 fn dropped() {
@@ -65,7 +67,7 @@ impl<T: Borrow<Ephemeral>> Queue<T> {
     /// Adds an item at the end, or where an older one of the same user waits.
     pub(super) fn push(&mut self, item: T) {
         match item.borrow() {
-            Ephemeral::Typing(_) | Ephemeral::Privacy(_) | Ephemeral::Block(_) => {
+            Ephemeral::Typing(_) | Ephemeral::Chunk(_) | Ephemeral::Privacy(_) | Ephemeral::Block(_) => {
                 self.small_bytes += weight(&item);
                 while (self.small.len() >= SMALL_MAX || self.small_bytes > SMALL_BYTES) && self.drop_small().is_some() {
                     dropped();
@@ -100,7 +102,7 @@ impl<T: Borrow<Ephemeral>> Queue<T> {
 
     /// Makes room: of what is small the oldest typing goes first, as nobody misses that for long.
     fn drop_small(&mut self) -> Option<T> {
-        let at = self.small.iter().position(is_typing).unwrap_or(0);
+        let at = self.small.iter().position(is_transient).unwrap_or(0);
         let small = self.small.remove(at)?;
         self.small_bytes -= weight(&small);
         Some(small)
@@ -128,11 +130,11 @@ impl<T: Borrow<Ephemeral>> Queue<T> {
 
     /// Puts back what could not be told, where nothing newer came; typing is not worth telling late.
     pub(super) fn give_back(&mut self, items: Vec<T>) {
-        self.small.retain(|item| !is_typing(item));
+        self.small.retain(|item| !is_transient(item));
         self.small_bytes = self.small.iter().map(weight).sum();
         for item in items.into_iter().rev() {
             let change = match item.borrow() {
-                Ephemeral::Typing(_) => continue,
+                Ephemeral::Typing(_) | Ephemeral::Chunk(_) => continue,
                 Ephemeral::Privacy(_) | Ephemeral::Block(_) => {
                     self.push(item);
                     continue;

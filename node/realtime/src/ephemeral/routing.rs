@@ -37,7 +37,7 @@ pub(crate) fn is_broadcast(router: &Router, replicas: usize) -> bool {
 pub(super) fn replicas(router: &Router, notice: &Notice) -> Recipients {
     let mut recipients = group(notice, |topic| router.replicas(router.shard_of(slot_of(topic))));
     let trackers = match &notice.item {
-        Ephemeral::Typing(_) => Vec::new(),
+        Ephemeral::Typing(_) | Ephemeral::Chunk(_) => Vec::new(),
         // The next leader needs the last known presence.
         Ephemeral::Presence(change) => router.replicas(change.shard),
         // During a move, the leader can be outside the placement.

@@ -81,6 +81,12 @@ impl Show {
             Ephemeral::Presence(change) => self.presence(change, &listeners, is_ranked),
             Ephemeral::Privacy(change) => self.privacy(change.user, cutoff),
             Ephemeral::Block(change) => self.block(change, cutoff),
+            Ephemeral::Chunk(chunk) => {
+                let listeners = self.hub.listeners(&[chunk.thread], cutoff);
+                if !chunk.is_withheld && !listeners.is_empty() {
+                    listeners.stream(encode::chunk(chunk));
+                }
+            }
         }
     }
 

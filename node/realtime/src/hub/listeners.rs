@@ -4,8 +4,8 @@
 //! Must not know: topics, streams.
 //! Invariants: a mailbox is in it once, however many threads it was found by.
 
-use crate::event::EphemeralFrame;
-use crate::mailbox::Mailbox;
+use crate::event::{EphemeralFrame, SharedChunk};
+use crate::mailbox::{Mail, Mailbox};
 use messenger_base::metric_names as names;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,6 +39,16 @@ impl Listeners {
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.mailboxes.is_empty()
+    }
+
+    /// Queues a chunk for each of them. Unlike an ephemeral frame, it does not replace an earlier one.
+    pub fn stream(&self, chunk: SharedChunk) {
+        let chunk = Arc::new(chunk);
+        for mailbox in self.mailboxes.values() {
+            if !mailbox.push(Mail::Chunk(Arc::clone(&chunk))) {
+                metrics::counter!(names::EPHEMERAL_DROPPED, names::WHERE => "mailbox").increment(1);
+            }
+        }
     }
 
     /// Hands each of them the frame.

@@ -8,7 +8,7 @@
 use super::{Feed, Session, Stay, ThreadId, UserId};
 use crate::ephemeral::audience;
 use crate::ephemeral::audience::Viewer;
-use crate::event::{EphemeralFrame, EphemeralKind, EventKind, SharedEvent};
+use crate::event::{EphemeralFrame, EphemeralKind, EventKind, SharedChunk, SharedEvent};
 use messenger_proto::inbox::ThreadState;
 
 impl Session {
@@ -27,6 +27,15 @@ impl Session {
             self.push(frame.body.clone());
         }
         shown
+    }
+
+    /// Appends the frame of a chunk, if the device may see it and did not write it.
+    pub fn chunk(&mut self, chunk: &SharedChunk) {
+        let is_own = chunk.sender == self.user && chunk.device == self.device;
+        let is_reader = chunk.readers.includes(&self.user) && !self.away.contains(&chunk.sender);
+        if is_reader && !is_own && self.hears(chunk.thread) {
+            self.push(chunk.body.clone());
+        }
     }
 
     /// Whom the user keeps away, as its shard tells it, and in which version of its list.

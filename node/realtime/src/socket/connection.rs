@@ -5,6 +5,7 @@
 //! Invariants: one task; mail is taken and storage asked only when the socket took everything before, so a slow reader
 //! holds no more than a mailbox and a batch; frames leave in the order of their numbers.
 
+mod appends;
 mod frames;
 mod recorded;
 mod renewal;
@@ -61,6 +62,7 @@ pub(super) struct Connection {
     wire: Transport,
     work: Work,
     sends: Sends,
+    appends: appends::Appends,
     timers: Timers,
     hints: Hints,
     typists: Typists,
@@ -115,6 +117,7 @@ impl Connection {
             wire,
             work: Work::new(),
             sends: Sends::default(),
+            appends: appends::Appends::default(),
             timers: Timers::new(now, expires, node.tuning()).aligned(node.tuning()),
             hints: Hints::default(),
             typists: Typists::default(),
@@ -238,7 +241,7 @@ impl Connection {
     fn listens(&self) -> bool {
         let answers = self.session.answers();
         let is_behind = answers.frames >= ANSWERS_MAX || answers.bytes >= ANSWER_BYTES_MAX;
-        self.sends.has_room() && self.work.len() < WORK_MAX && !is_behind
+        self.sends.has_room() && self.appends.has_room() && self.work.len() < WORK_MAX && !is_behind
     }
 
     /// Does everything that can be done without waiting.
@@ -324,6 +327,7 @@ impl Connection {
                     telling = event.span.as_ref().map(|cause| trace::under(cause, "deliver", vec![]));
                     self.session.live(&event);
                 }
+                Some(Mail::Chunk(chunk)) => self.session.chunk(&chunk),
                 Some(Mail::Late(late)) => self.session.late(&late),
                 Some(Mail::Read(read)) => self.session.own_read(&read),
                 Some(Mail::Index(event)) if event.present => self.session.joined(event.thread, event.source_seq),
@@ -390,6 +394,7 @@ impl Connection {
             Done::Completed(greeting, found) => self.hints.complete(&mut self.session, greeting, &found),
             Done::Noted { request_id, outcome: Err(error) } => self.refuse(&request_id, &error),
             Done::Renewed { request_id, number, outcome } => self.renewed(&request_id, number, outcome),
+            Done::Appended { at, request_ids, outcome } => self.appended(at, &request_ids, outcome),
             Done::Sent { thread, bytes, outcomes } => {
                 self.sends.ended(thread, outcomes.len(), bytes);
                 for (request_id, outcome) in outcomes {

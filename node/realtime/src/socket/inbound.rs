@@ -9,8 +9,8 @@ use messenger_base::api::frames::Kind;
 use messenger_gateway::parse::input::{Complaint, Object, text};
 use messenger_gateway::parse::read::Members;
 use messenger_gateway::parse::said::{
-    AuthFrame, ClientAckFrame, DeliveredMarkFrame, DeviceStatus, PongFrame, PresenceStateFrame, ReadMarkFrame,
-    SendFrame, SubscribeFrame, TypingStateFrame,
+    AppendFrame, AuthFrame, ClientAckFrame, DeliveredMarkFrame, DeviceStatus, PongFrame, PresenceStateFrame,
+    ReadMarkFrame, SendFrame, SubscribeFrame, TypingStateFrame,
 };
 use messenger_gateway::parse::send::SendRequest;
 use messenger_gateway::parse::values::List;
@@ -32,6 +32,7 @@ pub(super) enum Inbound {
     Ack(u64),
     Pong,
     Send { thread: ThreadId, key: Option<IdempotencyKey>, request: Box<SendRequest> },
+    Append { at: (ThreadId, MessageId), offset: Option<u32>, text: String },
     Read { thread: ThreadId, up_to: MessageId },
     Delivered { thread: ThreadId, up_to: MessageId },
     Subscribe(BTreeSet<ThreadId>),
@@ -47,6 +48,7 @@ impl Inbound {
             Self::Ack(_) => ClientAckFrame::T,
             Self::Pong => PongFrame::T,
             Self::Send { .. } => SendFrame::T,
+            Self::Append { .. } => AppendFrame::T,
             Self::Read { .. } => ReadMarkFrame::T,
             Self::Delivered { .. } => DeliveredMarkFrame::T,
             Self::Subscribe(_) => SubscribeFrame::T,
@@ -70,6 +72,10 @@ pub(super) fn parse(frame: &str) -> (RequestId, Result<Inbound, ApiError>) {
         Some(ClientAckFrame::T) => read(&mut object, |ClientAckFrame { frame_seq }| Inbound::Ack(frame_seq)),
         Some(PongFrame::T) => read(&mut object, |PongFrame {}| Inbound::Pong),
         Some(SendFrame::T) => SendFrame::take(&mut object).and_then(send),
+        Some(AppendFrame::T) => read(&mut object, |AppendFrame { thread_id, id, chunk }| {
+            let (offset, text) = chunk.0.into_parts();
+            Inbound::Append { at: (thread_id, id), offset, text }
+        }),
         Some(ReadMarkFrame::T) => {
             read(&mut object, |ReadMarkFrame { thread_id: thread, up_to }| Inbound::Read { thread, up_to })
         }

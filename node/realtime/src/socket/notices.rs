@@ -77,7 +77,9 @@ impl Told {
             Mail::ReplyThread(frame) | Mail::Direct(frame) => Some(frame.clone()),
             Mail::Changed(what) => Some(encode::changed(*what)),
             Mail::Asset(kept) => Some(encode::asset(kept)),
-            Mail::Event(_) | Mail::Late(_) | Mail::Read(_) | Mail::Index(_) | Mail::Suspension(_) => None,
+            Mail::Event(_) | Mail::Chunk(_) | Mail::Late(_) | Mail::Read(_) | Mail::Index(_) | Mail::Suspension(_) => {
+                None
+            }
         }
     }
 }

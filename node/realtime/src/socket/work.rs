@@ -11,10 +11,11 @@ use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
 use messenger_proto::command::MessageReply;
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::ThreadId;
+use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::keys::DeviceStatus;
 use messenger_proto::query::{BlocksAnswer, UserThreadsAnswer};
 use messenger_proto::request::Replied;
+use messenger_service::integrations::streams::Appended;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -48,6 +49,8 @@ pub(super) enum Done {
     Turn(Option<OwnedSemaphorePermit>),
     /// Sends to a thread have ended that were begun together.
     Sent { thread: ThreadId, bytes: usize, outcomes: Vec<SendOutcome> },
+    /// Append frames of one stream were executed together.
+    Appended { at: (ThreadId, MessageId), request_ids: Vec<RequestId>, outcome: Result<Appended, Refusal> },
     /// Who is there was found out for the so manieth time.
     Greeted(u32, Found),
     /// The partial presence lookup with this number was repeated in full.

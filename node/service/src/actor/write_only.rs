@@ -56,6 +56,16 @@ impl Actor<'_> {
         .with_card(card)
     }
 
+    /// Redacts a streamed reply after a write, so that only the state of its stream remains.
+    pub(crate) fn redact_streamed(&self, message: Message) -> Message {
+        let stream = message.stream();
+        let mut message = self.redact_message(message);
+        if stream.is_some() {
+            message.extras.get_or_insert_default().stream = stream;
+        }
+        message
+    }
+
     /// Redacts the message that a repeated send returns, which may have been edited or reacted to since.
     pub(crate) fn redact_repeated(&self, message: &mut Message) {
         if self.reads() {
@@ -65,7 +75,7 @@ impl Actor<'_> {
         if let Some(extras) = &mut message.extras {
             extras.hide_later_changes();
         }
-        if message.edited_at.is_some() {
+        if message.edited_at.is_some() || message.stream().is_some() {
             (message.ciphertext, message.enveloped) = (None, None);
             if let Some(extras) = &mut message.extras {
                 extras.sent.card = None;

@@ -12,5 +12,6 @@ pub mod interactions;
 pub(crate) mod screening;
 pub mod send_hook;
 pub mod slack_apps;
+pub mod streams;
 pub mod tasks;
 pub mod webhooks;

@@ -202,7 +202,11 @@ pub async fn stop(actor: Actor<'_>, at: (ThreadId, MessageId)) -> Result<Message
 ///
 /// # Errors
 /// The shard does not respond.
-pub async fn close_if_idle(router: &Router, query: StreamQuery, watched: Duration) -> Result<Option<Duration>, Refusal> {
+pub async fn close_if_idle(
+    router: &Router,
+    query: StreamQuery,
+    watched: Duration,
+) -> Result<Option<Duration>, Refusal> {
     let id = query.id;
     let live = match router.stream(StreamCall { query, append: None }, Instant::now() + JOB_REQUEST).await {
         Ok(live) if live.status.is_open() => live,

@@ -234,6 +234,9 @@ async fn prepare(
     if extras.as_ref().is_some_and(|extras| extras.poll.is_some()) {
         polls::check_version(actor)?;
     }
+    if extras.as_ref().is_some_and(|extras| extras.stream.is_some()) {
+        actor.require(Version::NINE)?;
+    }
     content.check_version(actor.router.version())?;
     if content.card.is_some() {
         extras.get_or_insert_default().card = content.card;

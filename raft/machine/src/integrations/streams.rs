@@ -236,7 +236,8 @@ impl Lookup for StreamQuery {
     }
 
     fn answerable<T: Tables>(self, tables: &T) -> Result<Option<Self>, TableError> {
-        let is_arriving = self.user.as_ref().map_or(Ok(false), |user| arrival::is_arriving_at(tables, self.id, user))?;
+        let is_arriving =
+            self.user.as_ref().map_or(Ok(false), |user| arrival::is_arriving_at(tables, self.id, user))?;
         Ok((!is_arriving).then_some(self))
     }
 }

@@ -110,7 +110,14 @@ fn edit<T: Tables>(step: &mut Step<'_, T>, op: &EditMessage) -> Result<Outcome, 
         envelopes::put(step, key, &sealed.unwrap_or_default());
         row.edited_at = Some(step.now);
         let body = |of| {
-            ThreadEventBody::Edited(Edited { of, ciphertext: None, kind: None, readable: op.readable, card: None, stream: None })
+            ThreadEventBody::Edited(Edited {
+                of,
+                ciphertext: None,
+                kind: None,
+                readable: op.readable,
+                card: None,
+                stream: None,
+            })
         };
         change(step, key, &mut row, body)?;
         link_previews::edited(step, key, &mut row)?;

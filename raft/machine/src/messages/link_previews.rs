@@ -50,7 +50,10 @@ fn written(key: MessageKey, row: &MessageRow) -> Seq {
 
 /// Enqueues the job for a new text that may contain a link, or a new card that may reference a picture.
 pub(crate) fn schedule<T: Tables>(step: &mut Step<'_, T>, key: MessageKey, row: &MessageRow) -> Result<(), Stop> {
-    if step.shard.version < Version::NINE || row.is_streaming() || !row.card().or(text(row)).is_some_and(|text| text.contains("://")) {
+    if step.shard.version < Version::NINE
+        || row.is_streaming()
+        || !row.card().or(text(row)).is_some_and(|text| text.contains("://"))
+    {
         return Ok(());
     }
     let payload = LinksQuery { id: row.meta.id }.to_wire().into();

@@ -164,6 +164,9 @@ pub struct MessageView<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "LinkPreviewsView")]
     link_previews: Option<LinkPreviewsView<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "super::StreamView")]
+    stream: Option<super::StreamView>,
     created_at: Rfc3339,
     edited_at: Option<Rfc3339>,
     expires_at: Option<Rfc3339>,
@@ -221,6 +224,7 @@ impl<'a> MessageView<'a> {
             group_mentions: sent.map(|sent| GroupMentionsView(&sent.audience.groups)).filter(|it| !it.0.is_empty()),
             mention_all: sent.is_some_and(|sent| sent.audience.everyone),
             notify: extras.and_then(|extras| extras.notify),
+            stream: message.stream().map(super::StreamView::of),
             forwarded: sent.is_some_and(|sent| sent.forwarded),
             metadata: MetadataView::of(sent.and_then(|sent| sent.metadata.as_ref())),
             poll: message.poll().map(PollView::of),

@@ -10,8 +10,11 @@
 //! so an append observes every earlier stop, deletion and change of members. Withheld text is returned only to its sender's writes.
 
 mod buffer;
+mod leader;
 #[cfg(test)]
 mod tests;
+
+pub(super) use self::leader::StreamBuffers;
 
 use self::buffer::Buffer;
 use crate::metric_names::STREAM_APPENDS;
@@ -20,7 +23,8 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{LogIndex, MessageId, ShardId, Term};
 use messenger_proto::limits::CIPHERTEXT_MAX;
 use messenger_proto::streams::{
-    Append, Chunk, STREAM_TIMEOUT_MAX_S, StoredStream, StreamAccess, StreamOutcome, StreamQuery, StreamStatus, offset_of,
+    Append, Chunk, STREAM_TIMEOUT_MAX_S, StoredStream, StreamAccess, StreamOutcome, StreamQuery, StreamStatus,
+    offset_of,
 };
 use messenger_proto::weight::ITEM;
 use std::collections::VecDeque;
@@ -42,19 +46,19 @@ const NONCES_MAX: usize = 16;
 
 /// The state of the leader's replica before a query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Position {
-    pub(super) shard: ShardId,
-    pub(super) term: Term,
-    pub(super) applied: LogIndex,
+struct Position {
+    shard: ShardId,
+    term: Term,
+    applied: LogIndex,
 }
 
 /// A query with its result.
 #[derive(Debug)]
-pub(super) struct Authorized {
-    pub(super) query: StreamQuery,
-    pub(super) stored: StoredStream,
-    pub(super) position: Position,
-    pub(super) at: Instant,
+struct Authorized {
+    query: StreamQuery,
+    stored: StoredStream,
+    position: Position,
+    at: Instant,
 }
 
 #[derive(Debug)]
@@ -128,7 +132,7 @@ impl Entry {
 }
 
 /// The buffers of a node.
-pub(super) struct LiveStreams {
+struct LiveStreams {
     entries: LruCache<MessageId, Entry>,
     bytes: usize,
 }
@@ -153,14 +157,14 @@ fn outcome_of(stored: &StoredStream) -> StreamOutcome {
 
 impl LiveStreams {
     /// The result of an earlier append's query, if it is still valid.
-    pub(super) fn reusable(&self, query: &StreamQuery, position: Position, now: Instant) -> Option<Arc<Authorized>> {
+    fn reusable(&self, query: &StreamQuery, position: Position, now: Instant) -> Option<Arc<Authorized>> {
         let known = self.entries.peek(&query.id)?.authorized.as_ref()?;
         let is_valid = known.query == *query && known.position == position && now.duration_since(known.at) < REUSED_FOR;
         is_valid.then(|| Arc::clone(known))
     }
 
     /// The stored text, followed by the buffered text that the caller may see.
-    pub(super) fn read(&mut self, Authorized { query, stored, .. }: &Authorized, now: Instant) -> StreamOutcome {
+    fn read(&mut self, Authorized { query, stored, .. }: &Authorized, now: Instant) -> StreamOutcome {
         let mut outcome = outcome_of(stored);
         if !stored.status.is_open() {
             self.take(query.id);
@@ -176,7 +180,7 @@ impl LiveStreams {
     }
 
     /// Appends as the leader. Returns the chunk to publish, if any text is new.
-    pub(super) fn append(
+    fn append(
         &mut self,
         authorized: &Arc<Authorized>,
         append: &Append,
@@ -221,7 +225,7 @@ impl LiveStreams {
     }
 
     /// Copies a chunk as a follower.
-    pub(super) fn follow(&mut self, chunk: &Chunk, now: Instant) {
+    fn follow(&mut self, chunk: &Chunk, now: Instant) {
         let mut entry = self.take(chunk.id).unwrap_or_else(|| Entry::new(now));
         // A former leader may hold text that its successor never received.
         if entry.authorized.take().is_some() {

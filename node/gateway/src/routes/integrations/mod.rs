@@ -11,5 +11,6 @@ pub mod mcp;
 pub(crate) mod oauth;
 pub mod slack_api;
 pub mod slack_apps;
+pub(crate) mod streams;
 pub(crate) mod tasks;
 pub mod webhooks;

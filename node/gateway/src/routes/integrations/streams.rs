@@ -31,7 +31,8 @@ use serde_json::json;
 pub(crate) const STREAM_PATH: &str = "/v1/threads/{thread_id}/messages/{message_id}/stream";
 
 const OF_STREAM: &[E] = &[E::NotFound, E::NotAMember, E::Forbidden, E::MessageDeleted, E::Conflict];
-const OF_TEXT: &[E] = &[E::NotFound, E::NotAMember, E::Forbidden, E::MessageDeleted, E::Conflict, E::CiphertextTooLarge];
+const OF_TEXT: &[E] =
+    &[E::NotFound, E::NotAMember, E::Forbidden, E::MessageDeleted, E::Conflict, E::CiphertextTooLarge];
 
 pub(crate) const OPERATIONS: &[Operation] = &[
     Operation {

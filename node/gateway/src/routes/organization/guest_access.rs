@@ -80,6 +80,7 @@ const SCOPED: &[&str] = &[
     "removeLinkPreview", "voteInPoll", "closePoll", "listPollVotes", "getReplyThread", "updateReplyThread",
     "listReplyThreads", "listFollowedReplyThreads", "deleteMessagesForMe", "listMessagesDeletedForMe",
     "clickCard", "createInteraction",
+    "getStream", "appendToStream", "finishStream", "stopStream",
     "getUnread", "listUnreadMessages", "listInbox", "searchMessages",
     "listSavedMessages", "saveMessage", "unsaveMessage", "listReminders", "createReminder", "scheduleMessage",
     "listScheduledMessages",
@@ -121,7 +122,7 @@ const REFUSED_FIELDS: &[&str] = &["channels", "joinChannel"];
 
 /// The client frames that a guest may send. A connection follows only the threads of its user.
 const SCOPED_FRAMES: &[&str] =
-    &["auth", "client_ack", "pong", "send", "read", "delivered", "typing", "presence", "subscribe"];
+    &["auth", "client_ack", "pong", "send", "append", "read", "delivered", "typing", "presence", "subscribe"];
 
 const OPERATIONS: [(&[&str], GuestAccess); 4] = [
     (PUBLIC, GuestAccess::Public),

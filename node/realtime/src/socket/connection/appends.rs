@@ -83,7 +83,13 @@ impl Appends {
 }
 
 impl Connection {
-    pub(super) fn append(&mut self, request_id: RequestId, at: (ThreadId, MessageId), offset: Option<u32>, text: String) {
+    pub(super) fn append(
+        &mut self,
+        request_id: RequestId,
+        at: (ThreadId, MessageId),
+        offset: Option<u32>,
+        text: String,
+    ) {
         if self.may_write(&request_id, Class::Appends).is_ok()
             && let Some(batch) = self.appends.enter(at, Batch { request_ids: vec![request_id], offset, text })
         {

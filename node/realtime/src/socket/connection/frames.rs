@@ -71,6 +71,7 @@ impl Connection {
             Ok(Inbound::Read { thread, up_to }) => {
                 self.read(request_id, thread, up_to, Payload::of(text.as_bytes()));
             }
+            Ok(Inbound::Append { at, offset, text }) => self.append(request_id, at, offset, text),
             Ok(Inbound::Delivered { thread, up_to }) => self.deliver(request_id, thread, up_to),
             Ok(Inbound::Subscribe(threads)) => self.subscribe(&request_id, threads),
             Ok(Inbound::Typing { thread, stop }) => self.types(&request_id, thread, stop),
@@ -101,6 +102,7 @@ impl Connection {
 fn class_of(frame: &Inbound) -> Option<Class> {
     match frame {
         Inbound::Send { .. } => Some(Class::Sends),
+        Inbound::Append { .. } => Some(Class::Appends),
         Inbound::Read { .. } | Inbound::Delivered { .. } | Inbound::Typing { .. } => Some(Class::Writes),
         Inbound::Subscribe(_) | Inbound::Auth(_) => Some(Class::Reads),
         Inbound::Pong | Inbound::Ack(_) | Inbound::Presence { .. } => None,

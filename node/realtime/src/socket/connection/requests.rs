@@ -56,7 +56,7 @@ impl Connection {
         self.session.push(subscribed);
     }
 
-    fn may_write(&mut self, request_id: &RequestId, class: Class) -> Result<(), ErrorCode> {
+    pub(super) fn may_write(&mut self, request_id: &RequestId, class: Class) -> Result<(), ErrorCode> {
         if !self.identity.scopes.contains(Scope::Write) {
             self.refuse(request_id, &ApiError::missing_scope(Scope::Write.as_str()));
             return Err(ErrorCode::MissingScope);

@@ -28,11 +28,13 @@ pub enum Class {
     Exports,
     /// Any SCIM request.
     Scim,
+    /// An append to a streamed reply.
+    Appends,
 }
 
 impl Class {
     /// All, in order.
-    pub(super) const ALL: [Self; 10] = [
+    pub(super) const ALL: [Self; 11] = [
         Self::Sends,
         Self::Writes,
         Self::Reads,
@@ -43,6 +45,7 @@ impl Class {
         Self::Searches,
         Self::Exports,
         Self::Scim,
+        Self::Appends,
     ];
 
     /// The name in headers and metrics.
@@ -58,6 +61,7 @@ impl Class {
             Self::Searches => "searches",
             Self::Exports => "exports",
             Self::Scim => "scim",
+            Self::Appends => "appends",
         }
     }
 }

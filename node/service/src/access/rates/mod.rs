@@ -118,6 +118,7 @@ impl Rules {
             Class::Searches => row(&limits.searches, 0),
             Class::Exports => row(&limits.exports, 0),
             Class::Scim => row(&limits.scim, 0),
+            Class::Appends => row(&limits.appends, 0),
         });
         let mut rules = Self {
             quotas,

@@ -273,8 +273,16 @@ impl MessageRow {
         let audience = Audience { group_members: Vec::new(), ..*self.meta.audience.take().unwrap_or_default() };
         let sent = SendExtras { audience, forwarded, metadata, card, ..SendExtras::default() };
         let StoredPreviews { list: link_previews, card_pictures, .. } = previews.unwrap_or_default();
-        let mut extras =
-            MessageExtras { sent, reply_number, replies, poll, link_previews, notify: self.meta.notify, card_pictures, stream: stream.map(|stream| stream.status) };
+        let mut extras = MessageExtras {
+            sent,
+            reply_number,
+            replies,
+            poll,
+            link_previews,
+            notify: self.meta.notify,
+            card_pictures,
+            stream: stream.map(|stream| stream.status),
+        };
         if self.meta.deleted {
             extras.erase_content();
         }
