@@ -202,6 +202,11 @@ def inbox(run: Run) -> None:
         run.results["inbox"] = run.report("inbox", *started.target(), "--threads", run.size(1000, 20), "--reads", run.size(1000, 5))
 
 
+def streams(run: Run) -> None:
+    with run.cluster(3) as started:
+        run.results["streams"] = run.report("streams", *started.target(), "--replies", run.size(200, 4), "--seconds", run.seconds(20))
+
+
 def fill(run: Run, started: Cluster, messages: int) -> int:
     """Stores about that many messages, or as many as two minutes allow, and returns their number."""
     stored, seconds, deadline = 0, run.size(10, 1), time.monotonic() + 120
@@ -350,6 +355,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "cost": (cost, 180),
     "channel": (channel, 300),
     "inbox": (inbox, 180),
+    "streams": (streams, 90),
     "storage": (storage, 180),
     "split": (split, 600),
     "scale": (scale, 150),

@@ -172,6 +172,14 @@ def inbox(results: Any) -> str:
     return table(["First page of 50", "Threads", "p50", "p99", "Target for p99", "Result"], rows)
 
 
+def streams(results: Any) -> str:
+    of = results["streams"]
+    result = "met" if of["p95_ms"] <= 100 else "**missed**"
+    times = [ms(of[name]) for name in ("p50_ms", "p95_ms", "p99_ms")]
+    head = ["Replies", "Chunks per second each", "Lost chunks", "p50", "p95", "p99", "Target for p95", "Result"]
+    return table(head, [[of["replies"], of["rate"], of["lost"], *times, f"at most {ms(100)}", result]], 0)
+
+
 def split(results: Any) -> str:
     def row(name: str, windows: Sequence[Any]) -> list[object]:
         figures = [p99(windows, of, summary) for of in ("send", "delivery") for summary in (statistics.median, max)]
@@ -284,7 +292,7 @@ def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
     chat = (targets, closed_loop, open_loop, light_load, counts)
-    for make in (*chat, channel, inbox, split, scale, sockets, stored, planner, logs, features, search, sizing):
+    for make in (*chat, channel, inbox, streams, split, scale, sockets, stored, planner, logs, features, search, sizing):
         name = make.__name__.replace("_", " ")
         try:
             if text := make(results):

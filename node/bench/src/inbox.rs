@@ -69,12 +69,12 @@ impl InboxLoad {
     }
 }
 
-fn unexpected(what: impl std::fmt::Display) -> FleetError {
+pub(super) fn unexpected(what: impl std::fmt::Display) -> FleetError {
     ClientError::Protocol(what.to_string()).into()
 }
 
 /// Sends a POST request, and returns the `id` in its response.
-async fn post(rest: &Rest, path: &str, body: &Value) -> Result<String, FleetError> {
+pub(super) async fn post(rest: &Rest, path: &str, body: &Value) -> Result<String, FleetError> {
     let key = HeaderValue::from_str(&fresh_key()).map_err(unexpected)?;
     let call = Call::new(Method::POST, path).header(HeaderName::from_static("idempotency-key"), key);
     let created: Value =

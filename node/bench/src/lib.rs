@@ -37,6 +37,7 @@ mod search;
 mod search_cost;
 mod send_rest;
 mod send_socket;
+mod streams;
 
 pub use channel::{ChannelCosts, ChannelLoad, ChannelReport, CostRatio, OperationCost, channel};
 pub use chat::{
@@ -66,6 +67,7 @@ pub use search::{QueryReport, Search, SearchProgress, SearchReport, search};
 pub use search_cost::{SendCost, send_cost};
 pub use send_rest::send_rest;
 pub use send_socket::send_socket;
+pub use streams::{StreamsLoad, StreamsReport, streams};
 
 #[cfg(test)]
 mod tests;

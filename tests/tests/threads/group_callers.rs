@@ -192,6 +192,19 @@ async fn the_routes_of_polls_and_previews_admit_only_their_callers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_routes_of_streamed_replies_admit_only_their_callers() {
+    let cluster = Cluster::shared();
+    let callers = Callers::new(&cluster).await;
+    let thread = callers.thread("CHANNEL").await;
+    let id = text(&callers.admin.send_body(&thread, json!({"content": "", "streaming": true})).await, "id");
+    let at = |method, rest: &str, body| (method, format!("/v1/threads/{thread}/messages/{id}/stream{rest}"), body);
+    callers.check(at(Method::POST, "", json!({"offset": 0, "text": "a"})), "forbidden", "forbidden").await;
+    callers.check(at(Method::GET, "", Value::Null), "ok", "ok").await;
+    callers.check(at(Method::POST, "/stop", Value::Null), "ok", "ok").await;
+    callers.check(at(Method::POST, "/finish", json!({})), "forbidden", "forbidden").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn metadata_is_hidden_from_blocked_users_and_from_write_only_tokens() {
     let cluster = Cluster::shared();
     let [ann, bob] = ["ann", "bob"].map(|name| cluster.device(1, &unique(name), "phone"));

@@ -4,7 +4,7 @@
 //! Must not know: who may see a message.
 //! Invariants: a message is built from the JSON that REST and realtime clients receive, so it never shows more than they do.
 
-use super::message_parts::{CardPicture, GroupMention, LinkPreview, Poll};
+use super::message_parts::{CardPicture, GroupMention, LinkPreview, Poll, Stream};
 use super::scalars::{BigInt, DateTime, DeliveryStatus, MessageType, Parsed};
 use super::user::User;
 use crate::failure::Failure;
@@ -51,6 +51,7 @@ struct Fields {
     forwarded: bool,
     metadata: Option<Value>,
     poll: Option<Poll>,
+    stream: Option<Stream>,
     card: Option<Value>,
     #[serde(default)]
     card_pictures: Vec<CardPicture>,
@@ -203,6 +204,11 @@ impl Message {
     /// Null unless the message is a poll, and after deletion.
     async fn poll(&self) -> Option<&Poll> {
         self.0.poll.as_ref()
+    }
+
+    /// Null unless the message is a streamed reply. While it is open, `content` is its last checkpoint.
+    async fn stream(&self) -> Option<&Stream> {
+        self.0.stream.as_ref()
     }
 
     /// The structured content, in the form that REST returns. If it is set, `content` is its fallback.

@@ -3,8 +3,27 @@
 //! Owns: their fields, which are read from a message's JSON.
 //! Must not know: who may see them.
 
-use async_graphql::{ID, SimpleObject};
+use async_graphql::{Enum, ID, SimpleObject};
 use serde::Deserialize;
+
+/// The state of a streamed reply.
+#[derive(Debug, Deserialize, SimpleObject)]
+#[graphql(name = "MessageStream")]
+pub(crate) struct Stream {
+    state: StreamState,
+    /// The number of the stream's UTF-8 bytes that `content` covers.
+    offset: i32,
+}
+
+/// Whether a streamed reply is open, or why it was closed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Enum)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum StreamState {
+    Open,
+    Finished,
+    Stopped,
+    TimedOut,
+}
 
 /// A poll. Its question is the `content` of its message.
 #[derive(Debug, Deserialize, SimpleObject)]

@@ -13,6 +13,7 @@ use messenger_base::api::card::Card;
 use messenger_base::metric_names::STREAM_TIMEOUTS;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{MessageId, ThreadId};
+use messenger_proto::limits::CIPHERTEXT_MAX;
 use messenger_proto::model::Message;
 use messenger_proto::request::CommandHeader;
 use messenger_proto::streams::{
@@ -177,6 +178,10 @@ pub async fn finish(
             return Err(Refusal::new(ErrorCode::Conflict, detail));
         }
     };
+    if text.content.len() > CIPHERTEXT_MAX {
+        // The send hook has replaced part of the appended text with a longer one.
+        return Err(Refusal::new(ErrorCode::Conflict, "the text exceeds 65536 bytes; send a shorter content"));
+    }
     if let Some(card) = card.as_deref().filter(|_| text.content.is_empty()).and_then(|card| Card::parse(card).ok()) {
         text.content = card.fallback();
     }

@@ -15,6 +15,7 @@ mod planner;
 mod reading;
 mod receipts;
 mod search;
+mod streams;
 mod webhooks;
 
 use self::channel::ChannelArgs;
@@ -29,6 +30,7 @@ use self::planner::PlannerArgs;
 use self::reading::{ReadArgs, ReconnectArgs};
 use self::receipts::ReceiptsArgs;
 use self::search::SearchArgs;
+use self::streams::StreamsArgs;
 use self::webhooks::WebhooksArgs;
 use super::terminal::{bar, spinner};
 use super::token::duration;
@@ -82,6 +84,7 @@ enum BenchCommand {
     FanOut(FanOutArgs),
     Channel(ChannelArgs),
     Inbox(InboxArgs),
+    Streams(StreamsArgs),
     EncryptedGroup(EncryptedGroupArgs),
     IdleSockets(IdleArgs),
     Read(ReadArgs),
@@ -236,6 +239,7 @@ pub async fn run(args: BenchArgs) -> Result<(), CliError> {
         BenchCommand::Chat(args) => chat::chat(args).await,
         BenchCommand::Send(args) => send(args).await,
         BenchCommand::Deliver(args) => deliver(args).await,
+        BenchCommand::Streams(args) => streams::streams(args).await,
         BenchCommand::FanOut(args) => fan_out::fan_out(args).await,
         BenchCommand::Channel(args) => channel::channel(args).await,
         BenchCommand::Inbox(args) => inbox::inbox(args).await,

@@ -16,6 +16,7 @@ mod frames;
 mod graphql;
 mod groups;
 mod imports;
+mod integrations;
 mod later;
 mod mail;
 mod notifications;
@@ -314,6 +315,7 @@ async fn every_row_frame_and_code_is_seen_through_a_node_that_leads_nothing_of_i
     readable::all(&scene).await;
     replies::all(&scene).await;
     polls::all(&scene).await;
+    integrations::streams::all(&scene).await;
     bots::all(&scene).await;
     channels::all(&scene).await;
     workspace::all(&scene).await;

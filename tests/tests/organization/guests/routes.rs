@@ -39,6 +39,7 @@ fn input(id: &str) -> (&'static str, Option<Value>) {
         "clickCard" => json!({"block_id": "a", "element_id": "b"}),
         "createInteraction" => json!({"state": "none", "type": "cancel"}),
         "voteInPoll" => json!({"options": [0]}),
+        "appendToStream" => json!({"text": "more"}),
         "updateReplyThread" => json!({"following": true}),
         "deleteMessagesForMe" => json!({"message_ids": ["{message_id}"]}),
         "createReminder" => json!({"message_id": "{message_id}", "at": "{tomorrow}"}),
@@ -117,7 +118,11 @@ async fn visible_target(world: &World, request: &Request) -> Target {
     let (guest, mut target) = (&world.guest, world.visible.clone());
     if request.template().contains("{message_id}") {
         let poll = request.path.contains("/poll/").then(|| json!({"options": ["yes", "no"]}));
-        target.message = text(&guest.send_body(&target.thread, json!({"content": "mine", "poll": poll})).await, "id");
+        let streaming = request.path.contains("/stream");
+        target.message = text(
+            &guest.send_body(&target.thread, json!({"content": "mine", "poll": poll, "streaming": streaming})).await,
+            "id",
+        );
     }
     if request.path.starts_with("/v1/media/") {
         let tus = [("tus-resumable", "1.0.0"), ("upload-length", "6")];

@@ -31,8 +31,6 @@ use serde_json::json;
 pub(crate) const STREAM_PATH: &str = "/v1/threads/{thread_id}/messages/{message_id}/stream";
 
 const OF_STREAM: &[E] = &[E::NotFound, E::NotAMember, E::Forbidden, E::MessageDeleted, E::Conflict];
-const OF_TEXT: &[E] =
-    &[E::NotFound, E::NotAMember, E::Forbidden, E::MessageDeleted, E::Conflict, E::CiphertextTooLarge];
 
 pub(crate) const OPERATIONS: &[Operation] = &[
     Operation {
@@ -60,7 +58,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             in the response.",
         body: body::<NewChunk>(|| json!({ "offset": 0, "text": "Hello" })),
         successes: &[success::<AppendedView>(200, "The state of the stream.")],
-        errors: OF_TEXT,
+        errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::MessageDeleted, E::Conflict, E::CiphertextTooLarge],
         ..WRITE
     },
     Operation {
@@ -74,7 +72,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             closed, the message is returned unchanged.",
         body: body::<StreamEnding>(|| json!({ "content": "Hello, world." })),
         successes: &[success::<MessageView>(200, "The message.")],
-        errors: OF_TEXT,
+        errors: OF_STREAM,
         ..WRITE
     },
     Operation {

@@ -4,5 +4,6 @@ pub(crate) mod api_keys;
 pub(crate) mod apps;
 pub(crate) mod bots;
 pub(crate) mod deliveries;
+pub(crate) mod streams;
 pub(crate) mod tasks;
 pub(crate) mod webhooks;

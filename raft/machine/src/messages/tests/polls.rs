@@ -15,7 +15,7 @@ use messenger_proto::polls::{Ballot, ClosePoll, ERASE_VOTES, EraseVotes, NewPoll
 use messenger_proto::replies::SendExtras;
 
 /// A readable thread of the admin ann, and of bob and cid.
-pub(super) fn readable(kind: ThreadKind) -> Shard {
+pub(crate) fn readable(kind: ThreadKind) -> Shard {
     let mut shard = Shard { version: Version::NINE, ..Shard::new() };
     let Op::CreateThread(op) = create(GROUP, kind, "ann", &["bob", "cid"]) else { unreachable!() };
     let settings = ChannelSettings { visibility: ChannelVisibility::Public, is_default: false, archived: false };
@@ -26,25 +26,25 @@ pub(super) fn readable(kind: ThreadKind) -> Shard {
 }
 
 /// A message of bob.
-pub(super) fn saying(shard: &Shard, text: &str) -> SendMessage {
+pub(crate) fn saying(shard: &Shard, text: &str) -> SendMessage {
     let Op::SendMessage(op) = send(GROUP, "bob", shard.log.len() as u64) else { unreachable!() };
     SendMessage { readable: true, ciphertext: text.to_owned().into(), ..op }
 }
 
-pub(super) fn editing(id: MessageId, text: &str) -> Op {
+pub(crate) fn editing(id: MessageId, text: &str) -> Op {
     let Op::EditMessage(op) = edit("bob", id, text) else { unreachable!() };
     messenger_proto::command::EditMessage { readable: true, ..op }.into()
 }
 
-pub(super) fn seen(shard: &Shard, viewer: &str) -> Message {
+pub(crate) fn seen(shard: &Shard, viewer: &str) -> Message {
     shard.history(GROUP, viewer).unwrap().remove(0)
 }
 
-pub(super) fn replayed(shard: &Shard, viewer: &str) -> Vec<ThreadEventBody> {
+pub(crate) fn replayed(shard: &Shard, viewer: &str) -> Vec<ThreadEventBody> {
     shard.resume_one(GROUP, viewer, None, None).events.into_iter().map(|event| event.body).collect()
 }
 
-pub(super) fn copies_of_canary(shard: &Shard) -> usize {
+pub(crate) fn copies_of_canary(shard: &Shard) -> usize {
     shard.tables.0.values().filter(|row| row.windows(6).any(|at| at == b"canary")).count()
 }
 

@@ -1,0 +1,3 @@
+//! The routes, frames and errors of bots and agents.
+
+pub mod streams;
