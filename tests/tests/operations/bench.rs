@@ -1,4 +1,4 @@
-//! Tests of `messenger bench chat` and `messenger bench planner`.
+//! Tests of `messenger bench chat`, `messenger bench streams` and `messenger bench planner`.
 
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::standalone;
@@ -29,6 +29,13 @@ fn the_chat_benchmark_delivers_every_message_to_pairs_and_groups() {
     let passed = search.iter().find(|step| step["rate"].is_u64() && step["within_limits"] == true);
     let result = search.last().and_then(|last| last.get("highest_within_limits"));
     assert_eq!(result, Some(passed.unwrap_or(&Value::Null)), "{search:?}");
+}
+
+#[test]
+fn the_streams_benchmark_times_every_chunk() {
+    let cluster = Cluster::start(Size { nodes: 1, shards: 2 });
+    let report = reports(&cluster, "bench streams --replies=3 --seconds=1s --warmup=0s").remove(0);
+    assert!(report["chunks"] == 60 && report["lost"].as_u64() < Some(60), "{report}");
 }
 
 #[test]
