@@ -4,6 +4,7 @@
 //! Must not know: what a message says.
 
 pub mod activity;
+pub mod app_messages;
 pub mod history;
 pub mod later;
 pub mod link_previews;

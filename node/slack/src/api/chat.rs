@@ -19,7 +19,7 @@ use messenger_proto::thread_policy::{Audience, Rules};
 use messenger_service::actor::idempotency::Origin;
 use messenger_service::integrations::cards::block_kit;
 use messenger_service::integrations::interactions;
-use messenger_service::messages;
+use messenger_service::messages::{self, Sealed, app_messages};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -39,17 +39,9 @@ pub(super) fn may_mention_everyone(thread: &Thread, user: &UserId) -> bool {
     is_admin || rules.mention_all == Audience::Everyone
 }
 
-fn body_of(content: &Content) -> Value {
-    let mut body = json!({ "content": content.text });
-    if let Some(card) = &content.card {
-        body["card"] = json!(card);
-    }
-    body
-}
-
 pub(super) async fn send(call: Call<'_>, thread: &Thread, post: Post) -> Result<Message, SlackError> {
     let draft = {
-        let mut body = body_of(&post.content);
+        let mut body = json!({ "content": post.content.text, "card": post.content.card });
         // Slack's requests have no idempotency key, so the number is random.
         body["client_seq"] = (u128::from_be_bytes(Origin::minted().id.0) as u64 & ClientSeq::MAX).into();
         body["root_id"] = post.root.map(|root| root.to_string()).into();
@@ -136,8 +128,11 @@ pub(super) async fn update(call: Call<'_>) -> Outcome {
     if message.sender != call.identity().user {
         return Err(SlackError::new("cant_update_message"));
     }
-    let body = body_of(&content::read(call.actor(), &merged(call.args, &message)).await?).to_string();
-    let edited = rest::edit_message(call.gateway(), call.identity(), message.id, body.as_bytes()).await;
+    let content = match content::read(call.actor(), &merged(call.args, &message)).await? {
+        Content { text, card: Some(card), .. } => Sealed::with_card(Some(text), &card),
+        Content { text, card: None, .. } => Sealed::text(text),
+    };
+    let edited = app_messages::edit(call.actor(), call.gateway().send_hook(), message.id, content).await;
     let edited = edited.map_err(|error| SlackError::naming(error, &[(E::Conflict, "streaming_state_conflict")]))?;
     let mut response = own_message(call, &thread, &edited);
     response["text"] = response["message"]["text"].clone();
@@ -152,7 +147,7 @@ pub(super) async fn delete(call: Call<'_>) -> Outcome {
         return Err(SlackError::new("cant_delete_message"));
     }
     let names = [(E::Forbidden, "cant_delete_message"), (E::ChangeWindowClosed, "cant_delete_message")];
-    messages::delete(call.actor(), message.id).await.map_err(|error| SlackError::naming(error, &names))?;
+    app_messages::delete(call.actor(), message.id).await.map_err(|error| SlackError::naming(error, &names))?;
     Ok(json!({ "channel": ids::channel(thread.id, thread.kind), "ts": ids::ts(message.id) }))
 }
 

@@ -2,7 +2,8 @@
 
 use super::{App, channel_id, each, user_id, workspace};
 use http::Method;
-use messenger_tests::device::{Device, text};
+use messenger_tests::device::{Device, text, unique};
+use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
 
 /// An app and a user in a group.
@@ -26,6 +27,7 @@ async fn an_app_reads_and_writes_messages() {
     scene().await.streams().await;
     scene().await.schedules_and_posts_privately().await;
     scene().await.uploads_and_downloads().await;
+    scene().await.changes_old_messages().await;
 }
 
 impl Scene<'_> {
@@ -75,6 +77,26 @@ impl Scene<'_> {
         let hers = json!({"channel": channel, "ts": history[0]["ts"], "text": "Not yours"});
         app.fails("chat.update", hers.clone(), "cant_update_message").await;
         app.fails("chat.delete", hers, "cant_delete_message").await;
+    }
+
+    async fn changes_old_messages(&self) {
+        let Self { app, ann, channel, thread } = self;
+        let limit = async |seconds: u32| {
+            let _ = ann
+                .put("/v1/admin/limits", &json!({"edit_seconds": seconds, "delete_seconds": seconds}))
+                .await
+                .expect(200);
+        };
+        let change = json!({"channel": channel, "ts": self.post("Pending").await, "text": "Approved"});
+        let newer = format!("/v1/messages/{}", text(&ann.send_text(thread, "Newer").await, "id"));
+        limit(0).await;
+        app.fails("chat.update", change.clone(), "edit_window_closed").await;
+        limit(1).await;
+        let is_too_old =
+            async || (ann.patch(&newer, &json!({"content": unique("edit")})).await.status == 403).then_some(());
+        eventually("the time limit passes", is_too_old).await;
+        app.ok("chat.update", change.clone()).await;
+        app.ok("chat.delete", change).await;
     }
 
     async fn pages_through_history(&self) {
