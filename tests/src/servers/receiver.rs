@@ -22,6 +22,8 @@ pub enum Behavior {
     Serve(&'static str, &'static [u8]),
     /// Responds with this status and the request's body.
     Echo(u16),
+    /// Answers Slack's `url_verification`, and responds to other requests with this status.
+    Challenge(u16),
     /// Responds with 307 and this `Location`.
     Redirect(String),
     /// Closes the connection without a response.
@@ -77,6 +79,10 @@ impl Shared {
             Some(Behavior::Respond(status, body)) => Some((status, String::new(), body.into_bytes())),
             Some(Behavior::Serve(kind, body)) => Some((200, format!("content-type: {kind}\r\n"), body.to_vec())),
             Some(Behavior::Echo(status)) => Some((status, String::new(), request.body.clone().into_bytes())),
+            Some(Behavior::Challenge(status)) => Some(match request.json()["challenge"].as_str() {
+                Some(challenge) => (200, String::new(), challenge.as_bytes().to_vec()),
+                None => (status, String::new(), Vec::new()),
+            }),
             Some(Behavior::Redirect(location)) => Some((307, format!("location: {location}\r\n"), Vec::new())),
             Some(Behavior::Disconnect | Behavior::Hold) => None,
         };

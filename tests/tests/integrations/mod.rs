@@ -8,6 +8,7 @@ mod interop;
 pub(crate) mod machine_clients;
 mod mcp;
 pub(crate) mod slack_api;
+pub(crate) mod slack_apps;
 mod streams;
 pub(crate) mod tasks;
 pub(crate) mod webhook_delivery;

@@ -30,6 +30,7 @@ pub async fn all(scene: &Scene) {
     users(scene, &admin).await;
     invites(scene, &admin).await;
     keys(scene, &admin).await;
+    slack_apps(&admin).await;
     reports(scene, &admin).await;
     channels(scene, &admin).await;
     emoji(scene, &admin).await;
@@ -119,6 +120,31 @@ async fn keys(scene: &Scene, admin: &Device) {
     assert!(rows(admin, &format!("{PATH}?"), "keys").await.iter().any(|row| row["device_id"] == key["device_id"]));
     let _ = admin.delete(&format!("{PATH}/{bot}/{}", text(&key, "device_id"))).await.expect(204);
     assert_eq!(program.get("/v1/emoji").await.status, 401);
+}
+
+async fn slack_apps(admin: &Device) {
+    const PATH: &str = "/v1/admin/slack-apps";
+    let manifest = crate::integrations::slack_apps::manifest(None, &["app_mention"]);
+    let (body, nothing) = (json!({"manifest": manifest.to_string()}), json!({}));
+    let app = admin.post(PATH, &[], &body).await.expect(201)["app"].take();
+    admin.post(PATH, &[], &body).await.expect_problem(409, "username_taken");
+    let same_bot = json!({"manifest": body["manifest"], "username": manifest["features"]["bot_user"]["display_name"]});
+    admin.post(PATH, &[], &same_bot).await.expect_problem(409, "conflict");
+    admin.post(PATH, &[], &json!({"manifest": "{}"})).await.expect_problem(400, "invalid_request");
+    assert_eq!(admin.get(PATH).await.expect(200)["apps"][0]["id"], app["id"]);
+
+    let one = format!("{PATH}/{}", text(&app, "id"));
+    let actions = [format!("{one}/credentials"), format!("{one}/verification")];
+    let _ = admin.put(&one, &json!({"manifest": app["manifest"]})).await.expect(200);
+    for path in &actions {
+        let _ = admin.post(path, &[], &nothing).await.expect(200);
+    }
+    let _ = admin.delete(&one).await.expect(204);
+    admin.delete(&one).await.expect_problem(404, "not_found");
+    admin.put(&one, &body).await.expect_problem(404, "not_found");
+    for path in &actions {
+        admin.post(path, &[], &nothing).await.expect_problem(404, "not_found");
+    }
 }
 
 async fn reports(scene: &Scene, admin: &Device) {

@@ -39,6 +39,7 @@ impl Named {
                 "01KT0ABCDEFGHJKMNPQRSTVWXZ".to_owned()
             }
             "{reminder_id}" | "{scheduled_id}" => "01KT0ABCDEFGHJKMNPQRSTVWXZ".to_owned(),
+            "{app_id}" => "A0000000000000001".to_owned(),
             "{preview_id}" => "1".to_owned(),
             "{provider}" => "google".to_owned(),
             "{factor_id}" | "{group_id}" => "0".repeat(32),
@@ -219,7 +220,7 @@ async fn ids(scene: &Scene, device: &Device, named: &Named, operation: &Operatio
             }
             "{preview_id}" => &["first", "-1", "4294967296"],
             "{factor_id}" | "{group_id}" => &["totp", "%00", &long],
-            "{client_id}" => &["app-1", "%00", &long],
+            "{client_id}" | "{app_id}" => &["app-1", "%00", &long],
             "{provider}" | "{report_id}" | "{account_invite_id}" | "{emoji_name}" => &["A%20b", "%00", &long],
             other => panic!("no wrong value is known of {other}"),
         };
