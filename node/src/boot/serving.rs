@@ -130,6 +130,9 @@ pub fn start(
     gateway.configure_mcp(&config.mcp);
     let routes = realtime.routes().merge(messenger_graphql::routes(gateway.clone(), realtime.clone()));
     let routes = routes.merge(messenger_mcp::routes());
+    let scheme = if config.tls.client.is_some() { "https" } else { "http" };
+    let node_url = format!("{scheme}://{}", config.this_node()?.client_addr);
+    let routes = routes.merge(messenger_slack::routes(&gateway, realtime.clone(), &node_url));
     let clients = insistent(messenger_gateway::router_with(gateway.clone(), routes), config);
     let client_limits = ServeLimits::new(node.limits.connections.clone());
     let admin_limits = ServeLimits {

@@ -28,6 +28,7 @@ async fn user(call: Call<'_>) -> Result<SeenUser, SlackError> {
 }
 
 pub(super) async fn auth_test(call: Call<'_>) -> Outcome {
+    crate::auth::note_base_url(call.slack, call.caller).await;
     let bot = described(&profiles::own(call.actor(), call.gateway().now()).await?);
     Ok(json!({
         "url": format!("{}/", call.caller.base_url),

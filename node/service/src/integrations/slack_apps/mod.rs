@@ -39,7 +39,7 @@ pub const LEGACY_TOKEN: &str = "unused";
 /// The upper half of the id of every app's webhook.
 const ID_PREFIX: u128 = 0x73_6c61_636b << 64;
 /// How long a change waits for the shards to receive it.
-const SYNC_WITHIN: Duration = Duration::from_secs(2);
+const SYNC_WITHIN: Duration = Duration::from_secs(3);
 /// How long an app has to answer a challenge.
 const CHALLENGE_WITHIN: Duration = Duration::from_secs(3);
 

@@ -4,7 +4,6 @@ use super::webhooks::{lookup, webhook};
 use crate::engine::tests::*;
 use crate::integrations::webhooks::{Work, next_work};
 use messenger_proto::slack_app::{NoteSlackApp, PutSlackApp, SlackApp, SlackAppQuery};
-use messenger_proto::version::Version;
 use messenger_proto::webhook::{CopyWebhooks, DeleteWebhook, Webhook, WebhookId, WebhooksQuery};
 
 const ID: WebhookId = WebhookId(7);
