@@ -19,6 +19,7 @@ use messenger_proto::ids::Millis;
 use messenger_proto::job::JobSubject;
 use messenger_proto::moderation::SuspensionQuery;
 use messenger_proto::request::CommandHeader;
+use messenger_proto::slack_app::SlackAppQuery;
 use messenger_proto::webhook::{
     ChangeWebhook, DeleteWebhook, DisabledReason, Registry, ScheduleWebhookCheck, Webhook, WebhooksQuery,
 };
@@ -165,6 +166,13 @@ impl Webhooks {
         let backlog_max = Some(config.backlog).filter(|limit| *limit != webhook.backlog_max);
         let (mut change, mut alerts) = (ChangeWebhook { backlog_max, ..unchanged.clone() }, Vec::new());
         if !is_authorized(router, webhook, now).await? {
+            // Rotating a Slack app's credentials revokes the key that this check read before the rotation.
+            if webhook.slack.is_some() {
+                let current = router.ask(SlackAppQuery { id }, deadline()).await?.webhook;
+                if current.is_none_or(|current| current.key != webhook.key) {
+                    return Ok(());
+                }
+            }
             change.disable = Some(DisabledReason::Unauthorized);
             alerts.push(AlertKind::Unauthorized);
         } else if webhook.url.is_some() && statistics.is_complete() {
