@@ -3,6 +3,7 @@
 import type { Lazy } from "./shared/lazy.js";
 
 export const filesChunk: Lazy<typeof import("./files/index.js")> = { load: () => import("./files/index.js") };
+export const cardsChunk: Lazy<typeof import("./cards/index.js")> = { load: () => import("./cards/index.js") };
 export const embedsChunk: Lazy<typeof import("./embeds/index.js")> = { load: () => import("./embeds/index.js") };
 export const extrasChunk: Lazy<typeof import("./extras.js")> = { load: () => import("./extras.js") };
 export const workspaceChunk: Lazy<typeof import("./workspace.js")> = { load: () => import("./workspace.js") };

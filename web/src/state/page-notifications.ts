@@ -40,8 +40,24 @@ function describe(thread: Thread, message: Message): Omit<Told, "silent"> {
   return { account: account.peek(), thread: thread.id, message: message.id, isWhole: true, title, body: preview(ui.peek(), message) };
 }
 
-export async function notifyOf(messages: readonly Message[]): Promise<void> {
+/** The open streams that were new when they started, by id, with the `notify` that only their first change has. */
+const streaming = new Map<string, Message["notify"]>();
+const STREAMING_MAX = 500;
+
+/** A streamed reply notifies when it ends, because it has no useful text before. It is then treated as a new message. */
+function whenComplete(message: Message): Message[] {
+  const { id, stream, at } = message;
+  if (stream === "open") {
+    if (!streaming.has(id) && at > Date.now() - NEWS_MS && streaming.size < STREAMING_MAX) streaming.set(id, message.notify);
+    return [];
+  }
+  const notify = streaming.get(id);
+  return [streaming.delete(id) ? { ...message, at: Date.now(), ...(notify && { notify }) } : message];
+}
+
+export async function notifyOf(changed: readonly Message[]): Promise<void> {
   const user = me.peek()?.id;
+  const messages = changed.flatMap(whenComplete);
   if (!preference.notify.value || !document.hidden || user === undefined || messages.length === 0) return;
   const wanted = await currentPreferences();
   if (wanted === undefined || me.peek()?.id !== user) return;

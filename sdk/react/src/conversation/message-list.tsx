@@ -1,12 +1,13 @@
 // The messages of a conversation: paging, jumps and the read marker.
 
-import { isPending, joinedLate, place, replyCounts, rowsOf, unreadSince } from "messenger-sdk/chat";
+import { isPending, joinedLate, place, replyCounts, rowsOf, unreadSince, withPrivate } from "messenger-sdk/chat";
 import { useEffect, useMemo, useRef, useState } from "react";
 import { useStore } from "../hooks/store.js";
 import { useTimeline } from "../hooks/timelines.js";
 import { handlersIn, type MessageActions, type MessageHandlers } from "../message/actions.js";
 import { estimate, MessageRow, ReplyCount } from "../message/message.js";
 import { DateSeparator, NoteRow } from "../message/notes.js";
+import { PrivateMessage, usePrivateMessages } from "../message/private.js";
 import { ThreadAvatar } from "../shared/avatar.js";
 import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
@@ -56,18 +57,20 @@ export const Messages = /* @__PURE__ */ replaceable(
     const pane = paneOf(chat, id);
     const timeline = useTimeline(id);
     const isReady = useStore(chat.ready);
-    const rows = useMemo(() => rowsOf(timeline, thread.notes), [timeline, thread.notes]);
+    const stored = useMemo(() => rowsOf(timeline, thread.notes), [timeline, thread.notes]);
+    const privateMessages = usePrivateMessages(id);
+    const rows = useMemo(() => withPrivate(stored, timeline.ready ? privateMessages : []), [stored, privateMessages]);
     const counts = useMemo(() => replyCounts(timeline.messages), [timeline]);
     const [atEnd, setAtEnd] = useState(true);
     const [opened] = useState(thread);
     const seen = useRef("");
-    const news = useAnnouncement(timeline);
+    const news = useAnnouncement(timeline, privateMessages);
     const failed = timeline.error?.code === "closed" ? undefined : timeline.error;
     const load = (): void => void timeline.loadOlder();
 
     const jump = useJump(id, onRootChange);
     const { list, view, isViewed, attributes } = useListPane(pane, jump);
-    const lit = useTarget(pane, rows, list);
+    const lit = useTarget(pane, stored, list);
     const wasOpened = useRef(false);
     useEffect(() => {
       if (!isReady || !view.isOnScreen || wasOpened.current) return;
@@ -153,11 +156,15 @@ export const Messages = /* @__PURE__ */ replaceable(
               render={(row, index) => {
                 const { newDay, first, last: isLast } = place(rows, index);
                 if (row.kind === "before") return <p className="note">{t.beforeDevice}</p>;
-                if (row.kind === "note")
+                if (row.kind === "note" || row.kind === "private")
                   return (
                     <>
                       {newDay && <DateSeparator at={row.at} />}
-                      <NoteRow note={row.note} isChannel={thread.channel !== undefined} />
+                      {row.kind === "note" ? (
+                        <NoteRow note={row.note} isChannel={thread.channel !== undefined} />
+                      ) : (
+                        <PrivateMessage thread={thread} message={row.message} />
+                      )}
                     </>
                   );
                 if (row.kind === "replies")

@@ -3,13 +3,14 @@
 // Owns: marking replies as read, and the follow button.
 // Must not know: how unread replies are counted.
 
-import { isPending, isSaid, place, type Row } from "messenger-sdk/chat";
+import { isPending, isSaid, place, withPrivate, type Row } from "messenger-sdk/chat";
 import { useEffect, useMemo, useRef, useState } from "react";
 import { Footer } from "../composer/footer.js";
 import { useStore } from "../hooks/store.js";
 import { useReplies } from "../hooks/timelines.js";
 import { handlersIn, type MessageActions, type MessageHandlers } from "../message/actions.js";
 import { estimate, MessageRow } from "../message/message.js";
+import { PrivateMessage, usePrivateMessages } from "../message/private.js";
 import { useReferenced } from "../message/referenced.js";
 import { Warnings } from "../security/warnings.js";
 import { isClosed, useUi } from "../shared/context.js";
@@ -45,7 +46,8 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
     const [seen, setSeen] = useState("");
     const timeline = useReplies(thread.id, root);
     const { messages: replies, more: hasMore, error } = timeline;
-    const news = useAnnouncement(timeline);
+    const privateMessages = usePrivateMessages(thread.id, root);
+    const news = useAnnouncement(timeline, privateMessages);
     const first = useReferenced(thread.id, root);
     const followed = thread.followed?.[root];
     const opened = useRef(followed?.unread ? followed.read : null);
@@ -57,6 +59,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
           .map((message): Row & { kind: "message" } => ({ kind: "message", key: message.key, at: message.at, upTo: message.id, message })),
       [replies],
     );
+    const allRows = useMemo(() => withPrivate(rows, privateMessages), [rows, privateMessages]);
     const lit = useTarget(pane, rows, list);
     const target = useStore(pane.target);
     const [pages, setPages] = useState(0);
@@ -116,7 +119,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
         </div>
         <div {...attributes}>
           <VirtualList
-            rows={rows}
+            rows={allRows}
             estimate={(row) => estimate(row)}
             label={t.replies(count)}
             handle={list}
@@ -160,7 +163,8 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
               </div>
             }
             render={(row, index) => {
-              const { newDay, ...run } = place(rows, index);
+              if (row.kind === "private") return <PrivateMessage thread={thread} message={row.message} />;
+              const { newDay, ...run } = place(allRows, index);
               const isNewDay = newDay && (index > 0 || new Date(first?.at ?? 0).toDateString() !== new Date(row.at).toDateString());
               return (
                 <MessageRow

@@ -1,10 +1,13 @@
 // Behaviour that the lists of a conversation and of a reply thread have in common.
 
-import type { Timeline } from "messenger-sdk/chat";
+import type { Message, PrivateMessage, Timeline } from "messenger-sdk/chat";
+import { summary } from "messenger-sdk/text";
 import type * as React from "react";
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { useUi } from "../shared/context.js";
 import { useHandlers } from "../shared/stable.js";
+import cards from "../strings/generated/cards.js";
+import { stringsOf } from "../strings/index.js";
 import { spoken } from "../text/preview.js";
 import { stepFocus, type Pane } from "./pane.js";
 import type { VirtualHandle } from "./virtual.js";
@@ -46,18 +49,41 @@ export function useListPane(pane: Pane, jump: (id: string) => void) {
   return { list, view, isViewed, attributes: { ref: element, className: "timeline", onKeyDown } };
 }
 
-/** Returns the text that screen readers announce for a message that arrives while the list is open. */
-export function useAnnouncement({ messages, ready }: Timeline): string {
+/**
+ * Returns the text that screen readers announce for a message that arrives while the list is open. A streamed reply is announced when it
+ * starts and when it ends, never while it grows.
+ */
+export function useAnnouncement({ messages, ready }: Timeline, privateMessages: readonly PrivateMessage[]): string {
   const ui = useUi();
-  const { me, nameOf } = ui;
+  const { t, me, nameOf } = ui;
+  const words = stringsOf(t, cards);
+  const describe = (message: Message): string => {
+    const { sender, stream } = message;
+    if (stream === "open") return t.typingWho([nameOf(sender)]);
+    return `${nameOf(sender)}: ${spoken(ui, message)}${stream === "stopped" || stream === "timed_out" ? ` (${words.ends[stream]})` : ""}`;
+  };
   const last = messages.at(-1);
   const announced = useRef<string | null>(null);
   const [news, setNews] = useState("");
   useEffect(() => {
     if (!ready) return;
     if (last && announced.current !== null && last.key !== announced.current && last.sender !== me && !last.hidden)
-      setNews(`${nameOf(last.sender)}: ${spoken(ui, last)}`);
+      setNews(describe(last));
     announced.current = last?.key ?? "";
   }, [last?.key, ready]);
+
+  const streaming = useRef<readonly string[]>([]);
+  useEffect(() => {
+    const ended = messages.filter(({ id, stream }) => stream && stream !== "open" && streaming.current.includes(id));
+    streaming.current = messages.filter(({ stream, sender }) => stream === "open" && sender !== me).map(({ id }) => id);
+    if (ended.length > 0) setNews(ended.map(describe).join("\n"));
+  }, [messages]);
+
+  const known = useRef(privateMessages);
+  useEffect(() => {
+    const added = privateMessages.findLast(({ id, text }) => !known.current.some((other) => other.id === id && other.text === text));
+    known.current = privateMessages;
+    if (added) setNews(`${words.onlyYou}. ${nameOf(added.sender)}: ${summary(added.text)}`);
+  }, [privateMessages]);
   return news;
 }

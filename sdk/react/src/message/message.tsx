@@ -1,6 +1,6 @@
 // One message of a conversation, with what belongs to it.
 
-import { isMentioned, isPending, isSaid, mayChange, type Message, type Row, type Thread } from "messenger-sdk/chat";
+import { isMentioned, isPending, isSaid, mayChange, type Message, type PrivateRow, type Row, type Thread } from "messenger-sdk/chat";
 import type * as React from "react";
 import { memo, useEffect, useRef, useState, type ReactElement } from "react";
 import { filesChunk } from "../chunks.js";
@@ -19,23 +19,26 @@ import { stringsOf } from "../strings/index.js";
 import { preview, spoken } from "../text/preview.js";
 import { canReact, openActions, pickReaction, toggleReaction, type MessageActions } from "./actions.js";
 import { Attachments } from "./attachments.js";
+import { CardOrText } from "./card-or-text.js";
 import { Embeds } from "./embeds.js";
 import { useIsCompact } from "./layout.js";
 import { Meta, Time } from "./meta.js";
 import { DateSeparator } from "./notes.js";
 import { useReferenced } from "./referenced.js";
 import { MessageText } from "./rich-text.js";
+import { StreamState } from "./stream.js";
 
 /** How long a finger rests until it asks for the menu. */
 const HOLD_MS = 450;
 /** In place of a timer that has run out. */
 const HELD = -1;
 /** The height of a row that was not drawn yet, in pixels. */
-export function estimate(row: Row): number {
+export function estimate(row: Row | PrivateRow): number {
+  if (row.kind === "private") return 100;
   if (row.kind !== "message") return 34;
   const { message } = row;
   const lines = message.text.split("\n").length + Math.floor(message.text.length / 60);
-  return 38 + Math.min(lines, 60) * 20 + (message.files.length > 0 ? 200 : 0);
+  return 38 + Math.min(lines, 60) * 20 + (message.files.length > 0 ? 200 : 0) + (message.card ? 80 : 0);
 }
 
 /** Opens the reply thread of a root, and shows how many replies it has. */
@@ -109,14 +112,27 @@ function Body({ thread, message }: ThreadMessageProps): ReactElement {
           <Icon name="lock" size={15} /> {t.unreadable}
         </span>
       );
-    default:
-      return (
+    default: {
+      const text = (
         <>
           {message.files.length > 0 && <Attachments message={message} />}
           <MessageText text={message.text} message={message} isReadable={thread.readable} />
+        </>
+      );
+      return (
+        <>
+          {thread.readable && message.card ? (
+            <CardOrText thread={thread} card={message.card} message={message} source={{ thread: message.thread, id: message.id }}>
+              {text}
+            </CardOrText>
+          ) : (
+            text
+          )}
+          {message.stream && <StreamState thread={thread} message={message} />}
           {thread.readable && (message.poll ?? message.linkPreviews) && <Embeds thread={thread} message={message} />}
         </>
       );
+    }
   }
 }
 
@@ -239,7 +255,8 @@ const MessageBubble = /* @__PURE__ */ replaceable(
     const said = isSaid(message);
     const isFirst = first || isFirstUnread;
     const hasAuthor = isCompact || (thread.group && !isOwn);
-    const label = `${isOwn ? t.you : name}, ${when(message.at)}: ${spoken(ui, message)}`;
+    // A screen reader repeats the label of the focused message whenever it changes.
+    const label = `${isOwn ? t.you : name}, ${when(message.at)}: ${message.stream === "open" ? t.typing : spoken(ui, message)}`;
     const isSent = !isPending(message.id);
     const isSelecting = selected !== undefined;
     const keys = (event: React.KeyboardEvent): void => {

@@ -198,7 +198,8 @@ export const MessageText = /* @__PURE__ */ replaceable("MessageText", function M
   const ui = useUi();
   const { t } = ui;
   const source = { ...message, isReadable, ui };
-  const [whole, setWhole] = useState(false);
+  // A streamed reply must not collapse while the user is reading it.
+  const [whole, setWhole] = useState(message?.stream === "open");
   const isCut = !whole && text.length > LONG;
   const blocks = useMemo(() => parse(isCut ? text.slice(0, SHORT) : text), [text, isCut]);
   return (

@@ -14,12 +14,14 @@ import {
   type JSX,
   type ReactNode,
 } from "react";
+import { cardsChunk } from "../chunks.js";
 import { useChat } from "../hooks/provider.js";
 import { useStore } from "../hooks/store.js";
 import { directionOf, validLocale } from "../strings/format.js";
 import { useStrings, type StringOverrides } from "../strings/index.js";
 import { createUi, UiContext } from "./context.js";
 import { Dialogs, Menu, Toast } from "./layers.js";
+import { useLazy } from "./lazy.js";
 import { createOverlays, type Overlays } from "./overlays.js";
 import { Parts, type Components } from "./parts.js";
 
@@ -63,6 +65,11 @@ function watchDate(notify: () => void): () => void {
   return () => clearInterval(timer);
 }
 
+function Forms(): JSX.Element | null {
+  const cards = useLazy(cardsChunk);
+  return cards ? <cards.Forms /> : null;
+}
+
 function Outermost({ overlays: given, fullPage = false, children }: ChatSurfaceProps): JSX.Element | null {
   const chat = useChat();
   const appearance = useContext(AppearanceContext);
@@ -74,9 +81,11 @@ function Outermost({ overlays: given, fullPage = false, children }: ChatSurfaceP
   const { linkBase } = appearance;
   const inputs = [me, today, linkBase, useStore(chat.people), useStore(chat.blocks), useStore(chat.connection)];
   const ui = useMemo(() => createUi(chat, t, locale, overlays, fullPage, linkBase), [chat, t, locale, overlays, fullPage, ...inputs]);
+  const hasForms = useStore(chat.forms).length > 0;
   return today ? (
     <UiContext.Provider value={ui}>
       {children}
+      {hasForms && <Forms />}
       <Dialogs />
       <Menu />
       <Toast />

@@ -21,6 +21,6 @@ export function preview(ui: Ui, message: Message): string {
     case "unreadable":
       return t[content];
     default:
-      return said(message, t);
+      return said(message, t) || (message.stream === "open" ? t.typing : "");
   }
 }

@@ -17,8 +17,10 @@ import {
   type Change,
   type Message,
   type Millis,
+  type OpenForm,
   type Person,
   type Presence,
+  type PrivateMessage,
   type Snapshot,
   type Thread,
 } from "./model.js";
@@ -56,13 +58,15 @@ interface State extends Omit<Snapshot, "me" | "device" | "threads" | "people" | 
   people: ReadonlyMap<string, Person>;
   presence: ReadonlyMap<string, Presence>;
   typing: ReadonlyMap<string, ReadonlyMap<string, Millis>>;
+  privateMessages: readonly PrivateMessage[];
+  forms: readonly OpenForm[];
 }
 
 const NONE = new Map<never, never>();
 const INITIAL: State = {
   ...{ me: null, ready: false, failure: null, signedOut: null, connection: "connecting", durability: "durable", offer: null },
   ...{ threads: NONE, people: NONE, presence: NONE, typing: NONE, blocks: [], asking: [], unverified: [], keyNews: [] },
-  sections: undefined,
+  ...{ sections: undefined, privateMessages: [], forms: [] },
 };
 const PLAIN_FILE = { width: null, height: null, duration: null, voice: false, waveform: null, preview: null, thumbnail: null };
 
@@ -99,6 +103,10 @@ export class Chat {
   readonly offer = this.#field("offer");
   /** The sidebar sections that the user has created. It is `undefined` until `loadSections` has succeeded on this device. */
   readonly sections = this.#field("sections");
+  /** The latest messages of bots that only this user can see, from all threads, oldest first. */
+  readonly privateMessages = this.#field("privateMessages");
+  /** The forms that bots have opened. The last one is on top. */
+  readonly forms = this.#field("forms");
 
   /** The threads to list, most recently active first. */
   readonly conversations: Store<readonly Thread[]> = computed(() =>
@@ -301,6 +309,8 @@ export class Chat {
       if (change.t === "known" && !state.ready)
         Object.assign(state, { me: change.me, threads: byId(change.threads), people: byId(change.people), sections: change.sections });
       else if (change.t === "sections") state.sections = change.sections;
+      else if (change.t === "private_messages") state.privateMessages = change.messages;
+      else if (change.t === "forms") state.forms = change.forms;
       else if (change.t === "thread") put("threads", change.thread.id, change.thread);
       else if (change.t === "person") put("people", change.person.id, change.person);
       else if (change.t === "presence") put("presence", change.user, change.presence);

@@ -8,6 +8,7 @@ import { EncryptionError, MessengerError, type Api, type DeviceNews, type FullEn
 import { isGone, NOTHING, type ChangeFrame } from "../messages/cleartext.js";
 import type { Contents } from "../messages/contents.js";
 import { storageIn } from "../storage/tables.js";
+import type { Bots } from "./bots/index.js";
 import type { Backup } from "./devices/backup.js";
 import { OwnDevices } from "./devices/own-devices.js";
 import type { DeviceFiles } from "./files/index.js";
@@ -65,6 +66,8 @@ export class Engine {
   readonly ownDevices: OwnDevices | undefined;
   /** Set by `backupOf`, whose module is loaded once the device is connected. */
   backup: Backup | undefined;
+  /** Set by {@link loadBots}. */
+  private bots: Bots | undefined;
   readonly pending = new Pending(this);
   readonly kinds = new ListedKinds(this);
   readonly hidden = new HiddenMessages(this);
@@ -161,6 +164,12 @@ export class Engine {
 
   private async loadBackup(): Promise<Backup | undefined> {
     return this.backup ?? (this.encryption && (await import("./devices/backup.js")).backupOf(this));
+  }
+
+  async loadBots(): Promise<Bots> {
+    if (this.bots) return this.bots;
+    const { Bots } = await import("./bots/index.js");
+    return (this.bots ??= new Bots(this));
   }
 
   /** Fetches a thread that is not listed yet, and throws if this device cannot use it. */
@@ -269,6 +278,7 @@ export class Engine {
       unverified: this.ownDevices?.unverified ?? [],
       keyNews: this.keyNews,
       sections: this.sections,
+      privateMessages: this.bots?.privateMessages ?? [],
     };
   }
 
@@ -326,6 +336,7 @@ export class Engine {
     // A restored backup may contain the text of a hidden message.
     if (this.hidden.has(kept.id)) return { ...messageOf({ ...kept, kind: "deleted", text: "", files: [], reactions: [] }), hidden: true };
     const message = messageOf(kept, thread?.expiring[kept.id]);
+    if (message.stream === "open" && this.bots) message.text = this.bots.streams.textOf(kept);
     // The server cannot check the rule against an encrypted text.
     if (message.mentionAll && thread !== undefined && !thread.readable && !may(thread, message.sender, "mention_all")) message.mentionAll = false;
     if (message.groupMentions) message.groupMentions = message.groupMentions.map((group) => ({ ...group, own: this.groups.has(group) }));
@@ -549,6 +560,11 @@ export class Engine {
       case "link_previews":
         await this.pin(frame.thread_id);
         return this.took(await this.contents.take(frame));
+      case "chunk":
+      case "private_message":
+      case "form":
+        // These frames are not replayed, so a new connection would not help if the module cannot be loaded.
+        return this.loadBots().then((bots) => bots.take(frame), () => undefined);
       case "device":
         if (frame.user_id === this.user) this.loadBackup().then((backup) => backup?.devicesChanged(), () => undefined);
         await this.took(await this.contents.take(frame));
@@ -668,6 +684,7 @@ export class Engine {
   async took({ messages, removed, recover }: Taken, isStreamed = false): Promise<void> {
     for (const kept of messages) {
       if (kept.waits) continue;
+      this.bots?.streams.stored(kept);
       const message = this.shown(kept);
       const thread = this.threads.get(message.thread);
       if (thread !== undefined) this.set(isStreamed ? withMessage(thread, message, this.user) : withPreview(thread, message));

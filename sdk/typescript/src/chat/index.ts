@@ -1,4 +1,5 @@
 /** Observable stores for a chat UI, independent of any framework. */
+export { inputProblem, inputValues, type InputProblem } from "./bots/inputs.js";
 export { Chat, type SendOptions } from "./chat.js";
 export { createChat, type ChatOptions, type EncryptionModule } from "./create.js";
 export { failureOf, rejectionOf } from "./failure.js";
@@ -18,7 +19,7 @@ export { changePreferences, kindOfThread, levelsOf, preferencesStore, setThreadL
 export type { Levels, Preferences, PreferencesChange } from "./notifications/preferences.js";
 export { collectionStore, onChanged, type CollectionStore, type Loaded } from "./stores/collection.js";
 export { mediaStore, repliesStore } from "./stores/paged.js";
-export { place, replyCounts, rowOf, rowsOf, type Place, type Row } from "./stores/rows.js";
+export { place, replyCounts, rowOf, rowsOf, withPrivate, type Place, type PrivateRow, type Row } from "./stores/rows.js";
 export type { Store, TimelineStore } from "./stores/store.js";
 export { position, withChanges, type Timeline } from "./stores/timeline.js";
 export { CallError } from "./tabs/calls.js";
@@ -27,8 +28,10 @@ export type {
   BackupInfo,
   CallName,
   Calls,
+  ClickSource,
   Command,
   FileToSend,
+  FormValues,
   ReactionInfo,
   RecipientInfo,
   Result,

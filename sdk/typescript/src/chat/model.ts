@@ -1,6 +1,6 @@
 // The values of the stores. They are plain data, because they are sent between tabs and stored on the device.
 
-import type { LinkPreview, Poll, NotificationPreferences } from "../index.js";
+import type { Card, CardPictureCopy, Form, LinkPreview, Poll, NotificationPreferences, StreamState } from "../index.js";
 
 /** Milliseconds since 1970. */
 export type Millis = number;
@@ -142,12 +142,44 @@ export interface Message extends Extras {
   /** The poll whose question is `text`. */
   poll?: Poll | undefined;
   linkPreviews?: readonly LinkPreview[] | undefined;
+  /** Structured content to display in place of `text`. */
+  card?: Card | undefined;
+  /** The server's copies of the pictures that `card` names by URL. */
+  cardPictures?: readonly CardPictureCopy[] | undefined;
+  /** The state of a streamed reply. While it is `open`, `text` grows. */
+  stream?: StreamState | undefined;
   /** The state of an unsent message, or `null` once it is committed. */
   outgoing: "waiting" | "failed" | null;
   /** Why it failed, as an error code. For a waiting message, why it is delayed: `nobody` means that no recipient has a device yet. */
   error: string | null;
   /** The server's explanation of why it rejected the message. Display it only in a readable thread. */
   reason?: string | undefined;
+}
+
+/** A bot's message that only this user can see. It is not stored. */
+export interface PrivateMessage {
+  id: string;
+  thread: string;
+  rootId?: string | undefined;
+  sender: string;
+  at: Millis;
+  text: string;
+  card?: Card | undefined;
+  /** Identifies the card in a `click` call. */
+  state?: string | undefined;
+}
+
+/** A form that a bot has opened on this device. */
+export interface OpenForm {
+  /** It does not change when the bot updates or replaces the form. */
+  key: string;
+  id: string;
+  thread: string;
+  bot: string;
+  form: Form;
+  /** Identifies the form in a `click` call. */
+  state: string;
+  notifyOnCancel: boolean;
 }
 
 /** A range of a message's text, in UTF-16 code units. */
@@ -328,6 +360,7 @@ export interface Snapshot {
   unverified: UnverifiedDevice[];
   keyNews: KeyNews[];
   sections?: OwnSection[] | undefined;
+  privateMessages?: readonly PrivateMessage[];
 }
 
 /** A change of another user's devices or keys. */
@@ -351,6 +384,8 @@ export type Change =
   | { t: "event"; thread: string; op: string }
   | { t: "message"; message: Message }
   | { t: "message_gone"; thread: string; id: string }
+  | { t: "private_messages"; messages: readonly PrivateMessage[] }
+  | { t: "forms"; forms: readonly OpenForm[] }
   | { t: "person"; person: Person }
   | { t: "presence"; user: string; presence: Presence }
   | { t: "typing"; thread: string; user: string; until: Millis }

@@ -4,6 +4,7 @@
 // Must not know: what a section displays.
 // Invariant: hiding a section is only a convenience; the server checks the role for every request.
 
+import { signal } from "@preact/signals";
 import type { AdminOverview } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { failureOf } from "messenger-sdk/chat";
@@ -15,6 +16,7 @@ import "../pages";
 import { IconButton } from "#react/shared/icons";
 import { Progress, useValue } from "../team/loading";
 import "./admin.css";
+import { hasSlackApps, SlackApps } from "./apps";
 import { Channels } from "./channels";
 import { Emoji } from "./emoji";
 import { Invites } from "./invites";
@@ -29,10 +31,11 @@ import { Reports } from "./reports";
 import { Storage } from "./storage";
 import { Users } from "./users";
 
-const SECTIONS = { users: Users, groups: Groups, invites: Invites, directory: Directory, reports: Reports, channels: Channels, keys: Keys, emoji: Emoji, limits: Limits, storage: Storage, exports: Exports };
+const SECTIONS = { users: Users, groups: Groups, invites: Invites, directory: Directory, reports: Reports, channels: Channels, keys: Keys, apps: SlackApps, emoji: Emoji, limits: Limits, storage: Storage, exports: Exports };
 type Section = keyof typeof SECTIONS;
 const FOR_MODERATORS: Section[] = ["users", "reports"];
 const OF_ORGANIZATION: Section[] = ["groups", "directory", "exports"];
+const hasApps = signal(false);
 
 /** Null if the user has no role. */
 async function loadOverview(): Promise<AdminOverview | null> {
@@ -42,11 +45,14 @@ async function loadOverview(): Promise<AdminOverview | null> {
     throw error;
   });
   if (overview !== null) hasOrganization.value ||= await isSupported();
+  if (overview?.role === "admin") hasApps.value ||= await hasSlackApps();
   return overview;
 }
 
+const isOffered = (name: Section): boolean => (name === "apps" ? hasApps.value : hasOrganization.value || !OF_ORGANIZATION.includes(name));
+
 function Sections({ overview, section }: { overview: AdminOverview; section: string }): JSX.Element {
-  const allowed = overview.role === "admin" ? (Object.keys(SECTIONS) as Section[]).filter((name) => hasOrganization.value || !OF_ORGANIZATION.includes(name)) : FOR_MODERATORS;
+  const allowed = overview.role === "admin" ? (Object.keys(SECTIONS) as Section[]).filter(isOffered) : FOR_MODERATORS;
   const current = allowed.find((name) => name === (section in DIRECTORY_SECTIONS ? "directory" : section)) ?? "users";
   const Content: (props: { overview: AdminOverview; section: string }) => JSX.Element = SECTIONS[current];
   const open = (event: MouseEvent, name: Section): void => {

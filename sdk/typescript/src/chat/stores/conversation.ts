@@ -48,7 +48,7 @@ export class ConversationTimeline {
     this.store.value = this.#isWatched || this.#missed ? timeline : trimmed(timeline, KEPT);
   }
 
-  /** Loads what a subscriber lacks: the first page, and the receipts, pins, limits and presence that no frame has reported. */
+  /** Loads what a subscriber lacks: the first page, and the receipts, pins, limits, presence and streamed text that no frame has reported. */
   async resume(): Promise<void> {
     const { chat } = this;
     if (!this.#isWatched) return;
@@ -57,7 +57,8 @@ export class ConversationTimeline {
     const thread = chat.threads.peek().get(this.thread);
     const user = thread && partnerOf(thread, chat.me.peek()?.id);
     const args = { thread: this.thread };
-    await Promise.allSettled([chat.call("members", args), chat.call("loadLimits", args), user && chat.call("presence", { user })]);
+    const streams = this.store.peek().messages.flatMap(({ id, stream }) => (stream === "open" ? chat.call("syncStream", { ...args, id }) : []));
+    await Promise.allSettled([chat.call("members", args), chat.call("loadLimits", args), user && chat.call("presence", { user }), ...streams]);
   }
 
   /** Reads the loaded messages again, because changes may have been missed. */

@@ -1,7 +1,7 @@
 // What a conversation shows, row by row: messages, what happened to a group between them, and one row for each run of messages that
 // this device never could read. Pure.
 
-import { isPending, isSaid, type Message, type Millis, type Note } from "../model.js";
+import { isPending, isSaid, type Message, type Millis, type Note, type PrivateMessage } from "../model.js";
 import type { Timeline } from "./timeline.js";
 
 interface Common {
@@ -18,6 +18,19 @@ export type Row =
   /** Stands in for a root that is not displayed, for example because it was sent before the user joined. */
   | (Common & { kind: "replies"; root: string })
   | (Common & { kind: "note"; note: Note });
+
+export type PrivateRow = Common & { kind: "private"; message: PrivateMessage };
+
+/** Inserts private messages among the rows, by time. */
+export function withPrivate<R extends Row>(rows: readonly R[], messages: readonly PrivateMessage[]): readonly (R | PrivateRow)[] {
+  if (messages.length === 0) return rows;
+  const all: (R | PrivateRow)[] = [...rows];
+  for (const message of messages) {
+    const index = all.findLastIndex(({ at }) => at <= message.at) + 1;
+    all.splice(index, 0, { kind: "private", key: `private.${message.id}`, at: message.at, upTo: all[index - 1]?.upTo ?? "", message });
+  }
+  return all;
+}
 
 /** Moves failed messages from the end, where all unsent messages are, to the time at which they were written. */
 function inOrder(messages: readonly Message[]): readonly Message[] {
@@ -99,7 +112,7 @@ function isSameDay(before: Millis, after: Millis): boolean {
   return Math.abs(after - before) < 2 * DAY_MS && new Date(before).getDate() === new Date(after).getDate();
 }
 
-function isRun(before: Row | undefined, after: Row | undefined): boolean {
+function isRun(before: Row | PrivateRow | undefined, after: Row | PrivateRow | undefined): boolean {
   return (
     before?.kind === "message" &&
     after?.kind === "message" &&
@@ -110,7 +123,7 @@ function isRun(before: Row | undefined, after: Row | undefined): boolean {
 }
 
 /** Returns a row's grouping by day and sender. A `before` row has no day, because it can span several. */
-export function place(rows: readonly Row[], index: number): Place {
+export function place(rows: readonly (Row | PrivateRow)[], index: number): Place {
   const row = rows[index];
   let dated = index - 1;
   while (rows[dated]?.kind === "before" || rows[dated]?.kind === "replies") dated--;

@@ -2,7 +2,7 @@
 // runs the engine closes during it, so calls that create something have a unique `key`.
 
 import type { Call, KeyRequest, Message as WireMessage, PollOptions, RawAnswer } from "../../index.js";
-import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, MentionableGroup, Message, Millis, NotificationLevel, Person, Presence, Snapshot, UserStatus } from "../model.js";
+import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, MentionableGroup, Message, Millis, NotificationLevel, OpenForm, Person, Presence, Snapshot, UserStatus } from "../model.js";
 import type { SectionEdit } from "../workspace/edits.js";
 
 export interface RecipientInfo {
@@ -91,6 +91,12 @@ export interface SearchFilter {
   hasFiles?: boolean;
 }
 
+/** The values of a form's fields, by block id. An unset field has none. */
+export type FormValues = Record<string, string[]>;
+
+/** What contains a button or a menu: a stored message, or the `state` of a private message or a form. */
+export type ClickSource = { thread: string; id: string } | { state: string };
+
 export interface Calls {
   snapshot(args: Record<string, never>): Snapshot;
   /** Sends an authenticated request for `Chat.api`. */
@@ -149,6 +155,18 @@ export interface Calls {
   pollVotes(args: { id: string; cursor: string | null }): { votes: { user: string; options: number[] }[]; cursor: string | null };
   /** Removes a link preview from one of the user's messages, for all members. */
   removeLinkPreview(args: { thread: string; id: string; preview: number }): null;
+  /** Reports a click or a choice to the bot. It is never retried, and rejects with `bot_unavailable` if the bot does not respond. */
+  click(args: { on: ClickSource; block: string; element: string; values?: string[] | undefined; inputs?: FormValues | undefined }): null;
+  /** Returns the bot's errors by block id. Otherwise it returns `null`, and `Chat.forms` has the result. It is never retried. */
+  submitForm(args: { form: OpenForm; inputs: FormValues }): Record<string, string> | null;
+  /** Closes a form without submitting it. */
+  closeForm(args: { form: OpenForm }): null;
+  /** Removes a private message from this device. */
+  dismissPrivate(args: { id: string }): null;
+  /** Ends a streamed reply with its text so far, for all members. */
+  stopStream(args: { thread: string; id: string }): null;
+  /** Fetches the text so far of a streamed reply. A timeline does this when it gets a subscriber, and after a reconnect. */
+  syncStream(args: { thread: string; id: string }): null;
   remove(args: { thread: string; id: string }): null;
   react(args: { thread: string; id: string; emoji: string; on: boolean }): null;
   pin(args: { thread: string; id: string; on: boolean }): null;

@@ -21,6 +21,8 @@ const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "l
 export type WorkspaceCall = (typeof WORKSPACE)[number];
 const EMBEDS = ["hasPolls", "sendPoll", "vote", "syncVote", "closePoll", "pollVotes", "removeLinkPreview"] as const;
 export type EmbedCall = (typeof EMBEDS)[number];
+const BOTS = ["syncStream", "stopStream", "click", "submitForm", "closeForm", "dismissPrivate"] as const;
+export type BotCall = (typeof BOTS)[number];
 export type DeviceCall = (typeof DEVICES)[number];
 export type LookupCall = (typeof LOOKUPS)[number];
 export type ManagementCall = (typeof MANAGEMENT)[number];
@@ -36,6 +38,7 @@ export function handlersOf(engine: Engine): Handlers {
   const { api, contents, core, people, pending, user } = engine;
   const handlers: Handlers = {
     ...listHandlers(engine),
+    ...onDemand(BOTS, async () => (await engine.loadBots()).handlers),
     ...onDemand(DEVICES, async () => (await import("../devices/handlers.js")).deviceHandlers(engine)),
     ...onDemand(EMBEDS, async () => (await import("../messages/embeds.js")).embedHandlers(engine, sends)),
     ...onDemand(LOOKUPS, async () => (await import("../messages/lookups.js")).lookupHandlers(engine)),

@@ -19,6 +19,8 @@ const ONCE: readonly CallName[] = [
   "resetAccountKey",
   "offerMessages",
   "giveMessages",
+  "click",
+  "submitForm",
 ];
 
 /** An engine that runs in this tab. */

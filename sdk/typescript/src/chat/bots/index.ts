@@ -1,0 +1,107 @@
+// What bots send besides stored messages: chunks, private messages and forms. Loaded with the first such frame or call.
+//
+// Owns: the private messages and open forms of the device, which exist only in memory, and the requests that interact with a bot.
+// Must not know: how they are displayed.
+// Invariants: nothing is accepted for an encrypted thread; an interaction is never retried, because the bot would act on it twice.
+
+import { freshKey, problemOf, type LiveFrame } from "../../index.js";
+import type { Engine } from "../engine.js";
+import type { OpenForm, PrivateMessage } from "../model.js";
+import type { Handlers } from "../tabs/calls.js";
+import type { BotCall } from "../tabs/handlers.js";
+import { Streams } from "./streams.js";
+
+const PRIVATE_MAX = 50;
+const FORMS_MAX = 10;
+/** The server waits up to three seconds for the bot. */
+const BOT_WAIT_MS = 5000;
+
+export type BotFrame = Extract<LiveFrame, { t: "chunk" | "private_message" | "form" }>;
+type WireForm = Pick<BotFrame & { t: "form" }, "id" | "thread_id" | "bot_id" | "form" | "state" | "notify_on_cancel">;
+
+interface Outcome {
+  result: "accepted" | "close_all" | "errors" | "replace" | "push";
+  errors?: Record<string, string>;
+  form?: WireForm;
+}
+
+function formOf({ id, thread_id, bot_id, form, state, notify_on_cancel }: WireForm, key = freshKey()): OpenForm {
+  return { key, id, thread: thread_id, bot: bot_id, form, state, notifyOnCancel: notify_on_cancel };
+}
+
+export class Bots {
+  readonly streams: Streams;
+  privateMessages: readonly PrivateMessage[] = [];
+  #forms: readonly OpenForm[] = [];
+
+  constructor(private readonly engine: Engine) {
+    this.streams = new Streams(engine);
+  }
+
+  async take(frame: BotFrame): Promise<void> {
+    if (!this.engine.isReadable(frame.thread_id)) return;
+    if (frame.t === "chunk") return this.streams.take(frame.thread_id, frame.id, frame);
+    if (frame.t === "private_message") return this.#takePrivate(frame);
+    this.engine.people.want([frame.bot_id]);
+    if (frame.op === "update") this.#setForms(this.#forms.map((old) => (old.id === frame.id ? formOf(frame, old.key) : old)));
+    else this.#setForms([...(frame.op === "push" ? this.#forms : []), formOf(frame)]);
+  }
+
+  readonly handlers: Pick<Handlers, BotCall> = {
+    syncStream: async ({ thread, id }) => (await this.streams.sync(thread, id), null),
+    stopStream: async ({ thread, id }) => (await this.streams.stop(thread, id), this.engine.flush(), null),
+    click: async ({ on, block, element, values, inputs }) => {
+      const action = { block_id: block, element_id: element, values };
+      if ("state" in on) await this.#interact({ ...action, type: "click", state: on.state, inputs });
+      else await this.#interact(action, `/v1/threads/${encodeURIComponent(on.thread)}/messages/${encodeURIComponent(on.id)}/interactions`);
+      return null;
+    },
+    submitForm: async ({ form, inputs }) => {
+      // Another tab's engine may have received the form.
+      if (this.#forms.length === 0) this.#forms = [form];
+      const { result, errors = {}, form: next } = await this.#interact({ type: "submit", state: form.state, inputs });
+      if (result === "errors") return errors;
+      const isOpen = this.#forms.some(({ key }) => key === form.key);
+      if (result === "replace" && next) this.#setForms(this.#forms.map((old) => (old.key === form.key ? formOf(next, old.key) : old)));
+      else if (result === "push" && next) this.#setForms(isOpen ? [...this.#forms, formOf(next)] : this.#forms);
+      else this.#setForms(result === "close_all" && isOpen ? [] : this.#forms.filter(({ key }) => key !== form.key));
+      return null;
+    },
+    closeForm: ({ form }) => {
+      this.#setForms(this.#forms.filter(({ key }) => key !== form.key));
+      if (form.notifyOnCancel) this.#interact({ type: "cancel", state: form.state }).catch(() => undefined);
+      return null;
+    },
+    dismissPrivate: ({ id }) => (this.#setPrivate(this.privateMessages.filter((other) => other.id !== id)), null),
+  };
+
+  async #interact(body: object, path = "/v1/interactions"): Promise<Outcome> {
+    const call = { method: "POST", path, key: freshKey(), body: JSON.stringify(body), extra: BOT_WAIT_MS, isFinal: () => true };
+    const response = await this.engine.api.answer(call);
+    if (response.status >= 300) throw problemOf(response.status, response.body, response.retryAfter);
+    return JSON.parse(response.body) as Outcome;
+  }
+
+  #takePrivate({ op, id, thread_id: thread, sender_id: sender, root_id, content, card, state, at }: BotFrame & { t: "private_message" }): void {
+    const all = this.privateMessages;
+    const message: PrivateMessage = { id, thread, sender, rootId: root_id ?? undefined, at: Date.parse(at), text: content, card, state };
+    const known = all.find((other) => other.id === id && other.sender === sender);
+    this.engine.people.want([sender]);
+    if (op === "deleted") this.#setPrivate(all.filter((other) => other !== known));
+    // An update keeps its position, and does not bring back a message that the user has dismissed.
+    else if (known) this.#setPrivate(all.map((other) => (other === known ? { ...message, at: known.at } : other)));
+    else if (op === "created") this.#setPrivate([...all, message].slice(-PRIVATE_MAX));
+  }
+
+  #setPrivate(messages: readonly PrivateMessage[]): void {
+    this.privateMessages = messages;
+    this.engine.push({ t: "private_messages", messages });
+  }
+
+  #setForms(forms: readonly OpenForm[]): void {
+    this.#forms = forms.slice(-FORMS_MAX);
+    this.engine.push({ t: "forms", forms: this.#forms });
+    // The component displays the store again when its call returns.
+    this.engine.flush();
+  }
+}
