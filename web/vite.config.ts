@@ -45,9 +45,10 @@ function chunkStyles(): Plugin {
   return {
     name: "chunk-styles",
     transform(code, id) {
-      const name = /\/sdk\/react\/src\/(?:text\/(?=highlight))?(attention|cards|embeds|extras|files|highlight|workspace)(?:\/index)?\.ts$/.exec(
-        id,
-      )?.[1];
+      const name =
+        /\/sdk\/react\/src\/(?:text\/(?=highlight))?(attention|cards|embeds|extras|files|highlight|workspace)(?:\/index)?\.ts$/.exec(
+          id,
+        )?.[1];
       return name && { code: `${code}\nimport "#react/styles/${name}.css";`, map: null };
     },
   };

@@ -19,6 +19,8 @@ export interface Clicks {
   isDisabled: boolean;
   /** Resolves with whether the bot accepted the click. */
   send(block: string, element: string, values?: string[]): Promise<boolean>;
+  /** Opens `href`, unless the browser does, and reports the click. Errors are ignored, because the sender may be a webhook. */
+  follow(href: string | null, block: string, element: string, values?: string[]): void;
 }
 
 export function explainInteraction(ui: Ui, error: unknown): string {
@@ -49,7 +51,12 @@ export function useClicks(source: ClickSource | undefined, inputs?: () => FormVa
       latest.current.isBusy = false;
     }
   };
-  return { ...state, isDisabled: source === undefined, send };
+  const follow: Clicks["follow"] = (href, block, element, values) => {
+    const { source: on, inputs } = latest.current;
+    if (href !== null) window.open(href, "_blank", "noopener,noreferrer");
+    if (on) ui.chat.call("click", { on, block, element, values, inputs: inputs?.() }).catch(() => undefined);
+  };
+  return { ...state, isDisabled: source === undefined, send, follow };
 }
 
 export function ClickStatus({ clicks }: { clicks: Clicks }): ReactElement {

@@ -23,11 +23,13 @@ interface ControlProps<E> {
   clicks: Clicks;
 }
 
-const openLink = (href: string): void => void window.open(href, "_blank", "noopener,noreferrer");
-
 /** A control that waits is not `disabled`, because it would lose the focus. */
 function stateOf({ element, block, clicks: { pending, isDisabled } }: ControlProps<CardElement>) {
-  return { disabled: isDisabled, "aria-disabled": pending !== null, "aria-busy": pending?.block === block && pending.element === element.id };
+  return {
+    disabled: isDisabled,
+    "aria-disabled": pending !== null,
+    "aria-busy": pending?.block === block && pending.element === element.id,
+  };
 }
 
 function Button(props: ControlProps<CardButton>): ReactElement | null {
@@ -47,9 +49,8 @@ function Button(props: ControlProps<CardButton>): ReactElement | null {
   const link = linkOf(url);
   if (link === undefined) return null;
   const follow = (event: React.MouseEvent): void => {
-    if (confirm === undefined) return;
-    event.preventDefault();
-    confirmed(ui, confirm, () => openLink(link.href));
+    if (confirm) event.preventDefault();
+    confirmed(ui, confirm, () => clicks.follow(confirm ? link.href : null, block, id));
   };
   return (
     <a className={className} href={link.href} title={link.href} target="_blank" rel="noopener noreferrer" onClick={follow}>
@@ -113,7 +114,7 @@ function Menu(props: ControlProps<CardMenu>): ReactElement {
     return {
       label: printable([label, description, link?.host].filter(Boolean).join(" · ")),
       ...(style !== "overflow" && { checked: chosen.includes(value) }),
-      run: () => (link ? confirmed(ui, confirm, () => openLink(link.href)) : choose([value])),
+      run: () => (link ? confirmed(ui, confirm, () => clicks.follow(link.href, block, id, [value])) : choose([value])),
     };
   };
   const open = (event: React.MouseEvent): void => {

@@ -34,7 +34,14 @@ export function Field({ input, values, problem, onChange }: FieldProps): ReactEl
     </>
   );
   const described = { "aria-describedby": [hint && `${id}-hint`, problem && `${id}-problem`].filter(Boolean).join(" ") || undefined };
-  const common = { id, className: "input", value: values[0] ?? "", required: !optional, "aria-invalid": problem !== undefined, ...described };
+  const common = {
+    id,
+    className: "input",
+    value: values[0] ?? "",
+    required: !optional,
+    "aria-invalid": problem !== undefined,
+    ...described,
+  };
   const onInput = ({ currentTarget }: { currentTarget: { value: string } }): void => onChange([currentTarget.value]);
   const isGroup = element.type === "menu" && (isMultiple(element) || element.style === "radio");
   const placeholder = printable(element.placeholder ?? "");

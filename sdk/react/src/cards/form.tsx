@@ -58,7 +58,9 @@ export const BotForm = /* @__PURE__ */ replaceable("BotForm", function BotForm({
 
   const problemOf = (input: CardInput): InputProblem | undefined => {
     const { element: control } = input;
-    const field = [...(element.current?.querySelectorAll<HTMLElement>(".field") ?? [])].find(({ dataset }) => dataset["block"] === input.id);
+    const field = [...(element.current?.querySelectorAll<HTMLElement>(".field") ?? [])].find(
+      ({ dataset }) => dataset["block"] === input.id,
+    );
     // A browser reports an incomplete date or number as an empty value.
     if (!field?.querySelector("input")?.validity.badInput) return inputProblem(input, valuesOf(input));
     return { code: control.type === "text" ? "time" : control.type === "date" ? "date" : "number" };

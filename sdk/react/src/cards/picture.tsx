@@ -90,6 +90,7 @@ export function Picture({ picture, message }: { picture: CardPicture; message: M
   const file = message?.files.find(({ id }) => id === picture.attachment_id);
   const copy = message?.cardPictures?.find(({ url }) => url === picture.url);
   if (message === undefined || isRequest) return <Description picture={picture} />;
-  if (file && (file.size <= WHOLE_MAX || file.hasThumbnail)) return <Attached key={file.id} picture={picture} message={message} file={file} />;
+  if (file && (file.size <= WHOLE_MAX || file.hasThumbnail))
+    return <Attached key={file.id} picture={picture} message={message} file={file} />;
   return copy ? <Copy key={copy.id} picture={picture} copy={copy} /> : <Description picture={picture} />;
 }

@@ -67,8 +67,7 @@ export function useAnnouncement({ messages, ready }: Timeline, privateMessages: 
   const [news, setNews] = useState("");
   useEffect(() => {
     if (!ready) return;
-    if (last && announced.current !== null && last.key !== announced.current && last.sender !== me && !last.hidden)
-      setNews(describe(last));
+    if (last && announced.current !== null && last.key !== announced.current && last.sender !== me && !last.hidden) setNews(describe(last));
     announced.current = last?.key ?? "";
   }, [last?.key, ready]);
 

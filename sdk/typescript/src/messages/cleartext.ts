@@ -300,7 +300,7 @@ export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
       const { card, stream } = frame;
       // The checkpoints and the end of a stream do not count as edits.
       const version = stream ? { stream } : { editedAt: frame.edited_at };
-      return isNewer(message, version) ? message : { ...without(message, ["card"]), ...read(frame), ...version, ...(card && { card }) };
+      return isNewer(message, version) ? message : { ...without(message, ["card", "stream"]), ...read(frame), ...version, ...(card && { card }) };
     }
     case "del":
       return { ...without(message, CONTENT), kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };

@@ -278,7 +278,9 @@ export class Live {
 }
 
 function versionOf({ edited_at, deleted, reactions, stream }: MsgFrame): string {
-  return deleted ? "deleted" : `${edited_at ?? ""} ${stream?.state ?? ""} ${String(stream?.offset)} ${reactions.map(({ emoji, by }) => emoji + by.join()).join()}`;
+  return deleted
+    ? "deleted"
+    : `${edited_at ?? ""} ${stream?.state ?? ""} ${String(stream?.offset)} ${reactions.map(({ emoji, by }) => emoji + by.join()).join()}`;
 }
 
 /** Waits for something for so many milliseconds at most. */

@@ -82,7 +82,17 @@ export class Bots {
     return JSON.parse(response.body) as Outcome;
   }
 
-  #takePrivate({ op, id, thread_id: thread, sender_id: sender, root_id, content, card, state, at }: BotFrame & { t: "private_message" }): void {
+  #takePrivate({
+    op,
+    id,
+    thread_id: thread,
+    sender_id: sender,
+    root_id,
+    content,
+    card,
+    state,
+    at,
+  }: BotFrame & { t: "private_message" }): void {
     const all = this.privateMessages;
     const message: PrivateMessage = { id, thread, sender, rootId: root_id ?? undefined, at: Date.parse(at), text: content, card, state };
     const known = all.find((other) => other.id === id && other.sender === sender);

@@ -57,8 +57,15 @@ export class ConversationTimeline {
     const thread = chat.threads.peek().get(this.thread);
     const user = thread && partnerOf(thread, chat.me.peek()?.id);
     const args = { thread: this.thread };
-    const streams = this.store.peek().messages.flatMap(({ id, stream }) => (stream === "open" ? chat.call("syncStream", { ...args, id }) : []));
-    await Promise.allSettled([chat.call("members", args), chat.call("loadLimits", args), user && chat.call("presence", { user }), ...streams]);
+    const streams = this.store
+      .peek()
+      .messages.flatMap(({ id, stream }) => (stream === "open" ? chat.call("syncStream", { ...args, id }) : []));
+    await Promise.allSettled([
+      chat.call("members", args),
+      chat.call("loadLimits", args),
+      user && chat.call("presence", { user }),
+      ...streams,
+    ]);
   }
 
   /** Reads the loaded messages again, because changes may have been missed. */

@@ -90,11 +90,23 @@ function Entry({ app, result, onResult, reload }: EntryProps): JSX.Element {
     );
   const actions = [
     [tp().edit, edit],
-    [tp().rotate, () => ask(tp().rotateAsk(app.name), tp().rotateHint, tp().rotate, () => run(api.post("/v1/admin/slack-apps/{app_id}/credentials", { path })))],
+    [
+      tp().rotate,
+      () =>
+        ask(tp().rotateAsk(app.name), tp().rotateHint, tp().rotate, () =>
+          run(api.post("/v1/admin/slack-apps/{app_id}/credentials", { path })),
+        ),
+    ],
     ...(app.request_url && !app.socket_mode && !app.request_url_verified
       ? [[tp().verify, () => run(api.post("/v1/admin/slack-apps/{app_id}/verification", { path }))] as const]
       : []),
-    [t().delete, () => ask(tp().deleteAsk(app.name), tp().deleteHint, t().delete, () => run(api.delete("/v1/admin/slack-apps/{app_id}", { path }).then(() => null)))],
+    [
+      t().delete,
+      () =>
+        ask(tp().deleteAsk(app.name), tp().deleteHint, t().delete, () =>
+          run(api.delete("/v1/admin/slack-apps/{app_id}", { path }).then(() => null)),
+        ),
+    ],
   ] as const;
   const username = people.value.get(app.bot_user_id)?.username;
   const list = (label: string, items: readonly string[]) => items.length > 0 && ([label, items.join(", ")] as const);
@@ -123,7 +135,14 @@ function Entry({ app, result, onResult, reload }: EntryProps): JSX.Element {
       <div role="status">{result && <Warnings of={result.warnings} />}</div>
       <div class="admin-actions">
         {actions.map(([label, onClick]) => (
-          <button key={label} type="button" class="button" aria-label={`${label}: ${app.name}`} aria-disabled={isBusy} onClick={() => isBusy || onClick()}>
+          <button
+            key={label}
+            type="button"
+            class="button"
+            aria-label={`${label}: ${app.name}`}
+            aria-disabled={isBusy}
+            onClick={() => isBusy || onClick()}
+          >
             {label}
           </button>
         ))}
@@ -136,6 +155,8 @@ export function SlackApps(): JSX.Element {
   const [result, setResult] = useState<Result | null>(null);
   /** They stay until the admin hides them, so that a later change cannot remove credentials that were not copied yet. */
   const [issued, setIssued] = useState<readonly Result[]>([]);
+  /** The number of apps that were created. It resets the form. */
+  const [created, setCreated] = useState(0);
   const list = useValue(async () => {
     const { apps } = await api.get("/v1/admin/slack-apps");
     loadNames(apps.map(({ bot_user_id }) => bot_user_id));
@@ -149,34 +170,53 @@ export function SlackApps(): JSX.Element {
   const create = async (manifest: string, data: FormData): Promise<void> => {
     const username = typed(data, "username").trim();
     show(await api.post("/v1/admin/slack-apps", { body: { manifest, ...(username && { username }) } }));
+    setCreated((count) => count + 1);
     list.reload();
   };
   return (
     <>
       <section class="stack admin-card" aria-label={tp().create}>
         <p class="quiet small">{tp().hint}</p>
-        <ManifestForm key={issued[0]?.app.id} action={tp().create} onSubmit={create}>
+        <ManifestForm key={created} action={tp().create} onSubmit={create}>
           {(form) => (
             <label class="field">
               <span>{tp().username}</span>
-              <input class="input" name="username" minLength={2} maxLength={32} autocomplete="off" autocapitalize="none" spellcheck={false} {...form.mark("username")} />
+              <input
+                class="input"
+                name="username"
+                minLength={2}
+                maxLength={32}
+                autocomplete="off"
+                autocapitalize="none"
+                spellcheck={false}
+                {...form.mark("username")}
+              />
               <span class="hint">{tp().usernameHint}</span>
             </label>
           )}
         </ManifestForm>
       </section>
-      {issued.map(({ app, credentials }) => credentials && (
-        <div key={app.id} class="stack admin-card">
-          <h3>{tp().credentialsOf(app.name)}</h3>
-          <Credentials of={credentials} onDone={() => hide(app.id)} />
-        </div>
-      ))}
+      {issued.map(
+        ({ app, credentials }) =>
+          credentials && (
+            <div key={app.id} class="stack admin-card">
+              <h3>{tp().credentialsOf(app.name)}</h3>
+              <Credentials of={credentials} onDone={() => hide(app.id)} />
+            </div>
+          ),
+      )}
       <h3 class="part">{tp().apps}</h3>
       <Progress of={list} />
       {list.value?.length === 0 && <p class="none quiet">{tp().none}</p>}
       <ul class="stack" aria-label={tp().apps}>
         {list.value?.map((app) => (
-          <Entry key={app.id} app={app} result={result?.app.id === app.id ? result : undefined} onResult={(next) => (next ? show(next) : hide(app.id))} reload={list.reload} />
+          <Entry
+            key={app.id}
+            app={app}
+            result={result?.app.id === app.id ? result : undefined}
+            onResult={(next) => (next ? show(next) : hide(app.id))}
+            reload={list.reload}
+          />
         ))}
       </ul>
     </>

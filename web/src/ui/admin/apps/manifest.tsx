@@ -27,7 +27,6 @@ export function ManifestForm({ initial = "", action, onSubmit, children }: Props
     setProblem("");
     try {
       await onSubmit(manifest, data);
-      setManifest(initial);
     } catch (error) {
       // Only the server's text names the part of the manifest that is wrong.
       const { code, field, message } = failureOf(error);
