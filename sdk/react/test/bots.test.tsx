@@ -71,6 +71,12 @@ test("a card replaces the text, and loads nothing from another site", async () =
   ]);
 });
 
+test("the card of a streamed reply follows its text", async () => {
+  const { page, shows } = render([message("1", "The answer", { card: CARD, stream: "finished" })]);
+  await shows("Release <b>");
+  expect(page.querySelector(".content")?.textContent).toMatch(/^The answerRelease/);
+});
+
 test("a click is confirmed, blocks other clicks while it waits, and displays its error", async () => {
   let reject: (error: Error) => void = () => undefined;
   const { page, shows, click, button, calls } = render([message("1", "fallback", { card: CARD })], {

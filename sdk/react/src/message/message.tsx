@@ -113,20 +113,22 @@ function Body({ thread, message }: ThreadMessageProps): ReactElement {
         </span>
       );
     default: {
-      const text = (
-        <>
-          {message.files.length > 0 && <Attachments message={message} />}
-          <MessageText text={message.text} message={message} isReadable={thread.readable} />
-        </>
-      );
+      const card = thread.readable ? message.card : undefined;
+      const files = message.files.length > 0 && <Attachments message={message} />;
+      const text = <MessageText text={message.text} message={message} isReadable={thread.readable} />;
+      // The card of a streamed reply follows its text. Any other card replaces the text.
+      const isFallback = card !== undefined && !message.stream;
       return (
         <>
-          {thread.readable && message.card ? (
-            <CardOrText thread={thread} card={message.card} message={message} source={{ thread: message.thread, id: message.id }}>
-              {text}
+          {!card && files}
+          {!isFallback && text}
+          {card && (
+            <CardOrText thread={thread} card={card} message={message} source={{ thread: message.thread, id: message.id }}>
+              <>
+                {files}
+                {isFallback && text}
+              </>
             </CardOrText>
-          ) : (
-            text
           )}
           {message.stream && <StreamState thread={thread} message={message} />}
           {thread.readable && (message.poll ?? message.linkPreviews) && <Embeds thread={thread} message={message} />}

@@ -142,7 +142,7 @@ export interface Message extends Extras {
   /** The poll whose question is `text`. */
   poll?: Poll | undefined;
   linkPreviews?: readonly LinkPreview[] | undefined;
-  /** Structured content to display in place of `text`. */
+  /** Structured content to display in place of `text`, or below it if the message has `stream`. */
   card?: Card | undefined;
   /** The server's copies of the pictures that `card` names by URL. */
   cardPictures?: readonly CardPictureCopy[] | undefined;

@@ -129,7 +129,7 @@ export interface KeptMessage extends MessageExtras {
   readonly poll?: Poll;
   /** The previews that the server fetched for links in `text`. Readable threads only. */
   readonly linkPreviews?: readonly LinkPreview[];
-  /** Structured content to display in place of `text`. Readable threads only. */
+  /** Structured content to display in place of `text`, or below it if the message has `stream`. Readable threads only. */
   readonly card?: Card;
   /** The server's copies of the pictures that `card` names by URL. */
   readonly cardPictures?: readonly CardPictureCopy[];
