@@ -7,7 +7,6 @@ import { failureOf } from "messenger-sdk/chat";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { t } from "../../../i18n";
-import { ta } from "../../../i18n/admin";
 import { tp } from "../../../i18n/apps";
 import { api } from "../../../state/api";
 import { nameOf, people, say } from "../../../state/store";
