@@ -15,6 +15,8 @@ const until = (check: () => void) => vi.waitFor(check, { timeout: 15_000, interv
 function render(messages: Message[], results: Partial<Record<CallName, () => unknown>> = {}) {
   const warn = vi.spyOn(console, "error").mockImplementation(() => undefined);
   vi.spyOn(document, "hasFocus").mockReturnValue(true);
+  // A list without a size does not draw the rows that are added later.
+  for (const size of ["clientWidth", "clientHeight"] as const) vi.spyOn(HTMLElement.prototype, size, "get").mockReturnValue(5000);
   const fake = fakeChat(messages, { threads: [thread({ readable: true })] }, results);
   const page = document.body.appendChild(document.createElement("div"));
   const root = createRoot(page);

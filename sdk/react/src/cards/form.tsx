@@ -22,7 +22,7 @@ export interface BotFormProps {
   form: OpenForm;
 }
 
-const CONTROL = "input:enabled, textarea, select";
+const CONTROL = "input:not([disabled]), textarea, select";
 
 /** A field keeps its value while its block id and its kind stay the same. */
 const keyOf = ({ id, element }: CardInput): string => JSON.stringify([id, element.id, element.type]);
