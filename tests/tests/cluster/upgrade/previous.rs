@@ -63,6 +63,7 @@ async fn work(cluster: &Cluster, node: u16, is_finalized: bool) -> Team {
         assert_eq!(versions.flatten(), is_finalized.then_some(2), "{preserved:?}");
         ok(&admin, Method::DELETE, &hold, Value::Null).await;
     }
+    post_alert(&ann, &group, is_finalized).await;
     let kept = ann.send_text(&channel, "Glowbox™ launch").await;
 
     ok(&ann, Method::DELETE, "/v1/users/me/devices/unused", Value::Null).await;
@@ -75,6 +76,16 @@ async fn work(cluster: &Cluster, node: u16, is_finalized: bool) -> Team {
     let invited = auth(cluster, node, "register", &newcomer).await;
     assert_eq!(invited.status, if is_finalized { 403 } else { 201 }, "the password ends the invite: {invited:?}");
     Team { ann, channel, kept, login, totp_secret }
+}
+
+/// An incoming webhook stores the same text in both versions, and a card only in the new one.
+async fn post_alert(ann: &Device, thread: &str, is_finalized: bool) {
+    let webhook =
+        ok(ann, Method::POST, &format!("/v1/threads/{thread}/incoming-webhooks"), json!({"name": "CI"})).await;
+    ok(ann, Method::POST, &text(&webhook, "url"), json!({"attachments": [{"title": "Disk", "text": "*full*"}]})).await;
+    let page = ok(ann, Method::GET, &format!("/v1/threads/{thread}/messages"), Value::Null).await;
+    let alert = &page["messages"][0];
+    assert_eq!((&alert["content"], alert.get("card").is_some()), (&json!("Disk\n**full**"), is_finalized));
 }
 
 /// Imports the first `posts` posts of one channel, and returns the channel's threads.
