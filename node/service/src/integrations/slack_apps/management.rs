@@ -8,8 +8,7 @@
 use super::{App, Manifest, SlackAppId, TokenKind, publish};
 use crate::accounts::Username;
 use crate::accounts::credentials::CreatingSession;
-use crate::accounts::flows::{AccountContext, NewAccount, new_user};
-use crate::accounts::names::Login;
+use crate::accounts::flows::{AccountContext, Login, NewAccount, new_user};
 use crate::actor::Actor;
 use crate::integrations::api_keys::{self, NewApiKey};
 use crate::integrations::webhooks::WebhookSender;
