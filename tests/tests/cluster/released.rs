@@ -225,6 +225,7 @@ async fn unexplained_api_errors(ann: &Device) -> Vec<String> {
     let credentials = json!({"username": "zoe", "password": "correct horse battery"});
     let requests = [
         (Method::POST, "/v1/auth/register", credentials),
+        (Method::POST, "/oauth/register", json!({"redirect_uris": ["http://127.0.0.1/"]})),
         (Method::POST, "/v1/assets", json!("a file")),
         (Method::POST, "/v1/exports", json!({})),
         (Method::PATCH, "/v1/users/me", json!({"display_name": "Ann"})),
