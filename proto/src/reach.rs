@@ -67,7 +67,10 @@ names_slots! {
     bot_commands::BotCommandsQuery => |query| query.users.iter().map(Slot::of_user);
     mutual_contacts::AcceptedQuery => |query| query.users.iter().map(|of| Slot::of_user(&of.user));
     inbox::StrangersQuery => |query| query.users.iter().map(Slot::of_user);
+    crate::people::HeldNamesQuery => |query| query.names.iter().map(|name| Slot::of(&name.0));
 
+    crate::people::ClaimNames => |op| op.claims.iter().map(Routed::slot);
+    crate::people::CreatePeople => |op| op.people.iter().map(Routed::slot);
     Acknowledge => |op| op.items.iter().map(|item| Slot::of_thread(item.thread));
     OutboxDelivered => |op| {
         op.rows.iter().map(|row| row.thread).chain(op.members.iter().map(|new| new.thread)).map(Slot::of_thread)

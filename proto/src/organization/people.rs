@@ -5,7 +5,7 @@
 //! Invariants: an account has up to one entry for each source. One command changes an entry together with the account, the
 //! profile and the deactivation that follow from it.
 
-use crate::accounts::{Account, NameId, NameKind};
+use crate::accounts::{Account, ClaimName, NameId, NameKind};
 use crate::deactivation::Cause;
 use crate::ids::{Millis, UserId};
 use crate::profile::Profile;
@@ -136,6 +136,30 @@ crate::wire_struct! {
         /// `None` leaves them unchanged.
         8 => details: Option<Box<ManagedDetails>>,
     }
+}
+
+crate::wire_struct! {
+    /// Claims names of one shard, or none if another user holds one of them. It can be repeated.
+    pub struct ClaimNames { 1 => claims: Vec<ClaimName> }
+}
+
+crate::wire_struct! {
+    /// Creates the accounts of active people in one shard, or none. It skips those that exist, so it can be repeated.
+    pub struct CreatePeople {
+        1 => people: Vec<Provision>,
+        /// Whether each account needs the job that joins the default channels.
+        2 => has_default_channels: bool,
+    }
+}
+
+crate::wire_struct! {
+    /// Selects the names of one shard that a user holds. Response: [`HeldNames`].
+    pub struct HeldNamesQuery { 1 => names: Vec<NameId> }
+}
+
+crate::wire_struct! {
+    /// See [`HeldNamesQuery`].
+    pub struct HeldNames { 1 => names: Vec<NameId> }
 }
 
 crate::wire_struct! {

@@ -92,6 +92,8 @@ macro_rules! command_table {
             106 => RefreshSignIn(RefreshSignIn) -> SignedIn, user;
             107 => EndSignIns(EndSignIns) -> Done, user;
             700 => Provision($crate::people::Provision) -> Done, user, |op| BASE + 2 * op.person.size();
+            705 => ClaimNames($crate::people::ClaimNames) -> Done, for_shard, |op| op.claims.len() * 2 * ITEM;
+            706 => CreatePeople($crate::people::CreatePeople) -> Done, for_shard, |op| op.people.iter().map(|one| BASE + 2 * one.person.size()).sum::<usize>();
             701 => SetDeactivated($crate::deactivation::SetDeactivated) -> Done, user;
             430 => UseFactor($crate::two_factor::UseFactor) -> Option<$crate::two_factor::FactorRejected>, user;
             431 => ChangeFactors($crate::two_factor::ChangeFactors) -> Done, user, |_| BASE + 2_048;

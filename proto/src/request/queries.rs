@@ -74,6 +74,7 @@ macro_rules! query_table {
             404 => CustomEmoji($crate::custom_emoji::CustomEmojiQuery) -> CustomEmoji($crate::custom_emoji::CustomEmojiList), for_shard;
             405 => EmojiImage($crate::custom_emoji::EmojiImageQuery) -> EmojiImage($crate::custom_emoji::EmojiImage), for_shard;
             700 => DirectoryAccount($crate::people::DirectoryAccountQuery) -> DirectoryAccount($crate::people::DirectoryAccount), user;
+            705 => HeldNames($crate::people::HeldNamesQuery) -> HeldNames($crate::people::HeldNames), for_shard, |query| query.names.len() * ITEM;
             701 => Provisioned($crate::people::ProvisionedQuery) -> Provisioned($crate::people::ProvisionedPage), for_shard;
             740 => ScimUsers($crate::scim::ScimUsersQuery) -> ScimUsers($crate::scim::ScimUsers), for_shard;
             150 => Data(DataQuery) -> Data(DataAnswer), user;

@@ -20,14 +20,14 @@ use crate::integrations::webhooks;
 use crate::moderation::suspension;
 use crate::users::profiles;
 use bytes::Bytes;
-use messenger_proto::accounts::{ACCOUNT_NAMES_MAX, Account, ServerRole};
-use messenger_proto::command::Command;
+use messenger_proto::accounts::{ACCOUNT_NAMES_MAX, Account, NameQuery, ServerRole};
+use messenger_proto::command::{Command, OutboxBarrier, ReplyBody};
 use messenger_proto::deactivation::Cause;
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::ids::{CommandId, Millis, UserId};
 use messenger_proto::people::{
-    DirectoryAccount, DirectoryAccountQuery, DirectoryEntry, ManagedDetails, PEOPLE_PAGE_MAX, Provision, Provisioned,
-    ProvisionedPage, ProvisionedQuery, Source,
+    ClaimNames, CreatePeople, DirectoryAccount, DirectoryAccountQuery, DirectoryEntry, HeldNames, HeldNamesQuery,
+    ManagedDetails, PEOPLE_PAGE_MAX, Provision, Provisioned, ProvisionedPage, ProvisionedQuery, Source,
 };
 use messenger_proto::profile::Profile;
 use messenger_proto::version::Version;
@@ -39,45 +39,92 @@ const SCANNED_MAX: usize = 5_000;
 /// A page ends when its entries reach this size.
 const PAGE_BYTES: usize = 256 * 1_024;
 
+fn check_version<T: Tables>(step: &Step<'_, T>) -> Result<(), Stop> {
+    if step.shard.version < Version::NINE { Err(Refusal::needs_version(Version::NINE).into()) } else { Ok(()) }
+}
+
 impl Rule for Provision {
     fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
-        if step.shard.version < Version::NINE {
-            return Err(Refusal::needs_version(Version::NINE).into());
+        check_version(step)?;
+        Ok(Outcome::done(provision(step, self, true, command.id)?))
+    }
+}
+
+impl Rule for CreatePeople {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        check_version(step)?;
+        for op in &self.people {
+            if accounts::of(&step.rows, &op.user)?.is_none() {
+                // A new user is in no thread, so there is no barrier.
+                provision(step, op, self.has_default_channels, command.id)?;
+            }
         }
-        let user = &self.user;
-        let mut account = match (step.get(&AccountKey { user: user.clone() })?, self.based_on) {
-            (None, None) => Account { created_at: step.now, role: Some(ServerRole::User), ..Account::default() },
-            (Some(AccountRow::There(account)), Some(version)) if account.version == version => account,
-            _ => return refuse(ErrorCode::Conflict, "the account was modified concurrently; try again"),
-        };
-        if self.names.len() > ACCOUNT_NAMES_MAX {
-            return refuse(ErrorCode::Conflict, "the account has too many names");
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Rule for ClaimNames {
+    fn carry_out<T: Tables>(&self, step: &mut Step<'_, T>, command: &Command) -> Result<Outcome, Stop> {
+        check_version(step)?;
+        for claim in &self.claims {
+            let body = claim.carry_out(step, command)?.reply.body;
+            if !matches!(body, ReplyBody::NameHolder(holder) if holder.user == claim.user) {
+                return refuse(ErrorCode::Conflict, "another user holds one of the names");
+            }
         }
-        let (was_person, was_welcomed) = (account.has_sign_in_method(), channels::can_sign_in(&account));
-        account.names.clone_from(&self.names);
-        account.directories.retain(|source| *source != self.source);
-        account.directories.extend((!self.is_removed).then_some(self.source));
-        account.directories.sort_unstable();
-        if let Some(details) = &self.details {
-            set_details(step, (user, &mut account), details)?;
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Lookup for HeldNamesQuery {
+    fn look_up<T: Tables>(&self, tables: &T, now: Millis) -> Result<HeldNames, Stop> {
+        let mut names = Vec::new();
+        for name in self.names.iter().copied() {
+            names.extend(NameQuery { name }.look_up(tables, now)?.holder.map(|_| name));
         }
-        store_entry(step, self)?;
-        if !was_person {
-            standing::became_person(step, (user, &account))?;
-        }
-        if !was_welcomed {
-            channels::welcome(step, user, &account, command.id)?;
-        }
-        accounts::put(step, user, account);
-        if self.based_on.is_none() {
-            webhooks::events::of_user(step, EventType::UserCreated, user, None, command.id)?;
-        }
-        let barrier = if self.person.active && !self.is_removed {
-            deactivation::reactivate(step, user, Some(self.source.cause()), command.id)?
-        } else {
-            deactivation::deactivate(step, user, self.source.cause(), command.id)?
-        };
-        Ok(Outcome::done(barrier))
+        Ok(HeldNames { names })
+    }
+}
+
+/// `welcomes` is whether an account that can now sign in joins the default channels.
+fn provision<T: Tables>(
+    step: &mut Step<'_, T>,
+    op: &Provision,
+    welcomes: bool,
+    command: CommandId,
+) -> Result<Option<OutboxBarrier>, Stop> {
+    let user = &op.user;
+    let mut account = match (step.get(&AccountKey { user: user.clone() })?, op.based_on) {
+        (None, None) => Account { created_at: step.now, role: Some(ServerRole::User), ..Account::default() },
+        (Some(AccountRow::There(account)), Some(version)) if account.version == version => account,
+        _ => return refuse(ErrorCode::Conflict, "the account was modified concurrently; try again"),
+    };
+    if op.names.len() > ACCOUNT_NAMES_MAX {
+        return refuse(ErrorCode::Conflict, "the account has too many names");
+    }
+    let (was_person, was_welcomed) = (account.has_sign_in_method(), channels::can_sign_in(&account));
+    account.names.clone_from(&op.names);
+    account.directories.retain(|source| *source != op.source);
+    account.directories.extend((!op.is_removed).then_some(op.source));
+    account.directories.sort_unstable();
+    if let Some(details) = &op.details {
+        set_details(step, (user, &mut account), details)?;
+    }
+    store_entry(step, op)?;
+    if !was_person {
+        standing::became_person(step, (user, &account))?;
+    }
+    if welcomes && !was_welcomed {
+        channels::welcome(step, user, &account, command)?;
+    }
+    accounts::put(step, user, account);
+    if op.based_on.is_none() {
+        webhooks::events::of_user(step, EventType::UserCreated, user, None, command)?;
+    }
+    if op.person.active && !op.is_removed {
+        deactivation::reactivate(step, user, Some(op.source.cause()), command)
+    } else {
+        deactivation::deactivate(step, user, op.source.cause(), command)
     }
 }
 

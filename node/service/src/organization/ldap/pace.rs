@@ -15,13 +15,17 @@ const ATTEMPTS: u32 = 4;
 
 /// Limits the rate of work. Unused time is not saved, so a stall is not followed by a burst.
 pub(super) struct Pacer {
-    gap: Duration,
+    per_second: u32,
     next: Mutex<Instant>,
 }
 
 impl Pacer {
     pub(super) fn new(per_second: u32) -> Self {
-        Self { gap: Duration::from_secs(1) / per_second.max(1), next: Mutex::new(Instant::now()) }
+        Self { per_second: per_second.max(1), next: Mutex::new(Instant::now()) }
+    }
+
+    pub(super) fn per_second(&self) -> u32 {
+        self.per_second
     }
 
     /// Waits until this many units of work may start.
@@ -29,7 +33,7 @@ impl Pacer {
         let start = {
             let mut next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
             let start = (*next).max(Instant::now());
-            *next = start + self.gap * units;
+            *next = start + Duration::from_secs(units.into()) / self.per_second;
             start
         };
         sleep_until(start).await;

@@ -15,12 +15,17 @@ use futures_util::stream::FuturesUnordered;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::UserId;
 use messenger_proto::ldap::LdapTotals;
+use messenger_proto::people::Provision;
 use std::collections::{HashMap, HashSet};
 
 /// The number of accounts that are changed at the same time.
 const CONCURRENCY: usize = 32;
 /// The number of accounts that can fail temporarily without ending the run, so that one account cannot block all others.
 const FAILURES_MAX: usize = 32;
+/// The maximum number of new people whose names are claimed together.
+const BATCH_MAX: usize = 256;
+/// One batch claims its names while another creates its accounts.
+const BATCHES_AT_ONCE: usize = 2;
 const PAGE: u32 = 500;
 
 /// The accounts of the directory, by the ids of their entries.
@@ -115,7 +120,11 @@ impl PeoplePlan {
     ) -> Result<(UserIds, Option<Refusal>), Refusal> {
         let Self { departures, updates, arrivals, mut users } = self;
         let mut failures: Vec<Refusal> = Vec::new();
-        for phase in [departures, updates, arrivals] {
+        for (mut phase, is_new) in [(departures, false), (updates, false), (arrivals, true)] {
+            if is_new && !run.is_dry {
+                Box::pin(create_together(run, &phase, &mut users, totals)).await?;
+                phase.retain(|person| person.external_id.as_ref().is_none_or(|id| !users.contains_key(id)));
+            }
             let (mut waiting, mut running) = (phase.into_iter(), FuturesUnordered::new());
             loop {
                 while running.len() < CONCURRENCY
@@ -158,6 +167,42 @@ impl PeoplePlan {
         }
         Ok((users, failures.pop()))
     }
+}
+
+/// Creates the accounts of the people whose names are free, in batches, and adds them to `users`.
+async fn create_together(
+    run: &Run<'_>,
+    people: &[Person],
+    users: &mut UserIds,
+    totals: &mut LdapTotals,
+) -> Result<(), Refusal> {
+    // A batch lasts half a second at the run's pace, so that its claims do not expire.
+    let size = (run.pacer.per_second() as usize / 2).clamp(1, BATCH_MAX);
+    let (mut waiting, mut running) = (people.chunks(size), FuturesUnordered::new());
+    loop {
+        while running.len() < BATCHES_AT_ONCE
+            && let Some(batch) = waiting.next()
+        {
+            running.push(create_batch(run, batch));
+        }
+        let Some(created) = running.next().await else { return Ok(()) };
+        for Provision { user, person, .. } in created? {
+            record(totals, Action::Create.as_str(), &person.user_name, None);
+            users.extend(person.external_id.map(|id| (id, Some(user))));
+        }
+    }
+}
+
+async fn create_batch(run: &Run<'_>, people: &[Person]) -> Result<Vec<Provision>, Refusal> {
+    let mut created = Vec::new();
+    for reserved in &retried(|deadline| async move { Box::pin(run.people(deadline).reserve(people)).await }).await? {
+        run.pacer.wait(reserved.people.len() as u32).await;
+        for account in retried(|deadline| async move { run.people(deadline).create_reserved(reserved).await }).await? {
+            run.observer.changed(&account.user, Action::Create);
+            created.push(account);
+        }
+    }
+    Ok(created)
 }
 
 async fn change(run: &Run<'_>, person: Person) -> (Person, Result<Outcome, Refusal>) {

@@ -79,6 +79,13 @@ fn merge_names(profile: &mut Profile, person: &Person, former: Option<&Person>) 
     merge(&mut profile.last_name, new.last_name, old.last_name.is_some());
 }
 
+/// The details of a new account whose username and address are free.
+pub(super) fn new_details(person: &Person, username: &Username, email: Option<&Email>) -> ManagedDetails {
+    let mut profile = Profile { username: Some(profiles::name(username.shown().to_owned())), ..Profile::default() };
+    merge_names(&mut profile, person, None);
+    ManagedDetails { profile, email: email.map(|email| email.as_str().to_owned()), email_verified: email.is_some() }
+}
+
 impl People<'_> {
     pub(super) async fn draft(
         &self,
@@ -147,7 +154,7 @@ impl People<'_> {
     }
 
     /// The unique names by which the source finds a person.
-    fn lookup_names(&self, person: &Person, is_removed: bool) -> Vec<(NameId, Conflict)> {
+    pub(super) fn lookup_names(&self, person: &Person, is_removed: bool) -> Vec<(NameId, Conflict)> {
         let by_id = person.external_id.as_ref().map(|id| (self.source.external_id(id), Conflict::ExternalIdTaken));
         let has_name = !is_removed && (self.source != Source::Saml || by_id.is_none());
         by_id.into_iter().chain(has_name.then(|| (self.user_name_id(person), Conflict::UserNameTaken))).collect()

@@ -3,12 +3,14 @@
 //! When LDAP reports a new employee, [`People::apply`] looks for an account with the employee's external id, and then for one
 //! that the operator's link rule selects (`resolve`). It drafts the changes without writing (`draft`), which is all that a dry
 //! run does. If anything differs, it claims the unique names and sends one command to the user's shard (`write`).
+//! A large synchronization first creates the people whose names are all free in batches (`arrivals`).
 //!
 //! Owns: the interface through which every directory creates, links, changes and deactivates accounts.
 //! Must not know: the protocols of the directories.
 //! Invariants: an unchanged person causes no write. An interrupted call leaves only claims on names, which the next call reuses.
 //! No call waits for other nodes' caches, except when it deactivates an admin.
 
+mod arrivals;
 mod draft;
 mod outcome;
 mod resolve;

@@ -1,5 +1,6 @@
 //! Tests of provisioning, against shards in memory.
 
+mod arrivals;
 mod lifecycle;
 mod linking;
 
