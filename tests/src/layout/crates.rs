@@ -196,7 +196,7 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
 ];
 
 /// Libraries that only some crates may use, so that replacing one affects no other crate.
-pub(super) const KEPT_IN: [(&str, &[&str]); 10] = [
+pub(super) const KEPT_IN: [(&str, &[&str]); 11] = [
     ("ldap3", &["node/service"]),
     ("rawzip", &["node/archive"]),
     ("tantivy", &["raft/search"]),
