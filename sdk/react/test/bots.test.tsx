@@ -111,6 +111,7 @@ test("a stream is announced at its start and its end, and keeps the focus in its
   await shows("Question");
   reply("", "open");
   await until(() => expect(announced()).toBe("ben is typing…"));
+  await shows("Writing…");
   const row = button("Stop")!.closest(".message")!;
   const label = row.getAttribute("aria-label");
   reply(`${"word ".repeat(1000)}last`, "open");
@@ -145,6 +146,7 @@ test("a private message is displayed only in its own list", async () => {
   const own = { id: "p", thread: "t", sender: "ben", at: Date.now(), text: "For you" };
   push({ t: "private_messages", messages: [own, { ...own, id: "q", rootId: "1" }, { ...own, id: "r", thread: "other" }] });
   await until(() => expect(announced()).toBe("Only you can see this. ben: For you"));
+  await shows("Dismiss");
   expect(page.querySelectorAll(".private")).toHaveLength(1);
   click("Dismiss");
   await until(() => expect(calls.dismissPrivate).toEqual([{ id: "p" }]));

@@ -7,7 +7,6 @@ import { inputValues } from "messenger-sdk/chat";
 import { printable } from "messenger-sdk/text";
 import type * as React from "react";
 import { useState, type ReactElement } from "react";
-import { useFocusReturn } from "../message/focus-return.js";
 import { useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
 import { Icon } from "../shared/icons.js";
@@ -15,6 +14,7 @@ import cards from "../strings/generated/cards.js";
 import { stringsOf } from "../strings/index.js";
 import { Choices, isMultiple } from "./choices.js";
 import { confirmed, type Clicks } from "./clicks.js";
+import { useFocusReturn } from "./focus-return.js";
 import { linkOf } from "./link.js";
 
 interface ControlProps<E> {

@@ -1,4 +1,6 @@
-// The cards and forms of bots. Loaded on demand.
+// The cards, forms, private messages and stream states of bots. Loaded on demand.
 
 export { Card } from "./card.js";
 export { Forms } from "./forms.js";
+export { PrivateMessage } from "./private.js";
+export { StreamState } from "./stream.js";

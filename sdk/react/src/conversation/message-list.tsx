@@ -5,9 +5,9 @@ import { useEffect, useMemo, useRef, useState } from "react";
 import { useStore } from "../hooks/store.js";
 import { useTimeline } from "../hooks/timelines.js";
 import { handlersIn, type MessageActions, type MessageHandlers } from "../message/actions.js";
+import { PrivateRow, usePrivateMessages } from "../message/bots.js";
 import { estimate, MessageRow, ReplyCount } from "../message/message.js";
 import { DateSeparator, NoteRow } from "../message/notes.js";
-import { PrivateMessage, usePrivateMessages } from "../message/private.js";
 import { ThreadAvatar } from "../shared/avatar.js";
 import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
@@ -163,7 +163,7 @@ export const Messages = /* @__PURE__ */ replaceable(
                       {row.kind === "note" ? (
                         <NoteRow note={row.note} isChannel={thread.channel !== undefined} />
                       ) : (
-                        <PrivateMessage thread={thread} message={row.message} />
+                        <PrivateRow thread={thread} message={row.message} />
                       )}
                     </>
                   );

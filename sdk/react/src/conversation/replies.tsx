@@ -6,11 +6,11 @@
 import { isPending, isSaid, place, withPrivate, type Row } from "messenger-sdk/chat";
 import { useEffect, useMemo, useRef, useState } from "react";
 import { Footer } from "../composer/footer.js";
+import { useReplies } from "../hooks/replies.js";
 import { useStore } from "../hooks/store.js";
-import { useReplies } from "../hooks/timelines.js";
 import { handlersIn, type MessageActions, type MessageHandlers } from "../message/actions.js";
+import { PrivateRow, usePrivateMessages } from "../message/bots.js";
 import { estimate, MessageRow } from "../message/message.js";
-import { PrivateMessage, usePrivateMessages } from "../message/private.js";
 import { useReferenced } from "../message/referenced.js";
 import { Warnings } from "../security/warnings.js";
 import { isClosed, useUi } from "../shared/context.js";
@@ -163,7 +163,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
               </div>
             }
             render={(row, index) => {
-              if (row.kind === "private") return <PrivateMessage thread={thread} message={row.message} />;
+              if (row.kind === "private") return <PrivateRow thread={thread} message={row.message} />;
               const { newDay, ...run } = place(allRows, index);
               const isNewDay = newDay && (index > 0 || new Date(first?.at ?? 0).toDateString() !== new Date(row.at).toDateString());
               return (

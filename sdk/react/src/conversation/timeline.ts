@@ -6,7 +6,7 @@ import type * as React from "react";
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { useUi } from "../shared/context.js";
 import { useHandlers } from "../shared/stable.js";
-import cards from "../strings/generated/cards.js";
+import bots from "../strings/generated/bots.js";
 import { stringsOf } from "../strings/index.js";
 import { spoken } from "../text/preview.js";
 import { stepFocus, type Pane } from "./pane.js";
@@ -56,7 +56,7 @@ export function useListPane(pane: Pane, jump: (id: string) => void) {
 export function useAnnouncement({ messages, ready }: Timeline, privateMessages: readonly PrivateMessage[]): string {
   const ui = useUi();
   const { t, me, nameOf } = ui;
-  const words = stringsOf(t, cards);
+  const words = stringsOf(t, bots);
   const describe = (message: Message): string => {
     const { sender, stream } = message;
     if (stream === "open") return t.typingWho([nameOf(sender)]);

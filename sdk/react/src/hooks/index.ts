@@ -2,6 +2,7 @@
 /** The provider and the hooks. They use no DOM, so they also work in React Native. */
 export { useDraft } from "./draft.js";
 export { ChatProvider, useChat, type ChatProviderProps } from "./provider.js";
+export { useReplies } from "./replies.js";
 export { useStore } from "./store.js";
 export {
   useConnection,
@@ -14,4 +15,4 @@ export {
   useTyping,
   useUnreadTotal,
 } from "./stores.js";
-export { useReplies, useTimeline, useUploads, type PagedTimeline, type Upload } from "./timelines.js";
+export { useTimeline, useUploads, type PagedTimeline, type Upload } from "./timelines.js";

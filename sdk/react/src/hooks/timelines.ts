@@ -1,10 +1,9 @@
 // The hooks that return messages.
 
-import { repliesStore, type Attachment, type Message, type Timeline, type TimelineStore } from "messenger-sdk/chat";
+import type { Attachment, Message, Timeline, TimelineStore } from "messenger-sdk/chat";
 import { useMemo } from "react";
 import { useChat } from "./provider.js";
 import { initialValues, useStore } from "./store.js";
-import { useMe } from "./stores.js";
 
 export type PagedTimeline = Timeline & Pick<TimelineStore, "loadOlder">;
 
@@ -15,7 +14,7 @@ export interface Upload extends Attachment {
 
 const UNLOADED: Timeline = { messages: [], more: true, ready: false };
 
-function usePaged(store: TimelineStore): PagedTimeline {
+export function usePaged(store: TimelineStore): PagedTimeline {
   initialValues.set(store, UNLOADED);
   const timeline = useStore(store);
   // The function may be used as an event handler.
@@ -26,12 +25,6 @@ function usePaged(store: TimelineStore): PagedTimeline {
 /** Loads the latest page of a conversation, including replies and unsent messages. */
 export function useTimeline(id: string): PagedTimeline {
   return usePaged(useChat().timeline(id));
-}
-
-export function useReplies(id: string, root: string): PagedTimeline {
-  const chat = useChat();
-  const user = useMe()?.id;
-  return usePaged(useMemo(() => repliesStore(chat, id, root), [chat, user, id, root]));
 }
 
 /** Returns the files of a conversation's unsent messages, each with its `progress` and `error`. */

@@ -19,14 +19,13 @@ import { stringsOf } from "../strings/index.js";
 import { preview, spoken } from "../text/preview.js";
 import { canReact, openActions, pickReaction, toggleReaction, type MessageActions } from "./actions.js";
 import { Attachments } from "./attachments.js";
-import { CardOrText } from "./card-or-text.js";
+import { BotParts } from "./bots.js";
 import { Embeds } from "./embeds.js";
 import { useIsCompact } from "./layout.js";
 import { Meta, Time } from "./meta.js";
 import { DateSeparator } from "./notes.js";
 import { useReferenced } from "./referenced.js";
 import { MessageText } from "./rich-text.js";
-import { StreamState } from "./stream.js";
 
 /** How long a finger rests until it asks for the menu. */
 const HOLD_MS = 450;
@@ -113,24 +112,28 @@ function Body({ thread, message }: ThreadMessageProps): ReactElement {
         </span>
       );
     default: {
-      const card = thread.readable ? message.card : undefined;
+      const { card, stream } = message;
       const files = message.files.length > 0 && <Attachments message={message} />;
       const text = <MessageText text={message.text} message={message} isReadable={thread.readable} />;
       // The card of a streamed reply follows its text. Any other card replaces the text.
-      const isFallback = card !== undefined && !message.stream;
       return (
         <>
           {!card && files}
-          {!isFallback && text}
-          {card && (
-            <CardOrText thread={thread} card={card} message={message} source={{ thread: message.thread, id: message.id }}>
-              <>
-                {files}
-                {isFallback && text}
-              </>
-            </CardOrText>
+          {(!card || stream) && text}
+          {(card ?? stream) && (
+            <BotParts
+              thread={thread}
+              message={message}
+              fallback={
+                card && (
+                  <>
+                    {files}
+                    {!stream && text}
+                  </>
+                )
+              }
+            />
           )}
-          {message.stream && <StreamState thread={thread} message={message} />}
           {thread.readable && (message.poll ?? message.linkPreviews) && <Embeds thread={thread} message={message} />}
         </>
       );

@@ -4,6 +4,7 @@ import type { Attachment, Message, Millis, Note, Thread } from "messenger-sdk/ch
 import { createContext, useContext, type ComponentType, type ReactElement, type ReactNode } from "react";
 import type { CardProps } from "../cards/card.js";
 import type { BotFormProps } from "../cards/form.js";
+import type { PrivateMessageProps } from "../cards/private.js";
 import type { CommandsProps } from "../composer/commands.js";
 import type { ComposerOptions } from "../composer/composer.js";
 import type { MentionsProps } from "../composer/mentions.js";
@@ -16,7 +17,6 @@ import type { Chosen } from "../files/chosen.js";
 import type { ViewerProps } from "../files/viewer.js";
 import type { ConversationItemProps, SidebarItemProps } from "../list/item.js";
 import type { MessageProps } from "../message/message.js";
-import type { PrivateMessageProps } from "../message/private.js";
 import type { MessageTextProps } from "../message/rich-text.js";
 import type { ProfileCardProps } from "../people/card.js";
 import type { DeviceWarningProps } from "../security/device-warning.js";

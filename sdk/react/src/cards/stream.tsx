@@ -4,6 +4,7 @@ import { useState, type ReactElement } from "react";
 import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
 import { replaceable, type ThreadMessageProps } from "../shared/parts.js";
+import bots from "../strings/generated/bots.js";
 import cards from "../strings/generated/cards.js";
 import { stringsOf } from "../strings/index.js";
 import { useFocusReturn } from "./focus-return.js";
@@ -18,8 +19,7 @@ function Writing({ thread, message }: ThreadMessageProps): ReactElement {
     void attempt("stopStream", { thread: message.thread, id: message.id }).then(() => setStopping(false));
   };
   return (
-    <div ref={useFocusReturn<HTMLDivElement>()} className="stream-state">
-      <span className="pulse" />
+    <div ref={useFocusReturn<HTMLDivElement>()} className="stream-state open">
       {words.writing}
       {!thread.left && (
         <button type="button" className="button" aria-disabled={isStopping} onClick={stop}>
@@ -31,7 +31,7 @@ function Writing({ thread, message }: ThreadMessageProps): ReactElement {
 }
 
 export const StreamState = /* @__PURE__ */ replaceable("StreamState", function StreamState({ thread, message }) {
-  const words = stringsOf(useUi().t, cards);
+  const words = stringsOf(useUi().t, bots);
   const { stream } = message;
   if (stream === "open") return <Writing thread={thread} message={message} />;
   if (stream !== "stopped" && stream !== "timed_out") return null;
