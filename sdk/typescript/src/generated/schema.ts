@@ -18,6 +18,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/.well-known/oauth-protected-resource/mcp": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Retrieve the MCP server's OAuth metadata */
+        get: operations["oauthResourceMetadata"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/docs": {
         parameters: {
             query?: never;
@@ -70,6 +87,26 @@ export interface paths {
          * @description For browsers. Receives the user's decision from the consent page.
          */
         post: operations["oauthDecide"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/oauth/register": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Register an MCP client
+         * @description Takes a JSON object with `redirect_uris` and `client_name` (RFC 7591). The client has no secret, and its tokens are valid only at `/mcp`.
+         */
+        post: operations["oauthRegister"];
         delete?: never;
         options?: never;
         head?: never;
@@ -685,6 +722,91 @@ export interface paths {
         get: operations["getScimStatus"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/slack-apps": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List Slack apps */
+        get: operations["listSlackApps"];
+        put?: never;
+        /**
+         * Create a Slack app from a manifest
+         * @description Also creates the bot account and its tokens. The tokens end when you lose the admin role, get a new password, or revoke this session.
+         */
+        post: operations["createSlackApp"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/slack-apps/{app_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Replace the manifest of a Slack app
+         * @description The credentials and the bot's names stay unchanged.
+         */
+        put: operations["updateSlackApp"];
+        post?: never;
+        /**
+         * Delete a Slack app
+         * @description Revokes its tokens and removes its commands. The bot account and its messages stay.
+         */
+        delete: operations["deleteSlackApp"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/slack-apps/{app_id}/credentials": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Replace the credentials of a Slack app
+         * @description The previous tokens and signing secret end at once. A disabled app is enabled.
+         */
+        post: operations["rotateSlackAppCredentials"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/slack-apps/{app_id}/verification": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Verify the request URL of a Slack app
+         * @description Sends `url_verification`, which otherwise happens before the first event.
+         */
+        post: operations["verifySlackApp"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1683,6 +1805,66 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/interactions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Submit a form or click a private message
+         * @description Delivers the interaction to the bot that sent the `form` or `private_message` frame, and waits up to 3 seconds for its response. It also requires `chat.read`. Do not retry automatically.
+         */
+        post: operations["createInteraction"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/interactions/form-updates": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Update an open form
+         * @description Replaces one of your forms, if its user still has it open.
+         */
+        post: operations["updateForm"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/interactions/responses": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Respond to an interaction
+         * @description Any action acknowledges a click. A form submission is completed by `acknowledge`, `form_errors`, `replace_form`, `push_form` or `close_forms`, within 3 seconds. `open_form` is valid for a minute after the interaction, and the other actions for 30 minutes.
+         */
+        post: operations["respondToInteraction"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/invites/accept": {
         parameters: {
             query?: never;
@@ -1788,7 +1970,7 @@ export interface paths {
         head?: never;
         /**
          * Edit a message
-         * @description Only the sender can edit a message, within the thread's `edit_seconds` (15 minutes by default). Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. The previous version stays in the edit history.
+         * @description Only the sender can edit a message, within the thread's `edit_seconds` (15 minutes by default). Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. The previous version stays in the edit history. An edit without `card` removes the message's card.
          */
         patch: operations["editMessage"];
         trace?: never;
@@ -2723,6 +2905,110 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/threads/{thread_id}/messages/{message_id}/interaction-token": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Get the interaction token of a slash command
+         * @description Returns a token with which the invoked bot can reply privately or open a form. Its time limits count from the message. It also requires `chat.read`.
+         */
+        post: operations["createCommandToken"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/messages/{message_id}/interactions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Click a button or choose from a menu
+         * @description Delivers the click to the message's sender, and waits up to 3 seconds for the acknowledgement. It also requires `chat.read`. Do not retry automatically, because every request is a new click.
+         */
+        post: operations["clickCard"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/messages/{message_id}/stream": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the text of a streamed reply so far
+         * @description Returns the stored text followed by the text that was appended since. Use it when you first display an open stream, and when a `chunk` frame begins after the text that you have.
+         */
+        get: operations["getStream"];
+        put?: never;
+        /**
+         * Append to a streamed reply
+         * @description Adds text to a message that you sent with `streaming`. Connected readers receive it in a `chunk` frame. The text is not durable until a checkpoint or the end of the stream stores it. Check `state` and `accepted` in the response.
+         */
+        post: operations["appendToStream"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/messages/{message_id}/stream/finish": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Finish a streamed reply
+         * @description Stores the final text and closes the stream. Only the sender can finish it. If the stream is already closed, the message is returned unchanged.
+         */
+        post: operations["finishStream"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/messages/{message_id}/stream/stop": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Stop a streamed reply
+         * @description Closes the stream with its text so far. Any participant who can read the message can stop it. The response to the sender's next append has the state `stopped`. If the stream is already closed, the message is returned unchanged.
+         */
+        post: operations["stopStream"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/threads/{thread_id}/messages/batch": {
         parameters: {
             query?: never;
@@ -2824,6 +3110,26 @@ export interface paths {
         post?: never;
         /** Unpin a message */
         delete: operations["removePin"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/private-messages": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Send a private message
+         * @description Shows a message to one participant of a server-readable thread, on the devices that are connected now. It is not stored. The caller must use an API key.
+         */
+        post: operations["sendPrivateMessage"];
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -4132,6 +4438,52 @@ export interface components {
             name: string | null;
             scopes: string[];
         };
+        /** @description The response to an `append` frame. Frames that were executed together have the same result. */
+        AppendedFrame: {
+            /** @description False if the stream is closed, or if the server lacks earlier text. In the second case, append again from `offset`. */
+            accepted: boolean;
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            id: components["schemas"]["MessageId"];
+            /**
+             * Format: int32
+             * @description The number of the stream's UTF-8 bytes that the server has.
+             */
+            offset: number;
+            request_id: unknown | null;
+            /** @description Stop generating text unless this is `open`. */
+            state: components["schemas"]["StreamState"];
+            /** @enum {string} */
+            t: "appended";
+            thread_id: components["schemas"]["ThreadId"];
+        };
+        /** @description Appends to a streamed reply, like `POST /v1/threads/{thread_id}/messages/{message_id}/stream`. The node replies with `appended` or `error`. The frames of one reply are executed in order, so you need not wait for each response. */
+        AppendFrame: {
+            id: components["schemas"]["MessageId"];
+            offset?: number | null;
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
+            request_id?: unknown;
+            /** @enum {string} */
+            t: "append";
+            /** @description An empty text only postpones the timeout. */
+            text: string;
+            thread_id: components["schemas"]["ThreadId"];
+        };
+        /** @description The result of an append to a streamed reply. */
+        AppendResult: {
+            /** @description False if the stream is closed, or if the server lacks earlier text. In the second case, append again from `offset`. */
+            accepted: boolean;
+            /**
+             * Format: int32
+             * @description The number of the stream's UTF-8 bytes that the server has.
+             */
+            offset: number;
+            /** @description Stop generating text unless this is `open`. */
+            state: components["schemas"]["StreamState"];
+        };
         /** @description The apps that you have authorized. */
         Apps: {
             apps: components["schemas"]["App"][];
@@ -4255,6 +4607,8 @@ export interface components {
         BatchMessage: {
             attachment_id?: string | null;
             attachments?: components["schemas"]["Attachment"][] | null;
+            /** @description Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and clients that do not display cards, and is derived from the card if it is omitted. */
+            card?: components["schemas"]["Card"] | null;
             ciphertext?: components["schemas"]["Ciphertext"] | null;
             client_seq: components["schemas"]["ClientSeq"];
             content?: string | null;
@@ -4275,6 +4629,8 @@ export interface components {
             reply_to_msg_id?: components["schemas"]["MessageId"] | null;
             /** @description Makes the message a reply in the reply thread under this message, which must not be such a reply itself. */
             root_id?: components["schemas"]["MessageId"] | null;
+            stream_timeout_seconds?: number | null;
+            streaming?: boolean | null;
             ttl_seconds?: number | null;
         };
         /** @description An account to create. */
@@ -4327,6 +4683,208 @@ export interface components {
             /** @description The values of `type` that are accepted for a new thread. Channels require `server` encryption. */
             thread_types: ("1_TO_1" | "GROUP" | "CHANNEL")[];
         };
+        /** @description The structured content of a message. A client that displays it does not display `content`. Up to 65,536 bytes of JSON. */
+        Card: {
+            /** @description Up to 100 blocks, including those in groups. */
+            blocks: components["schemas"]["CardBlock"][];
+        };
+        /** @description One part of a card or form. Blocks are displayed from top to bottom. Skip a block whose type you do not know. */
+        CardBlock: {
+            /** @description Unique within the card or form. */
+            id?: string;
+            /** @description Plain text. */
+            text: string;
+            /** @enum {string} */
+            type: "header";
+        } | {
+            /** @description A button or a menu. */
+            accessory?: components["schemas"]["CardElement"] | null;
+            /** @description Displayed in two columns below the text. */
+            fields?: components["schemas"]["CardField"][];
+            /** @description Unique within the card or form. */
+            id?: string;
+            /** @description A thumbnail. */
+            picture?: components["schemas"]["CardPictureSource"] | null;
+            text?: string | null;
+            /** @enum {string} */
+            type: "section";
+        } | {
+            /** @description Unique within the card or form. */
+            id?: string;
+            /** @description The picture. */
+            picture: components["schemas"]["CardPictureSource"];
+            title?: string | null;
+            /** @enum {string} */
+            type: "picture";
+        } | {
+            /** @description Unique within the card or form. */
+            id?: string;
+            /** @description In reading order. */
+            items: components["schemas"]["CardContextItem"][];
+            /** @enum {string} */
+            type: "context";
+        } | {
+            /** @description Unique within the card or form. */
+            id?: string;
+            /** @enum {string} */
+            type: "divider";
+        } | {
+            /** @description Buttons and menus. */
+            elements: components["schemas"]["CardElement"][];
+            /** @description Unique within the card or form. */
+            id?: string;
+            /** @enum {string} */
+            type: "actions";
+        } | {
+            /** @description Any blocks except groups and inputs. */
+            blocks: components["schemas"]["CardBlock"][];
+            color?: string | null;
+            /** @description Unique within the card or form. */
+            id?: string;
+            /** @enum {string} */
+            type: "group";
+        } | {
+            /** @description Any element except a button. */
+            element: components["schemas"]["CardElement"];
+            hint?: string | null;
+            /** @description Unique within the card or form. */
+            id?: string;
+            /** @description Plain text. */
+            label: string;
+            /** @description The form can be submitted without a value. */
+            optional?: boolean;
+            /** @enum {string} */
+            type: "input";
+        };
+        /** @description A confirmation dialog. Its texts are plain. */
+        CardConfirmation: {
+            cancel_label?: string | null;
+            confirm_label?: string | null;
+            /** @description The action is destructive. */
+            danger?: boolean;
+            /** @description The question. */
+            text: string;
+            title?: string | null;
+        };
+        /** @description An icon, a text, or both. */
+        CardContextItem: {
+            /** @description An icon before the text. */
+            picture?: components["schemas"]["CardPictureSource"] | null;
+            text?: string | null;
+        };
+        /** @description A control. Cards have buttons and menus; the other types are for the inputs of forms. */
+        CardElement: {
+            /** @description A question that the user must confirm first. */
+            confirm?: components["schemas"]["CardConfirmation"] | null;
+            /** @description Unique within the block. The server assigns one if it is omitted. */
+            id?: string;
+            /** @description Plain text. */
+            label: string;
+            /** @description Omitted for a neutral button. */
+            style?: components["schemas"]["CardEmphasis"] | null;
+            /** @enum {string} */
+            type: "button";
+            url?: string | null;
+            value?: string | null;
+        } | {
+            /** @description A question that the user must confirm first. */
+            confirm?: components["schemas"]["CardConfirmation"] | null;
+            /** @description Unique within the block. The server assigns one if it is omitted. */
+            id?: string;
+            /** @description The values that are chosen at first. */
+            initial?: string[];
+            max_selected?: number | null;
+            /** @description Several options can be chosen. Implied by `checkboxes`, and not allowed with `radio` and `overflow`. */
+            multiple?: boolean;
+            /** @description Their values must be distinct. */
+            options: components["schemas"]["CardOption"][];
+            placeholder?: string | null;
+            /** @description Omitted for a drop-down list. */
+            style?: components["schemas"]["CardMenuLayout"] | null;
+            /** @enum {string} */
+            type: "menu";
+        } | {
+            /** @description Omitted for any text. */
+            format?: components["schemas"]["CardTextKind"] | null;
+            /** @description Unique within the block. The server assigns one if it is omitted. */
+            id?: string;
+            initial?: string | null;
+            max_length?: number | null;
+            min_length?: number | null;
+            /** @description The text may have several lines. */
+            multiline?: boolean;
+            placeholder?: string | null;
+            /** @enum {string} */
+            type: "text";
+        } | {
+            /** @description The number may have a fraction. */
+            decimal?: boolean;
+            /** @description Unique within the block. The server assigns one if it is omitted. */
+            id?: string;
+            initial?: string | null;
+            max?: string | null;
+            min?: string | null;
+            placeholder?: string | null;
+            /** @enum {string} */
+            type: "number";
+        } | {
+            /** @description Unique within the block. The server assigns one if it is omitted. */
+            id?: string;
+            initial?: string | null;
+            placeholder?: string | null;
+            /** @enum {string} */
+            type: "date";
+        };
+        /**
+         * @description The emphasis of a button.
+         * @enum {string}
+         */
+        CardEmphasis: "primary" | "danger";
+        /** @description A value with an optional title. */
+        CardField: {
+            /** @description Markdown. */
+            text: string;
+            title?: string | null;
+            /** @description Uses both columns. */
+            wide?: boolean;
+        };
+        /**
+         * @description How the options of a menu are displayed.
+         * @enum {string}
+         */
+        CardMenuLayout: "overflow" | "checkboxes" | "radio";
+        /** @description An option of a menu. */
+        CardOption: {
+            description?: string | null;
+            /** @description Plain text. */
+            label: string;
+            url?: string | null;
+            /** @description Sent to the bot if the option is chosen. */
+            value: string;
+        };
+        /** @description The server's copy of a picture that a card references by URL. */
+        CardPicture: {
+            /** Format: int32 */
+            height: number;
+            /** @description Download the picture from `/v1/assets/{id}`. */
+            id: string;
+            /** @description The URL as it is written in the card. */
+            url: string;
+            /** Format: int32 */
+            width: number;
+        };
+        /** @description A picture, with exactly one of `url` and `attachment_id`. */
+        CardPictureSource: {
+            /** @description A description for users who cannot see the picture. */
+            alt: string;
+            attachment_id?: string | null;
+            url?: string | null;
+        };
+        /**
+         * @description The format of a text field. A time is `HH:MM`.
+         * @enum {string}
+         */
+        CardTextKind: "email" | "url" | "time";
         /** @description The replay of missed events is complete. The frames that follow are live. */
         CaughtUpFrame: {
             /**
@@ -4400,11 +4958,35 @@ export interface components {
              */
             visibility: "public" | "private";
         };
+        /** @description Text was appended to a streamed reply. A chunk is not replayed, and may be lost or repeated, or arrive before its message or after the end of its stream. If it begins after the text that you have, get the stream's text. */
+        ChunkFrame: {
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            id: components["schemas"]["MessageId"];
+            /**
+             * Format: int32
+             * @description The number of the stream's UTF-8 bytes before this text.
+             */
+            offset: number;
+            /** @enum {string} */
+            t: "chunk";
+            text: string;
+            thread_id: components["schemas"]["ThreadId"];
+        };
         /** @description 1 to 65,536 bytes in standard base64 with padding. Opaque to the cluster. */
         Ciphertext: string;
         /** @description The devices and prekey bundles of several users. */
         ClaimedKeys: {
             users: components["schemas"]["UserKeys"][];
+        };
+        /** @description The private message that a user clicked. */
+        ClickedPrivateMessage: {
+            card?: components["schemas"]["Card"];
+            content: string;
+            id: string;
         };
         /** @description Acknowledges that the device has stored this frame and all earlier frames. */
         ClientAckFrame: {
@@ -4416,7 +4998,7 @@ export interface components {
             t: "client_ack";
         };
         /** @description A frame sent by a client. */
-        ClientFrame: components["schemas"]["AuthFrame"] | components["schemas"]["ClientAckFrame"] | components["schemas"]["PongFrame"] | components["schemas"]["SendFrame"] | components["schemas"]["ReadMarkFrame"] | components["schemas"]["DeliveredMarkFrame"] | components["schemas"]["TypingStateFrame"] | components["schemas"]["PresenceStateFrame"] | components["schemas"]["SubscribeFrame"];
+        ClientFrame: components["schemas"]["AuthFrame"] | components["schemas"]["ClientAckFrame"] | components["schemas"]["PongFrame"] | components["schemas"]["SendFrame"] | components["schemas"]["AppendFrame"] | components["schemas"]["ReadMarkFrame"] | components["schemas"]["DeliveredMarkFrame"] | components["schemas"]["TypingStateFrame"] | components["schemas"]["PresenceStateFrame"] | components["schemas"]["SubscribeFrame"];
         /**
          * Format: int64
          * @description The device's own sequence number for the message in its thread. Gaps are allowed. A number cannot be reused, even after the device is deleted and restored with the same id: continue from the last number, or use a new device id.
@@ -4448,6 +5030,11 @@ export interface components {
         CodeTyped: {
             /** @description Up to 1024 bytes of UTF-8. */
             code: string;
+        };
+        /** @description The interaction token of a slash command. */
+        CommandToken: {
+            expires_at: components["schemas"]["Time"];
+            token: string;
         };
         /** @description A compliance export. */
         ComplianceExport: {
@@ -4484,6 +5071,9 @@ export interface components {
         /** @description A conflict error. With the code `duplicate_client_seq`, it includes the fields of the existing message. With `device_mismatch`, it lists how the envelopes differ from the participants' current devices. */
         ConflictProblem: {
             attachments?: components["schemas"]["Attachment"][];
+            card?: components["schemas"]["Card"];
+            /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
+            card_pictures?: components["schemas"]["CardPicture"][];
             /** @description The content for this device. Null in a server-readable thread, if the message was deleted, if it was sent with `envelopes` and none is for this device (as on the sending device), or if it was edited after this user left the thread. */
             ciphertext?: components["schemas"]["Ciphertext"] | null;
             client_seq?: components["schemas"]["ClientSeq"];
@@ -4554,6 +5144,7 @@ export interface components {
             stale_devices?: components["schemas"]["DeviceName"][];
             /** Format: int32 */
             status: number;
+            stream?: components["schemas"]["Stream"];
             thread_id?: components["schemas"]["ThreadId"];
             timestamp: components["schemas"]["Time"];
             /** @description A short summary that is the same for every error with this code. */
@@ -4794,12 +5385,15 @@ export interface components {
         } & {
             [key: string]: unknown;
         };
-        /** @description A message was edited. */
+        /** @description A message was edited. With `stream`, it is a checkpoint or the end of a streamed reply instead, which replaces the content but does not mark the message as edited. */
         EditFrame: {
+            /** @description The new card. If it is absent, the message no longer has one. */
+            card?: components["schemas"]["Card"];
             ciphertext: components["schemas"]["Ciphertext"] | null;
             /** @description The text. Present only in server-readable threads, where `ciphertext` is null. Null if the message was deleted, or if it was edited after this user left the thread. */
             content?: string | null;
-            edited_at: components["schemas"]["Time"];
+            /** @description Absent if the frame has `stream`. */
+            edited_at?: components["schemas"]["Time"];
             envelope_type?: components["schemas"]["EnvelopeType"];
             /**
              * Format: int64
@@ -4812,6 +5406,7 @@ export interface components {
              * @description The sequence number of an event in its thread.
              */
             seq: number;
+            stream?: components["schemas"]["Stream"];
             /** @enum {string} */
             t: "edit";
             thread_id: components["schemas"]["ThreadId"];
@@ -4849,10 +5444,13 @@ export interface components {
         /** @description A sender-defined ciphertext type: a string of up to 32 bytes, or an integer. Opaque to the cluster, except for `control`: a message whose envelopes all have that type is intended only for devices and does not count as unread. */
         EnvelopeType: unknown;
         /** @enum {string} */
-        ErrorCode: "invalid_request" | "invalid_cursor" | "unauthenticated" | "token_expired" | "missing_scope" | "forbidden" | "not_a_member" | "not_found" | "method_not_allowed" | "not_a_group" | "thread_full" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required" | "body_too_large" | "ciphertext_too_large" | "unsupported_media_type" | "upgrade_required" | "rate_limited" | "overloaded" | "unavailable" | "outcome_unknown" | "internal" | "headers_too_large" | "conflict" | "change_window_closed" | "message_deleted" | "too_many_reactions" | "too_many_pins" | "prekeys_exhausted" | "key_conflict" | "too_many_devices" | "stale_registration" | "too_many_prekeys" | "device_revoked" | "device_mismatch" | "presence_hidden" | "too_many_blocks" | "suspended" | "username_taken" | "email_taken" | "wrong_credentials" | "registration_closed" | "invalid_invitation" | "invalid_refresh_token" | "invalid_code" | "not_a_pair" | "contact_refused" | "account_deleted" | "user_deleted" | "invalid_sign_in" | "provider_unavailable" | "identity_taken" | "last_sign_in" | "quota_exceeded" | "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "asset_processing" | "checksum_mismatch" | "forbidden_file" | "precondition_failed" | "file_missing" | "metadata_not_removed" | "not_searchable" | "banned" | "last_admin" | "two_factor_required" | "invalid_challenge" | "channel_name_taken" | "poll_closed" | "slow_mode" | "user_group_exists" | "user_group_managed" | "user_group_limit";
+        ErrorCode: "invalid_request" | "invalid_cursor" | "unauthenticated" | "token_expired" | "missing_scope" | "forbidden" | "not_a_member" | "not_found" | "method_not_allowed" | "not_a_group" | "thread_full" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required" | "body_too_large" | "ciphertext_too_large" | "unsupported_media_type" | "upgrade_required" | "rate_limited" | "overloaded" | "unavailable" | "outcome_unknown" | "internal" | "headers_too_large" | "conflict" | "change_window_closed" | "message_deleted" | "too_many_reactions" | "too_many_pins" | "prekeys_exhausted" | "key_conflict" | "too_many_devices" | "stale_registration" | "too_many_prekeys" | "device_revoked" | "device_mismatch" | "presence_hidden" | "too_many_blocks" | "suspended" | "username_taken" | "email_taken" | "wrong_credentials" | "registration_closed" | "invalid_invitation" | "invalid_refresh_token" | "invalid_code" | "not_a_pair" | "contact_refused" | "account_deleted" | "user_deleted" | "invalid_sign_in" | "provider_unavailable" | "identity_taken" | "last_sign_in" | "quota_exceeded" | "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "asset_processing" | "checksum_mismatch" | "forbidden_file" | "precondition_failed" | "file_missing" | "metadata_not_removed" | "not_searchable" | "banned" | "last_admin" | "two_factor_required" | "invalid_challenge" | "channel_name_taken" | "poll_closed" | "slow_mode" | "user_group_exists" | "user_group_managed" | "user_group_limit" | "bot_unavailable" | "interaction_expired";
         /** @description A client frame failed. A `duplicate_client_seq` error includes the existing message. A `device_mismatch` error lists the differences, and the same `idempotency_key` and `client_seq` can then be reused with corrected envelopes. */
         ErrorFrame: {
             attachments?: components["schemas"]["Attachment"][];
+            card?: components["schemas"]["Card"];
+            /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
+            card_pictures?: components["schemas"]["CardPicture"][];
             /** @description The content for this device. Null in a server-readable thread, if the message was deleted, if it was sent with `envelopes` and none is for this device (as on the sending device), or if it was edited after this user left the thread. */
             ciphertext?: components["schemas"]["Ciphertext"] | null;
             client_seq?: components["schemas"]["ClientSeq"];
@@ -4929,6 +5527,7 @@ export interface components {
             stale_devices?: components["schemas"]["DeviceName"][];
             /** Format: int32 */
             status: number;
+            stream?: components["schemas"]["Stream"];
             /** @enum {string} */
             t: "error";
             thread_id?: components["schemas"]["ThreadId"];
@@ -4976,6 +5575,53 @@ export interface components {
         Forgotten: {
             email?: string | null;
             username?: string | null;
+        };
+        /** @description A dialog that a bot opens for a user. Up to 65,536 bytes of JSON. */
+        Form: {
+            /** @description Any blocks except groups. */
+            blocks: components["schemas"]["CardBlock"][];
+            close_label?: string | null;
+            submit_label?: string | null;
+            /** @description Plain text. */
+            title: string;
+        };
+        /** @description A bot opened or updated a form after an interaction on this device. `open` replaces all open forms, `push` covers the current one, and `update` replaces the form with the same `id` if it is still open. It is not replayed. */
+        FormFrame: {
+            bot_id: components["schemas"]["UserId"];
+            form: components["schemas"]["Form"];
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            /** @description It stays the same when the form is updated or replaced. */
+            id: string;
+            /** @description The interaction that opened the form. */
+            interaction_id: string;
+            /** @description Whether the bot wants a `cancel` interaction when the user closes the form. */
+            notify_on_cancel: boolean;
+            /** @enum {string} */
+            op: "open" | "push" | "update";
+            /** @description An opaque value for `POST /v1/interactions`. */
+            state: string;
+            /** @enum {string} */
+            t: "form";
+            thread_id: components["schemas"]["ThreadId"];
+        };
+        /** @description The form that an interaction came from, with the values that the bot attached to it. */
+        FormReference: {
+            callback_id: string;
+            id: string;
+            metadata: string;
+        };
+        /** @description The new definition of an open form. An omitted member is reset. */
+        FormUpdate: {
+            callback_id?: string | null;
+            form: components["schemas"]["Form"];
+            /** @description The form's id. */
+            form_id: string;
+            metadata?: string | null;
+            notify_on_cancel?: boolean | null;
         };
         /** @description A user who matches a search. */
         FoundUser: {
@@ -5164,6 +5810,75 @@ export interface components {
         /** @description The incoming webhooks of a thread. */
         IncomingWebhooks: {
             incoming_webhooks: components["schemas"]["IncomingWebhook"][];
+        };
+        /** @description An element of a card or form, and its values. */
+        InteractionAction: {
+            block_id: string;
+            element_id: string;
+            /** @description A button's value if it has one, the values of the chosen options, or the entered text. */
+            values: string[];
+        };
+        /** @description A user clicked one of your cards or submitted one of your forms. Acknowledge it within 3 seconds with `POST /v1/interactions/responses`. It is sent to one of your connections, and is not replayed. */
+        InteractionFrame: {
+            action?: components["schemas"]["InteractionAction"];
+            bot_id: components["schemas"]["UserId"];
+            created_at: components["schemas"]["Time"];
+            form?: components["schemas"]["FormReference"];
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            id: string;
+            /** @description The values of a form's inputs, by block id. */
+            inputs?: {
+                [key: string]: string[];
+            };
+            message?: components["schemas"]["Message"];
+            /** @description The stored message that the user clicked, or that led to the form or private message. */
+            message_id: components["schemas"]["MessageId"] | null;
+            private_message?: components["schemas"]["ClickedPrivateMessage"];
+            /** @enum {string} */
+            t: "interaction";
+            thread_id: components["schemas"]["ThreadId"];
+            /** @description Lets the bot respond for 30 minutes. */
+            token: string;
+            /** @enum {string} */
+            type: "click" | "submit" | "cancel";
+            /** @description The authenticated user who interacted. */
+            user_id: components["schemas"]["UserId"];
+        };
+        /** @description The result of a bot's request. It does not reveal whether the user is connected. */
+        InteractionReceipt: {
+            id: string | null;
+        };
+        /** @description A bot's response to an interaction. Members that its action does not use are ignored. */
+        InteractionResponse: {
+            /** @enum {string} */
+            action: "acknowledge" | "update_message" | "delete_message" | "private_message" | "open_form" | "form_errors" | "replace_form" | "push_form" | "close_forms";
+            callback_id?: string | null;
+            card?: components["schemas"]["Card"] | null;
+            content?: string | null;
+            errors?: {
+                [key: string]: string;
+            } | null;
+            /** @description Required for `open_form`, `replace_form` and `push_form`. */
+            form?: components["schemas"]["Form"] | null;
+            metadata?: string | null;
+            notify_on_cancel?: boolean | null;
+            /** @description The interaction's token. */
+            token: string;
+        };
+        /** @description The result of an interaction. `accepted` closes a submitted form, and `close_all` closes every form. `errors` keeps the form open. `replace` shows `form` instead of the submitted form, and `push` shows it above that form. */
+        InteractionResult: {
+            /** @description The error of each invalid input, by block id. */
+            errors?: {
+                [key: string]: string;
+            };
+            form?: components["schemas"]["OpenForm"];
+            id: string;
+            /** @enum {string} */
+            result: "accepted" | "close_all" | "errors" | "replace" | "push";
         };
         /** @description A user who is waiting for approval. */
         JoinRequest: {
@@ -5437,9 +6152,11 @@ export interface components {
             /** Format: int32 */
             width: number;
         };
-        /** @description The link previews of a message changed. The list replaces the previous one. A replay contains only the latest of these frames for each message. */
+        /** @description The link previews of a message, or the pictures of its card, changed. The lists replace the previous ones. A replay contains only the latest of these frames for each message. */
         LinkPreviewsFrame: {
             at: components["schemas"]["Time"];
+            /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
+            card_pictures?: components["schemas"]["CardPicture"][];
             /**
              * Format: int64
              * @description The sequence number of the frame on this connection. It has no gaps.
@@ -5596,6 +6313,9 @@ export interface components {
         /** @description A message. */
         Message: {
             attachments: components["schemas"]["Attachment"][];
+            card?: components["schemas"]["Card"];
+            /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
+            card_pictures?: components["schemas"]["CardPicture"][];
             /** @description The content for this device. Null in a server-readable thread, if the message was deleted, if it was sent with `envelopes` and none is for this device (as on the sending device), or if it was edited after this user left the thread. */
             ciphertext: components["schemas"]["Ciphertext"] | null;
             client_seq: components["schemas"]["ClientSeq"];
@@ -5647,6 +6367,7 @@ export interface components {
              * @description The sequence number of an event in its thread.
              */
             seq: number;
+            stream?: components["schemas"]["Stream"];
             thread_id: components["schemas"]["ThreadId"];
         };
         /** @description The messages to send. */
@@ -5656,6 +6377,8 @@ export interface components {
         };
         /** @description The new content of a message. */
         MessageChange: {
+            /** @description The new card, in a server-readable thread. If it is omitted, the message no longer has one. */
+            card?: components["schemas"]["Card"] | null;
             ciphertext?: components["schemas"]["Ciphertext"] | null;
             content?: string | null;
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
@@ -5715,6 +6438,7 @@ export interface components {
         };
         /** @description One version of a message. */
         MessageVersion: {
+            card?: components["schemas"]["Card"];
             /** @description The content for this device. Null in a server-readable thread, and if no envelope was for this device. */
             ciphertext: components["schemas"]["Ciphertext"] | null;
             /** @description The text. Present only in server-readable threads, where `ciphertext` is null. Null if the message was deleted, or if it was edited after this user left the thread. */
@@ -5762,6 +6486,9 @@ export interface components {
         /** @description A message. Your own messages are delivered to all your devices, including the sending device. There, `msg` may arrive before `sent`; match the two by `id`. */
         MsgFrame: {
             attachments: components["schemas"]["Attachment"][];
+            card?: components["schemas"]["Card"];
+            /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
+            card_pictures?: components["schemas"]["CardPicture"][];
             /** @description The content for this device. Null in a server-readable thread, if the message was deleted, if it was sent with `envelopes` and none is for this device (as on the sending device), or if it was edited after this user left the thread. */
             ciphertext: components["schemas"]["Ciphertext"] | null;
             client_seq: components["schemas"]["ClientSeq"];
@@ -5818,6 +6545,7 @@ export interface components {
              * @description The sequence number of an event in its thread.
              */
             seq: number;
+            stream?: components["schemas"]["Stream"];
             /** @enum {string} */
             t: "msg";
             thread_id: components["schemas"]["ThreadId"];
@@ -5856,6 +6584,20 @@ export interface components {
         /** @description All commands of a bot. */
         NewBotCommands: {
             commands: components["schemas"]["NewBotCommand"][];
+        };
+        /** @description The text to append to a streamed reply. */
+        NewChunk: {
+            offset?: number | null;
+            /** @description An empty text only postpones the timeout. */
+            text: string;
+        };
+        /** @description A click on a card. */
+        NewClick: {
+            /** @description Up to 1024 bytes of UTF-8. */
+            block_id: string;
+            /** @description Up to 1024 bytes of UTF-8. */
+            element_id: string;
+            values?: string[] | null;
         };
         /** @description The cluster's limits. For the times, 0 forbids the action, and 2147483647 means no limit. */
         NewClusterLimits: {
@@ -5903,6 +6645,19 @@ export interface components {
             /** @description A label that is shown in the list of incoming webhooks. */
             name: string;
         };
+        /** @description An interaction with a form or a private message. */
+        NewInteraction: {
+            block_id?: string | null;
+            element_id?: string | null;
+            inputs?: {
+                [key: string]: string[];
+            } | null;
+            /** @description The `state` of the form or private message. */
+            state: string;
+            /** @enum {string} */
+            type: "click" | "submit" | "cancel";
+            values?: string[] | null;
+        };
         /** @description The keys of a device. Opaque to the cluster. */
         NewKeys: {
             attestation?: string | null;
@@ -5927,6 +6682,8 @@ export interface components {
         NewMessage: {
             attachment_id?: string | null;
             attachments?: components["schemas"]["Attachment"][] | null;
+            /** @description Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and clients that do not display cards, and is derived from the card if it is omitted. */
+            card?: components["schemas"]["Card"] | null;
             ciphertext?: components["schemas"]["Ciphertext"] | null;
             client_seq: components["schemas"]["ClientSeq"];
             content?: string | null;
@@ -5946,6 +6703,8 @@ export interface components {
             reply_to_msg_id?: components["schemas"]["MessageId"] | null;
             /** @description Makes the message a reply in the reply thread under this message, which must not be such a reply itself. */
             root_id?: components["schemas"]["MessageId"] | null;
+            stream_timeout_seconds?: number | null;
+            streaming?: boolean | null;
             ttl_seconds?: number | null;
         };
         /** @description Your new notification preferences. */
@@ -5975,6 +6734,14 @@ export interface components {
             multiple?: boolean | null;
             /** @description The texts of the options. They must be distinct and not blank, and cannot be changed later. */
             options: string[];
+        };
+        /** @description A message for one participant. It needs `content` or `card`. */
+        NewPrivateMessage: {
+            card?: components["schemas"]["Card"] | null;
+            content?: string | null;
+            /** @description The root of the reply thread in which to show it. */
+            root_id?: components["schemas"]["MessageId"] | null;
+            user_id: components["schemas"]["UserId"];
         };
         /** @description Changes to your profile. Omitted fields are unchanged. */
         NewProfile: {
@@ -6049,6 +6816,12 @@ export interface components {
             name: string;
             thread_ids: components["schemas"]["ThreadId"][];
         };
+        /** @description A Slack app to create. */
+        NewSlackApp: {
+            /** @description A Slack app manifest, as JSON or YAML text. */
+            manifest: string;
+            username?: string | null;
+        };
         /** @description The thread to create. */
         NewThread: {
             default?: boolean | null;
@@ -6097,7 +6870,7 @@ export interface components {
             api_version?: ("2026-12-26" | "preview") | null;
             description?: string | null;
             /** @description `*` selects every type that the webhook may receive, except receipts. */
-            events: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created" | "member.updated" | "member.banned" | "member.unbanned" | "member.requested")[];
+            events: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created" | "member.updated" | "member.banned" | "member.unbanned" | "member.requested" | "interaction.created")[];
             listener?: boolean | null;
             payload?: ("thin" | "fat") | null;
             url?: string | null;
@@ -6165,6 +6938,18 @@ export interface components {
             /** @description The key, encoded as base64url. */
             key: string;
         };
+        /** @description A registered OAuth client (RFC 7591). */
+        OAuthClient: {
+            client_id: string;
+            client_name: string;
+            grant_types: string[];
+            /** @description The requested redirect URIs that the server allows. */
+            redirect_uris: string[];
+            response_types: string[];
+            scope: string;
+            /** @description Always `none`: the client has no secret. */
+            token_endpoint_auth_method: string;
+        };
         /** @description An OAuth 2.0 error response. */
         OAuthError: {
             /** @description The error code, such as `invalid_grant`. */
@@ -6179,6 +6964,8 @@ export interface components {
             code_challenge_methods_supported: string[];
             grant_types_supported: string[];
             issuer: string;
+            /** @description Absent if clients cannot register themselves. */
+            registration_endpoint?: string;
             response_modes_supported: string[];
             response_types_supported: string[];
             revocation_endpoint: string;
@@ -6186,6 +6973,14 @@ export interface components {
             scopes_supported: string[];
             token_endpoint: string;
             token_endpoint_auth_methods_supported: string[];
+        };
+        /** @description OAuth 2.0 protected resource metadata (RFC 9728). */
+        OAuthResourceMetadata: {
+            authorization_servers: string[];
+            bearer_methods_supported: string[];
+            resource: string;
+            resource_name: string;
+            scopes_supported: string[];
         };
         /** @description The tokens issued to an app (RFC 6749, section 5.1). */
         OAuthTokens: {
@@ -6214,6 +7009,18 @@ export interface components {
             last_resort: boolean;
             public_key: string;
             signature: string;
+        };
+        /** @description A form to show to the user. */
+        OpenForm: {
+            bot_id: components["schemas"]["UserId"];
+            form: components["schemas"]["Form"];
+            /** @description It stays the same when the form is updated or replaced. */
+            id: string;
+            /** @description Whether the bot wants a `cancel` interaction when the user closes the form. */
+            notify_on_cancel: boolean;
+            /** @description An opaque value for `POST /v1/interactions`. */
+            state: string;
+            thread_id: components["schemas"]["ThreadId"];
         };
         /** @description The limits that a thread sets. Null inherits the cluster's value. */
         OwnLimits: {
@@ -6489,6 +7296,29 @@ export interface components {
             presence?: ("everyone" | "nobody") | null;
             read_receipts?: ("everyone" | "nobody") | null;
             search?: ("everyone" | "nobody") | null;
+        };
+        /** @description A bot sent, updated or deleted a message that only you can see. It is not stored or replayed. */
+        PrivateMessageFrame: {
+            at: components["schemas"]["Time"];
+            card?: components["schemas"]["Card"];
+            /** @description The text, or the card's fallback. It is empty after a deletion. */
+            content: string;
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            id: string;
+            /** @enum {string} */
+            op: "created" | "updated" | "deleted";
+            /** @description The root of the reply thread in which to show it. */
+            root_id: components["schemas"]["MessageId"] | null;
+            sender_id: components["schemas"]["UserId"];
+            /** @description An opaque value for `POST /v1/interactions`, present with `card`. */
+            state?: string;
+            /** @enum {string} */
+            t: "private_message";
+            thread_id: components["schemas"]["ThreadId"];
         };
         /** @description An error response (RFC 9457). */
         Problem: {
@@ -6921,6 +7751,15 @@ export interface components {
             next_cursor: components["schemas"]["Cursor"];
             saved: components["schemas"]["SavedMessage"][];
         };
+        /** @description A Slack app after a change. */
+        SavedSlackApp: {
+            /** @description The app. */
+            app: components["schemas"]["SlackApp"];
+            /** @description Present if the request created or replaced them. */
+            credentials?: components["schemas"]["SlackAppCredentials"] | null;
+            /** @description The parts of the manifest that were ignored or added, or why a verification failed. */
+            warnings: string[];
+        };
         /** @description A message that has not been sent yet. */
         ScheduledMessage: {
             attachments?: components["schemas"]["Attachment"][];
@@ -6986,6 +7825,8 @@ export interface components {
             allow_mismatch?: boolean | null;
             attachment_id?: string | null;
             attachments?: components["schemas"]["Attachment"][] | null;
+            /** @description Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and clients that do not display cards, and is derived from the card if it is omitted. */
+            card?: components["schemas"]["Card"] | null;
             ciphertext?: components["schemas"]["Ciphertext"] | null;
             client_seq: components["schemas"]["ClientSeq"];
             content?: string | null;
@@ -7008,6 +7849,8 @@ export interface components {
             request_id?: unknown;
             /** @description Makes the message a reply in the reply thread under this message, which must not be such a reply itself. */
             root_id?: components["schemas"]["MessageId"] | null;
+            stream_timeout_seconds?: number | null;
+            streaming?: boolean | null;
             /** @enum {string} */
             t: "send";
             thread_id: components["schemas"]["ThreadId"];
@@ -7016,6 +7859,9 @@ export interface components {
         /** @description The message from a `send` frame was stored. Its `msg` frame may already have arrived. */
         SentFrame: {
             attachments: components["schemas"]["Attachment"][];
+            card?: components["schemas"]["Card"];
+            /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
+            card_pictures?: components["schemas"]["CardPicture"][];
             /** @description The content for this device. Null in a server-readable thread, if the message was deleted, if it was sent with `envelopes` and none is for this device (as on the sending device), or if it was edited after this user left the thread. */
             ciphertext: components["schemas"]["Ciphertext"] | null;
             client_seq: components["schemas"]["ClientSeq"];
@@ -7075,12 +7921,13 @@ export interface components {
              * @description The sequence number of an event in its thread.
              */
             seq: number;
+            stream?: components["schemas"]["Stream"];
             /** @enum {string} */
             t: "sent";
             thread_id: components["schemas"]["ThreadId"];
         };
         /** @description A frame sent by a node. */
-        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
+        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
         /** @description A device that has access to your account. */
         Session: {
             created_at: components["schemas"]["Time"];
@@ -7152,6 +7999,52 @@ export interface components {
             public_key: string;
             signature: string;
         };
+        /** @description A Slack app, without its secrets. */
+        SlackApp: {
+            /** @description The user id of the bot. Add it to a thread like any other user. */
+            bot_user_id: string;
+            /** @description The slash commands, each with its slash. */
+            commands: string[];
+            /** @description When the app was created. */
+            created_at: components["schemas"]["Time"];
+            description: string | null;
+            disabled_reason: string | null;
+            /** @description The events that the app receives. */
+            events: string[];
+            /** @description The app id. */
+            id: string;
+            interactivity_url: string | null;
+            /** @description The supported parts of the manifest, as JSON text. */
+            manifest: string;
+            /** @description The name in the manifest. */
+            name: string;
+            request_url: string | null;
+            /** @description Whether that endpoint has answered a challenge. */
+            request_url_verified: boolean;
+            /** @description The scopes of the bot token. */
+            scopes: string[];
+            /** @description Whether the app uses Socket Mode instead of HTTP. */
+            socket_mode: boolean;
+        };
+        /** @description The new manifest of a Slack app. */
+        SlackAppChange: {
+            /** @description A Slack app manifest, as JSON or YAML text. */
+            manifest: string;
+        };
+        /** @description The secrets of a Slack app. They cannot be retrieved again. */
+        SlackAppCredentials: {
+            /** @description The token for Socket Mode. */
+            app_token: string;
+            /** @description The token for the Web API. */
+            bot_token: string;
+            /** @description The secret that signs HTTP requests to the app. */
+            signing_secret: string;
+        };
+        /** @description All Slack apps. */
+        SlackAppList: {
+            /** @description Oldest first. */
+            apps: components["schemas"]["SlackApp"][];
+        };
         /** @description A message in the format of Slack's incoming webhooks. At least one of the three members must contain text. Other members are ignored. */
         SlackMessage: {
             attachments?: {
@@ -7191,6 +8084,34 @@ export interface components {
             user_quota_bytes: number | null;
             /** Format: int64 */
             users_with_files: number;
+        };
+        /** @description The state of a streamed reply. */
+        Stream: {
+            /**
+             * Format: int32
+             * @description The number of the stream's UTF-8 bytes that `content` covers. Chunks continue from this offset.
+             */
+            offset: number;
+            state: components["schemas"]["StreamState"];
+        };
+        /** @description The end of a streamed reply. */
+        StreamEnding: {
+            /** @description A card to display below the text. */
+            card?: components["schemas"]["Card"] | null;
+            content?: string | null;
+            offset?: number | null;
+        };
+        /** @enum {string} */
+        StreamState: "open" | "finished" | "stopped" | "timed_out";
+        /** @description The text of a streamed reply so far. */
+        StreamText: {
+            content: string;
+            /**
+             * Format: int32
+             * @description The number of the stream's UTF-8 bytes that `content` covers. Chunks continue from this offset.
+             */
+            offset: number;
+            state: components["schemas"]["StreamState"];
         };
         /** @description The threads for which the device receives live frames from now on. */
         SubscribedFrame: {
@@ -7946,7 +8867,7 @@ export interface components {
             api_version?: ("2026-12-26" | "preview") | null;
             description?: string | null;
             enabled?: boolean | null;
-            events?: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created" | "member.updated" | "member.banned" | "member.unbanned" | "member.requested")[] | null;
+            events?: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created" | "member.updated" | "member.banned" | "member.unbanned" | "member.requested" | "interaction.created")[] | null;
             next_api_version?: ("2026-12-26" | "preview") | null;
             payload?: ("thin" | "fat") | null;
             url?: string | null;
@@ -8073,6 +8994,9 @@ export type Administration = components['schemas']['Administration'];
 export type ApiKey = components['schemas']['ApiKey'];
 export type ApiKeys = components['schemas']['ApiKeys'];
 export type App = components['schemas']['App'];
+export type AppendedFrame = components['schemas']['AppendedFrame'];
+export type AppendFrame = components['schemas']['AppendFrame'];
+export type AppendResult = components['schemas']['AppendResult'];
 export type Apps = components['schemas']['Apps'];
 export type Asset = components['schemas']['Asset'];
 export type AssetFrame = components['schemas']['AssetFrame'];
@@ -8090,6 +9014,18 @@ export type BotCommands = components['schemas']['BotCommands'];
 export type Bundle = components['schemas']['Bundle'];
 export type Bundles = components['schemas']['Bundles'];
 export type Capabilities = components['schemas']['Capabilities'];
+export type Card = components['schemas']['Card'];
+export type CardBlock = components['schemas']['CardBlock'];
+export type CardConfirmation = components['schemas']['CardConfirmation'];
+export type CardContextItem = components['schemas']['CardContextItem'];
+export type CardElement = components['schemas']['CardElement'];
+export type CardEmphasis = components['schemas']['CardEmphasis'];
+export type CardField = components['schemas']['CardField'];
+export type CardMenuLayout = components['schemas']['CardMenuLayout'];
+export type CardOption = components['schemas']['CardOption'];
+export type CardPicture = components['schemas']['CardPicture'];
+export type CardPictureSource = components['schemas']['CardPictureSource'];
+export type CardTextKind = components['schemas']['CardTextKind'];
 export type CaughtUpFrame = components['schemas']['CaughtUpFrame'];
 export type ChangedFrame = components['schemas']['ChangedFrame'];
 export type Channel = components['schemas']['Channel'];
@@ -8097,14 +9033,17 @@ export type ChannelChange = components['schemas']['ChannelChange'];
 export type ChannelPage = components['schemas']['ChannelPage'];
 export type ChannelPreview = components['schemas']['ChannelPreview'];
 export type ChannelSettings = components['schemas']['ChannelSettings'];
+export type ChunkFrame = components['schemas']['ChunkFrame'];
 export type Ciphertext = components['schemas']['Ciphertext'];
 export type ClaimedKeys = components['schemas']['ClaimedKeys'];
+export type ClickedPrivateMessage = components['schemas']['ClickedPrivateMessage'];
 export type ClientAckFrame = components['schemas']['ClientAckFrame'];
 export type ClientFrame = components['schemas']['ClientFrame'];
 export type ClientSeq = components['schemas']['ClientSeq'];
 export type ClusterLimits = components['schemas']['ClusterLimits'];
 export type ClusterRetention = components['schemas']['ClusterRetention'];
 export type CodeTyped = components['schemas']['CodeTyped'];
+export type CommandToken = components['schemas']['CommandToken'];
 export type ComplianceExport = components['schemas']['ComplianceExport'];
 export type ComplianceExportPage = components['schemas']['ComplianceExportPage'];
 export type ComplianceExportRequest = components['schemas']['ComplianceExportRequest'];
@@ -8156,6 +9095,10 @@ export type Factor = components['schemas']['Factor'];
 export type FactorAdded = components['schemas']['FactorAdded'];
 export type FieldError = components['schemas']['FieldError'];
 export type Forgotten = components['schemas']['Forgotten'];
+export type Form = components['schemas']['Form'];
+export type FormFrame = components['schemas']['FormFrame'];
+export type FormReference = components['schemas']['FormReference'];
+export type FormUpdate = components['schemas']['FormUpdate'];
 export type FoundUser = components['schemas']['FoundUser'];
 export type GapFrame = components['schemas']['GapFrame'];
 export type GraphqlRequest = components['schemas']['GraphqlRequest'];
@@ -8175,6 +9118,11 @@ export type InboxKind = components['schemas']['InboxKind'];
 export type InboxPage = components['schemas']['InboxPage'];
 export type IncomingWebhook = components['schemas']['IncomingWebhook'];
 export type IncomingWebhooks = components['schemas']['IncomingWebhooks'];
+export type InteractionAction = components['schemas']['InteractionAction'];
+export type InteractionFrame = components['schemas']['InteractionFrame'];
+export type InteractionReceipt = components['schemas']['InteractionReceipt'];
+export type InteractionResponse = components['schemas']['InteractionResponse'];
+export type InteractionResult = components['schemas']['InteractionResult'];
 export type JoinRequest = components['schemas']['JoinRequest'];
 export type JoinRequestChange = components['schemas']['JoinRequestChange'];
 export type JoinRequestList = components['schemas']['JoinRequestList'];
@@ -8231,12 +9179,15 @@ export type NewApiKey = components['schemas']['NewApiKey'];
 export type NewBot = components['schemas']['NewBot'];
 export type NewBotCommand = components['schemas']['NewBotCommand'];
 export type NewBotCommands = components['schemas']['NewBotCommands'];
+export type NewChunk = components['schemas']['NewChunk'];
+export type NewClick = components['schemas']['NewClick'];
 export type NewClusterLimits = components['schemas']['NewClusterLimits'];
 export type NewComplianceExport = components['schemas']['NewComplianceExport'];
 export type NewFactor = components['schemas']['NewFactor'];
 export type NewGuestInvite = components['schemas']['NewGuestInvite'];
 export type NewImport = components['schemas']['NewImport'];
 export type NewIncomingWebhook = components['schemas']['NewIncomingWebhook'];
+export type NewInteraction = components['schemas']['NewInteraction'];
 export type NewKeys = components['schemas']['NewKeys'];
 export type NewLdapRun = components['schemas']['NewLdapRun'];
 export type NewLegalHold = components['schemas']['NewLegalHold'];
@@ -8245,6 +9196,7 @@ export type NewNotificationPreferences = components['schemas']['NewNotificationP
 export type NewParticipants = components['schemas']['NewParticipants'];
 export type NewPin = components['schemas']['NewPin'];
 export type NewPoll = components['schemas']['NewPoll'];
+export type NewPrivateMessage = components['schemas']['NewPrivateMessage'];
 export type NewProfile = components['schemas']['NewProfile'];
 export type NewReaction = components['schemas']['NewReaction'];
 export type NewReminder = components['schemas']['NewReminder'];
@@ -8253,6 +9205,7 @@ export type NewRetention = components['schemas']['NewRetention'];
 export type NewScheduledMessage = components['schemas']['NewScheduledMessage'];
 export type NewSidebar = components['schemas']['NewSidebar'];
 export type NewSidebarSection = components['schemas']['NewSidebarSection'];
+export type NewSlackApp = components['schemas']['NewSlackApp'];
 export type NewThread = components['schemas']['NewThread'];
 export type NewThreadExport = components['schemas']['NewThreadExport'];
 export type NewThreadInvite = components['schemas']['NewThreadInvite'];
@@ -8266,11 +9219,14 @@ export type NotificationPreferences = components['schemas']['NotificationPrefere
 export type NotificationPreferencesChange = components['schemas']['NotificationPreferencesChange'];
 export type NotificationTest = components['schemas']['NotificationTest'];
 export type NotificationWebKey = components['schemas']['NotificationWebKey'];
+export type OAuthClient = components['schemas']['OAuthClient'];
 export type OAuthError = components['schemas']['OAuthError'];
 export type OAuthMetadata = components['schemas']['OAuthMetadata'];
+export type OAuthResourceMetadata = components['schemas']['OAuthResourceMetadata'];
 export type OAuthTokens = components['schemas']['OAuthTokens'];
 export type OfferedKey = components['schemas']['OfferedKey'];
 export type OfferedPqKey = components['schemas']['OfferedPqKey'];
+export type OpenForm = components['schemas']['OpenForm'];
 export type OwnLimits = components['schemas']['OwnLimits'];
 export type OwnThreadSettings = components['schemas']['OwnThreadSettings'];
 export type Participant = components['schemas']['Participant'];
@@ -8298,6 +9254,7 @@ export type PreservedMessage = components['schemas']['PreservedMessage'];
 export type PreservedMessagePage = components['schemas']['PreservedMessagePage'];
 export type Privacy = components['schemas']['Privacy'];
 export type PrivacyChange = components['schemas']['PrivacyChange'];
+export type PrivateMessageFrame = components['schemas']['PrivateMessageFrame'];
 export type Problem = components['schemas']['Problem'];
 export type Provider = components['schemas']['Provider'];
 export type ProviderProof = components['schemas']['ProviderProof'];
@@ -8344,6 +9301,7 @@ export type SamlStatus = components['schemas']['SamlStatus'];
 export type SamlTest = components['schemas']['SamlTest'];
 export type SavedMessage = components['schemas']['SavedMessage'];
 export type SavedMessagePage = components['schemas']['SavedMessagePage'];
+export type SavedSlackApp = components['schemas']['SavedSlackApp'];
 export type ScheduledMessage = components['schemas']['ScheduledMessage'];
 export type ScheduledMessageChange = components['schemas']['ScheduledMessageChange'];
 export type ScheduledMessagePage = components['schemas']['ScheduledMessagePage'];
@@ -8360,10 +9318,18 @@ export type Sidebar = components['schemas']['Sidebar'];
 export type SidebarSection = components['schemas']['SidebarSection'];
 export type SignedIn = components['schemas']['SignedIn'];
 export type SignedKey = components['schemas']['SignedKey'];
+export type SlackApp = components['schemas']['SlackApp'];
+export type SlackAppChange = components['schemas']['SlackAppChange'];
+export type SlackAppCredentials = components['schemas']['SlackAppCredentials'];
+export type SlackAppList = components['schemas']['SlackAppList'];
 export type SlackMessage = components['schemas']['SlackMessage'];
 export type Started = components['schemas']['Started'];
 export type Status = components['schemas']['Status'];
 export type StorageUse = components['schemas']['StorageUse'];
+export type Stream = components['schemas']['Stream'];
+export type StreamEnding = components['schemas']['StreamEnding'];
+export type StreamState = components['schemas']['StreamState'];
+export type StreamText = components['schemas']['StreamText'];
 export type SubscribedFrame = components['schemas']['SubscribedFrame'];
 export type SubscribeFrame = components['schemas']['SubscribeFrame'];
 export type Task = components['schemas']['Task'];
@@ -8465,6 +9431,26 @@ export interface operations {
             };
         };
     };
+    oauthResourceMetadata: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The protected resource metadata (RFC 9728). */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["OAuthResourceMetadata"];
+                };
+            };
+        };
+    };
     docs: {
         parameters: {
             query?: never;
@@ -8530,6 +9516,26 @@ export interface operations {
         };
         requestBody?: never;
         responses: never;
+    };
+    oauthRegister: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The registered client. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["OAuthClient"];
+                };
+            };
+        };
     };
     oauthRevoke: {
         parameters: {
@@ -9458,6 +10464,154 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ScimStatus"];
+                };
+            };
+        };
+    };
+    listSlackApps: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description All apps. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SlackAppList"];
+                };
+            };
+        };
+    };
+    createSlackApp: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "manifest": "display_information:\n  name: Deploy bot\nsettings:\n  socket_mode_enabled: true\n"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewSlackApp"];
+            };
+        };
+        responses: {
+            /** @description The app and its credentials. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SavedSlackApp"];
+                };
+            };
+        };
+    };
+    updateSlackApp: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of the Slack app. */
+                app_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "manifest": "display_information:\n  name: Deploy bot\nsettings:\n  socket_mode_enabled: true\n"
+                 *     }
+                 */
+                "application/json": components["schemas"]["SlackAppChange"];
+            };
+        };
+        responses: {
+            /** @description The app. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SavedSlackApp"];
+                };
+            };
+        };
+    };
+    deleteSlackApp: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of the Slack app. */
+                app_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    rotateSlackAppCredentials: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of the Slack app. */
+                app_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The app and its credentials. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SavedSlackApp"];
+                };
+            };
+        };
+    };
+    verifySlackApp: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of the Slack app. */
+                app_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The app, with a warning if the verification failed. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SavedSlackApp"];
                 };
             };
         };
@@ -10988,6 +12142,109 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    createInteraction: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "inputs": {
+                 *         "title": [
+                 *           "Disk full"
+                 *         ]
+                 *       },
+                 *       "state": "c3RhdGU",
+                 *       "type": "submit"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewInteraction"];
+            };
+        };
+        responses: {
+            /** @description The result to show. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["InteractionResult"];
+                };
+            };
+        };
+    };
+    updateForm: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "form": {
+                 *         "blocks": [
+                 *           {
+                 *             "type": "divider"
+                 *           }
+                 *         ],
+                 *         "title": "Ticket"
+                 *       },
+                 *       "form_id": "Zm9ybQ"
+                 *     }
+                 */
+                "application/json": components["schemas"]["FormUpdate"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["InteractionReceipt"];
+                };
+            };
+        };
+    };
+    respondToInteraction: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "action": "update_message",
+                 *       "content": "Approved",
+                 *       "token": "dG9rZW4"
+                 *     }
+                 */
+                "application/json": components["schemas"]["InteractionResponse"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["InteractionReceipt"];
+                };
             };
         };
     };
@@ -12865,6 +14122,185 @@ export interface operations {
             };
         };
     };
+    createCommandToken: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The message id. */
+                message_id: components["schemas"]["MessageId"];
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The token. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CommandToken"];
+                };
+            };
+        };
+    };
+    clickCard: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The message id. */
+                message_id: components["schemas"]["MessageId"];
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "block_id": "review",
+                 *       "element_id": "approve"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewClick"];
+            };
+        };
+        responses: {
+            /** @description The bot acknowledged the click. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["InteractionResult"];
+                };
+            };
+        };
+    };
+    getStream: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The message id. */
+                message_id: components["schemas"]["MessageId"];
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The text so far. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StreamText"];
+                };
+            };
+        };
+    };
+    appendToStream: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The message id. */
+                message_id: components["schemas"]["MessageId"];
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "offset": 0,
+                 *       "text": "Hello"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewChunk"];
+            };
+        };
+        responses: {
+            /** @description The state of the stream. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AppendResult"];
+                };
+            };
+        };
+    };
+    finishStream: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The message id. */
+                message_id: components["schemas"]["MessageId"];
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "content": "Hello, world."
+                 *     }
+                 */
+                "application/json": components["schemas"]["StreamEnding"];
+            };
+        };
+        responses: {
+            /** @description The message. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Message"];
+                };
+            };
+        };
+    };
+    stopStream: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The message id. */
+                message_id: components["schemas"]["MessageId"];
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The message. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Message"];
+                };
+            };
+        };
+    };
     sendMessages: {
         parameters: {
             query?: {
@@ -13111,6 +14547,39 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    sendPrivateMessage: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "content": "Only you can see this.",
+                 *       "user_id": "bob"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewPrivateMessage"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["InteractionReceipt"];
+                };
             };
         };
     };
