@@ -88,7 +88,11 @@ async fn a_click_cannot_be_forged_for_another_message() {
     let copied = text(&stage.ann.send_body(&stage.thread, json!({"card": card("hidden")})).await, "id");
     let hooks = format!("/v1/threads/{}/incoming-webhooks", stage.thread);
     let url = text(&post(&stage.key, &hooks, &json!({"name": "Alerts"})).await.expect(201), "url");
-    let button = json!({"type": "button", "action_id": "approve", "value": "hidden", "text": {"type": "plain_text", "text": "Go"}});
+    // Such a card keeps only the buttons that have a link.
+    let button = json!({
+        "type": "button", "action_id": "approve", "value": "hidden", "url": "http://127.0.0.1/",
+        "text": {"type": "plain_text", "text": "Go"},
+    });
     let blocks = json!({"text": "Alert", "blocks": [{"type": "actions", "block_id": "review", "elements": [button]}]});
     let tool = Device::new(ben.http.addr(), "tool", "tool", "x".into());
     assert_eq!(post(&tool, &url, &blocks).await.status, 200);
