@@ -135,7 +135,7 @@ async fn a_dismissal_ends_connections_keys_app_grants_and_scheduled_messages() {
             }
         }
     };
-    assert_eq!(tokio::time::timeout(dismissal.remaining(), closed).await, Ok(4401));
+    assert_eq!(tokio::time::timeout(dismissal.remaining(), closed).await, Ok(4403));
     for bearer in cluster.nodes().flat_map(bearers) {
         dismissal.assert_rejected(&bearer).await;
     }
