@@ -2,7 +2,7 @@
 import type { Answer, Api } from "./api.js";
 import { contentMembers } from "./bots/interaction.js";
 import { StreamWriter, type Chunks, type WriteOptions } from "./bots/stream-writer.js";
-import type { Card } from "./messages/cards.js";
+import type { Card, Poll, Thread } from "./generated/schema.js";
 import { textOf } from "./messages/cleartext.js";
 import type { Contents } from "./messages/contents.js";
 import type { Deletions } from "./messages/deletions.js";
@@ -11,7 +11,6 @@ import { MessengerError } from "./errors.js";
 import type { Events } from "./events.js";
 import type { Files, FileToSend, UploadOptions } from "./files/files.js";
 import { forwardedFile } from "./files/forward.js";
-import type { Poll, Thread } from "./generated/schema.js";
 import { rangeOf, reactionsOf, versionsOf, type HistoryRange, type MessageVersion, type TimedReaction } from "./messages/history.js";
 import { mismatch, requirePlain, throwIfAborted, type Kinds } from "./messages/kinds.js";
 import { hasMentions } from "./messages/marks.js";

@@ -33,6 +33,8 @@ type FileError = Exclude<keyof typeof extra.fileErrors, "quota_exceeded" | "body
 type ChannelError = "channel_name_taken" | "slow_mode" | "poll_closed";
 /** The administration pages explain these. */
 type AdminError = "user_group_exists" | "user_group_managed" | "user_group_limit";
+/** Cards and forms explain these. */
+type BotError = "bot_unavailable" | "interaction_expired";
 /** What the client adds to the codes of the API. */
 type Own =
   | "invalid_challenge"
@@ -55,7 +57,7 @@ type Own =
   | "unexpected_recipient"
   | "kind_changed";
 /** Whatever else people can meet has a sentence, which the compiler checks. */
-type Explained = Own | Exclude<ErrorCode, Mistake | FileError | ChannelError | AdminError | "unavailable" | "outcome_unknown">;
+type Explained = Own | Exclude<ErrorCode, Mistake | FileError | ChannelError | AdminError | BotError | "unavailable" | "outcome_unknown">;
 
 export const en = {
   ...shared,

@@ -15,7 +15,7 @@ export interface CardProps extends ThreadProps {
   message?: Message | undefined;
 }
 
-function attachmentsIn(block: CardBlock): (string | undefined)[] {
+function attachmentsIn(block: CardBlock): (string | null | undefined)[] {
   if (block.type === "group") return block.blocks.flatMap(attachmentsIn);
   if (block.type === "context") return block.items.map(({ picture }) => picture?.attachment_id);
   return "picture" in block ? [block.picture?.attachment_id] : [];

@@ -2,7 +2,7 @@
 //
 // Invariant: one click is in flight at a time, and it is never repeated without the user.
 
-import type { CardConfirm } from "messenger-sdk";
+import type { CardConfirmation } from "messenger-sdk";
 import { failureOf, type ClickSource, type FormValues } from "messenger-sdk/chat";
 import { printable } from "messenger-sdk/text";
 import { useRef, useState, type ReactElement } from "react";
@@ -76,8 +76,8 @@ export function ClickStatus({ clicks }: { clicks: Clicks }): ReactElement {
 }
 
 /** Calls `run` once the user has confirmed, or immediately if the bot requested no confirmation. */
-export function confirmed({ t, openDialog, closeDialog }: Ui, confirm: CardConfirm | undefined, run: () => void): void {
-  if (confirm === undefined) return run();
+export function confirmed({ t, openDialog, closeDialog }: Ui, confirm: CardConfirmation | null | undefined, run: () => void): void {
+  if (!confirm) return run();
   const words = stringsOf(t, cards);
   const accept = (): void => {
     closeDialog();

@@ -38,7 +38,7 @@ function Button(props: ControlProps<CardButton>): ReactElement | null {
   const { id = "", style, url, confirm } = element;
   const className = `button ${style === "primary" ? "main" : (style ?? "")}`;
   const label = <bdi>{printable(element.label)}</bdi>;
-  if (url === undefined) {
+  if (!url) {
     const click = (): void => void (clicks.pending ?? confirmed(ui, confirm, () => void clicks.send(block, id)));
     return (
       <button type="button" className={className} {...stateOf(props)} onClick={click}>
@@ -77,7 +77,7 @@ function MultipleChoice({ menu, chosen, onApply }: { menu: CardMenu; chosen: str
   );
   return (
     <Dialog title={printable(menu.placeholder ?? words.choose)} footer={footer}>
-      {menu.max_selected !== undefined && <p className="quiet small">{words.problems.tooMany(menu.max_selected)}</p>}
+      {menu.max_selected != null && <p className="quiet small">{words.problems.tooMany(menu.max_selected)}</p>}
       <Choices menu={menu} chosen={draft} onChange={setDraft} />
     </Dialog>
   );
@@ -110,7 +110,7 @@ function Menu(props: ControlProps<CardMenu>): ReactElement {
     );
 
   const itemOf = ({ label, value, description, url }: CardOption) => {
-    const link = url === undefined ? undefined : linkOf(url);
+    const link = linkOf(url ?? "");
     return {
       label: printable([label, description, link?.host].filter(Boolean).join(" · ")),
       ...(style !== "overflow" && { checked: chosen.includes(value) }),

@@ -100,7 +100,7 @@ export const BotForm = /* @__PURE__ */ replaceable("BotForm", function BotForm({
       <button type="button" className="button" onClick={closeDialog}>
         {printable(closeLabel ?? (inputs.length > 0 ? t.cancel : t.close))}
       </button>
-      {(submitLabel !== undefined || inputs.length > 0) && (
+      {(submitLabel != null || inputs.length > 0) && (
         <button type="submit" form={id} className="button main" aria-disabled={isBusy} aria-busy={isBusy}>
           {printable(submitLabel ?? words.submit)}
         </button>

@@ -2,7 +2,7 @@
 //
 // Invariant: a picture comes only from the cluster. Without a copy there, its description is displayed as a link.
 
-import type { CardPicture, CardPictureCopy } from "messenger-sdk";
+import type { CardPictureSource, CardPicture } from "messenger-sdk";
 import type { Attachment, Message } from "messenger-sdk/chat";
 import { printable } from "messenger-sdk/text";
 import { useEffect, useState, type ReactElement } from "react";
@@ -24,14 +24,14 @@ const copiesOf = /* @__PURE__ */ perUser(
 );
 
 interface ImageProps {
-  picture: CardPicture;
+  picture: CardPictureSource;
   /** `null` while it loads. */
   url: string | null;
   hasFailed: boolean;
   size: { width: number | null; height: number | null };
 }
 
-function Description({ picture }: { picture: CardPicture }): ReactElement {
+function Description({ picture }: { picture: CardPictureSource }): ReactElement {
   const link = linkOf(picture.url ?? "");
   const alt = <bdi>{printable(picture.alt)}</bdi>;
   if (link === undefined) return <span className="bot-alt">{alt}</span>;
@@ -55,7 +55,7 @@ function Image({ picture, url, hasFailed, size: { width, height } }: ImageProps)
   );
 }
 
-function Copy({ picture, copy }: { picture: CardPicture; copy: CardPictureCopy }): ReactElement {
+function Copy({ picture, copy }: { picture: CardPictureSource; copy: CardPicture }): ReactElement {
   const { chat, isOnline } = useUi();
   const { id } = copy;
   const [state, setState] = useState<Pick<ImageProps, "url" | "hasFailed">>({ url: null, hasFailed: false });
@@ -79,12 +79,12 @@ function Copy({ picture, copy }: { picture: CardPicture; copy: CardPictureCopy }
   return <Image picture={picture} {...state} size={copy} />;
 }
 
-function Attached({ picture, message, file }: { picture: CardPicture; message: Message; file: Attachment }): ReactElement {
+function Attached({ picture, message, file }: { picture: CardPictureSource; message: Message; file: Attachment }): ReactElement {
   const { url, failed } = useFile(message, file, file.size > WHOLE_MAX);
   return <Image picture={picture} url={url} hasFailed={failed} size={file} />;
 }
 
-export function Picture({ picture, message }: { picture: CardPicture; message: Message | undefined }): ReactElement {
+export function Picture({ picture, message }: { picture: CardPictureSource; message: Message | undefined }): ReactElement {
   // As with attachments, a stranger's pictures are not displayed until the request is accepted.
   const isRequest = useThread(message?.thread ?? "")?.state === "requested";
   const file = message?.files.find(({ id }) => id === picture.attachment_id);

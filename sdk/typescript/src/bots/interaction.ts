@@ -3,9 +3,8 @@
  * Must not know: how the interaction arrived.
  */
 import type { Answer, Api } from "../api.js";
-import type { Message } from "../generated/schema.js";
+import type { Card, Form, Message } from "../generated/schema.js";
 import type { BodyOf } from "../integrations/request.js";
-import type { Card, Form } from "../messages/cards.js";
 
 /** An interaction as the server sends it: an `interaction` frame, or the `data` of the webhook `interaction.created`. */
 export interface InteractionData {

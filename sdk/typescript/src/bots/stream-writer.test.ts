@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { MessengerError } from "../errors.js";
-import type { Card, StreamState } from "../messages/cards.js";
+import type { Card, StreamState } from "../generated/schema.js";
 import { StreamWriter, type Chunks, type WriteOptions } from "./stream-writer.js";
 
 beforeEach(() => vi.useFakeTimers());

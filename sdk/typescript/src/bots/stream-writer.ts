@@ -8,7 +8,7 @@
  */
 import { Pauses, requiredPause, sleep } from "../backoff.js";
 import { MessengerError } from "../errors.js";
-import type { Card, StreamStatus } from "../messages/cards.js";
+import type { Card, Stream } from "../generated/schema.js";
 
 const TEXT_BYTES_MAX = 65_536;
 /** Text that arrives within this time is sent in one append. */
@@ -33,7 +33,7 @@ export interface WriteOptions {
 
 /** The requests for one stream. */
 export interface StreamCalls<M> {
-  append(body: { offset: number; text: string }): Promise<StreamStatus>;
+  append(body: { offset: number; text: string }): Promise<Stream>;
   /** Returns the message unchanged if the stream is already closed. */
   finish(body: { content: string; card?: Card }): Promise<M>;
 }

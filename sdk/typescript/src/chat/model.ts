@@ -1,6 +1,6 @@
 // The values of the stores. They are plain data, because they are sent between tabs and stored on the device.
 
-import type { Card, CardPictureCopy, Form, LinkPreview, Poll, NotificationPreferences, StreamState } from "../index.js";
+import type { Card, CardPicture, Form, LinkPreview, Poll, NotificationPreferences, StreamState } from "../index.js";
 
 /** Milliseconds since 1970. */
 export type Millis = number;
@@ -145,7 +145,7 @@ export interface Message extends Extras {
   /** Structured content to display in place of `text`, or below it if the message has `stream`. */
   card?: Card | undefined;
   /** The server's copies of the pictures that `card` names by URL. */
-  cardPictures?: readonly CardPictureCopy[] | undefined;
+  cardPictures?: readonly CardPicture[] | undefined;
   /** The state of a streamed reply. While it is `open`, `text` grows. */
   stream?: StreamState | undefined;
   /** The state of an unsent message, or `null` once it is committed. */

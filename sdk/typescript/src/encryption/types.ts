@@ -4,8 +4,7 @@
  * Arguments and results are plain data, so the implementation can run in a worker. Changes are on disk when a method resolves: a message
  * can be acknowledged after {@link Encryption.take}, and cannot be lost after {@link Encryption.queue}.
  */
-import type { LinkPreview, Poll } from "../generated/schema.js";
-import type { Card, CardPictureCopy, StreamStatus } from "../messages/cards.js";
+import type { Card, CardPicture, LinkPreview, Poll, Stream } from "../generated/schema.js";
 
 /** An HTTP request that the encryption layer needs to send. */
 export interface ClusterCall {
@@ -132,9 +131,9 @@ export interface KeptMessage extends MessageExtras {
   /** Structured content to display in place of `text`, or below it if the message has `stream`. Readable threads only. */
   readonly card?: Card;
   /** The server's copies of the pictures that `card` names by URL. */
-  readonly cardPictures?: readonly CardPictureCopy[];
+  readonly cardPictures?: readonly CardPicture[];
   /** Set for a streamed reply. While it is open, `text` is its last checkpoint. */
-  readonly stream?: StreamStatus;
+  readonly stream?: Stream;
   /** Whether decryption is deferred: the message arrived in a replay and is decrypted when the `caught_up` frame is processed. */
   readonly waits: boolean;
 }

@@ -297,9 +297,9 @@ export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
   if (isGone(message)) return message;
   switch (frame.t) {
     case "edit": {
-      const { card, stream } = frame;
+      const { card, stream, edited_at: editedAt } = frame;
       // The checkpoints and the end of a stream do not count as edits.
-      const version = stream ? { stream } : { editedAt: frame.edited_at };
+      const version = stream ? { stream } : editedAt === undefined ? {} : { editedAt };
       return isNewer(message, version) ? message : { ...without(message, ["card", "stream"]), ...read(frame), ...version, ...(card && { card }) };
     }
     case "del":

@@ -4,7 +4,7 @@
 // Must not know: how they are displayed.
 // Invariants: nothing is accepted for an encrypted thread; an interaction is never retried, because the bot would act on it twice.
 
-import { freshKey, problemOf, type LiveFrame } from "../../index.js";
+import { freshKey, problemOf, type InteractionResult, type LiveFrame, type OpenForm as WireForm } from "../../index.js";
 import type { Engine } from "../engine.js";
 import type { OpenForm, PrivateMessage } from "../model.js";
 import type { Handlers } from "../tabs/calls.js";
@@ -17,13 +17,6 @@ const FORMS_MAX = 10;
 const BOT_WAIT_MS = 5000;
 
 export type BotFrame = Extract<LiveFrame, { t: "chunk" | "private_message" | "form" }>;
-type WireForm = Pick<BotFrame & { t: "form" }, "id" | "thread_id" | "bot_id" | "form" | "state" | "notify_on_cancel">;
-
-interface Outcome {
-  result: "accepted" | "close_all" | "errors" | "replace" | "push";
-  errors?: Record<string, string>;
-  form?: WireForm;
-}
 
 function formOf({ id, thread_id, bot_id, form, state, notify_on_cancel }: WireForm, key = freshKey()): OpenForm {
   return { key, id, thread: thread_id, bot: bot_id, form, state, notifyOnCancel: notify_on_cancel };
@@ -75,11 +68,11 @@ export class Bots {
     dismissPrivate: ({ id }) => (this.#setPrivate(this.privateMessages.filter((other) => other.id !== id)), null),
   };
 
-  async #interact(body: object, path = "/v1/interactions"): Promise<Outcome> {
+  async #interact(body: object, path = "/v1/interactions"): Promise<InteractionResult> {
     const call = { method: "POST", path, key: freshKey(), body: JSON.stringify(body), extra: BOT_WAIT_MS, isFinal: () => true };
     const response = await this.engine.api.answer(call);
     if (response.status >= 300) throw problemOf(response.status, response.body, response.retryAfter);
-    return JSON.parse(response.body) as Outcome;
+    return JSON.parse(response.body) as InteractionResult;
   }
 
   #takePrivate({

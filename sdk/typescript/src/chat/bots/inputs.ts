@@ -25,11 +25,12 @@ export function inputProblem({ optional, element }: CardInput, values: readonly 
   if (value === undefined) return optional ? undefined : { code: "required" };
   switch (element.type) {
     case "menu": {
-      const { max_selected: limit = Infinity } = element;
+      const limit = element.max_selected ?? Infinity;
       return values.length > limit ? { code: "tooMany", limit } : undefined;
     }
     case "text": {
-      const { format, min_length: min = 0, max_length: max = Infinity } = element;
+      const { format } = element;
+      const [min, max] = [element.min_length ?? 0, element.max_length ?? Infinity];
       const { length } = Array.from(value);
       if (length < min) return { code: "tooShort", limit: min };
       if (length > max) return { code: "tooLong", limit: max };
@@ -38,8 +39,8 @@ export function inputProblem({ optional, element }: CardInput, values: readonly 
     case "number": {
       const { decimal, min, max } = element;
       if (!(decimal ? /^-?(\d+\.?\d*|\.\d+)$/ : /^-?\d+$/).test(value)) return { code: decimal ? "number" : "integer" };
-      if (min !== undefined && Number(value) < Number(min)) return { code: "tooSmall", limit: min };
-      return max !== undefined && Number(value) > Number(max) ? { code: "tooLarge", limit: max } : undefined;
+      if (min && Number(value) < Number(min)) return { code: "tooSmall", limit: min };
+      return max && Number(value) > Number(max) ? { code: "tooLarge", limit: max } : undefined;
     }
     case "date":
       return /^\d{4}-\d\d-\d\d$/.test(value) ? undefined : { code: "date" };

@@ -5,7 +5,7 @@
 // Invariants: the text of an open stream only grows; a closed stream always has its stored text.
 
 import { sleep } from "../../backoff.js";
-import type { KeptMessage } from "../../index.js";
+import type { KeptMessage, Message } from "../../index.js";
 import { byteLength, continued } from "../../messages/chunks.js";
 import type { Engine } from "../engine.js";
 
@@ -82,7 +82,7 @@ export class Streams {
     await this.#store(thread, await this.engine.api.post("/v1/threads/{thread_id}/messages/{message_id}/stream/stop", { path }));
   }
 
-  async #store(thread: string, message: Parameters<Engine["takeFetched"]>[1][number]): Promise<void> {
+  async #store(thread: string, message: Message): Promise<void> {
     await this.engine.took({ messages: await this.engine.takeFetched(thread, [message]), removed: [], recover: false });
   }
 

@@ -2,7 +2,7 @@
 //
 // Invariant: credentials are displayed once and are not stored.
 
-import type { Answer } from "messenger-sdk";
+import type { Answer, SlackApp, SlackAppCredentials } from "messenger-sdk";
 import { failureOf } from "messenger-sdk/chat";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -17,14 +17,8 @@ import { Outcome } from "../organization/parts";
 import { act, Copyable, dateOf, Facts, loadNames, Secret } from "../parts";
 import { ManifestForm } from "./manifest";
 
-type App = Answer<"get", "/v1/admin/slack-apps">["apps"][number];
-
-/** The response to the last change. */
-interface Result {
-  app: App;
-  credentials?: { bot_token: string; app_token: string; signing_secret: string } | null;
-  warnings: string[];
-}
+/** The response to a change. */
+type Result = Answer<"post", "/v1/admin/slack-apps">;
 
 /** Whether the server has Slack apps. After any other failure, the page displays its own error. */
 export function hasSlackApps(): Promise<boolean> {
@@ -45,7 +39,7 @@ function Warnings({ of }: { of: readonly string[] }): JSX.Element | null {
   );
 }
 
-function Credentials({ of, onDone }: { of: NonNullable<Result["credentials"]>; onDone(): void }): JSX.Element {
+function Credentials({ of, onDone }: { of: SlackAppCredentials; onDone(): void }): JSX.Element {
   return (
     <section class="stack" aria-label={tp().credentials}>
       <Secret label={tp().botToken} value={of.bot_token} hint={tp().shownOnce} />
@@ -62,7 +56,7 @@ function Credentials({ of, onDone }: { of: NonNullable<Result["credentials"]>; o
 }
 
 interface EntryProps {
-  app: App;
+  app: SlackApp;
   result: Result | undefined;
   onResult(result: Result | null): void;
   reload(): void;
