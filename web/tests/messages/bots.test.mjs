@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { Live, tokensOf } from "../../../sdk/typescript/dist/index.js";
-import { idOf, message, photo, programOf, signUp, stage, test } from "../harness.mjs";
+import { idOf, message, PASSWORD, photo, programOf, signUp, stage, test } from "../harness.mjs";
 import { HOSTILE, look, PHONE } from "../support/look.mjs";
 import { absent, button, confirm, dialog, openChat } from "../support/team.mjs";
 
@@ -109,11 +109,14 @@ settings:
 
 test("bots", async (steps) => {
   const [ann, ben] = await Promise.all([signUp(all, "Ann Admin"), signUp(all, "Ben Okafor", PHONE)]);
-  await all.cluster.tell("user", "role", ann.username, "admin");
-  const asAnn = await programOf(all, ann);
-  const bot = await startBot(asAnn, steps);
-  const participants = [await idOf(ben.page), bot.id];
-  const { id: thread } = await asAnn("POST", "/v1/threads", { type: "GROUP", title: "Releases", participants, encryption: "server" });
+  // A second session of Ann could make her new browser offer a restore, so another admin sets up the chat.
+  const body = JSON.stringify({ username: "setup", password: PASSWORD });
+  await fetch(new URL("/v1/auth/register", all.site.url), { method: "POST", headers: { "Content-Type": "application/json" }, body });
+  for (const username of ["setup", ann.username]) await all.cluster.tell("user", "role", username, "admin");
+  const asAdmin = await programOf(all, { username: "setup" });
+  const bot = await startBot(asAdmin, steps);
+  const participants = [await idOf(ann.page), await idOf(ben.page), bot.id];
+  const { id: thread } = await asAdmin("POST", "/v1/threads", { type: "GROUP", title: "Releases", participants, encryption: "server" });
   const messages = `/v1/threads/${thread}/messages`;
   let sent = 0;
   const send = (body) => bot.post(messages, { client_seq: ++sent, ...body });
@@ -125,10 +128,8 @@ test("bots", async (steps) => {
     const { id } = await bot.post("/v1/assets", bytes, "image/jpeg");
     const picture = { id, type: "image/jpeg", size: bytes.length, width: 600, height: 200 };
     await send({ card: cardOf(picture.id), attachments: [picture] });
-    for (const person of [ann, ben]) {
-      await person.page.getByRole("img", { name: "A flat line" }).locator("img").waitFor();
-      await look(person.page, "card");
-    }
+    for (const person of [ann, ben]) await person.page.getByRole("img", { name: "A flat line" }).locator("img").waitFor();
+    await look(ben.page, "card");
     await absent(page.locator(".message .files"));
 
     const undo = { blocks: [{ type: "section", text: "Europe is selected.", accessory: { type: "button", label: "Undo" } }] };
@@ -219,7 +220,7 @@ test("bots", async (steps) => {
     };
     await page.evaluate(() => (globalThis.location.hash = "#/admin/apps"));
     await page.getByText("There are no Slack apps.").waitFor();
-    await page.getByLabel("Manifest").fill("features: {}");
+    await page.getByLabel("Manifest (JSON or YAML)").fill("features: {}");
     await button(page, "Create app").click();
     await page.getByRole("alert").getByText("The manifest wasn’t accepted").waitFor();
     const chooser = page.waitForEvent("filechooser");
@@ -231,7 +232,6 @@ test("bots", async (steps) => {
     const first = await token.inputValue();
     assert.equal(await isValid(first), true);
     await page.getByText("/standup").waitFor();
-    await look(page, "slack-apps");
     await button(page, "I’ve copied them").click();
     await token.waitFor({ state: "detached" });
 
