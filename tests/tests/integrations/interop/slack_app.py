@@ -75,7 +75,8 @@ def submitted(ack, view, client):
 
 
 if env["TRANSPORT"] == "socket":
-    SocketModeHandler(app, env["SLACK_APP_TOKEN"]).connect()
+    # This client notices a closed connection only by its pings, which takes about 30 seconds at the default interval.
+    SocketModeHandler(app, env["SLACK_APP_TOKEN"], ping_interval=2).connect()
     print(0, flush=True)
 else:
     # `app.start()` would listen on every interface.
