@@ -12,6 +12,7 @@ use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 
 /// A load balancer that connects to the first node that is running. An app has only one base URL.
@@ -114,8 +115,16 @@ impl Conversation {
         assert_eq!(reply["mentions"], json!([self.user.user]));
         assert_eq!(reply["card"]["blocks"][0]["text"], format!("**Deploy** {word}?"));
 
-        self.user.send_text(&self.thread, &format!("/deploy {word}")).await;
-        self.live.next_where("private_message", |frame| frame["content"] == format!("Starting {word}")).await;
+        // A private message is not stored, so it is lost while a shard's new leader has yet to learn of the user's connection.
+        for attempt in 1.. {
+            self.user.send_text(&self.thread, &format!("/deploy {word}")).await;
+            let arrival =
+                self.live.next_where("private_message", |frame| frame["content"] == format!("Starting {word}"));
+            if tokio::time::timeout(Duration::from_secs(5), arrival).await.is_ok() {
+                break;
+            }
+            assert!(attempt < 4, "the response to the command did not arrive");
+        }
         self.message(&format!("Deployed {word}")).await;
 
         let path = format!("/v1/threads/{}/messages/{}/interactions", self.thread, text(&reply, "id"));
