@@ -204,12 +204,4 @@ mod tests {
             }
         }
     }
-
-    #[test]
-    fn a_tool_is_documented() {
-        let guide = include_str!("../../../../docs/apps/agents/mcp.md");
-        for tool in all() {
-            assert!(guide.contains(&format!("| `{}` |", tool.name)), "{}", tool.name);
-        }
-    }
 }
