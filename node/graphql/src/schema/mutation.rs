@@ -47,15 +47,14 @@ impl Mutation {
     }
 
     /// Edits your own message in a server-readable conversation, within its time limit (15 minutes by default).
+    /// An edit without `card` removes the card.
     async fn edit_message(
         &self,
         ctx: &Context<'_>,
         id: ID,
         content: String,
         edit_reason: Option<String>,
-        #[graphql(desc = "The new card. If it is omitted, the message no longer has one.")] card: Option<
-            serde_json::Value,
-        >,
+        card: Option<serde_json::Value>,
     ) -> Result<EditMessagePayload, Failure> {
         let body = json!({ "content": content, "card": card, "edit_reason": edit_reason }).to_string();
         Ok(mutate(ctx, of_message(&id), edit(Run::of(ctx), &id, body)).await?.into())
