@@ -79,6 +79,14 @@ def bot(cluster, options, unique):
 
 
 @pytest.fixture
+def helper(bot, options):
+    """The bot, connected on the blocking interface."""
+    with blocking.Messenger.with_token(options("helper"), bot.environment["MESSENGER_API_KEY"]) as messenger:
+        messenger.ready()
+        yield messenger
+
+
+@pytest.fixture
 def python(tmp_path):
     """Return a function that starts a Python program in the test's directory."""
     with ExitStack() as stack:

@@ -15,6 +15,8 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
+from messenger_sdk import events
+
 PATIENCE = 90
 PASSWORD = "correct horse battery"
 EXAMPLES = Path(__file__).parent.parent / "examples"
@@ -27,6 +29,17 @@ def eventually(condition):
         assert time.monotonic() < deadline, "the condition did not become true"
         time.sleep(0.05)
     return result
+
+
+def next_change(messenger, accepts):
+    return next(event.message for event in messenger.events(timeout=PATIENCE) if isinstance(event, events.Changed) and accepts(event.message))
+
+
+def wait_for_text(reader, thread_id, text):
+    """Return the thread's last message once its stream has this text."""
+    (message,) = reader.history(thread_id, limit=1)
+    eventually(lambda: reader.request("GET", f"/v1/threads/{thread_id}/messages/{message.id}/stream")["content"] == text)
+    return message
 
 
 def status_of(url, body=None, headers=None):

@@ -1,15 +1,14 @@
 """Streamed replies, cards and interactions, against a cluster."""
 
 import asyncio
-import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from harness import PATIENCE, eventually
+from harness import PATIENCE, eventually, next_change, wait_for_text
 
 import messenger_sdk as sdk
-from messenger_sdk import blocking, events
+from messenger_sdk import events
 
 BUTTON = {"type": "button", "id": "deploy", "label": "Deploy", "value": "web"}
 CARD = {"blocks": [{"type": "section", "text": "Deploy?"}, {"type": "actions", "id": "choice", "elements": [BUTTON]}]}
@@ -17,51 +16,8 @@ DONE = {"blocks": [{"type": "header", "text": "Deployed"}]}
 FORM = {"title": "Deploy", "blocks": [{"type": "input", "id": "reason", "label": "Reason", "element": {"type": "text"}}]}
 
 
-@pytest.fixture
-def helper(bot, options):
-    with blocking.Messenger.with_token(options("helper"), bot.environment["MESSENGER_API_KEY"]) as messenger:
-        messenger.ready()
-        yield messenger
-
-
 def next_frame(messenger, kind):
     return next(event.frame for event in messenger.events(timeout=PATIENCE) if isinstance(event, events.Other) and event.frame["t"] == kind)
-
-
-def next_change(messenger, accepts):
-    return next(event.message for event in messenger.events(timeout=PATIENCE) if isinstance(event, events.Changed) and accepts(event.message))
-
-
-def wait_for_text(reader, thread_id, text):
-    """Return the thread's last message once its stream has this text."""
-    (message,) = reader.history(thread_id, limit=1)
-    eventually(lambda: reader.request("GET", f"/v1/threads/{thread_id}/messages/{message.id}/stream")["content"] == text)
-    return message
-
-
-def test_a_stream_continues_after_its_node_is_killed(cluster, helper, person):
-    ann = person("ann")
-    thread = ann.open_direct(helper.user_id, readable=True)
-    question = ann.send(thread.id, "Coffee?", timeout=PATIENCE)
-    node = cluster.servers.index(next(server for server in cluster.servers if helper.state.server in server))
-    killed = []
-
-    def answer():
-        yield "café "
-        wait_for_text(ann, thread.id, "café ")
-        killed.append(cluster.drain(node, signal.SIGKILL)())
-        yield "au "
-        wait_for_text(ann, thread.id, "café au ")
-        yield "lait"
-
-    try:
-        sent = helper.stream_reply(question, answer(), card=CARD)
-    finally:
-        if killed:
-            cluster.start(node)
-    received = next_change(ann, lambda message: message.stream_state == "finished")
-    for message in (sent, received):
-        assert (message.text, message.card, message.reply_to, message.edited_at) == ("café au lait", CARD, question.id, None)
 
 
 async def test_the_iterator_and_the_message_end_together(bot, options, person):

@@ -29,7 +29,6 @@ interface Scene {
   readonly ann: TestDevice;
   /** Waits for the latest frame of a type that has no event. */
   readonly frame: (t: string) => Promise<Record<string, unknown>>;
-  readonly frames: Record<string, unknown>[];
 }
 
 /** A connected bot with an API key, in a readable thread with a user. */
@@ -60,21 +59,25 @@ async function scene(context: TestContext): Promise<Scene> {
     await until(`a ${t} frame has arrived`, () => frames.some((each) => each["t"] === t));
     return frames.findLast((each) => each["t"] === t) ?? {};
   };
-  return { bot, proxy, thread: bot.thread(id), ann, frame, frames };
+  return { bot, proxy, thread: bot.thread(id), ann, frame };
 }
 
 const latest = ({ events }: TestDevice, id: string): KeptMessage | undefined => events.findLast((message) => message.id === id);
 
 void test("a stream continues on another node, and a reader can stop one", async (context) => {
-  const { bot, proxy, thread, ann, frames } = await scene(context);
-  const arrived = (text: string): Promise<void> =>
-    until(`the chunk "${text}" has arrived`, () => frames.some((frame) => frame["t"] === "chunk" && String(frame["text"]).includes(text)));
+  const { bot, proxy, thread, ann } = await scene(context);
+  const newest = async (): Promise<string> => (await ann.messenger.thread(thread.id).history(1))[0]?.id ?? "";
+  const arrived = async (text: string): Promise<void> => {
+    const path = { thread_id: thread.id, message_id: await newest() };
+    const read = () => ann.messenger.api.get("/v1/threads/{thread_id}/messages/{message_id}/stream", { path });
+    await until(`the text is "${text}"`, async () => (await read()).content === text);
+  };
   async function* answer(): AsyncGenerator<string> {
     yield "café ";
-    await arrived("café");
+    await arrived("café ");
     proxy.close();
     yield "au ";
-    await arrived("au");
+    await arrived("café au ");
     yield "lait";
   }
   const finished = await thread.stream(answer(), { card: CARD, metadata: { model: "small" } });
@@ -83,13 +86,13 @@ void test("a stream continues on another node, and a reader can stop one", async
   const { text, editedAt, card, metadata } = latest(ann, finished.id) ?? assert.fail();
   assert.deepEqual([text, editedAt, card, metadata], ["café au lait", undefined, CARD, { model: "small" }]);
 
-  const stopping = thread.stream(async function* (signal) {
+  const stopped = await thread.stream(async function* (signal) {
+    const aborted = once(signal, "abort");
     yield "endless";
-    await once(signal, "abort");
+    await arrived("endless");
+    await ann.messenger.thread(thread.id).stopStream(await newest());
+    await aborted;
   });
-  await arrived("endless");
-  await ann.messenger.thread(thread.id).stopStream(String(frames.findLast((frame) => frame["t"] === "chunk")?.["id"]));
-  const stopped = await stopping;
   assert.deepEqual([stopped.text, stopped.stream?.state], ["endless", "stopped"]);
 });
 
