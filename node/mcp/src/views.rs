@@ -9,6 +9,7 @@ use messenger_base::api::time::Rfc3339;
 use messenger_proto::ids::{MessageId, UserId};
 use messenger_proto::model::{Message, Thread, ThreadSummary};
 use messenger_proto::profile::Profile;
+use messenger_proto::streams::StreamState;
 use messenger_service::users::profiles::SeenUser;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -183,6 +184,9 @@ pub(crate) struct MessageView {
     /// Present if the text was cut. `get_message` returns all of it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     truncated: bool,
+    /// Present if a streamed reply is unfinished: `open` while its sender still writes, or else `stopped` or `timed_out`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    incomplete: Option<&'static str>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     edited: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -224,6 +228,7 @@ fn file_name(attachment: &str) -> String {
 impl MessageView {
     /// A message whose text is cut to `text_max` bytes.
     pub(crate) fn of(message: &Message, names: &Names, text_max: usize) -> Self {
+        let state = message.stream().map(|status| status.state);
         let reactions = message.reactions.iter().take(PARTS_MAX);
         let options = message.poll().into_iter().flat_map(|poll| &poll.options).take(PARTS_MAX);
         Self {
@@ -233,6 +238,7 @@ impl MessageView {
             sent_at: Rfc3339(message.id.created_at()),
             untrusted_text: message.content().map(|text| cut(text, text_max).to_owned()),
             truncated: message.content().is_some_and(|text| text.len() > text_max),
+            incomplete: state.filter(|state| *state != StreamState::Finished).map(StreamState::as_str),
             edited: message.edited_at.is_some(),
             deleted: message.deleted,
             root_id: root_of(message).map(|id| id.to_string()),

@@ -121,6 +121,10 @@ async fn a_page_is_bounded_and_its_text_is_marked_as_untrusted() {
     assert!((32_000..=32_768).contains(&texts.concat().len()) && page["messages"][1]["truncated"] == true);
     let whole = tool(&ann, "get_message", json!({ "message_id": page["messages"][1]["message_id"] })).await;
     assert!(whole["message"]["untrusted_text"] == long && whole["notice"] == page["notice"]);
+
+    let open = ann.send_body(&thread, json!({ "content": "So far", "streaming": true })).await;
+    let partial = tool(&ann, "get_message", json!({ "message_id": open["id"] })).await;
+    assert_eq!((&partial["message"]["incomplete"], whole["message"].get("incomplete")), (&json!("open"), None));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

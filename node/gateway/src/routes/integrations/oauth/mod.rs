@@ -114,7 +114,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Start a provider sign-in for OAuth consent",
         about: "For browsers; linked from the consent page. The query is the provider id as `with`, followed by the \
             parameters of the consent page.",
-        successes: &[bare(303, "Redirects to the identity provider."), BAD_PAGE],
+        successes: &[Success { located: true, ..bare(303, "Redirects to the identity provider.") }, BAD_PAGE],
         errors: &[E::NotFound, E::ProviderUnavailable],
         ..SIGN_IN
     },
