@@ -47,7 +47,7 @@ pub const INTERACTIONS: &str = "messenger_interactions_total";
 pub const INTERACTION_SECONDS: &str = "messenger_interaction_seconds";
 /// Calls of Slack's Web API, by `method` and `outcome`: `ok` or `error`.
 pub const SLACK_CALLS: &str = "messenger_slack_calls_total";
-/// Appends to streamed replies that this node executed as a leader, by `outcome`: `accepted`, `gap` or `closed`.
+/// Appends to streamed replies that this node received, by `outcome`: `accepted`, `gap` or `closed`.
 pub const STREAM_APPENDS: &str = "messenger_stream_appends_total";
 /// Streamed replies that this node closed after their timeout.
 pub const STREAM_TIMEOUTS: &str = "messenger_stream_timeouts_total";

@@ -10,7 +10,7 @@ use super::send_hook::SendHook;
 use crate::actor::Actor;
 use crate::messages::Sealed;
 use messenger_base::api::card::Card;
-use messenger_base::metric_names::STREAM_TIMEOUTS;
+use messenger_base::metric_names::{STREAM_APPENDS, STREAM_TIMEOUTS};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::limits::CIPHERTEXT_MAX;
@@ -115,6 +115,12 @@ pub async fn append(
     let device = actor.identity.device.clone();
     let append = Append { device, offset, text, nonce: rand::random(), is_withheld: hook.is_configured() };
     let outcome = call(actor, at, StreamAccess::Append, Some(append)).await?;
+    let label = match (outcome.accepted, outcome.status.is_open()) {
+        (true, _) => "accepted",
+        (false, true) => "gap",
+        (false, false) => "closed",
+    };
+    metrics::counter!(STREAM_APPENDS, "outcome" => label).increment(1);
     if outcome.is_checkpoint_due {
         match Box::pin(checkpoint(actor, hook, at)).await {
             // The text is in the leader's buffer, and a later append stores the checkpoint.

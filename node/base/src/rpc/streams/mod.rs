@@ -17,7 +17,6 @@ mod tests;
 pub(super) use self::leader::StreamBuffers;
 
 use self::buffer::Buffer;
-use crate::metric_names::STREAM_APPENDS;
 use lru::LruCache;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{LogIndex, MessageId, ShardId, Term};
@@ -187,10 +186,8 @@ impl LiveStreams {
         now: Instant,
     ) -> Result<(StreamOutcome, Option<Chunk>), Refusal> {
         let Authorized { query, stored, position, .. } = &**authorized;
-        let count = |outcome: &'static str| metrics::counter!(STREAM_APPENDS, "outcome" => outcome).increment(1);
         let entry = self.take(query.id);
         let Some(sender) = query.user.as_ref().filter(|_| stored.status.is_open()) else {
-            count("closed");
             return Ok((outcome_of(stored), None));
         };
         let mut entry = entry.unwrap_or_else(|| Entry::new(now));
@@ -198,7 +195,6 @@ impl LiveStreams {
         entry.is_withheld |= append.is_withheld;
         entry.appended_at = now;
         let result = entry.write(append).map(|new| {
-            count(if new.is_some() { "accepted" } else { "gap" });
             let end = entry.buffer.end();
             let chunk = new.filter(|new| !new.is_empty()).map(|new| Chunk {
                 thread: query.thread,
