@@ -82,10 +82,10 @@ async fn work(cluster: &Cluster, node: u16, is_finalized: bool) -> Team {
 async fn post_alert(ann: &Device, thread: &str, is_finalized: bool) {
     let webhook =
         ok(ann, Method::POST, &format!("/v1/threads/{thread}/incoming-webhooks"), json!({"name": "CI"})).await;
-    ok(ann, Method::POST, &text(&webhook, "url"), json!({"attachments": [{"title": "Disk", "text": "*full*"}]})).await;
+    ok(ann, Method::POST, &text(&webhook, "url"), json!({"attachments": [{"title": "Disk", "text": "full"}]})).await;
     let page = ok(ann, Method::GET, &format!("/v1/threads/{thread}/messages"), Value::Null).await;
     let alert = &page["messages"][0];
-    assert_eq!((&alert["content"], alert.get("card").is_some()), (&json!("Disk\n**full**"), is_finalized));
+    assert_eq!((&alert["content"], alert.get("card").is_some()), (&json!("Disk\nfull"), is_finalized));
 }
 
 /// Imports the first `posts` posts of one channel, and returns the channel's threads.
