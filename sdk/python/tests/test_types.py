@@ -44,7 +44,7 @@ def synchronous(options: Options) -> list[Message]:
             number: int = bot.reply(message, message.text)
             message.text = str(number)  # misc
         bot.send("thread", "text", keys="key")  # call-arg
-        bot.stream("thread", iter([1]))  # list-item
+        bot.stream("thread", iter([1]))  # arg-type
         next(bot.interactions()).update_message(card="text")  # arg-type
         bot.link().confirm(accepted="yes")  # arg-type
         try:
