@@ -46,7 +46,13 @@ fn encrypted_thread() -> E2eError {
 
 pub(crate) fn readable_record(message: &Message, readable: &Readable) -> Record {
     let text = readable.content.as_deref().filter(|_| !message.deleted);
-    record_of(message, text.map_or_else(|| Read::of(RecordKind::Deleted, ""), |text| Read::of(RecordKind::Plain, text)))
+    let read = text.map_or_else(|| Read::of(RecordKind::Deleted, ""), |text| Read::of(RecordKind::Plain, text));
+    let mut record = record_of(message, read);
+    // The end of a stream is not an edit.
+    if !readable.extras.stream_state.is_empty() {
+        record.edited_at.clear();
+    }
+    record
 }
 
 /// Erases the mentions, the metadata and the card of a message that is being deleted. It stays in its reply thread.

@@ -158,7 +158,7 @@ async fn a_thousand_chunks_cost_at_most_twenty_log_entries_and_one_notification(
         reply.finish(&bots[1]).await
     };
     let (finished, frames) = tokio::join!(writing, until_closed(&mut tablet));
-    assert_eq!((text(&finished, "content"), &finished["edited_at"]), ("é".repeat(1_000), &Value::Null));
+    assert_eq!((text(&finished, "content"), &finished["edited_at"]), ("é".repeat(1_000), &finished["created_at"]));
     assert!(chunks_of(&frames, &reply.text) > 0);
 
     let pushed = |id: &str| {
@@ -201,7 +201,7 @@ async fn a_device_that_connects_midway_and_a_released_client_end_with_the_final_
     let checkpoint = live.iter().position(|frame| frame["t"] == "edit").expect("a checkpoint");
     let interrupted = [&live[..=checkpoint], &early.history(&thread).await[..]].concat();
     for items in [&live, &seen_midway, &replayed, &interrupted] {
-        assert_eq!(released_client(items), (reply.text.clone(), String::new()));
+        assert_eq!(released_client(items), (reply.text.clone(), text(&finished, "created_at")));
     }
     late.finds(&[("q", "checkpoint"), ("thread_id", &thread)], &[&finished]).await;
 }

@@ -186,10 +186,7 @@ frame! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "CardView")]
         card: Option<CardView<'a>>,
-        /// Absent if the frame has `stream`.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "Rfc3339")]
-        edited_at: Option<Rfc3339>,
+        edited_at: Rfc3339,
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "super::view::StreamView")]
         stream: Option<super::view::StreamView>,

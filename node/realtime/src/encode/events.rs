@@ -67,8 +67,8 @@ pub(super) fn edited(head: &Head, edited: &Edited, sealed: bool) -> Bytes {
     let card = edited.card.as_deref().map(CardView);
     let Head { thread_id, seq, at } = *head;
     let stream = edited.stream.map(messenger_base::api::view::StreamView::of);
-    // Released clients would store this time, and then ignore the message's later states, whose `edited_at` is null.
-    let edited_at = stream.is_none().then_some(at);
+    // This equals the `edited_at` of the closed message, which clients that do not know streams would otherwise ignore as older.
+    let edited_at = if stream.is_some() { messenger_base::api::time::Rfc3339(edited.of.id.created_at()) } else { at };
     members(&EditFrame {
         id: edited.of.id,
         thread_id,

@@ -5392,8 +5392,7 @@ export interface components {
             ciphertext: components["schemas"]["Ciphertext"] | null;
             /** @description The text. Present only in server-readable threads, where `ciphertext` is null. Null if the message was deleted, or if it was edited after this user left the thread. */
             content?: string | null;
-            /** @description Absent if the frame has `stream`. */
-            edited_at?: components["schemas"]["Time"];
+            edited_at: components["schemas"]["Time"];
             envelope_type?: components["schemas"]["EnvelopeType"];
             /**
              * Format: int64

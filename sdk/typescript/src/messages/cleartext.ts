@@ -299,7 +299,7 @@ export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
     case "edit": {
       const { card, stream, edited_at: editedAt } = frame;
       // The checkpoints and the end of a stream do not count as edits.
-      const version = stream ? { stream } : editedAt === undefined ? {} : { editedAt };
+      const version = stream ? { stream } : { editedAt };
       return isNewer(message, version) ? message : { ...without(message, ["card", "stream"]), ...read(frame), ...version, ...(card && { card }) };
     }
     case "del":
@@ -341,7 +341,7 @@ export function textOf(message: Message): KeptMessage {
     senderDeviceId: message.sender_device_id,
     clientSeq: message.client_seq,
     createdAt: message.created_at,
-    ...(message.edited_at === null ? {} : { editedAt: message.edited_at }),
+    ...(message.edited_at === null || message.stream ? {} : { editedAt: message.edited_at }),
     ...(message.reply_to_msg_id === null ? {} : { replyTo: message.reply_to_msg_id }),
     ...(message.deleted ? { kind: "deleted", text: "" } : read(message)),
     ...(files.length > 0 ? { files } : {}),

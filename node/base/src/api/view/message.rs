@@ -204,6 +204,7 @@ impl<'a> MessageView<'a> {
         let extras = message.extras.as_deref();
         let sent = extras.map(|extras| &extras.sent);
         let (ciphertext, content) = ContentView::split(message.ciphertext.as_deref(), message.readable);
+        let closed_stream = message.stream().filter(|stream| !stream.is_open());
         Self {
             id: message.id,
             thread_id: message.thread,
@@ -232,7 +233,8 @@ impl<'a> MessageView<'a> {
             card_pictures: CardPicturesView::of(message.card_pictures()),
             link_previews: Some(LinkPreviewsView(message.link_previews())).filter(|view| !view.0.is_empty()),
             created_at: Rfc3339(message.id.created_at()),
-            edited_at: message.edited_at.map(Rfc3339),
+            // A client that does not know streams has applied their checkpoints as edits, and ignores an unedited message.
+            edited_at: message.edited_at.or(closed_stream.map(|_| message.id.created_at())).map(Rfc3339),
             expires_at: message.expires_at.map(Rfc3339),
             deleted: message.deleted,
             reactions: ReactionsView(&message.reactions),

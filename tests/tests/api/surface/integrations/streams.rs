@@ -57,8 +57,8 @@ pub async fn all(scene: &Scene) {
     let finished = post(&hers, &finish, &json!({"content": "Hello.", "card": card})).await.expect(200);
     let frame = bob.next_where("edit", |frame| frame["stream"]["state"] == "finished").await;
     assert_eq!(
-        (&frame["content"], &frame["card"], frame.get("edited_at")),
-        (&json!("Hello."), &finished["card"], None)
+        (&frame["content"], &frame["card"], &frame["edited_at"]),
+        (&json!("Hello."), &finished["card"], &finished["edited_at"])
     );
 
     // A token that may only write receives the state without the text.
