@@ -79,4 +79,9 @@ async fn the_server_copies_the_pictures_of_a_card_and_the_send_hook_sees_it() {
         let data = request.json()["data"].take();
         assert_eq!((&data["card"], &data["card_text"]), (&section("4111"), &json!("4111")));
     }
+    site.respond(HOOK, 200, "");
+    let allowed = alice.send_body(&thread, json!({"content": "harmless", "card": section("4111")})).await;
+    assert_eq!(allowed["card"], section("4111"));
+    let reviewed: Vec<_> = site.received(HOOK).iter().map(|request| request.json()["data"]["content"].take()).collect();
+    assert_eq!(reviewed[reviewed.len() - 2..], ["harmless", "4111"]);
 }

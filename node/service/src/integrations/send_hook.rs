@@ -199,8 +199,21 @@ impl SendHook {
         self.0.endpoint.load().is_some()
     }
 
-    /// Returns the text to store instead, or `None` to store the original.
+    /// Returns the text to store instead, without any card, or `None` to store the original.
     pub(crate) async fn review(&self, proposed: &Proposed<'_>, deadline: Instant) -> Result<Option<String>, Refusal> {
+        let replacement = self.review_content(proposed, deadline).await?;
+        let card = proposed.card.filter(|_| replacement.is_none() && self.is_configured()).and_then(Card::stored);
+        let Some(card_text) = card.map(|card| card.fallback()).filter(|text| text != proposed.content) else {
+            return Ok(replacement);
+        };
+        // A hook that predates cards reads only `content`, so a card could otherwise carry any text past it.
+        let id = CommandId(proposed.id.0.map(|byte| !byte));
+        let of_card = Proposed { id, content: &card_text, ..*proposed };
+        let is_replaced = Box::pin(self.review_content(&of_card, deadline)).await?.is_some();
+        Ok(is_replaced.then(|| proposed.content.to_owned()))
+    }
+
+    async fn review_content(&self, proposed: &Proposed<'_>, deadline: Instant) -> Result<Option<String>, Refusal> {
         let Some(endpoint) = self.0.endpoint.load_full() else { return Ok(None) };
         let started = Instant::now();
         let call = timeout(endpoint.timeout, self.call(&endpoint, proposed));
