@@ -279,11 +279,9 @@ pub struct MessageId(pub u128);
 
 impl MessageId {
     const COUNTER_BITS: u32 = 18;
-    const ENTROPY_BITS: u32 = 48;
+    pub(crate) const ENTROPY_BITS: u32 = 48;
     /// The largest counter within one millisecond.
     pub const COUNTER_MAX: u32 = (1 << Self::COUNTER_BITS) - 1;
-    /// The largest counter that a shard assigns from version 9. It fits into the three digits that Slack's `ts` has for it.
-    pub const SENT_COUNTER_MAX: u32 = 255;
     /// Times an id can carry: 48 bits.
     pub const MS_MAX: u64 = (1 << 48) - 1;
 
@@ -308,13 +306,6 @@ impl MessageId {
     pub fn created_at(self) -> Millis {
         // 48 bits always fit.
         Millis((self.0 >> 80) as u64)
-    }
-
-    /// The position among the ids of the same millisecond.
-    #[must_use]
-    pub fn counter(self) -> u32 {
-        // The mask leaves 18 bits.
-        ((self.0 >> Self::ENTROPY_BITS) & u128::from(Self::COUNTER_MAX)) as u32
     }
 
     /// The key slot of the message's thread.

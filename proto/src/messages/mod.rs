@@ -12,6 +12,7 @@ pub mod later;
 pub mod link_previews;
 pub mod mention_text;
 pub mod message_batch;
+mod message_counter;
 pub mod own_deletions;
 pub mod pins;
 pub mod polls;
