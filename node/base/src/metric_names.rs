@@ -215,15 +215,9 @@ pub fn describe() {
     describe_counter!(RATE_LIMIT_DELAYS, Unit::Count, "Requests of a burst that waited for a report of usage");
     describe_counter!(SLO_REQUESTS, Unit::Count, "Sends and history reads, without client errors, by result");
     describe_counter!(SCIM_REQUESTS, Unit::Count, "SCIM requests, by operation and result");
-    describe_counter!(MCP_TOOL_CALLS, Unit::Count, "Calls of MCP tools, by tool and result");
     describe_counter!(AUDIT_LOST, Unit::Count, "Audit records that could not be written");
     describe_counter!(SEND_HOOK_CALLS, Unit::Count, "Calls of the send hook, by outcome");
-    describe_counter!(SLACK_CALLS, Unit::Count, "Calls of Slack's Web API, by method and outcome");
     describe_histogram!(SEND_HOOK_SECONDS, Unit::Seconds, "Duration of a call of the send hook");
-    describe_counter!(INTERACTIONS, Unit::Count, "Interactions that were sent to a bot, by outcome");
-    describe_histogram!(INTERACTION_SECONDS, Unit::Seconds, "Time that an interaction waited for its bot");
-    describe_counter!(STREAM_APPENDS, Unit::Count, "Appends to streamed replies, by outcome");
-    describe_counter!(STREAM_TIMEOUTS, Unit::Count, "Streamed replies that were closed after their timeout");
     describe_counter!(LINK_PREVIEWS, Unit::Count, "Links for which a preview was wanted, by outcome");
     describe_histogram!(LINK_PREVIEW_SECONDS, Unit::Seconds, "Time to fetch a linked page and its picture");
     describe_counter!(SPANS_LOST, Unit::Count, "Trace spans that were not delivered to a collector");
@@ -259,7 +253,17 @@ pub fn describe() {
         Unit::Count,
         "Shards whose replicas hold different rows; reported by the meta group's leader"
     );
+    describe_bots();
     describe_background_work();
+}
+
+fn describe_bots() {
+    describe_counter!(MCP_TOOL_CALLS, Unit::Count, "Calls of MCP tools, by tool and result");
+    describe_counter!(SLACK_CALLS, Unit::Count, "Calls of Slack's Web API, by method and outcome");
+    describe_counter!(INTERACTIONS, Unit::Count, "Interactions that were sent to a bot, by outcome");
+    describe_histogram!(INTERACTION_SECONDS, Unit::Seconds, "Time that an interaction waited for its bot");
+    describe_counter!(STREAM_APPENDS, Unit::Count, "Appends to streamed replies, by outcome");
+    describe_counter!(STREAM_TIMEOUTS, Unit::Count, "Streamed replies that were closed after their timeout");
 }
 
 fn describe_background_work() {

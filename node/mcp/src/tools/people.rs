@@ -55,6 +55,7 @@ pub(super) struct SearchUsers {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[allow(clippy::struct_field_names, reason = "the fields are the members of the JSON result")]
 pub(super) struct Users {
     notice: Notice,
     users: Vec<UserView>,

@@ -17,6 +17,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, JsonSchema)]
+#[allow(clippy::struct_field_names, reason = "the fields are the members of the JSON result")]
 pub(super) struct Messages {
     notice: Notice,
     messages: Vec<MessageView>,

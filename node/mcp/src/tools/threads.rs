@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 const QUERY_MAX: usize = 256;
 
 #[derive(Serialize, JsonSchema)]
+#[allow(clippy::struct_field_names, reason = "the fields are the members of the JSON result")]
 pub(super) struct Threads {
     notice: Notice,
     threads: Vec<ThreadView>,

@@ -41,7 +41,6 @@ pub(super) async fn auth_test(call: Call<'_>) -> Outcome {
     }))
 }
 
-#[expect(clippy::unused_async, reason = "the table of methods needs a future")]
 pub(super) async fn team(call: Call<'_>) -> Outcome {
     let url = format!("{}/", call.caller.base_url);
     Ok(json!({ "team": { "id": ids::TEAM, "name": TEAM_NAME, "url": url, "domain": "messenger", "icon": {} } }))

@@ -1,5 +1,7 @@
 //! Apps on Slack's Bolt for JavaScript and for Python, which `.ci/interop/slack` installs, over HTTP and in Socket Mode.
 
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
 use crate::integrations::slack_api::{App, manifest};
 use crate::moderation::administration::with_role;
 use messenger_tests::cluster::{Cluster, Size};

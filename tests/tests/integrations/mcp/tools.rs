@@ -15,9 +15,9 @@ async fn an_assistant_sends_replies_and_reacts_through_any_node() {
     let thread = bob.readable_group("Plans", &[&ann]).await;
     let key = with_key(&cluster, &ann, "chat.read,chat.write");
     let at = |node| key.at(cluster.client_addr(node));
-    let send = json!({ "thread_id": thread, "text": "Lunch?", "mentions": [bob.user], "idempotency_key": "lunch" });
-    let sent = tool(&at(1), "send_message", send.clone()).await;
-    assert_eq!(tool(&at(2), "send_message", send.clone()).await, sent, "a retry sends nothing");
+    let lunch = json!({ "thread_id": thread, "text": "Lunch?", "mentions": [bob.user], "idempotency_key": "lunch" });
+    let sent = tool(&at(1), "send_message", lunch.clone()).await;
+    assert_eq!(tool(&at(2), "send_message", lunch.clone()).await, sent, "a retry sends nothing");
     let other = json!({ "thread_id": thread, "text": "Dinner?", "idempotency_key": "lunch" });
     assert_eq!(outcome(&key, "send_message", other).await, "idempotency_key_reused");
     let root = text(&sent, "message_id");

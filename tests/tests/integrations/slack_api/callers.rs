@@ -146,7 +146,7 @@ async fn follows_slacks_conventions(app: &App) {
 async fn is_rate_limited(cluster: &Cluster, app: &App) {
     let limits = "window_s = 86400\nper_user = 1\nper_device = 1\nper_address = 0".parse::<toml::Table>().unwrap();
     cluster.reload(1, |config| {
-        drop(config["rate_limits"].as_table_mut().unwrap().insert("threads".into(), limits.into()))
+        drop(config["rate_limits"].as_table_mut().unwrap().insert("threads".into(), limits.into()));
     });
     let create = async |name: &str| app.call_with(&app.token, "conversations.create", &json!({"name": name})).await;
     let (_, limited) = (create("first").await, create("second").await);

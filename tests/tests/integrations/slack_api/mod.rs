@@ -1,5 +1,7 @@
 //! Tests of Slack's Web API. The tests with Slack's own libraries are in `interop`.
 
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
 mod callers;
 mod conversations;
 mod messages;

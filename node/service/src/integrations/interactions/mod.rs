@@ -10,6 +10,8 @@
 //! Invariants: nothing here is stored, except the edits and deletions that a bot requests. The user of an interaction always
 //! comes from a credential, and its values from a stored or sealed card. Everything requires version 9.
 
+#![allow(clippy::similar_names, reason = "an interaction has a context, and a message has content")]
+
 mod clicks;
 pub mod connections;
 mod delivery;
