@@ -92,6 +92,8 @@ async fn a_form_has_the_file_and_what_is_said_of_it() {
     let asset = upload(&alice, "", kind, form(&body).as_bytes()).await.expect(201);
     assert_eq!((&asset["file_name"], &asset["encrypted"]), (&json!("a.txt"), &json!(true)));
     assert_eq!(&alice.get(asset["url"].as_str().unwrap()).await.body[..], b"hello");
+    let large = form(&part("file", "; filename=\"a.txt\"", &"a".repeat(3 << 20)));
+    assert_eq!(upload(&alice, "", kind, large.as_bytes()).await.expect(201)["file_size"], 3 << 20);
     for bad in [form(&part("encrypted", "", "true")), form(&part("size", "", "3")), "nothing".into()] {
         upload(&alice, "", kind, bad.as_bytes()).await.problem(400, "invalid_request");
     }

@@ -118,7 +118,7 @@ fn announced(headers: &HeaderMap) -> Option<u64> {
 async fn upload(
     State(state): State<GatewayState>,
     Caller(who): Caller,
-    request: Request,
+    mut request: Request,
 ) -> Result<Response, ApiError> {
     let media = state.media()?;
     let mut params = Params::of(request.uri())?;
@@ -140,6 +140,8 @@ async fn upload(
     let actor = state.actor(&who);
     let taken = async {
         if is_form {
+            // Axum's default limit is 2 MiB.
+            axum::extract::DefaultBodyLimit::max(ONE_REQUEST as usize + 64 * 1024).apply(&mut request);
             let form = Multipart::from_request(request, &state).await;
             let form = form.map_err(|error| ApiError::new(E::InvalidRequest, error.body_text()))?;
             return of_form(actor, media, form, about).await;
