@@ -126,14 +126,7 @@ pub fn start(
     tokio::spawn(stop.clone().run_until_cancelled_owned(keep_up(move || folded.run_upkeep())));
     let operators =
         messenger_admin::routes(AdminState { status: Arc::new(status), metrics, context, auth: auth.clone() });
-    gateway.serve_events(realtime.clone());
-    gateway.configure_mcp(&config.mcp);
-    let routes = realtime.routes().merge(messenger_graphql::routes(gateway.clone(), realtime.clone()));
-    let routes = routes.merge(messenger_mcp::routes());
-    let scheme = if config.tls.client.is_some() { "https" } else { "http" };
-    let node_url = format!("{scheme}://{}", config.this_node()?.client_addr);
-    let routes = routes.merge(messenger_slack::routes(&gateway, realtime.clone(), &node_url));
-    let clients = insistent(messenger_gateway::router_with(gateway.clone(), routes), config);
+    let clients = insistent(client_routes(config, &gateway, &realtime)?, config);
     let client_limits = ServeLimits::new(node.limits.connections.clone());
     let admin_limits = ServeLimits {
         listener: "admin",
@@ -167,6 +160,24 @@ pub fn start(
         settings: Arc::clone(&node.settings),
     };
     Ok(Serving { realtime, audit, in_force, traces, stop, tasks })
+}
+
+/// The REST API, with the routes of the crates above the gateway.
+fn client_routes(
+    config: &Config,
+    gateway: &messenger_gateway::GatewayState,
+    realtime: &Realtime,
+) -> Result<axum::Router, BootError> {
+    gateway.serve_events(realtime.clone());
+    gateway.configure_mcp(&config.mcp);
+    let scheme = if config.tls.client.is_some() { "https" } else { "http" };
+    let node_url = format!("{scheme}://{}", config.this_node()?.client_addr);
+    let routes = realtime
+        .routes()
+        .merge(messenger_graphql::routes(gateway.clone(), realtime.clone()))
+        .merge(messenger_mcp::routes())
+        .merge(messenger_slack::routes(gateway, realtime.clone(), &node_url));
+    Ok(messenger_gateway::router_with(gateway.clone(), routes))
 }
 
 /// Who may operate the node. That others can reach it and nobody may is most likely not what is wanted.

@@ -112,7 +112,7 @@ impl Tool for SearchThreads {
 
     async fn run(self, call: &Call) -> Result<Threads, ApiError> {
         if self.query.len() > QUERY_MAX || self.query.trim().is_empty() {
-            return Err(ApiError::field("query", format!("must have a word, and up to {QUERY_MAX} bytes")));
+            return Err(ApiError::field("query", format!("must contain a word and be at most {QUERY_MAX} bytes")));
         }
         let words =
             self.query.split_whitespace().map(|word| word.trim_start_matches(['#', '@']).to_lowercase()).collect();

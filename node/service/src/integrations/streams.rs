@@ -156,6 +156,14 @@ pub async fn read(actor: Actor<'_>, at: (ThreadId, MessageId)) -> Result<StreamT
     Ok(StreamText { state: status.state, offset: status.offset, content })
 }
 
+/// Returns to its sender all text of a stream, including what the send hook has not reviewed yet.
+///
+/// # Errors
+/// As for [`read`].
+pub async fn appended(actor: Actor<'_>, at: (ThreadId, MessageId)) -> Result<String, Refusal> {
+    Ok(call(actor, at, StreamAccess::Write, None).await?.content)
+}
+
 /// Closes a stream with its final text, and returns the message. A closed stream is not changed.
 ///
 /// # Errors

@@ -64,7 +64,7 @@ pub(super) async fn append(call: Call<'_>) -> Outcome {
 pub(super) async fn stop(call: Call<'_>) -> Outcome {
     let (thread, message) = own_stream(call).await?;
     let (at, last) = ((thread.id, message.id), new_text(call).await?.text);
-    let text = streams::read(call.actor(), at).await.map_err(stream_error)?.content + &last;
+    let text = streams::appended(call.actor(), at).await.map_err(stream_error)? + &last;
     let blocks = Args::of(json!({ "blocks": call.args.all().get("blocks") }));
     let card = content::read_optional(call.actor(), &blocks).await?.card;
     let ending = Ending { content: Some(text), offset: None, card: card.map(|card| card.to_json()) };

@@ -51,6 +51,10 @@ pub(crate) async fn respond(Extension(slack): Extension<Slack>, request: Request
         let ended = || SlackError::new("token_revoked");
         let app = slack.app(&grant.bot, |_| false).await?.ok_or_else(ended)?;
         let identity = slack.identity(&app, TokenKind::Bot).await?.ok_or_else(ended)?;
+        // The URL may have been received with a token that has since been replaced.
+        if grant.issued_at < identity.issued_at {
+            return Err(ended());
+        }
         let response = serde_json::from_slice(&body).map_err(|_| SlackError::new("invalid_payload"))?;
         apply(&slack, &origin.caller(app, identity, TokenKind::Bot), (&token, &grant), response).await
     };

@@ -10,7 +10,7 @@ mod connection;
 mod ticket;
 
 use crate::Slack;
-use crate::auth::{Caller, note_base_url};
+use crate::auth::Caller;
 use crate::error::SlackError;
 use axum::Extension;
 use axum::extract::ws::WebSocketUpgrade;
@@ -55,7 +55,6 @@ pub(crate) async fn open(slack: &Slack, caller: &Caller) -> Result<Value, SlackE
         let why = "The manifest of the app must set settings.socket_mode_enabled.";
         return Err(SlackError::new("socket_mode_not_enabled").because(why));
     }
-    note_base_url(slack, caller).await;
     let identity = &caller.client.identity;
     let ticket = ticket::issue(&slack.gateway.secret()?, (&identity.user, &identity.device), slack.gateway.now());
     Ok(json!({ "url": format!("{}{PATH}?ticket={ticket}", caller.base_url.replacen("http", "ws", 1)) }))

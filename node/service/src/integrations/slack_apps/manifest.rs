@@ -55,6 +55,9 @@ const UNSUPPORTED: &[&str] = &[
     "/settings/token_rotation_enabled",
 ];
 
+/// The members that Slack defines for `settings.event_subscriptions`.
+const SUBSCRIPTION_MEMBERS: [&str; 4] = ["request_url", "bot_events", "user_events", "metadata_subscriptions"];
+
 /// The supported parts of a manifest, in Slack's layout.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -187,6 +190,13 @@ impl Manifest {
         let ignored = UNSUPPORTED.iter().filter(|path| value.pointer(path).is_some_and(is_set));
         let dotted = |path: &str| path.trim_start_matches('/').replace('/', ".");
         let mut warnings: Vec<String> = ignored.map(|path| format!("{} is not supported.", dotted(path))).collect();
+        let subscriptions = value.pointer("/settings/event_subscriptions").and_then(Value::as_object);
+        let names = subscriptions.into_iter().flat_map(serde_json::Map::keys).filter(|name| name.len() <= NAME_MAX);
+        for name in names.filter(|name| !SUBSCRIPTION_MEMBERS.contains(&name.as_str())).take(8) {
+            warnings.push(format!(
+                "settings.event_subscriptions has the unknown member {name:?}. List events in bot_events."
+            ));
+        }
         let mut manifest: Self = serde_path_to_error::deserialize(value).map_err(|error| error.to_string())?;
         manifest.settle_names()?;
         manifest.settle_commands()?;
@@ -248,6 +258,9 @@ impl Manifest {
             if names.len() > 128 || !names.iter().all(is_name) {
                 return Err(format!("{path} must be a list of up to 128 names"));
             }
+        }
+        for scope in scopes.iter().filter(|scope| scope.contains('.') && !scope.contains(':')) {
+            warnings.push(format!("The scope {scope} does not exist. Slack's scopes have a colon, as in chat:write."));
         }
         let mut require = |any: &[&str], user: &str, warnings: &mut Vec<String>| {
             if let Some(first) = any.first().filter(|_| !scopes.iter().any(|scope| any.contains(&scope.as_str()))) {

@@ -110,7 +110,10 @@ struct UpdateArgs {
 }
 
 fn read(path: &Path) -> Result<String, CliError> {
-    std::fs::read_to_string(path).map_err(|error| CliError::Usage(format!("cannot read {}: {error}", path.display())))
+    let bytes =
+        std::fs::read(path).map_err(|error| CliError::Usage(format!("cannot read {}: {error}", path.display())))?;
+    String::from_utf8(bytes)
+        .map_err(|_| CliError::Usage(format!("{} is not UTF-8 text; save it as UTF-8", path.display())))
 }
 
 /// Sends a change, and prints its credentials and warnings.

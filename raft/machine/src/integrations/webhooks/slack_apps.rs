@@ -38,7 +38,8 @@ impl Rule for PutSlackApp {
             return refuse(ErrorCode::Conflict, "Another request has changed the Slack app. Retry.");
         };
         app.is_verified = before.is_verified && old.url == new.url;
-        app.base_url.clone_from(&before.base_url);
+        // A leaked token may have set the URL, to which the app would send its new token.
+        app.base_url = before.base_url.clone().filter(|_| old.key == new.key);
         new.created_at = old.created_at;
         *old = new;
         publish(step, registry, command.id)

@@ -167,7 +167,7 @@ impl Asked {
         let facts = context! {
             style => STYLE,
             app => self.name.as_str(),
-            place => source(uri),
+            place => super::redirect::shown(uri),
             reads => self.wish.grant.scopes.contains(&KeyScope::Read),
             writes => self.wish.grant.scopes.contains(&KeyScope::Write),
             mcp => self.wish.is_for_mcp,
@@ -207,7 +207,7 @@ impl Asked {
             style => STYLE,
             script => PASSKEY_SCRIPT,
             app => self.name.as_str(),
-            place => source(uri),
+            place => super::redirect::shown(uri),
             query => self.query.as_str(),
             challenge => challenge.challenge.as_str(),
             decision => if self.wish.grant.scopes == [KeyScope::Read] { READ_ONLY } else { ALLOW },

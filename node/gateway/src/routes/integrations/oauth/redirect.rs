@@ -24,9 +24,24 @@ pub(super) fn source(uri: &str) -> String {
     }
 }
 
+/// The scheme, host and port of a redirect URI, by which a user recognizes an app.
+pub(super) fn shown(uri: &str) -> String {
+    let Ok(url) = Url::parse(uri) else { return String::new() };
+    let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
+    url.host_str().map_or_else(|| source(uri), |host| format!("{}://{host}{port}", url.scheme()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_user_sees_the_host_of_every_redirect() {
+        for place in ["https://[2001:db8::1]:8443", "vscode://some.extension", "https://app.example"] {
+            assert_eq!(shown(&format!("{place}/back?a=1")), place);
+        }
+        assert_eq!(shown("com.example.app:/back"), "com.example.app:");
+    }
 
     #[test]
     fn an_answer_stands_beside_what_the_address_has() {

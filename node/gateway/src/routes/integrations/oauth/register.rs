@@ -109,7 +109,8 @@ async fn accept(state: &GatewayState, request: Request) -> Result<Response, Wron
         return Err(wrong("invalid_redirect_uri", why));
     }
     let name = client_name.as_deref().and_then(tidy).unwrap_or_else(|| UNNAMED.to_owned());
-    let too_large = "client_name can have 128 bytes, and there can be 8 redirect URIs of 600 bytes in total";
+    let too_large =
+        "client_name must be at most 128 bytes, and redirect_uris at most 8 URIs and about 600 bytes in total";
     let client = RegisteredClient::new(name, &redirect_uris).ok_or_else(|| wrong(INVALID_METADATA, too_large))?;
     let view = Registered {
         client_id: client.client_id(),
