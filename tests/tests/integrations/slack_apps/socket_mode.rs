@@ -122,6 +122,8 @@ async fn a_command_posts_a_button_that_opens_a_form() {
     );
     let _ = app.respond(&url, &replacement).await.expect(200);
     assert_eq!(app.ann.get(&format!("/v1/messages/{message}")).await.expect(200)["content"], "Deployed");
+    let _ = app.admin.post(&format!("{}/credentials", app.path), &[], &json!({})).await.expect(200);
+    assert_eq!(app.respond(&url, &replacement).await.expect(401)["error"], "token_revoked");
     app.delete().await;
     assert_eq!(app.respond(&url, &replacement).await.expect(401)["error"], "token_revoked");
 }
