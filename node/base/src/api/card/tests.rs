@@ -99,7 +99,8 @@ fn the_fallback_has_the_texts_labels_and_links() {
 
 #[test]
 fn submitted_values_are_checked_against_their_element() {
-    let cases: [(Value, &[&str], &[&[&str]]); 8] = [
+    type Values<'a> = &'a [&'a str];
+    let cases: [(Value, Values, &[Values]); 8] = [
         (json!({ "type": "menu", "options": options(&["a", "b"]) }), &["a"], &[&["c"], &["a", "b"], &[]]),
         (
             json!({ "type": "menu", "style": "checkboxes", "options": options(&["a", "b"]) }),
