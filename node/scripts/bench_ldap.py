@@ -134,7 +134,7 @@ def main() -> None:
     parser.add_argument("--users", type=int, default=50_000)
     parser.add_argument("--groups", type=int, default=2_000)
     parser.add_argument("--rate", type=int, default=200, help="messages per second")
-    parser.add_argument("--window", type=int, default=20, help="seconds of each latency measurement")
+    parser.add_argument("--window", type=int, default=10, help="seconds of each latency measurement")
     parser.add_argument("--changes-per-second", type=int, help="overrides the default pace")
     parser.add_argument("--port", type=int, default=8301, help="the first client port; slapd listens 50 higher")
     options = parser.parse_args()
