@@ -43,6 +43,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             E::Forbidden,
             E::ChangeWindowClosed,
             E::MessageDeleted,
+            E::Conflict,
             E::DeviceMismatch,
             E::CiphertextTooLarge,
         ],
