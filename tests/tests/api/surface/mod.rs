@@ -134,6 +134,12 @@ const ELSEWHERE: &[Elsewhere] = &[
         test: "an_operator_can_forbid_either_kind_without_closing_existing_threads",
     },
     Elsewhere {
+        item: || code("conflict"),
+        why: "a user has to be in ten thousand threads",
+        file: "node/gateway/src/tests/threads/participants.rs",
+        test: "whoever_is_in_as_many_threads_as_there_may_be_is_not_invited",
+    },
+    Elsewhere {
         item: || code("quota_exceeded"),
         why: "it takes 256 MiB",
         file: "raft/machine/src/devices/tests/private_data.rs",
