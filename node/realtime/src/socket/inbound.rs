@@ -129,8 +129,8 @@ mod tests {
     use std::time::{Duration, Instant};
 
     /// Every kind of frame that is read.
-    const KINDS: [&str; 9] =
-        ["auth", "client_ack", "pong", "send", "read", "delivered", "typing", "presence", "subscribe"];
+    const KINDS: [&str; 10] =
+        ["auth", "client_ack", "pong", "send", "read", "delivered", "typing", "presence", "subscribe", "append"];
 
     /// Valid frames, cut, spliced and mistyped, for `FUZZ_SECONDS` (1 unless set) from `FUZZ_SEED` (random unless set).
     #[test]
@@ -197,6 +197,7 @@ mod tests {
             serde_json::json!({"t": "typing", "thread_id": thread, "stop": true}),
             serde_json::json!({"t": "presence", "status": "away"}),
             serde_json::json!({"t": "subscribe", "thread_ids": [thread]}),
+            serde_json::json!({"t": "append", "thread_id": thread, "id": id, "offset": 3, "text": "more"}),
         ]
     }
 
