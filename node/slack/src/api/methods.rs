@@ -103,7 +103,7 @@ pub(super) fn find(name: &str) -> Result<&'static Method, SlackError> {
 }
 
 async fn open_connection(call: Call<'_>) -> Outcome {
-    crate::socket::open(call.slack, call.caller).await
+    crate::socket::open(call.slack, call.caller)
 }
 
 async fn open_view(call: Call<'_>) -> Outcome {

@@ -50,7 +50,7 @@ impl Seats {
 }
 
 /// `apps.connections.open`
-pub(crate) async fn open(slack: &Slack, caller: &Caller) -> Result<Value, SlackError> {
+pub(crate) fn open(slack: &Slack, caller: &Caller) -> Result<Value, SlackError> {
     if !caller.app.manifest.uses_socket_mode() {
         let why = "The manifest of the app must set settings.socket_mode_enabled.";
         return Err(SlackError::new("socket_mode_not_enabled").because(why));
