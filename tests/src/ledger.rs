@@ -198,7 +198,13 @@ impl Ledger {
         let missing = missing.map(|item| format!("not seen through a node that does not lead it: {item:?}"));
         let strange = seen.iter().filter(|item| !is_known(item));
         let strange = strange.map(|item| format!("seen, and no document names it: {item:?}"));
-        let idle = named.iter().filter(|item| seen.contains(item) || !wanted.contains(item));
+        // The entry of a code that some routes return here is still needed for the routes that do not.
+        let covers_unseen = |item: &Item| {
+            let is_covered =
+                |other: &&Item| matches!((other, item), (Item::Problem(_, of), Item::Code(code)) if of == code);
+            wanted.iter().filter(is_covered).any(|other| !seen.contains(other))
+        };
+        let idle = named.iter().filter(|item| (seen.contains(item) && !covers_unseen(item)) || !wanted.contains(item));
         let idle = idle.map(|item| format!("said to be seen elsewhere, but seen here or not there at all: {item:?}"));
         missing.chain(strange).chain(idle).chain(elsewhere.iter().filter_map(Elsewhere::complaint)).collect()
     }

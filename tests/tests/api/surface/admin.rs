@@ -129,9 +129,7 @@ async fn slack_apps(admin: &Device) {
     let app = admin.post(PATH, &[], &body).await.expect(201)["app"].take();
     admin.post(PATH, &[], &body).await.expect_problem(409, "username_taken");
     let same_bot = json!({"manifest": body["manifest"], "username": manifest["features"]["bot_user"]["display_name"]});
-    // `ELSEWHERE` lists `conflict` for all routes, so the ledger must not see it.
-    let unwatched = Device::new(admin.http.addr(), &admin.user, "phone", admin.token().to_owned());
-    unwatched.post(PATH, &[], &same_bot).await.expect_problem(409, "conflict");
+    admin.post(PATH, &[], &same_bot).await.expect_problem(409, "conflict");
     admin.post(PATH, &[], &json!({"manifest": "{}"})).await.expect_problem(400, "invalid_request");
     assert_eq!(admin.get(PATH).await.expect(200)["apps"][0]["id"], app["id"]);
 

@@ -45,10 +45,8 @@ pub async fn all(scene: &Scene) {
     }
     let (finish, too_long) = (format!("{stream}/finish"), "x".repeat(65_536));
     post(&hers, &stream, &json!({"text": too_long})).await.expect_problem(413, "ciphertext_too_large");
-    // `ELSEWHERE` lists `conflict` for all routes, so the ledger must not see it.
-    let unwatched = Device::new(hers.http.addr(), &hers.user, "phone", hers.token().to_owned());
-    post(&unwatched, &finish, &json!({"offset": 1})).await.expect_problem(409, "conflict");
-    unwatched.patch(&message, &json!({"content": "edited"})).await.expect_problem(409, "conflict");
+    post(&hers, &finish, &json!({"offset": 1})).await.expect_problem(409, "conflict");
+    hers.patch(&message, &json!({"content": "edited"})).await.expect_problem(409, "conflict");
 
     let _added =
         post(&hers, &format!("/v1/threads/{thread}/participants"), &json!({"user_ids": [late.user]})).await.expect(200);
@@ -70,9 +68,8 @@ pub async fn all(scene: &Scene) {
     assert!(redacted["content"].is_null() && redacted["card"].is_null(), "{redacted}");
 
     let _deleted = hers.delete(&message).await.expect(204);
-    for (device, stream, code) in [(&hers, stream, "message_deleted"), (&unwatched, send(2, false).await.1, "conflict")]
-    {
-        for answer in each_route(device, &stream).await {
+    for (stream, code) in [(stream, "message_deleted"), (send(2, false).await.1, "conflict")] {
+        for answer in each_route(&hers, &stream).await {
             answer.expect_problem(409, code);
         }
     }
