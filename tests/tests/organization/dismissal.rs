@@ -20,7 +20,7 @@ const VERIFIER: &str = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk";
 const CHALLENGE: &str = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM";
 const REDIRECT_URI: &str = "http://127.0.0.1:4711/back";
 
-/// The time by which a deactivation must be in force.
+/// The time by which a deactivation must have taken effect.
 pub(super) struct Dismissal(Instant);
 
 impl Dismissal {

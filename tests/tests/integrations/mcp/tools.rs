@@ -1,4 +1,4 @@
-//! What the tools return and change.
+//! Tests of the results and effects of the MCP tools.
 
 use super::{JSON, column, command, error_of, outcome, rpc, tool, try_tool, with_key};
 use http::Method;
