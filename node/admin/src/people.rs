@@ -63,6 +63,9 @@ fn row(user: &UserId, known: &AccountAnswer) -> PersonRow {
         username: username.map(|name| name.text.clone()),
         email: account.as_ref().and_then(|account| account.email.clone()),
         has_account: account.is_some(),
+        role: account.as_ref().map(|account| account.role().as_str().to_owned()),
+        is_active: account.is_some().then_some(!known.suspended),
+        has_password: account.as_ref().map(|account| account.password.is_some()),
     }
 }
 

@@ -232,6 +232,9 @@ impl Shared {
         let ldap = config.accounts.as_ref().and_then(|accounts| accounts.ldap.as_deref());
         ldap.map(Directory::check).transpose().map_err(BootError::Config)?;
         let accounts = config.accounts.clone().map(|config| {
+            if let Some(warning) = config.lockout_warning() {
+                tracing::warn!("{warning}");
+            }
             Accounts::new(config, node.host.record(), Arc::clone(&clock), node.mailer.clone(), providers)
         });
         let hook = HookEndpoint::configured(config).map_err(BootError::Config)?;

@@ -128,6 +128,15 @@ impl Default for AccountsConfig {
 }
 
 impl AccountsConfig {
+    /// A warning if the settings are valid but leave no admin a way to sign in while the identity provider is down.
+    #[must_use]
+    pub fn lockout_warning(&self) -> Option<&'static str> {
+        (!self.password_sign_in && self.emergency_admins.is_empty()).then_some(
+            "accounts.password_sign_in is false and accounts.emergency_admins is empty, so no admin can sign in while \
+             the identity provider is down",
+        )
+    }
+
     pub(super) fn check(&self, found: &mut Problems) {
         found.add(within("accounts.access_token_seconds", self.access_token_seconds.into(), 60..=86_400));
         found.add(within("accounts.hashes", self.hashes.into(), 1..=1_024));
@@ -145,5 +154,18 @@ impl AccountsConfig {
     pub(super) fn paths(&mut self) -> impl Iterator<Item = (&'static str, &mut PathBuf)> {
         let ldap = self.ldap.iter_mut().flat_map(|ldap| ldap.paths());
         self.providers.values_mut().flat_map(ProviderConfig::paths).chain(ldap)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn turning_off_passwords_without_an_emergency_admin_is_a_warning() {
+        let off = AccountsConfig { password_sign_in: false, ..AccountsConfig::default() };
+        assert!(off.lockout_warning().is_some());
+        assert_eq!(AccountsConfig { emergency_admins: vec!["root".into()], ..off }.lockout_warning(), None);
+        assert_eq!(AccountsConfig::default().lockout_warning(), None);
     }
 }

@@ -25,4 +25,13 @@ pub struct PersonRow {
     pub email: Option<String>,
     /// Whether it signs in at the cluster itself.
     pub has_account: bool,
+    /// `user`, `moderator` or `admin`. It is absent without an account, and older releases omit it and the following fields.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
+    /// Whether the account is neither suspended nor deactivated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub is_active: Option<bool>,
+    /// Whether the account has a local password.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub has_password: Option<bool>,
 }

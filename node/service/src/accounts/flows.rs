@@ -25,6 +25,7 @@ mod upgrade;
 
 pub use admission::Admission;
 pub use codes::OneTimeCode;
+pub use directory::is_emergency_entry_for;
 pub(crate) use directory::provisioned_names;
 pub use factors::AddedFactor;
 pub use identities::{Begun, Proof};

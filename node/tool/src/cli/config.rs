@@ -7,7 +7,7 @@
 use super::exit::CliError;
 use clap::{Args, Subcommand};
 use messenger_base::auth;
-use messenger_base::config::{Config, ConfigError, LdapConfig, Overrides};
+use messenger_base::config::{AccountsConfig, Config, ConfigError, LdapConfig, Overrides};
 use messenger_node::boot::{first_record, tls_problem};
 use messenger_proto::version::Versions;
 use messenger_service::accounts::ldap::Directory;
@@ -198,6 +198,10 @@ fn check(file: &FileArgs, connect: bool) -> Result<(), CliError> {
         let mut failures = Vec::new();
         super::block_on(test_connections(config, &mut failures))?;
         found.extend(failures.iter().map(|line| of_file(&line.replace(['\r', '\n'], " "))));
+    }
+    let accounts = config.as_ref().and_then(|config| config.accounts.as_ref());
+    if let Some(warning) = accounts.and_then(AccountsConfig::lockout_warning) {
+        eprintln!("{}", of_file(&format!("warning: {warning}")));
     }
     for line in &found {
         eprintln!("{line}");

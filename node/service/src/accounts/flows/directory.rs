@@ -39,12 +39,18 @@ pub(super) fn check_unmanaged(account: &Account) -> Result<(), Refusal> {
     Ok(())
 }
 
+/// Whether an entry of `emergency_admins` names the account with this user id and username.
+#[must_use]
+pub fn is_emergency_entry_for(entry: &str, user_id: &str, username: Option<&str>) -> bool {
+    let id = |name: &str| Username::new(name).ok().map(|name| name.legacy_id());
+    entry == user_id || username.and_then(id).is_some_and(|own| id(entry) == Some(own))
+}
+
 impl AccountContext<'_> {
     /// Whether the configuration names this admin in `emergency_admins`.
     pub(crate) fn is_emergency_admin(&self, user: &UserId, account: &Account, profile: Option<&Profile>) -> bool {
-        let id = |name: &str| Username::new(name).ok().map(|name| name.legacy_id());
-        let own = || profile.and_then(|profile| profile.username.as_ref()).and_then(|name| id(&name.text));
-        let is_named = |name: &String| name == user.as_str() || own().is_some_and(|own| id(name) == Some(own));
+        let username = profile.and_then(|profile| profile.username.as_ref()).map(|name| name.text.as_str());
+        let is_named = |entry: &String| is_emergency_entry_for(entry, user.as_str(), username);
         account.role() == ServerRole::Admin && self.accounts.config().emergency_admins.iter().any(is_named)
     }
 

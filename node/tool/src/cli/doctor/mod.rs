@@ -12,6 +12,7 @@ mod node;
 mod process;
 mod report;
 mod services;
+mod sign_in;
 mod websocket;
 
 use super::credential::CredentialArgs;
@@ -39,8 +40,8 @@ const EXAMPLES: &str = "Examples:
   docker compose exec node-1 messenger doctor
 
 Checks the configuration, readiness, open-file limit, clock, disk sync time, free space, certificates, peers, storage,
-mail server, LDAP directory, WebSocket connections and the age of the last backup. Run it on the node's host or in its
-container. The node can be running or stopped.
+mail server, LDAP directory, emergency admins, WebSocket connections and the age of the last backup. Run it on the
+node's host or in its container. The node can be running or stopped.
 
 Reads node.env, cluster/operator.secret and cluster/ca/ca.pem from the directory of the configuration file, if they
 exist. When run as root, it then switches to the node's user.
@@ -85,7 +86,7 @@ pub struct DoctorArgs {
 type Check = fn(&LocalNode) -> Vec<Finding>;
 
 /// Each check runs on a separate thread, so a hung file system blocks neither the other checks nor the deadline.
-const CHECKS: [(&str, Check); 13] = [
+const CHECKS: [(&str, Check); 14] = [
     ("configuration", services::configuration),
     ("node", |node| wait_for(cluster::readiness(node))),
     ("open-files", host::open_files),
@@ -97,6 +98,7 @@ const CHECKS: [(&str, Check); 13] = [
     ("storage", |node| wait_for(services::storage(node))),
     ("mail", |node| wait_for(services::mail(node))),
     ("ldap", |node| wait_for(services::ldap(node))),
+    ("sign-in", |node| wait_for(sign_in::check(node))),
     ("websocket", |node| wait_for(websocket::check(node))),
     ("backup", |node| wait_for(services::backup(node))),
 ];
