@@ -9,6 +9,7 @@ pub(crate) mod names;
 use crate::actor::Actor;
 use crate::actor::idempotency::Origin;
 use crate::integrations::bot_commands::require_version;
+use crate::organization::guests;
 use crate::{threads, users};
 use messenger_proto::accounts::AccountQuery;
 use messenger_proto::channel::{
@@ -177,17 +178,22 @@ pub async fn members(
     actor.ask(MembersQuery { thread, viewer: actor.identity.user.clone(), role, users, after, limit }).await
 }
 
-/// Adds a new account to every default channel that it has never been a member of.
+/// Adds a new account to every default channel that it has never been a member of. For a promoted guest, also applies the
+/// user groups.
 ///
 /// # Errors
 /// A retryable refusal of a shard. The channels of the other shards have been joined.
 pub async fn join_defaults(router: &Router, user: &UserId) -> Result<(), Refusal> {
     // The account may have become a guest since the job was enqueued.
     let account = router.ask(AccountQuery { user: user.clone() }, Instant::now() + STEP_WITHIN).await?.account;
-    if account.is_some_and(|account| account.is_guest) {
+    if account.as_ref().is_some_and(|account| account.is_guest) {
         return Ok(());
     }
     let mut outcome = Ok(());
+    // A promotion enqueues this job in its first write, and its second write may have been interrupted.
+    if account.and_then(|account| account.guest).is_some_and(|terms| terms.was_promoted) {
+        outcome = guests::apply_groups(router, user, Instant::now() + STEP_WITHIN).await;
+    }
     for (_, result) in router.ask_all(&DefaultChannelsQuery {}, Instant::now() + STEP_WITHIN).await {
         let threads = match result {
             Ok(found) => found.threads,

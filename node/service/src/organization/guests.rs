@@ -48,9 +48,15 @@ pub async fn make(context: AccountContext<'_>, user: &UserId, expires_at: Option
 /// [`ErrorCode::NotFound`], `unavailable` before version 9.
 pub async fn promote(context: AccountContext<'_>, user: &UserId) -> Result<(), Refusal> {
     change(context, user, PromoteGuest { user: user.clone() }).await?;
-    // This also runs for a user who is already a member, so a retry completes an interrupted promotion.
-    let refresh = RefreshGroupMember { member: user.clone() };
-    context.router.run(CommandHeader::INTERNAL, refresh, context.deadline).await.map(drop)
+    // The job that joins the default channels repeats this step, but an account that cannot sign in has no such job yet. The step
+    // also runs for a user who is already a member, so a retry completes an interrupted promotion.
+    apply_groups(context.router, user, context.deadline).await
+}
+
+/// Enqueues the work that gives a user the channels and the role of their user groups. That work skips guests, so this must follow
+/// the promotion. It can be repeated.
+pub(crate) async fn apply_groups(router: &Router, user: &UserId, deadline: Instant) -> Result<(), Refusal> {
+    router.run(CommandHeader::INTERNAL, RefreshGroupMember { member: user.clone() }, deadline).await.map(drop)
 }
 
 /// Checks that the actor, who is an admin, may create an invite for guests.

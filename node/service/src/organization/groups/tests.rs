@@ -1,6 +1,7 @@
 //! Tests of the jobs by which channels and roles follow groups, over the real rules.
 
 use super::{GroupId, GroupSource, GroupUpdate, Groups, NewGroup, sync};
+use crate::channels;
 use messenger_fixtures::{MemoryShard, cluster_state, deliver, plain};
 use messenger_proto::accounts::ServerRole::{Admin, Moderator, User};
 use messenger_proto::accounts::{
@@ -10,6 +11,7 @@ use messenger_proto::channel::{ChannelSettings, ChannelVisibility, MembersQuery}
 use messenger_proto::command::{Command, CommandResult, CreateThread, Op};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::group_sync::{GroupWorkQuery, SYNC_USERS_MAX};
+use messenger_proto::guests::PromoteGuest;
 use messenger_proto::ids::{Millis, NodeId, ShardId, ThreadId, UserId};
 use messenger_proto::model::{Encryption, ThreadKind};
 use messenger_proto::query::Query;
@@ -189,6 +191,24 @@ async fn a_large_group_is_followed_page_by_page_and_an_unchanged_list_costs_noth
     groups.delete(id).await.unwrap();
     world.drain().await;
     assert_eq!(world.members(CHANNELS[0], &[]).0, 1);
+}
+
+#[tokio::test]
+async fn the_job_of_a_promotion_applies_the_groups_after_a_crash() {
+    let (world, guests) = (World::new(), [user("gus")]);
+    let gus = &guests[0];
+    world.account(gus, Account { is_guest: true, ..Account::default() });
+    let id = world.create("Moderators", Some(Moderator)).await;
+    world.groups().change_members(id, &guests, &[]).await.unwrap();
+    world.groups().attach(id, CHANNELS[0]).await.unwrap();
+    world.drain().await;
+    world.rows.apply(plain(PromoteGuest { user: gus.clone() }.into())).unwrap();
+    world.drain().await;
+    assert_eq!((world.role(gus), world.members(CHANNELS[0], &[]).0), (User, 1));
+
+    channels::join_defaults(&world.router, gus).await.unwrap();
+    world.drain().await;
+    assert_eq!((world.role(gus), world.members(CHANNELS[0], &[]).0), (Moderator, 2));
 }
 
 #[tokio::test]
