@@ -131,3 +131,24 @@ async fn only_an_emergency_admin_keeps_a_local_password_and_is_never_deactivated
         assert_eq!(world.is_deactivated(&user).await, !is_exempt);
     }
 }
+
+#[tokio::test]
+async fn accounts_can_use_local_passwords_after_the_directory_is_disconnected() {
+    let world = World::with(AccountsConfig { ldap: Some(Box::default()), ..AccountsConfig::default() });
+    let ann = world.ldap(&person("1", "ann@corp.example"), Action::Create).await;
+    let bob = world.ldap(&inactive(&person("2", "bob@corp.example")), Action::Create).await;
+    assert!(!world.context().may_set_password(&ann).await.unwrap());
+
+    let without_ldap = World::new();
+    let context = AccountContext { accounts: &without_ldap.accounts, ..world.context() };
+    assert!(!world.is_deactivated(&ann).await && world.is_deactivated(&bob).await);
+    world.set_deactivated(&bob, false).await;
+    let password = Password::chosen("correct horse").unwrap();
+    for (name, user) in [("ann", &ann), ("bob", &bob)] {
+        let login = Login::new(name).unwrap();
+        let code = context.begin_reset(&login, false).await.unwrap().unwrap().code;
+        context.reset(&login, &code, password.clone()).await.unwrap();
+        assert!(context.authenticate(context.candidate(&login).await.unwrap(), password.clone()).await.is_ok());
+        assert!(context.is_managed(user).await.unwrap());
+    }
+}
