@@ -17,6 +17,7 @@ use messenger_proto::ids::UserId;
 use messenger_proto::ldap::LdapTotals;
 use messenger_proto::people::Provision;
 use std::collections::{HashMap, HashSet};
+use tokio::sync::Mutex;
 
 /// The number of accounts that are changed at the same time.
 const CONCURRENCY: usize = 32;
@@ -178,12 +179,14 @@ async fn create_together(
 ) -> Result<(), Refusal> {
     // A batch lasts half a second at the run's pace, so that its claims do not expire.
     let size = (run.pacer.per_second() as usize / 2).clamp(1, BATCH_MAX);
+    // Batches share the pace, so they finish together. Without this lock, they would also claim their names together.
+    let claiming = Mutex::new(());
     let (mut waiting, mut running) = (people.chunks(size), FuturesUnordered::new());
     loop {
         while running.len() < BATCHES_AT_ONCE
             && let Some(batch) = waiting.next()
         {
-            running.push(create_batch(run, batch));
+            running.push(create_batch(run, batch, &claiming));
         }
         let Some(created) = running.next().await else { return Ok(()) };
         for Provision { user, person, .. } in created? {
@@ -193,9 +196,12 @@ async fn create_together(
     }
 }
 
-async fn create_batch(run: &Run<'_>, people: &[Person]) -> Result<Vec<Provision>, Refusal> {
+async fn create_batch(run: &Run<'_>, people: &[Person], claiming: &Mutex<()>) -> Result<Vec<Provision>, Refusal> {
+    let turn = claiming.lock().await;
+    let commands = retried(|deadline| async move { Box::pin(run.people(deadline).reserve(people)).await }).await?;
+    drop(turn);
     let mut created = Vec::new();
-    for reserved in &retried(|deadline| async move { Box::pin(run.people(deadline).reserve(people)).await }).await? {
+    for reserved in &commands {
         run.pacer.wait(reserved.people.len() as u32).await;
         for account in retried(|deadline| async move { run.people(deadline).create_reserved(reserved).await }).await? {
             run.observer.changed(&account.user, Action::Create);

@@ -23,6 +23,8 @@ use std::collections::{BTreeMap, HashSet};
 
 /// The number of accounts in one command. Messages of the shard wait while it is applied.
 const PEOPLE_PER_COMMAND: usize = 8;
+/// The shards receive their claims in up to this many consecutive rounds, so that they do not all delay messages at once.
+const CLAIM_ROUNDS: u32 = 8;
 
 /// A new account, and the names that decide whether it can be created without further checks.
 struct Candidate {
@@ -36,7 +38,7 @@ struct Candidate {
 impl People<'_> {
     fn candidate(&self, person: &Person) -> Option<Candidate> {
         validate(person).ok().filter(|()| person.active)?;
-        let (username, email) = (usernames::candidates(&person.user_name).into_iter().next()?, address(person));
+        let (username, email) = (usernames::first(&person.user_name)?, address(person));
         let (handles, looks) = (username.ids(), self.context.skeletons(&username));
         let mut names: Vec<NameId> = self.lookup_names(person, false).into_iter().map(|(name, _)| name).collect();
         names.extend(email.iter().flat_map(crate::accounts::Email::ids).chain(handles.clone()).chain(looks.clone()));
@@ -85,20 +87,24 @@ impl People<'_> {
 
     /// Claims the identities or the other names, and drops the accounts with a claim that may have failed.
     async fn claim_names(&self, accounts: &mut Vec<Provision>, identities: bool) -> Result<(), Refusal> {
-        let mut claims = Vec::new();
+        let (router, deadline) = (self.context.router, self.context.deadline);
+        let mut rounds: BTreeMap<u32, Vec<ClaimName>> = BTreeMap::new();
         for account in accounts.iter() {
             let identity = self.identity(&account.person);
-            let names = account.names.iter().filter(|name| (**name == identity) == identities);
-            claims.extend(names.map(|name| ClaimName { name: *name, user: account.user.clone(), instead_of: None }));
+            for name in account.names.iter().filter(|name| (**name == identity) == identities) {
+                let claim = ClaimName { name: *name, user: account.user.clone(), instead_of: None };
+                rounds.entry(router.shard_of(Slot::of(&name.0)).0 % CLAIM_ROUNDS).or_default().push(claim);
+            }
         }
         let command = |claims| CommandHeader::INTERNAL.with(ClaimNames { claims });
-        let (router, deadline) = (self.context.router, self.context.deadline);
         let mut failed: HashSet<UserId> = HashSet::new();
-        for group in router.run_grouped(claims, |claim| Slot::of(&claim.name.0), command, deadline).await {
-            match group.result {
-                Ok(()) => {}
-                Err(refusal) if refusal.code.retryable() => return Err(refusal),
-                Err(_) => failed.extend(group.keys.into_iter().map(|claim| claim.user)),
+        for claims in rounds.into_values() {
+            for group in router.run_grouped(claims, |claim| Slot::of(&claim.name.0), command, deadline).await {
+                match group.result {
+                    Ok(()) => {}
+                    Err(refusal) if refusal.code.retryable() => return Err(refusal),
+                    Err(_) => failed.extend(group.keys.into_iter().map(|claim| claim.user)),
+                }
             }
         }
         accounts.retain(|account| !failed.contains(&account.user));

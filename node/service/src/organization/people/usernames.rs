@@ -25,6 +25,11 @@ pub(super) fn exact(user_name: &str) -> Option<Username> {
     Username::new(local_part(user_name)).ok()
 }
 
+/// The first of [`candidates`]. It avoids normalizing and validating the others if the user name is a valid username.
+pub(super) fn first(user_name: &str) -> Option<Username> {
+    exact(user_name).or_else(|| candidates(user_name).into_iter().next())
+}
+
 /// The usernames to try, in order.
 pub(super) fn candidates(user_name: &str) -> Vec<Username> {
     let base = exact(user_name).map_or_else(
@@ -63,6 +68,7 @@ mod tests {
             ("abcdefghijklmnopqrstuvwxyz0123456789", "abcdefghijklmnopqrstuvwxyz012345", false),
         ] {
             assert_eq!(candidates(user_name)[0].shown(), first);
+            assert_eq!(super::first(user_name).unwrap().shown(), first);
             assert_eq!(exact(user_name).is_some(), is_exact, "{user_name}");
         }
         assert_eq!(candidates("ann@corp.example")[1].shown(), "ann2");

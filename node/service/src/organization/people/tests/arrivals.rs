@@ -35,6 +35,13 @@ async fn many_people_need_few_writes_and_get_the_accounts_of_single_calls() {
 }
 
 #[tokio::test]
+async fn a_batch_claims_its_names_in_one_shard_at_a_time() {
+    let world = World::new();
+    assert_eq!(create_together(&world, &staff(40)).await.unwrap().len(), 40);
+    assert_eq!(world.memory.peak_commands_in_flight.load(SeqCst), 1);
+}
+
+#[tokio::test]
 async fn a_person_who_shares_a_name_is_left_for_a_single_call() {
     let (world, mut people) = (World::new(), staff(6));
     world.local("user0", None, ServerRole::User).await;

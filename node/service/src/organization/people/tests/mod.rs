@@ -29,6 +29,8 @@ struct Memory {
     writes: AtomicU64,
     /// Commands fail once `writes` has reached this number, as if the caller had crashed.
     crash_at: AtomicU64,
+    commands_in_flight: AtomicU64,
+    peak_commands_in_flight: AtomicU64,
 }
 
 impl Memory {
@@ -68,8 +70,12 @@ impl ShardTransport for Transport {
     }
 
     async fn call(&self, _: NodeId, requests: Vec<ShardRequest>, _: Instant) -> Vec<Result<ShardOutcome, CallError>> {
+        let commands = requests.iter().filter(|request| !matches!(request.call, ShardCall::Query(_))).count() as u64;
+        let in_flight = self.0.commands_in_flight.fetch_add(commands, SeqCst) + commands;
+        self.0.peak_commands_in_flight.fetch_max(in_flight, SeqCst);
         // Concurrent callers interleave at every request.
         tokio::task::yield_now().await;
+        self.0.commands_in_flight.fetch_sub(commands, SeqCst);
         requests.into_iter().map(|request| Ok(self.0.call(request))).collect()
     }
 
@@ -96,6 +102,8 @@ impl World {
             now: AtomicU64::new(1_800_000_000_000),
             writes: AtomicU64::new(0),
             crash_at: AtomicU64::new(u64::MAX),
+            commands_in_flight: AtomicU64::new(0),
+            peak_commands_in_flight: AtomicU64::new(0),
         });
         let cluster = tokio::sync::watch::channel(Arc::new(cluster_state())).1;
         let router = Router::new(Transport(Arc::clone(&memory)), cluster.clone());
