@@ -6,7 +6,7 @@
 use messenger_base::rpc::cross::RouterCross;
 use messenger_proto::job::JobSubject;
 use messenger_raft::group::jobs::kinds::{Failure, Policy, Task};
-use messenger_service::channels;
+use messenger_service::channels::{self, DefaultsLookup};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,8 +20,8 @@ pub(crate) const POLICY: Policy = Policy {
 };
 
 /// Runs a job of the kind [`messenger_proto::channel::JOIN_DEFAULT_CHANNELS`].
-pub(crate) async fn run(cross: Arc<RouterCross>, task: Task) -> Result<(), Failure> {
+pub(crate) async fn run(cross: Arc<RouterCross>, lookup: Arc<DefaultsLookup>, task: Task) -> Result<(), Failure> {
     let JobSubject::User(subject) = task.subject else { return Err(Failure::for_good("the job has no user")) };
     let router = cross.router().ok_or_else(|| Failure::new("the node is starting"))?;
-    channels::join_defaults(&router, &subject.user).await.map_err(Failure::new)
+    channels::join_defaults(&router, &lookup, &subject.user).await.map_err(Failure::new)
 }

@@ -106,8 +106,9 @@ pub(crate) fn kinds(
             move |task| assets::release(Arc::clone(&cross), task)
         })
         .with(messenger_proto::channel::JOIN_DEFAULT_CHANNELS, channels::POLICY, {
-            let cross = Arc::clone(&cross);
-            move |task| channels::run(Arc::clone(&cross), task)
+            let (cross, lookup) =
+                (Arc::clone(&cross), Arc::new(messenger_service::channels::DefaultsLookup::default()));
+            move |task| channels::run(Arc::clone(&cross), Arc::clone(&lookup), task)
         })
         .with(ERASE_USER, deletions::POLICY, move |task| deletions::run(Arc::clone(&cross), task))
 }

@@ -4,14 +4,15 @@
 //! Must not know: who is a server admin. The caller checks that.
 //! Invariants: a page of the directory fails if a shard does not respond, so following the cursors never skips a channel.
 
+mod defaults;
 pub(crate) mod names;
+
+pub use defaults::{DefaultsLookup, join_defaults};
 
 use crate::actor::Actor;
 use crate::actor::idempotency::Origin;
 use crate::integrations::bot_commands::require_version;
-use crate::organization::guests;
 use crate::{threads, users};
-use messenger_proto::accounts::AccountQuery;
 use messenger_proto::channel::{
     ChannelChange, ChannelEntry, ChannelPlace, ChannelPreview, ChannelPreviewQuery, ChannelVisibility, ChannelsAnswer,
     ChannelsQuery, DEFAULT_CHANNELS_MAX, DefaultChannelsQuery, JoinBasis, JoinChannel, MemberPlace, MembersAnswer,
@@ -20,13 +21,6 @@ use messenger_proto::channel::{
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::model::{Role, Thread};
-use messenger_proto::request::CommandHeader;
-use messenger_router::Router;
-use std::time::Duration;
-use tokio::time::Instant;
-
-/// The time for one step of the job that joins the default channels.
-const STEP_WITHIN: Duration = Duration::from_secs(10);
 
 /// The channels to list.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -176,46 +170,6 @@ pub async fn members(
 ) -> Result<MembersAnswer, Refusal> {
     require_version(actor)?;
     actor.ask(MembersQuery { thread, viewer: actor.identity.user.clone(), role, users, after, limit }).await
-}
-
-/// Adds a new account to every default channel that it has never been a member of. For a promoted guest, also applies the
-/// user groups.
-///
-/// # Errors
-/// A retryable refusal of a shard. The channels of the other shards have been joined.
-pub async fn join_defaults(router: &Router, user: &UserId) -> Result<(), Refusal> {
-    // The account may have become a guest since the job was enqueued.
-    let account = router.ask(AccountQuery { user: user.clone() }, Instant::now() + STEP_WITHIN).await?.account;
-    if account.as_ref().is_some_and(|account| account.is_guest) {
-        return Ok(());
-    }
-    let mut outcome = Ok(());
-    // A promotion enqueues this job in its first write, and its second write may have been interrupted.
-    if account.and_then(|account| account.guest).is_some_and(|terms| terms.was_promoted) {
-        outcome = guests::apply_groups(router, user, Instant::now() + STEP_WITHIN).await;
-    }
-    for (_, result) in router.ask_all(&DefaultChannelsQuery {}, Instant::now() + STEP_WITHIN).await {
-        let threads = match result {
-            Ok(found) => found.threads,
-            Err(refusal) => {
-                outcome = Err(refusal);
-                continue;
-            }
-        };
-        for thread in threads {
-            let op = JoinChannel { thread, user: user.clone(), basis: JoinBasis::NewAccount, access: None };
-            match router.run(CommandHeader::INTERNAL, op, Instant::now() + STEP_WITHIN).await {
-                Ok(_) => {}
-                Err(refusal) if refusal.code.retryable() => outcome = Err(refusal),
-                Err(refusal) if refusal.code == ErrorCode::ThreadFull => {
-                    tracing::warn!(%thread, "a new account was not added to a default channel, which is full");
-                }
-                // The channel has changed, or the user has already left it.
-                Err(refusal) => tracing::debug!(%thread, %refusal, "skipped a default channel"),
-            }
-        }
-    }
-    outcome
 }
 
 #[cfg(test)]

@@ -206,7 +206,7 @@ async fn the_job_of_a_promotion_applies_the_groups_after_a_crash() {
     world.drain().await;
     assert_eq!((world.role(gus), world.members(CHANNELS[0], &[]).0), (User, 1));
 
-    channels::join_defaults(&world.router, gus).await.unwrap();
+    channels::join_defaults(&world.router, &channels::DefaultsLookup::default(), gus).await.unwrap();
     world.drain().await;
     assert_eq!((world.role(gus), world.members(CHANNELS[0], &[]).0), (Moderator, 2));
 }
