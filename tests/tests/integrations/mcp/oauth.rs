@@ -2,7 +2,7 @@
 
 use super::{Assistant, JSON, REDIRECT_URI, command, html, outcome, redirected_with, rpc, tool};
 use http::Method;
-use messenger_tests::accounts::{register, username};
+use messenger_tests::accounts::{PASSWORD, register, username};
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, text, unique};
 use messenger_tests::http::Http;
@@ -97,6 +97,22 @@ async fn the_resource_decides_where_a_token_is_valid() {
     assert_eq!(refused.expect(400)["error"], "invalid_target");
     let denied = Assistant::register(&cluster, "Aide").await.decide(&[("decision", "deny")]).await;
     assert_eq!(redirected_with(&denied, "error").as_deref(), Some("access_denied"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_user_causes_a_limited_number_of_clients_to_be_stored() {
+    let (cluster, name) = (Cluster::shared(), username("ann"));
+    register(&cluster, &name, None).await;
+    let allow = [("username", name.as_str()), ("password", PASSWORD), ("decision", "allow")];
+    let names: Vec<String> = (0..11).map(|number| unique(&format!("Aide{number}x"))).collect();
+    for stored in &names[..10] {
+        assert_eq!(Assistant::register(&cluster, stored).await.decide(&allow).await.status, 303);
+    }
+    let rejected = Assistant::register(&cluster, &names[10]).await.decide(&allow).await;
+    assert!(rejected.status == 400 && html(&rejected).contains("daily limit"), "{}", html(&rejected));
+    assert!(!command(&cluster, &["app", "list"]).contains(&names[10]));
+    let known = Assistant::register(&cluster, &names[0]).await.decide(&allow).await;
+    assert_eq!(known.status, 303, "a stored client does not count");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

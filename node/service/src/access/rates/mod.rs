@@ -15,6 +15,7 @@ pub mod bucket;
 mod bucket_table;
 mod class;
 mod fields;
+mod new_clients;
 mod queue;
 mod sharing;
 mod target;

@@ -58,6 +58,20 @@ fn passes(charged: &Charged) -> bool {
     }
 }
 
+#[tokio::test]
+async fn a_user_stores_ten_new_clients_a_day() {
+    let world = world(&unlimited());
+    let [ann, bob] = ["ann", "bob"].map(|name| UserId::new(name).unwrap());
+    for _day in 0..2 {
+        for _ in 0..10 {
+            assert!(world.rates.admit_new_client(&ann).await);
+        }
+        assert!(!world.rates.admit_new_client(&ann).await);
+        assert!(world.rates.admit_new_client(&bob).await);
+        world.clock.fetch_add(86_400_000, Ordering::SeqCst);
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn messages_are_turned_away_while_there_are_too_many() {
     let world = world(&unlimited());

@@ -47,8 +47,8 @@ impl FactorAnswer {
 
 /// The result of a consent whose first factor was verified.
 pub enum Consent {
-    /// The authorization code.
-    Granted(String),
+    /// The user who consented, and the authorization code.
+    Granted(UserId, String),
     /// The user must answer this challenge.
     Challenged(Box<TwoFactorChallenge>),
     /// The user must set up a second factor, which the consent page does not offer.
@@ -292,7 +292,7 @@ impl AccountContext<'_> {
     /// refusal.
     pub async fn consent(&self, first: Authenticated, wish: Wish) -> Result<Consent, Refusal> {
         match self.needs_second_step(&first).await? {
-            None => self.let_in(first, wish).map(Consent::Granted),
+            None => Ok(Consent::Granted(first.user.clone(), self.let_in(first, wish)?)),
             Some(account) if account.has_two_factor() => {
                 let purpose = TicketPurpose::Consent(PendingConsent { app: wish.grant.app });
                 let ticket = self.ticket(&first.user, account.factor_mark(), purpose);
@@ -317,7 +317,7 @@ impl AccountContext<'_> {
             return Err(invalid_challenge().into());
         }
         match self.prove(&ticket, (&user, &account), answer).await {
-            Ok(verified) => Ok((Consent::Granted(self.let_in(verified, wish)?), None)),
+            Ok(verified) => Ok((Consent::Granted(verified.user.clone(), self.let_in(verified, wish)?), None)),
             Err(error) if matches!(error.code(), ErrorCode::InvalidCode | ErrorCode::RateLimited) => {
                 let again = Box::new(self.challenge_to_prove(&ticket, &account)?);
                 Ok((Consent::Challenged(again), Some(error.detail().to_owned())))

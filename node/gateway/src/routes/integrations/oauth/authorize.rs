@@ -22,6 +22,7 @@ use messenger_base::config::is_listed;
 use messenger_proto::api_key::KeyScope;
 use messenger_proto::app::{App, AppGrant, AppId};
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::UserId;
 use messenger_proto::version::Version;
 use messenger_service::accounts::Password;
 use messenger_service::accounts::apps::challenge;
@@ -37,6 +38,8 @@ use std::sync::LazyLock;
 const ALLOW: &str = "allow";
 /// The decision that grants only `chat.read`.
 const READ_ONLY: &str = "read";
+const TOO_MANY_CLIENTS: &str = "You have reached the daily limit on authorizing apps that are new to this server. Try again in \
+    three hours, or ask an administrator to register the app.";
 
 const PASSKEY_SCRIPT: &str = include_str!("passkey.js");
 static PASSKEY_SCRIPT_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(PASSKEY_SCRIPT)));
@@ -193,8 +196,19 @@ impl Asked {
     }
 
     /// Redirects to the app with its code. A self-registered client is stored now, so only signed-in users can cause that write.
-    async fn grant(&self, gateway: &GatewayState, issuer: &str, code: &str) -> Result<Response, ApiError> {
-        if let Some(client) = &self.client {
+    async fn grant(
+        &self,
+        gateway: &GatewayState,
+        issuer: &str,
+        user: &UserId,
+        code: &str,
+    ) -> Result<Response, ApiError> {
+        if let Some(client) = &self.client
+            && gateway.accounts()?.app(client.app_id()).await?.is_none()
+        {
+            if !gateway.rates().admit_new_client(user).await {
+                return refused(Complaint::Person(TOO_MANY_CLIENTS), issuer);
+            }
             gateway.accounts()?.store_client(client.clone()).await?;
         }
         back(&self.wish.redirect_uri, self.state.as_deref(), issuer, &[("code", code)])
@@ -343,7 +357,7 @@ pub(super) async fn decide(State(state): State<GatewayState>, request: Request) 
         context.consent(first, wish.clone()).await.map(|consent| (consent, None)).map_err(ApiError::from)
     };
     match consent {
-        Ok((Consent::Granted(code), _)) => asked.grant(&state, &issuer, &code).await,
+        Ok((Consent::Granted(user, code), _)) => asked.grant(&state, &issuer, &user, &code).await,
         Ok((Consent::Challenged(challenge), problem)) => asked.second_step(&challenge, problem.as_deref()),
         Ok((Consent::NotEnrolled, _)) => {
             again("Your account must use two-factor sign-in. Sign in to Messenger to set it up.")

@@ -45,6 +45,8 @@ const LIMIT_SHIFT: u32 = Key::BITS - u8::BITS;
 pub(super) struct LimitId(u8);
 
 impl LimitId {
+    /// Self-registered OAuth clients that one user was the first to authorize.
+    pub(super) const NEW_CLIENTS: Self = Self(0xfc);
     /// Test notifications of one user.
     pub(super) const TEST_PUSHES: Self = Self(0xfd);
     /// Rejected tokens from one address.
@@ -77,6 +79,7 @@ impl Rules {
     fn limit_of(&self, key: Key) -> Option<(&BucketTable, Quota)> {
         match LimitId::of_key(key) {
             LimitId::FAILED_AUTH => Some((&self.addresses, self.failed_auth?)),
+            LimitId::NEW_CLIENTS => Some((&self.users, super::new_clients::quota()?)),
             LimitId::TEST_PUSHES => Some((&self.users, super::test_push::quota()?)),
             LimitId::KEY_MISSES => Some((self.buckets(Scope::Target), self.key_misses()?)),
             LimitId(id) => {
@@ -129,6 +132,11 @@ impl Rates {
     /// Like [`Self::pace`], before [`Self::charge_name`].
     pub async fn pace_name(&self, class: Class, name: &[u8]) {
         self.pace_while(|rules, arrival| self.is_ahead(rules, arrival, self.key(class, Scope::User, name, 0))).await;
+    }
+
+    /// Like [`Self::pace`], before a token is taken for this key.
+    pub(super) async fn pace_key(&self, key: Key) {
+        self.pace_while(|rules, arrival| self.is_ahead(rules, arrival, key)).await;
     }
 
     /// Like [`Self::pace`], before [`Self::charge_target`].
