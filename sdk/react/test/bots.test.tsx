@@ -165,6 +165,7 @@ test("a form opens once, checks its fields, keeps its values through errors and 
   await shows("Question");
   push({ t: "forms", forms: [form] });
   await shows("ben opened this form");
+  expect(page.querySelector("dialog form")?.textContent).toContain("@ben");
   expect([page.querySelectorAll("dialog").length, calls.closeForm]).toEqual([1, undefined]);
   submit();
   await shows("This field is required.");

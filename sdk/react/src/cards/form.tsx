@@ -1,12 +1,13 @@
 // The dialog of a bot's form.
 //
 // Owns: the values that the user has entered, which survive the bot's updates, and their errors.
-// Invariant: the bot's name is displayed, because a form could otherwise pose as a dialog of the application.
+// Invariant: the sender's name and unique username are displayed, so a form cannot pose as the application or as another bot.
 
 import type { CardInput } from "messenger-sdk";
 import { inputProblem, inputValues, type FormValues, type InputProblem, type OpenForm } from "messenger-sdk/chat";
 import { printable } from "messenger-sdk/text";
 import { useEffect, useId, useRef, useState } from "react";
+import { AccountLabels } from "../people/name.js";
 import { Avatar } from "../shared/avatar.js";
 import { useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
@@ -123,7 +124,10 @@ export const BotForm = /* @__PURE__ */ replaceable("BotForm", function BotForm({
       >
         <p className="row quiet small">
           <Avatar id={open.bot} name={nameOf(open.bot)} size="s" />
-          <span className="grow">{words.formOf(nameOf(open.bot))}</span>
+          <span className="grow">
+            {words.formOf(nameOf(open.bot))} <bdi>@{chat.people.peek().get(open.bot)?.username ?? open.bot}</bdi>
+          </span>
+          <AccountLabels user={open.bot} />
         </p>
         <Blocks
           blocks={blocks}

@@ -44,6 +44,8 @@ pub(crate) async fn forms(stage: &mut Stage) {
         "action": "open_form", "form": form("Ticket"), "callback_id": "ticket", "metadata": "top secret",
         "notify_on_cancel": true,
     });
+    // The same user, with the token of a person's device.
+    respond(&stage.bot, &click, open.clone()).await.expect_problem(403, "forbidden");
     let id = respond(&stage.key, &click, open).await.expect(200)["id"].take();
     let shown = phone.next_of("form").await;
     assert_eq!(json!([shown["op"], shown["id"], shown["interaction_id"]]), json!(["open", id, click["id"]]));
@@ -78,6 +80,7 @@ pub(crate) async fn forms(stage: &mut Stage) {
     assert_eq!(phone.next_where("form", |frame| frame["form"]["title"] == "Above").await["op"], "push");
     let update = json!({"form_id": id, "form": form("Loaded")});
     post(&stage.ben, UPDATE_FORM, &update).await.expect_problem(410, "interaction_expired");
+    post(&stage.bot, UPDATE_FORM, &update).await.expect_problem(403, "forbidden");
     let _updated = post(&stage.key, UPDATE_FORM, &update).await.expect(200);
     let updated = phone.next_where("form", |frame| frame["form"]["title"] == "Loaded").await;
     assert_eq!(json!([updated["op"], updated["id"]]), json!(["update", id]));

@@ -54,11 +54,15 @@ impl Interactions {
     /// Completes the user's request with an outcome. A late or repeated [`Outcome::Accepted`] has no effect.
     ///
     /// # Errors
-    /// `interaction_expired`, also if another outcome is too late; `invalid_request` if it is not for a submission.
+    /// `interaction_expired`, also if another outcome is too late; `invalid_request` if it is not for a submission; `forbidden`
+    /// if the caller may not show forms.
     pub async fn acknowledge(&self, bot: Actor<'_>, token: &str, outcome: Outcome) -> Result<(), Refusal> {
         let (token, is_plain) = (self.open_token(bot, token)?, outcome == Outcome::Accepted);
         if !is_plain && !token.is_submission {
             return Err(invalid("action", "requires the token of a form submission"));
+        }
+        if matches!(outcome, Outcome::Replace(_) | Outcome::Push(_)) {
+            check_shows_forms(bot.identity)?;
         }
         if self.forward(&token, &outcome).await || is_plain { Ok(()) } else { Err(expired()) }
     }
@@ -111,9 +115,10 @@ impl Interactions {
     /// Opens a form on the device on which the user interacted. After a click in a form, the new form covers that one.
     ///
     /// # Errors
-    /// `interaction_expired`, also a minute after the interaction.
+    /// `interaction_expired`, also a minute after the interaction; `forbidden` if the caller may not show forms.
     pub async fn open_form(&self, bot: Actor<'_>, token: &str, form: NewForm) -> Result<Sent, Refusal> {
         let token = Some(self.open_token(bot, token)?).filter(|it| it.can_open_form(self.now())).ok_or_else(expired)?;
+        check_shows_forms(bot.identity)?;
         let Token { context, device, id, is_from_form, is_submission, .. } = self.begin(bot, token).await?;
         let op = if is_from_form && !is_submission { FormOp::Push } else { FormOp::Open };
         let form_id = FormId { context, device, interaction: id };
@@ -124,10 +129,11 @@ impl Interactions {
     /// Replaces a form, if the user still has it open.
     ///
     /// # Errors
-    /// `interaction_expired`.
+    /// `interaction_expired`; `forbidden` if the caller may not show forms.
     pub async fn update_form(&self, bot: Actor<'_>, form_id: &str, form: NewForm) -> Result<Sent, Refusal> {
         let opened = self.seals()?.open::<FormId>(form_id, self.now());
         let opened = opened.filter(|it| it.context.bot == bot.identity.user).ok_or_else(expired)?;
+        check_shows_forms(bot.identity)?;
         check_members(bot, &opened.context).await?;
         self.push_form(bot, (opened, form_id.to_owned()), FormOp::Update, form).await
     }
@@ -303,6 +309,17 @@ fn new_private_id() -> String {
 /// A button can be clicked long after its message was sent, so a program's response is exempt from the cluster's time limits.
 fn window_of(bot: Actor<'_>) -> Window {
     if matches!(bot.identity.holder, Holder::Key { .. }) { Window::Lifted } else { Window::Normal }
+}
+
+/// A form can imitate an app and leaves no evidence for a report, so it requires a credential that an operator issued.
+fn check_shows_forms(identity: &Identity) -> Result<(), Refusal> {
+    let is_program = match &identity.holder {
+        Holder::Key { .. } | Holder::ActsBy(_) => true,
+        Holder::App(app) => app.user() == identity.user,
+        Holder::Device => false,
+    };
+    let detail = "Only bots and apps can show a form. Use an API key, or an app's client_credentials token.";
+    if is_program { Ok(()) } else { Err(Refusal::new(ErrorCode::Forbidden, detail)) }
 }
 
 fn own_message(context: &Context) -> Result<MessageId, Refusal> {

@@ -65,7 +65,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             || json!({ "form_id": "Zm9ybQ", "form": { "title": "Ticket", "blocks": [{ "type": "divider" }] } }),
         ),
         successes: RECEIPT,
-        errors: &[E::InteractionExpired],
+        errors: &[E::InteractionExpired, E::Forbidden],
         ..WRITE
     },
     Operation {
