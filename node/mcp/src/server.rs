@@ -8,6 +8,7 @@ use crate::tools;
 use axum::http::{HeaderMap, header};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::trace::TraceId;
+use messenger_proto::error::FIELDS_DETAIL;
 use messenger_proto::ids::Millis;
 use rmcp::model::{
     CallToolRequestParams, CallToolResponse, CallToolResult, ContentBlock, Implementation, ListToolsResult,
@@ -74,6 +75,11 @@ fn describe(error: &ApiError, trace: TraceId) -> Value {
     if let Some(fields) = problem["errors"].as_array().filter(|fields| !fields.is_empty()) {
         let rename = |field: &Value| json!({ "argument": argument_name(&field["field"]), "message": field["message"] });
         described["arguments"] = fields.iter().map(rename).collect();
+        // The REST detail refers to `errors`, which this object does not have.
+        if error.detail() == FIELDS_DETAIL {
+            let problems: Vec<String> = fields.iter().map(sentence).collect();
+            described["detail"] = format!("The arguments are invalid: {}.", problems.join("; ")).into();
+        }
     }
     let mut headers = HeaderMap::new();
     error.set_headers(&mut headers);
@@ -81,6 +87,11 @@ fn describe(error: &ApiError, trace: TraceId) -> Value {
         described["retry_after_seconds"] = seconds.into();
     }
     described
+}
+
+/// An invalid field as a clause, such as `text is too long`.
+fn sentence(field: &Value) -> String {
+    format!("{} {}", argument_name(&field["field"]), field["message"].as_str().unwrap_or_default())
 }
 
 /// The argument that corresponds to a field of a REST request.
@@ -102,6 +113,7 @@ mod tests {
         let invalid = describe(&ApiError::field("content", "is too long"), TraceId([0; 16]));
         assert_eq!(invalid["error"], "invalid_request");
         assert_eq!(invalid["arguments"], json!([{ "argument": "text", "message": "is too long" }]));
+        assert_eq!(invalid["detail"], "The arguments are invalid: text is too long.");
         assert_eq!(invalid.get("retry_after_seconds"), None);
         let limited = describe(&ApiError::rate_limited("Too many.".into(), 7), TraceId([0; 16]));
         assert_eq!((&limited["error"], &limited["retry_after_seconds"]), (&json!("rate_limited"), &json!(7)));

@@ -270,6 +270,9 @@ pub enum AuthError {
     /// It was issued for the MCP server, and was sent to another API.
     #[error("the token was issued for the MCP server and is valid only at /mcp")]
     McpOnly,
+    /// It has the prefix of a Slack app's token, and was sent to another API.
+    #[error("the token of a Slack app is valid only under /slack/api/; use an API key for this API")]
+    SlackOnly,
     /// There is no such API key.
     #[error("the API key is unknown or was revoked")]
     UnknownApiKey,
@@ -318,6 +321,7 @@ impl AuthError {
             | Self::BadClaims(_)
             | Self::NotYetValid(_)
             | Self::McpOnly
+            | Self::SlackOnly
             | Self::UnknownApiKey
             | Self::ForeignAddress
             | Self::NoSuchUser

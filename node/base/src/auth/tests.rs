@@ -245,6 +245,7 @@ fn forged_headers_are_refused() {
         (String::new(), AuthError::Malformed),
         ("..".into(), AuthError::Malformed),
         ("a.b.c".into(), AuthError::Malformed),
+        ("xoxb-abc".into(), AuthError::SlackOnly),
         (format!("{genuine}{}", "A".repeat(TOKEN_MAX)), AuthError::Malformed),
     ];
     for (token, error) in cases {

@@ -149,6 +149,9 @@ fn check(ring: &Keyring, token: &str, now: Millis) -> Result<Identity, AuthError
     if token.len() > TOKEN_MAX {
         return Err(AuthError::Malformed);
     }
+    if token.starts_with("xoxb-") || token.starts_with("xapp-") {
+        return Err(AuthError::SlackOnly);
+    }
     // `alg: none` is no value of the library's algorithms, so such a header is malformed.
     let header = jsonwebtoken::decode_header(token).map_err(|_| AuthError::Malformed)?;
     // RFC 7515, section 4.1.11: an extension that is marked critical and not understood makes the token invalid.

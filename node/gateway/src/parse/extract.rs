@@ -199,7 +199,10 @@ fn check_content_type(headers: &HeaderMap) -> Result<(), ApiError> {
     let value = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let mut parts = value.split(';').map(str::trim);
     if !parts.next().is_some_and(|essence| essence.eq_ignore_ascii_case("application/json")) {
-        return unsupported("The body must be application/json.");
+        return unsupported(
+            "The Content-Type header is missing or is not application/json. Send the body as JSON, \
+            with the header `Content-Type: application/json`.",
+        );
     }
     let charset = parts.find_map(|part| {
         let (name, value) = part.split_once('=')?;

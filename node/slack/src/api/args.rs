@@ -21,6 +21,15 @@ fn form_fields(form: &[u8]) -> impl Iterator<Item = (String, Value)> {
     form_urlencoded::parse(form).map(|(name, value)| (name.into_owned(), Value::String(value.into_owned())))
 }
 
+fn has_json_members(body: &[u8]) -> bool {
+    serde_json::from_slice::<Map<String, Value>>(body).is_ok_and(|members| !members.is_empty())
+}
+
+fn wrong_type(code: &'static str, cause: &str) -> SlackError {
+    let remedy = "Send JSON with Content-Type: application/json, or a form with application/x-www-form-urlencoded.";
+    SlackError::new(code).because(format!("{cause}. {remedy}"))
+}
+
 async fn multipart_fields(content_type: &str, body: Bytes) -> Option<Vec<(String, Value)>> {
     let request = Request::builder().header(header::CONTENT_TYPE, content_type).body(Body::from(body)).ok()?;
     let (mut form, mut fields) = (Multipart::from_request(request, &()).await.ok()?, Vec::new());
@@ -48,13 +57,17 @@ impl Args {
                 Ok(_) => return Err(SlackError::new("json_not_object")),
                 Err(_) => return Err(SlackError::new("invalid_json")),
             },
+            // This is what `curl -d` sends without a header. As a form, the body would be one unknown argument.
+            "application/x-www-form-urlencoded" | "text/plain" if has_json_members(&body) => {
+                return Err(wrong_type("invalid_form_data", "The body is JSON, but its Content-Type is not"));
+            }
             "application/x-www-form-urlencoded" | "text/plain" => all.extend(form_fields(&body)),
             "multipart/form-data" => {
                 let fields = multipart_fields(content_type, body).await;
                 all.extend(fields.ok_or_else(|| SlackError::new("invalid_form_data"))?);
             }
-            "" => return Err(SlackError::new("missing_post_type")),
-            _ => return Err(SlackError::new("invalid_post_type")),
+            "" => return Err(wrong_type("missing_post_type", "The Content-Type header is missing")),
+            _ => return Err(wrong_type("invalid_post_type", "The Content-Type is not supported")),
         }
         Ok(Self(all))
     }
@@ -160,10 +173,19 @@ mod tests {
             ("application/json", "{", "invalid_json"),
             ("application/json", "[]", "json_not_object"),
             ("multipart/form-data", "a", "invalid_form_data"),
+            (FORM, r#"{"text": "a"}"#, "invalid_form_data"),
             ("", "a=1", "missing_post_type"),
             ("image/png", "a=1", "invalid_post_type"),
         ] {
             assert_eq!(parse(content_type, body).unwrap_err().code(), error);
+        }
+    }
+
+    #[test]
+    fn json_with_another_content_type_names_the_header_to_send() {
+        for content_type in [FORM, "text/plain", "", "text/json"] {
+            let error = format!("{:?}", parse(content_type, r#"{"text": "a"}"#).unwrap_err());
+            assert!(error.contains("Content-Type: application/json"), "{error}");
         }
     }
 

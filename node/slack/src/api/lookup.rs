@@ -12,7 +12,7 @@ use messenger_proto::channel::ChannelEntry;
 use messenger_proto::error::{ErrorCode as E, Refusal};
 use messenger_proto::ids::{MessageId, ThreadId, UserId};
 use messenger_proto::limits::PAGE_MAX;
-use messenger_proto::model::{Message, Thread};
+use messenger_proto::model::{Message, Thread, ThreadKind};
 use messenger_proto::query::{HistoryRange, IdBound};
 use messenger_service::actor::Actor;
 use messenger_service::users::profiles;
@@ -30,8 +30,26 @@ pub(super) fn scope_for(scopes: &[&'static str], kind: &str) -> &'static str {
     TYPES.iter().zip(scopes).find(|(one, _)| **one == kind).map_or("", |(_, scope)| *scope)
 }
 
+/// The explanation is the same for every cause, so that it does not reveal whether the conversation exists.
 pub(super) fn channel_not_found() -> SlackError {
-    SlackError::new("channel_not_found")
+    SlackError::new("channel_not_found").because(
+        "The conversation does not exist, is end-to-end encrypted, or is private and the bot is not a member. \
+         conversations.list returns the ids that the bot can use.",
+    )
+}
+
+/// The error for a text that is not a channel id. `otherwise` explains it unless it is a thread id of the REST API.
+fn not_a_channel_id(text: &str, otherwise: &str) -> SlackError {
+    let hint = text.parse::<ThreadId>().map_or_else(
+        |_| format!("{otherwise} Pass a channel id, which conversations.list returns."),
+        |id| {
+            format!(
+                "This is a thread id of the REST API. Pass its channel id, {}.",
+                ids::channel(id, ThreadKind::Group)
+            )
+        },
+    );
+    SlackError::new("channel_not_found").because(hint)
 }
 
 fn is_hidden(refusal: &Refusal) -> bool {
@@ -65,7 +83,8 @@ pub(super) async fn find(call: Call<'_>, id: ThreadId) -> Result<Visible, SlackE
 
 /// The id in the argument `name`.
 pub(super) fn channel_id(call: Call<'_>, name: &str) -> Result<ThreadId, SlackError> {
-    ids::parse_channel(&call.args.required(name)?).ok_or_else(channel_not_found)
+    let text = call.args.required(name)?;
+    ids::parse_channel(&text).ok_or_else(|| not_a_channel_id(&text, "This method does not accept a channel name."))
 }
 
 /// A thread of which the bot is a member.
@@ -123,7 +142,7 @@ async fn named(call: Call<'_>, text: &str) -> Result<ThreadId, SlackError> {
         |entry: &&ChannelEntry| entry.title.as_deref().is_some_and(|title| render::channel_name(title) == name);
     match page.items.iter().filter(has_name).collect::<Vec<_>>()[..] {
         [entry] => Ok(entry.id),
-        _ => Err(channel_not_found()),
+        _ => Err(not_a_channel_id(text, "No public channel has this name, or several have it.")),
     }
 }
 
@@ -181,4 +200,16 @@ pub(super) async fn root(call: Call<'_>, thread: &Thread) -> Result<Option<Messa
     let ts = Ts::parse(&text).ok_or_else(|| SlackError::new("invalid_thread_ts"))?;
     let message = message_at(call.actor(), thread.id, ts).await?;
     message.map(|message| Some(root_of(&message))).ok_or_else(|| SlackError::new("thread_not_found"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_or_a_thread_id_is_answered_with_the_id_to_pass() {
+        let explained = |text: &str| format!("{:?}", not_a_channel_id(text, "No names."));
+        assert!(explained("#general").contains("No names. Pass a channel id"));
+        assert!(explained("0b9c6d1e-52f4-4c0e-9a57-3f1d8e2b7a64").contains("C0B9C6D1E52F44C0E9A573F1D8E2B7A64"));
+    }
 }

@@ -4,6 +4,7 @@
 //! Must not know: where a card came from.
 //! Invariants: assigned ids depend only on the card, so a retried request has the same JSON.
 
+use super::locate::explain;
 use super::values::number;
 use super::{
     BLOCKS_MAX, Block, Button, Card, Confirm, ELEMENTS_MAX, Element, FIELDS_MAX, Form, Group, ID_MAX, INPUT_MAX,
@@ -18,8 +19,6 @@ use std::fmt;
 
 /// Longer JSON is rejected before it is parsed. Escapes and indentation fit within it.
 const SOURCE_MAX: usize = 8 * CARD_BYTES_MAX;
-/// The parser's messages and paths can quote the input, and are cut to this many characters.
-const QUOTED_MAX: usize = 200;
 
 /// Why a card or form is rejected.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -76,13 +75,7 @@ pub(super) fn deserialize<T: DeserializeOwned>(json: &str) -> Result<T, Invalid>
     size(json, SOURCE_MAX)?;
     require(json.trim_start().starts_with('{'), "", "must be an object")?;
     let mut parser = serde_json::Deserializer::from_str(json);
-    let parsed = serde_path_to_error::deserialize(&mut parser).map_err(|error| {
-        let cut = |text: &str| text.chars().filter(|c| !c.is_control()).take(QUOTED_MAX).collect::<String>();
-        let (path, message) = (error.path().to_string(), error.inner().to_string());
-        // The position is relative to the card, not to the request.
-        let message = message.rsplit_once(" at line ").map_or(message.as_str(), |(message, _)| message);
-        Invalid::new(cut(path.trim_start_matches('.')), format!("is invalid: {}", cut(message)))
-    })?;
+    let parsed = serde_path_to_error::deserialize(&mut parser).map_err(|failure| explain(json, &failure))?;
     require(parser.end().is_ok(), "", "must be one JSON object")?;
     Ok(parsed)
 }

@@ -9,6 +9,7 @@ mod blocks;
 mod check;
 mod elements;
 mod fallback;
+mod locate;
 #[cfg(test)]
 mod tests;
 mod values;

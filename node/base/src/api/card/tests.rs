@@ -48,7 +48,13 @@ fn an_invalid_card_names_the_path_of_its_problem() {
         (json!([]), "blocks"),
         (json!(vec![group(divider.clone()); 51]), "blocks"),
         (json!([{ "type": "section", "text": "x".repeat(65_536) }]), ""),
-        (json!([{ "type": "header", "text": "x", "size": 1 }]), "blocks[0]"),
+        (json!([{ "type": "header", "text": "x", "size": 1 }]), "blocks[0].size"),
+        (json!([{ "type": "header", "text": { "type": "text", "text": "x" } }]), "blocks[0].text"),
+        (actions(&json!({ "type": "button" })), "blocks[0].elements[0].label"),
+        (
+            json!([group(json!({ "type": "section", "accessory": { "type": "button", "label": 1 } }))]),
+            "blocks[0].blocks[0].accessory.label",
+        ),
         (json!([{ "type": "section", "text": " " }]), "blocks[0]"),
         (json!([divider, { "type": "header", "text": "x".repeat(301) }]), "blocks[1].text"),
         (
