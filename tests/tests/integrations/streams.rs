@@ -291,18 +291,21 @@ async fn after_all_memory_is_lost_a_dead_bot_keeps_its_checkpoint_and_a_live_bot
             assert_eq!(reply.append(&bot, chunk).await, "open");
         }
     }
-    let checkpoints = (alive.stored(&bot).await, dead.stored(&bot).await);
+    let checkpoint = text(&dead.stored(&bot).await, "content");
     cluster.kill(1);
     cluster.restart(1);
 
     let bot = cluster.device(1, "bot", "server");
+    // A checkpoint is stored in the background, so one may have completed just before the kill.
+    let stored = alive.stored(&bot).await;
     let beyond = post(&bot, &alive.path, &json!({"offset": alive.text.len() + 1, "text": "x"})).await.expect(200);
-    assert_eq!(beyond, json!({"state": "open", "offset": checkpoints.0["stream"]["offset"], "accepted": false}));
+    assert_eq!(beyond, json!({"state": "open", "offset": stored["stream"]["offset"], "accepted": false}));
     alive.append(&bot, ", again").await;
     assert_eq!(alive.finish(&bot).await["content"], "only in memory, again");
     let closed = dead.closed(&bot).await;
-    assert_eq!((&closed["content"], &closed["stream"]["state"]), (&checkpoints.1["content"], &json!("timed_out")));
-    assert!(text(&closed, "content").starts_with("wörd "));
+    assert_eq!(closed["stream"]["state"], "timed_out");
+    let kept = text(&closed, "content");
+    assert!(checkpoint.starts_with("wörd ") && kept.starts_with(&checkpoint) && dead.text.starts_with(&kept), "{kept}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

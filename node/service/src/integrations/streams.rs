@@ -23,12 +23,16 @@ use messenger_proto::streams::{
 use messenger_proto::version::Version;
 use messenger_router::Router;
 use std::time::Duration;
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
 /// The deadline of each request of the timeout job.
 const JOB_REQUEST: Duration = Duration::from_secs(10);
 /// The longest interval at which the timeout job checks a stream, so that it ends soon after the stream does.
 const JOB_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Bounds the checkpoints that a process stores in the background. Beyond it, an append waits for its checkpoint.
+static BACKGROUND_CHECKPOINTS: Semaphore = Semaphore::const_new(1_024);
 
 /// The result of an append.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -122,13 +126,32 @@ pub async fn append(
     };
     metrics::counter!(STREAM_APPENDS, "outcome" => label).increment(1);
     if outcome.is_checkpoint_due {
-        match Box::pin(checkpoint(actor, hook, at)).await {
-            // The text is in the leader's buffer, and a later append stores the checkpoint.
-            Err(refusal) if refusal.code.retryable() => tracing::debug!(%refusal, "failed to store a checkpoint"),
-            stored => stored?,
+        // With a hook, the response must report a rejection, and readers receive no chunks that the wait could delay.
+        if !hook.is_configured()
+            && let Ok(permit) = BACKGROUND_CHECKPOINTS.try_acquire()
+        {
+            spawn_checkpoint(actor, hook.clone(), at, permit);
+        } else {
+            match Box::pin(checkpoint(actor, hook, at)).await {
+                // The text is in the leader's buffer, and a later append stores the checkpoint.
+                Err(refusal) if refusal.code.retryable() => tracing::debug!(%refusal, "failed to store a checkpoint"),
+                stored => stored?,
+            }
         }
     }
     Ok(Appended { state: outcome.status.state, offset: outcome.status.offset, accepted: outcome.accepted })
+}
+
+/// Stores a checkpoint without delaying the stream's next append. If this fails or the process dies, the leader assigns the
+/// checkpoint to a later append. The shard ignores a checkpoint that a later one, or the end of the stream, has overtaken.
+fn spawn_checkpoint(actor: Actor<'_>, hook: SendHook, at: (ThreadId, MessageId), permit: SemaphorePermit<'static>) {
+    let (identity, router, deadline) = (actor.identity.clone(), actor.router.clone(), actor.deadline);
+    tokio::spawn(async move {
+        if let Err(refusal) = Box::pin(checkpoint(Actor::internal(&identity, &router, deadline), &hook, at)).await {
+            tracing::debug!(%refusal, "failed to store a checkpoint");
+        }
+        drop(permit);
+    });
 }
 
 async fn checkpoint(actor: Actor<'_>, hook: &SendHook, at: (ThreadId, MessageId)) -> Result<(), Refusal> {

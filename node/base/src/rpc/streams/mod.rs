@@ -22,11 +22,12 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{LogIndex, MessageId, ShardId, Term};
 use messenger_proto::limits::CIPHERTEXT_MAX;
 use messenger_proto::streams::{
-    Append, Chunk, STREAM_TIMEOUT_MAX_S, StoredStream, StreamAccess, StreamOutcome, StreamQuery, StreamStatus,
-    offset_of,
+    Append, CHECKPOINT_INTERVALS_MS, Chunk, STREAM_TIMEOUT_MAX_S, StoredStream, StreamAccess, StreamOutcome,
+    StreamQuery, StreamStatus, offset_of,
 };
 use messenger_proto::weight::ITEM;
 use std::collections::VecDeque;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -40,8 +41,16 @@ const KEPT_FOR: Duration = Duration::from_secs(STREAM_TIMEOUT_MAX_S as u64 + 60)
 const REUSED_FOR: Duration = Duration::from_secs(1);
 /// The time after which a checkpoint that was not stored is assigned to another append.
 const CHECKPOINT_RETRY: Duration = Duration::from_secs(5);
+/// The period over which the checkpoints of streams that start together are spread.
+const CHECKPOINT_SPREAD_MS: u64 = 1_000;
 /// The number of recent appends without an offset that are recognized when the router repeats them.
 const NONCES_MAX: usize = 16;
+
+/// The age at which a stream stores its first checkpoint. Each later one counts from the previous one, so they stay spread.
+fn first_checkpoint_age(id: MessageId) -> Duration {
+    let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(id.0);
+    Duration::from_millis(CHECKPOINT_INTERVALS_MS[0] + hash % CHECKPOINT_SPREAD_MS)
+}
 
 /// The state of the leader's replica before a query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -117,9 +126,12 @@ impl Entry {
     }
 
     /// Whether the current append must store a checkpoint, which is then assigned to it.
-    fn assign_checkpoint(&mut self, Authorized { stored, at, .. }: &Authorized, now: Instant) -> bool {
-        let offset = stored.status.offset;
-        let is_due = stored.checkpoint_in_ms.is_some_and(|ms| now.duration_since(*at) >= Duration::from_millis(ms));
+    fn assign_checkpoint(&mut self, Authorized { query, stored, at, .. }: &Authorized, now: Instant) -> bool {
+        let (offset, elapsed) = (stored.status.offset, now.duration_since(*at));
+        // Readers see withheld text only at a checkpoint, so that is not postponed.
+        let is_old_enough =
+            self.is_withheld || Duration::from_millis(stored.age_ms) + elapsed >= first_checkpoint_age(query.id);
+        let is_due = is_old_enough && stored.checkpoint_in_ms.is_some_and(|ms| elapsed >= Duration::from_millis(ms));
         let is_assigned =
             self.checkpoint.is_some_and(|(of, at)| of >= offset && now.duration_since(at) < CHECKPOINT_RETRY);
         let assigns = is_due && !is_assigned && self.buffer.end() > offset;

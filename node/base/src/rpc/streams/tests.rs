@@ -2,7 +2,7 @@
 
 use super::*;
 use messenger_proto::ids::ThreadId;
-use messenger_proto::streams::{CHECKPOINT_INTERVALS_MS, Readers, StreamState};
+use messenger_proto::streams::{Readers, StreamState};
 
 const POSITION: Position = Position { shard: ShardId(0), term: Term(1), applied: LogIndex(1) };
 
@@ -13,7 +13,7 @@ fn stored(access: StreamAccess, content: &str, at: Instant) -> Authorized {
         status: StreamStatus { state: StreamState::Open, offset: offset_of(content) },
         content: content.to_owned(),
         checkpoint_in_ms: None,
-        age_ms: 0,
+        age_ms: 60_000,
         timeout_s: 60,
         is_frozen: false,
         readers: Readers::default(),
@@ -63,6 +63,23 @@ fn a_checkpoint_is_assigned_to_one_append_until_it_is_overdue() {
     let authorized = Arc::new(authorized);
     let is_due = |now| node.append(&authorized, &text_at(None, "x"), now).unwrap().0.is_checkpoint_due;
     assert_eq!([start, start, start + CHECKPOINT_RETRY].map(is_due), [true, false, true]);
+}
+
+#[test]
+fn streams_that_start_together_store_their_first_checkpoints_at_different_times() {
+    let due_at = |age_ms: u64, is_withheld: bool| {
+        let (mut node, now) = (LiveStreams::default(), Instant::now());
+        let is_due = |id: &u128| {
+            let mut authorized = stored(StreamAccess::Append, "", now);
+            authorized.query.id = MessageId(*id);
+            (authorized.stored.age_ms, authorized.stored.checkpoint_in_ms) = (age_ms, Some(0));
+            let chunk = Append { is_withheld, ..text_at(None, "x") };
+            node.append(&Arc::new(authorized), &chunk, now).unwrap().0.is_checkpoint_due
+        };
+        (0..200).filter(is_due).count()
+    };
+    assert!((50..150).contains(&due_at(1_500, false)));
+    assert_eq!([due_at(2_000, false), due_at(1_000, true)], [200, 200]);
 }
 
 #[test]
