@@ -204,6 +204,12 @@ impl Realtime {
         outcome
     }
 
+    /// Whether nodes may still be registering their connections with this node, which leads a shard in `term`.
+    #[must_use]
+    pub fn is_recovering(&self, shard: ShardId, term: Term) -> bool {
+        self.0.publisher.is_recovering(shard, term)
+    }
+
     /// Says who is there, as a shard's leader in `term`.
     #[must_use]
     pub fn presence(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer {

@@ -92,6 +92,10 @@ impl Sessions for NodeSessions {
         self.realtime.load_full().map_or(nobody, |realtime| realtime.session(shard, term, &call))
     }
 
+    fn is_recovering(&self, shard: ShardId, term: Term) -> bool {
+        self.realtime.load_full().is_some_and(|realtime| realtime.is_recovering(shard, term))
+    }
+
     fn presence(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer {
         let nothing = || PresenceAnswer { term, leader: NodeId(0), people: Vec::new() };
         self.realtime.load_full().map_or_else(nothing, |realtime| realtime.presence(shard, term, call))

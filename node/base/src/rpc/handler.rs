@@ -47,6 +47,8 @@ const UNREADABLE: &[u8] = &[0xff];
 pub trait Sessions: Send + Sync + 'static {
     /// Registers or unregisters a connection; this node leads its user's shard, in this term.
     fn session(&self, shard: ShardId, term: Term, call: SessionCall) -> SessionOutcome;
+    /// Whether nodes may still be registering their connections with this node, which leads the shard in this term.
+    fn is_recovering(&self, shard: ShardId, term: Term) -> bool;
     /// Says who is there; this node leads the shard, in this term.
     fn presence(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer;
     /// Closes a connection that a newer one of its device replaced.
@@ -158,7 +160,15 @@ impl NodeHandler {
                 ShardOutcome::Refused(Refusal::wrong_shard())
             }
             (ShardCall::Session(call), Some(term)) => {
-                ShardOutcome::Session(self.sessions.session(shard, term, call.clone()))
+                let outcome = self.sessions.session(shard, term, call.clone());
+                // A new leader starts with an empty registry. The router retries this refusal, so a frame for a connected user
+                // waits for the registration instead of being dropped.
+                let is_unlocated = matches!(call, SessionCall::Locate(_)) && outcome.connections.is_empty();
+                if is_unlocated && self.sessions.is_recovering(shard, term) {
+                    let detail = "the shard's new leader is still registering connections";
+                    return ShardOutcome::Refused(Refusal::new(ErrorCode::Unavailable, detail));
+                }
+                ShardOutcome::Session(outcome)
             }
             (ShardCall::Presence(call), Some(term)) => {
                 ShardOutcome::Presence(self.sessions.presence(shard, term, call.clone()))

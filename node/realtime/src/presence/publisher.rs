@@ -114,6 +114,11 @@ impl PresencePublisher {
         }
     }
 
+    /// Whether nodes may still be registering their connections with this node, which leads a shard in `term`.
+    pub(crate) fn is_recovering(&self, shard: ShardId, term: Term) -> bool {
+        lock(&self.shared.table).is_recovering((shard, term), Instant::now())
+    }
+
     /// Answers for a shard that this node leads in `term`.
     #[must_use]
     pub fn answer(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer {

@@ -24,6 +24,9 @@ pub const GRACE: Duration = Duration::from_secs(10);
 pub const CALM: Duration = Duration::from_secs(2);
 /// How long a leader is new: what it does not know, others may have been told by the one before it.
 pub const NEW: Duration = Duration::from_secs(20);
+/// How long nodes need to register their connections with a new leader: a round of gossip, and a tick of their lease checks.
+/// It is shorter than the time in which a bot must acknowledge an interaction.
+const RECOVERY: Duration = Duration::from_millis(2_500);
 /// Connections of a user that its status follows from; of more the first are as good as all.
 const COUNTED_MAX: usize = 64;
 /// The most users per shard in [`Shard::presumed_offline`]. Beyond it, every user counts as listed.
@@ -191,6 +194,11 @@ impl PresenceTable {
     pub(super) fn connections_of(&self, shard: ShardId, user: &UserId, now: Instant) -> Vec<RegisterConnection> {
         let person = self.shards.get(&shard).and_then(|shard| shard.people.get(user));
         person.map(|person| person.connections.alive(now).cloned().collect()).unwrap_or_default()
+    }
+
+    /// Whether connections that were open before this term may still be missing. The time counts from the term's first call.
+    pub(super) fn is_recovering(&mut self, place: (ShardId, Term), now: Instant) -> bool {
+        now.saturating_duration_since(self.shard(place.0, place.1, now).since) < RECOVERY
     }
 
     /// Whether a user has a connection that is not away.
@@ -432,6 +440,14 @@ mod tests {
             away,
             settled,
         }
+    }
+
+    #[test]
+    fn a_leader_recovers_connections_at_the_start_of_each_term() {
+        let (mut table, start) = (PresenceTable::default(), Instant::now());
+        assert!(table.is_recovering(HERE, start));
+        assert!(!table.is_recovering(HERE, start + RECOVERY));
+        assert!(table.is_recovering((HERE.0, Term(8)), start + RECOVERY));
     }
 
     #[test]

@@ -117,7 +117,8 @@ impl Conversation {
         assert_eq!(reply["mentions"], json!([self.user.user]));
         assert_eq!(reply["card"]["blocks"][0]["text"], format!("**Deploy** {word}?"));
 
-        // A private message is not stored, so it is lost while a shard's new leader has yet to learn of the user's connection.
+        // A private message is not stored. A shard's new leader waits 2.5 seconds for the user's connection, which a busy machine
+        // can exceed.
         for attempt in 1.. {
             self.user.send_text(&self.thread, &format!("/deploy {word}")).await;
             let arrival =

@@ -3,7 +3,8 @@
 //! Owns: finding the connections in the registry of the user's shard, and choosing among them.
 //! Must not know: what is sent, or whether the sender may send it.
 //! Invariants: a request goes to a second connection only if the first certainly did not receive it. Nothing is stored or retried.
-//! The cost is one call to the user's shard and one to each chosen node.
+//! The cost is one call to the user's shard and one to each chosen node. The router repeats the first while a new leader that has no
+//! connection of the user is still rebuilding its registry.
 
 use bytes::Bytes;
 use futures_util::future::join_all;
