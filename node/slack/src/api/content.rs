@@ -124,7 +124,10 @@ impl Directory {
     fn tag(&self, tag: &str) -> Option<String> {
         match tag.split('|').next()?.split_at_checked(1)? {
             ("@", id) => Some(format!("@{}", self.user(id)?)),
-            ("#", id) => Some(format!("#{}", self.channel(id)?)),
+            // A user wrote the title, so the converter of mrkdwn escapes it.
+            ("#", id) if self.channel(id).is_some() => {
+                Some(block_kit::text_from_slack(&json!({ "text": format!("<#{id}>") }), self))
+            }
             ("!", word @ ("here" | "channel")) => Some(format!("@{word}")),
             ("!", "everyone") => Some("@all".to_owned()),
             _ => None,
@@ -214,6 +217,13 @@ mod tests {
         let converted = block_kit::text_from_slack(&json!({ "text": "*Hi* <@U1616E6E>" }), &directory());
         assert_eq!(converted, "**Hi** @[Ann_B](ann)");
         assert_eq!(directory().expand("1 < 2 <@U1616E6E|a> <b> <!here>"), "1 < 2 @[Ann_B](ann) <b> @here");
+    }
+
+    #[test]
+    fn the_title_of_a_channel_stays_text_in_markdown() {
+        let channels = BTreeMap::from([(ThreadId([7; 16]), "[x](y)".to_owned())]);
+        let (directory, tag) = (Directory { channels, ..directory() }, format!("<#C{}>", "07".repeat(16)));
+        assert_eq!(directory.expand(&format!("See {tag} <#C1>")), r"See #[x]\(y) <#C1>");
     }
 
     #[test]
