@@ -4,7 +4,7 @@
 //! Must not know: who may see a message.
 //! Invariants: a bot's message has `bot_id`, by which apps avoid answering each other forever.
 
-use super::mrkdwn;
+use super::mrkdwn::{mrkdwn, without_broadcasts};
 use crate::ids;
 use messenger_base::api::card::Card;
 use messenger_proto::asset::AssetId;
@@ -54,10 +54,12 @@ pub(crate) fn emoji_name(emoji: &str) -> String {
 
 /// A message, without its channel.
 pub(crate) fn message(message: &Message, authors: &Authors) -> Value {
+    let mentions_everyone = message.extras.as_ref().is_some_and(|extras| extras.sent.audience.everyone);
+    let convert = |text: &str| if mentions_everyone { mrkdwn(text) } else { without_broadcasts(text) };
     let mut object = json!({
         "type": "message",
         "user": ids::user(&message.sender),
-        "text": mrkdwn(message.content().unwrap_or_default()),
+        "text": convert(message.content().unwrap_or_default()),
         "ts": ids::ts(message.id),
         "team": ids::TEAM,
     });
@@ -77,7 +79,7 @@ pub(crate) fn message(message: &Message, authors: &Authors) -> Value {
         object["thread_ts"] = ids::ts(message.id).into();
         (object["reply_count"], object["latest_reply"]) = (replies.count.into(), ids::ts(replies.last).into());
     }
-    let card = Card::of(message).map(|card| block_kit::card_to_slack(&card, &mrkdwn));
+    let card = Card::of(message).map(|card| block_kit::card_to_slack(&card, &convert));
     let (blocks, attachments) = card.map(|parts| (parts.blocks, parts.attachments)).unwrap_or_default();
     let files = message.attachments.iter().filter_map(|text| attached(text, &message.sender, &authors.base_url));
     let lists = [

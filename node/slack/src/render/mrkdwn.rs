@@ -13,6 +13,8 @@ use std::ops::Range;
 
 /// The deepest indentation of a list. With it, the size of the result is linear in the size of the text.
 const INDENT_MAX: usize = 6;
+/// The words that mention everyone, and their tags.
+const BROADCASTS: [(&str, &str); 3] = [("@here", "<!here>"), ("@channel", "<!channel>"), ("@all", "<!everyone>")];
 
 /// Converts the text of a message or of a card.
 pub(crate) fn mrkdwn(markdown: &str) -> String {
@@ -22,6 +24,12 @@ pub(crate) fn mrkdwn(markdown: &str) -> String {
         writer.event(event, &range);
     }
     writer.out.trim_end().to_owned()
+}
+
+/// Converts a text whose message does not mention everyone. `@here` stays a word, because an app that repeated its tag would
+/// notify everyone for a user who may not.
+pub(super) fn without_broadcasts(markdown: &str) -> String {
+    BROADCASTS.into_iter().fold(mrkdwn(markdown), |text, (word, tag)| text.replace(tag, word))
 }
 
 fn escaped(text: &str) -> String {
@@ -49,8 +57,7 @@ fn leading_url(text: &str) -> Option<&str> {
 /// The word that mentions everyone with which `text` begins, and its tag.
 fn leading_broadcast(text: &str) -> Option<(&'static str, &'static str)> {
     let handle = mention_text::handle_at(text.strip_prefix('@')?);
-    let words = [("@here", "<!here>"), ("@channel", "<!channel>"), ("@all", "<!everyone>")];
-    words.into_iter().find(|(word, _)| word[1..] == *handle)
+    BROADCASTS.into_iter().find(|(word, _)| word[1..] == *handle)
 }
 
 /// A link whose label is being written.
@@ -252,6 +259,12 @@ mod tests {
     fn text_cannot_become_a_tag() {
         assert_eq!(mrkdwn("a <@U1616E6E> <!channel>"), "a &lt;@U1616E6E&gt; &lt;!channel&gt;");
         assert_eq!(mrkdwn("[x](@U1616E6E) \\@[Ann](ann)"), "[x](@U1616E6E) @[Ann](ann)");
+    }
+
+    #[test]
+    fn a_message_that_does_not_mention_everyone_has_no_broadcast_tag() {
+        let converted = without_broadcasts("**a** @here @channel @all @[Ann](ann) <!here>");
+        assert_eq!(converted, "*a* @here @channel @all <@U1616E6E> &lt;!here&gt;");
     }
 
     proptest! {
