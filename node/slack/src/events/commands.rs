@@ -2,7 +2,7 @@
 //!
 //! Owns: the payload of an invocation, and posting the message in the app's acknowledgement.
 //! Must not know: how a message was matched to the app's bot.
-//! Invariants: the user receives a private message if the app does not acknowledge the command.
+//! Invariants: the user receives a private message if the app does not acknowledge a command that was sent to it.
 
 use super::payloads;
 use crate::apps::{Kind, Unacknowledged};
