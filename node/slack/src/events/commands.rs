@@ -20,6 +20,11 @@ use messenger_service::integrations::webhooks::AppAttempt;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
+/// The arguments as the app receives them. They contain no broadcast tag, so an app that repeats them does not notify everyone.
+fn command_text(arguments: &str, should_escape: bool) -> String {
+    if should_escape { render::without_broadcasts(arguments) } else { arguments.replace("<!", "&lt;!") }
+}
+
 /// Sends the command in `message` to the app.
 pub(super) async fn deliver(
     slack: &Slack,
@@ -28,11 +33,13 @@ pub(super) async fn deliver(
     message: &Message,
 ) -> Result<AppAttempt, Refusal> {
     let (app, gateway) = (Arc::new(app), &slack.gateway);
-    let Some((command, arguments)) = payloads::command(&app, message) else { return Ok(AppAttempt::Skipped) };
+    // A message that was edited while it waited is no longer what the user invoked.
+    let invocation = payloads::command(&app, message).filter(|_| message.edited_at.is_none());
+    let Some((command, arguments)) = invocation else { return Ok(AppAttempt::Skipped) };
     let secret = gateway.secret().map_err(|error| Refusal::new(ErrorCode::Unavailable, error.detail()))?;
     let token = command_token(&secret, &app.bot, message, gateway.now());
     let user_name = username(actor(gateway, &identity), &message.sender).await?;
-    let text = if command.should_escape { render::mrkdwn(arguments) } else { arguments.to_owned() };
+    let text = command_text(arguments, command.should_escape);
     let payload = json!({
         "token": LEGACY_TOKEN,
         "team_id": ids::TEAM,
@@ -67,4 +74,16 @@ pub(super) async fn deliver(
         }
     }
     Ok(attempt)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_text_of_a_command_has_no_broadcast_tag() {
+        let typed = "a < b <!channel> @here";
+        assert_eq!(command_text(typed, false), "a < b &lt;!channel> @here");
+        assert_eq!(command_text(typed, true), "a &lt; b &lt;!channel&gt; @here");
+    }
 }

@@ -10,5 +10,5 @@ mod user;
 
 pub(crate) use channel::{channel, channel_name, channel_type, directory_entry};
 pub(crate) use message::{Authors, emoji_name, file, mentions, message};
-pub(crate) use mrkdwn::mrkdwn;
+pub(crate) use mrkdwn::{mrkdwn, without_broadcasts};
 pub(crate) use user::user;

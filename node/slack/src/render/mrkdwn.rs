@@ -28,7 +28,7 @@ pub(crate) fn mrkdwn(markdown: &str) -> String {
 
 /// Converts a text whose message does not mention everyone. `@here` stays a word, because an app that repeated its tag would
 /// notify everyone for a user who may not.
-pub(super) fn without_broadcasts(markdown: &str) -> String {
+pub(crate) fn without_broadcasts(markdown: &str) -> String {
     BROADCASTS.into_iter().fold(mrkdwn(markdown), |text, (word, tag)| text.replace(tag, word))
 }
 
