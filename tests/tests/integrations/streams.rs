@@ -297,15 +297,14 @@ async fn after_all_memory_is_lost_a_dead_bot_keeps_its_checkpoint_and_a_live_bot
 
     let bot = cluster.device(1, "bot", "server");
     // A checkpoint is stored in the background, so one may have completed just before the kill.
-    let stored = alive.stored(&bot).await;
+    let (stored, kept) = (alive.stored(&bot).await, text(&dead.stored(&bot).await, "content"));
+    assert!(checkpoint.starts_with("wörd ") && kept.starts_with(&checkpoint) && dead.text.starts_with(&kept), "{kept}");
     let beyond = post(&bot, &alive.path, &json!({"offset": alive.text.len() + 1, "text": "x"})).await.expect(200);
     assert_eq!(beyond, json!({"state": "open", "offset": stored["stream"]["offset"], "accepted": false}));
     alive.append(&bot, ", again").await;
     assert_eq!(alive.finish(&bot).await["content"], "only in memory, again");
     let closed = dead.closed(&bot).await;
-    assert_eq!(closed["stream"]["state"], "timed_out");
-    let kept = text(&closed, "content");
-    assert!(checkpoint.starts_with("wörd ") && kept.starts_with(&checkpoint) && dead.text.starts_with(&kept), "{kept}");
+    assert_eq!((&closed["content"], &closed["stream"]["state"]), (&json!(kept), &json!("timed_out")));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

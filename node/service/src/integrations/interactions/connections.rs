@@ -105,11 +105,6 @@ impl Connections {
         Err(Undelivered::NoConnection)
     }
 
-    /// Whether the user has an endpoint for a protocol. It is false if the user's shard does not respond.
-    pub async fn is_open(&self, user: &UserId, protocol: &str, deadline: Instant) -> bool {
-        !self.endpoints(user, protocol, deadline).await.is_empty()
-    }
-
     /// Sends a request to an endpoint whose location is known.
     pub(super) async fn call(
         &self,

@@ -3,7 +3,7 @@
 //! Owns: what a token permits, and the frames that reach the user.
 //! Must not know: how the interaction was delivered.
 //! Invariants: a token works only with its bot's credential, and only while the bot and the user are members of the thread. A
-//! frame is dropped without an error if the user is offline or blocks the bot, so that the bot learns neither. Private text passes
+//! frame is dropped without an error if the user is offline or blocks the bot, so the response reveals neither. Private text passes
 //! the send hook.
 
 use super::clicks::{is_from_incoming_webhook, read_message};
