@@ -1,4 +1,7 @@
-/** Compiles src/ into dist/. If no input has changed, it leaves dist/ untouched, because running tests may be reading it. */
+/**
+ * Compiles src/ into dist/. If no input has changed, it leaves dist/ untouched, because running tests may be reading it.
+ * Arguments are passed to tsc.
+ */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -20,9 +23,8 @@ function build(out) {
   if (!existsSync("../typescript/dist")) throw new Error('the SDK is not built: run "npm ci" in sdk/typescript');
   rmSync(out, { recursive: true, force: true });
   try {
-    execFileSync(process.execPath, [resolve("typescript/bin/tsc"), "--project", "tsconfig.build.json", "--outDir", out], {
-      stdio: "inherit",
-    });
+    const options = ["--project", "tsconfig.build.json", "--outDir", out, ...process.argv.slice(2)];
+    execFileSync(process.execPath, [resolve("typescript/bin/tsc"), ...options], { stdio: "inherit" });
   } catch {
     // The compiler has printed its errors.
     process.exit(1);

@@ -1,4 +1,7 @@
-/** Compiles src/ into dist/. If no input has changed, it leaves dist/ untouched, because running tests may be reading it. */
+/**
+ * Compiles src/ into dist/. If no input has changed, it leaves dist/ untouched, because running tests may be reading it.
+ * Arguments are passed to tsc.
+ */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -18,7 +21,7 @@ if (!existsSync("dist") || !existsSync(".built") || readFileSync(".built", "utf8
   for (const path of [".built", "dist"]) rmSync(path, { recursive: true, force: true });
   const compiler = createRequire(import.meta.url).resolve("typescript/bin/tsc");
   try {
-    execFileSync(process.execPath, [compiler, "--project", "tsconfig.build.json"], { stdio: "inherit" });
+    execFileSync(process.execPath, [compiler, "--project", "tsconfig.build.json", ...process.argv.slice(2)], { stdio: "inherit" });
   } catch {
     // The compiler has printed its errors.
     process.exit(1);
