@@ -23,6 +23,10 @@ OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
 # Names this clone, because the binary may have been built in another one that no longer exists.
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
+# For the end-to-end tests that CI does not run. Each test has 15 minutes.
+SLOW_TESTS := cargo test --locked --tests --package messenger-tests --package messenger-features \
+  --config "target.'cfg(all())'.runner = ['$(CURDIR)/.ci/supervise', '900', 'disk']"
+
 .PHONY: help setup web build run check test test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots lint format wasm generate chaos chaos-long prove release release-pgo deb \
   grow scale day build-measure bench bench-ldap bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
@@ -71,18 +75,16 @@ test-sdks: build ## test the Python and Kotlin SDKs, and run the conformance sui
 
 test-upgrade: setup web ## upgrade a cluster of the previous release node by node (PREVIOUS=path: its binary; otherwise it is built)
 	@previous="$(or $(PREVIOUS),$$(.ci/previous))"; cargo build --locked --workspace --bin messenger; \
-	  MESSENGER_PREVIOUS_BIN="$$previous" MESSENGER_BIN="$(MESSENGER)" cargo test --locked --tests --package messenger-tests \
-	  --package messenger-features --features messenger-tests/previous-release -- upgrade::previous
+	  MESSENGER_PREVIOUS_BIN="$$previous" MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) \
+	  --features messenger-tests/previous-release -- upgrade::previous
 
 test-organization: build ## test SCIM, LDAP and SAML against third-party directories and test suites (FILTER=ldap: only some)
 	@.ci/servers; for install in .ci/interop/{ldap,saml,scim}; do "$$install"; done
-	@MESSENGER_BIN="$(MESSENGER)" cargo test --locked --tests --package messenger-tests --package messenger-features \
-	  --features messenger-tests/interop -- organization::interop::$(FILTER)
+	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --features messenger-tests/interop -- organization::interop::$(FILTER)
 
 test-bots: build ## test Slack's API and the MCP server with their official client libraries (FILTER=slack: only some)
 	@for install in .ci/interop/{slack,mcp}*; do "$$install"; done
-	@MESSENGER_BIN="$(MESSENGER)" cargo test --locked --tests --package messenger-tests --package messenger-features \
-	  --features messenger-tests/interop -- integrations::interop::$(FILTER)
+	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --features messenger-tests/interop -- integrations::interop::$(FILTER)
 
 lint: setup web ## check formatting, lints, types, links, licences and security advisories
 	@.ci/lint all advisories

@@ -3,10 +3,9 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { test } from "node:test";
 import { start } from "../../web/tests/support/cleanup.mjs";
 import { WAIT_MS } from "../../web/tests/support/limits.mjs";
-import { eventually, run, WORK } from "./support.mjs";
+import { eventually, run, test, WORK } from "./support.mjs";
 
 const ARCHIVE = `${WORK}/image.tar`;
 const SOCKET = `unix://${WORK}/podman.sock`;

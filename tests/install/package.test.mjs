@@ -2,11 +2,10 @@
 
 import assert from "node:assert/strict";
 import { copyFile } from "node:fs/promises";
-import { test } from "node:test";
 import { attach, message, PASSWORD, saved } from "../../web/tests/harness.mjs";
 import { button, openChat, post, register } from "../../web/tests/support/team.mjs";
 import { openPage, startPebble, withServer } from "./server.mjs";
-import { eventually, run } from "./support.mjs";
+import { eventually, run, test } from "./support.mjs";
 
 const NAME = "chat.example.test";
 const INSTALL = "apt-get install -y ./messenger.deb";
