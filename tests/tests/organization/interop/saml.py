@@ -33,7 +33,7 @@ ISSUER = "urn:example:idp"
 def make_key(name):
     key = rsa.generate_private_key(public_exponent=65537, key_size=2048)
     subject = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
-    now, days = datetime.datetime.now(datetime.timezone.utc), 10 if name == "old" else 365
+    now, days = datetime.datetime.now(datetime.timezone.utc), 10 if name == "old" else 365  # noqa: UP017 (Python 3.10)
     builder = x509.CertificateBuilder(subject, subject, key.public_key(), 1, now, now + datetime.timedelta(days=days))
     pem = serialization.Encoding.PEM
     (FOLDER / f"{name}.pem").write_bytes(builder.sign(key, hashes.SHA256()).public_bytes(pem))
@@ -95,7 +95,7 @@ class Provider(BaseHTTPRequestHandler):
             if url.path == "/publish":
                 publish(query["keys"].split(","))
             body = respond(query) if url.path == "/sso" else server.metadata
-        except Exception:
+        except Exception:  # noqa: BLE001 (the response contains the traceback)
             status, body = 500, traceback.format_exc()
         self.send_response(status)
         self.send_header("Content-Type", "application/json" if url.path == "/sso" else "application/xml")
