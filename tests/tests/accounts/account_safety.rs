@@ -5,6 +5,7 @@ use messenger_tests::accounts::{PASSWORD, auth, device_of, mailed_code, register
 use messenger_tests::cluster::{Cluster, Size, binary};
 use messenger_tests::device::Device;
 use messenger_tests::http::Answer;
+use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
 use std::cell::Cell;
 use std::io::Write;
@@ -43,17 +44,22 @@ async fn sign_ins_that_race_with_a_password_change_do_not_survive_it() {
     let cluster = Cluster::shared();
     let name = username("ann");
     let owner = register(&cluster, &name, None).await;
-    let changed = Cell::new(false);
+    let (signed_in, changed) = (Cell::new(false), Cell::new(false));
     let intruder = async |node: u16| {
         let mut sessions = Vec::new();
         // The bound keeps the sessions from displacing the owner's.
         while !changed.get() && sessions.len() < 20 {
             let answer = auth(&cluster, node, "login", &json!({ "username": name, "password": PASSWORD })).await;
-            sessions.extend((answer.status == 200).then(|| answer.expect(200)));
+            if answer.status == 200 {
+                sessions.push(answer.expect(200));
+                signed_in.set(true);
+            }
         }
         sessions
     };
     let change = async {
+        // Otherwise the change could finish before any sign-in, and leave no session to check.
+        eventually("a sign-in with the old password", || async { signed_in.get().then_some(()) }).await;
         let _ = change_password(&owner, PASSWORD).await.expect(204);
         changed.set(true);
     };
