@@ -16,7 +16,7 @@ use crate::report::{self, Played, Verdict};
 use crate::round::{self, Plan, Planned};
 use crate::scenarios::{SCENARIOS, Scenario};
 use crate::shrink::{Chosen, shrink};
-use crate::sim::{self, Story, cost, day, regions, scale};
+use crate::sim::{self, Story, cost, counts, day, regions, scale};
 use crate::workload::Seed;
 use clap::{Args, Parser, Subcommand};
 use messenger_proto::bug_injection::Bug;
@@ -90,6 +90,9 @@ enum Commands {
     Cost {
         #[command(flatten)]
         load: cost::Load,
+        /// Count misses in a 512 KiB L2 cache instead of instructions
+        #[arg(long)]
+        misses: bool,
         /// Output directory for the profile, for use with profile viewers
         #[arg(long, value_name = "DIR", default_value = ".messenger/cost")]
         report: PathBuf,
@@ -97,6 +100,16 @@ enum Commands {
     /// Send the load that `cost` measures, in this process
     #[command(hide = true)]
     Count {
+        /// Working directory
+        directory: PathBuf,
+        #[command(flatten)]
+        load: cost::Load,
+    },
+    /// Count allocations, rows, log entries and peer calls per message in a simulated cluster
+    Counts(cost::Load),
+    /// Run the simulation of `counts` in this process
+    #[command(hide = true)]
+    SimulateCounts {
         /// Working directory
         directory: PathBuf,
         #[command(flatten)]
@@ -241,13 +254,17 @@ pub fn main() -> ExitCode {
             let story = Story { seed: Seed(seed), nodes, length: Duration::from_secs(length), only };
             sim::launch::simulate(&directory, story).map(|()| Verdict::Kept).map_err(Into::into)
         }
-        Commands::Cost { load, report } => room(&report).and_then(|()| {
-            println!("{}", cost::count(&load, &report)?);
+        Commands::Cost { load, misses, report } => room(&report).and_then(|()| {
+            println!("{}", cost::count(load, misses, &report)?);
             Ok(Verdict::Kept)
         }),
         Commands::Count { directory, load } => {
             cost::send(&directory, load);
             Ok(Verdict::Kept)
+        }
+        Commands::Counts(load) => counts::report(load).map(|()| Verdict::Kept),
+        Commands::SimulateCounts { directory, load } => {
+            counts::simulate(&directory, load).map(|()| Verdict::Kept).map_err(Into::into)
         }
         Commands::Regions(options) => regions::report(&options),
         Commands::SimulateRegions { directory, options } => {

@@ -4,7 +4,8 @@
 
 use std::process::ExitCode;
 
-/// As in nodes.
+/// `cost` needs the allocator of nodes. Unoptimized builds use the system's, whose calls `counts` can intercept.
+#[cfg(not(debug_assertions))]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -1,27 +1,21 @@
 //! Instructions or cache misses that a message costs the nodes of a cluster, counted by Valgrind.
 //!
-//! Owns: the load, what of it is counted, and where the instructions go.
+//! Owns: running Valgrind, and attributing its counts to functions and modules.
 //! Must not know: what nodes do with a message.
 //! Invariants: what clients do is not counted, nor what comes before each of them has sent something.
 
-use super::faults::ready;
+pub use super::chat_load::Load;
+
+use super::chat_load::Pairs;
 use super::launch::{LOG, Place, last_panic};
 use super::play::settle_metrics;
-use super::world::{TURN, World};
+use super::world::World;
 use crate::workload::Seed;
-use clap::Args;
-use messenger_tests::cluster::{Endpoints, Size};
-use messenger_tests::device::{Device, base64};
-use messenger_tests::socket::{Next, Socket};
-use serde_json::json;
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt;
 use std::path::Path;
 use std::process::Command;
-use std::sync::Arc;
-use std::time::Duration;
-use tokio::task::JoinSet;
 
 /// What is counted, and within what, as Valgrind names functions.
 const COUNTED: &str = "*sim::world::World::nodes_turn*";
@@ -33,36 +27,6 @@ const CACHES: [&str; 4] = ["--cache-sim=yes", "--I1=32768,8,64", "--D1=32768,8,6
 const ENTRY: &str = "__libc_start_main";
 /// Lines of a list.
 const SHOWN: usize = 40;
-/// Nobody waits longer for an answer, by the simulated clock.
-const WITHIN: Duration = Duration::from_secs(30);
-/// Frames that a client acknowledges together.
-const ACK_EVERY: u64 = 64;
-/// Messages of each client that are not counted.
-const WARM_UP: u64 = 3;
-const NODES: u16 = 3;
-
-/// Closed-loop clients, each sending to a separate thread.
-#[derive(Debug, Clone, Args)]
-pub struct Load {
-    /// Number of clients
-    #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=4_096))]
-    clients: u32,
-    /// Number of measured messages per client
-    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
-    messages: u64,
-    /// Send over a socket with this many messages in flight per client [default: send over HTTP]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=256))]
-    in_flight: Option<u64>,
-    /// Message size in bytes
-    #[arg(long, value_name = "BYTES", default_value_t = 256)]
-    payload: usize,
-    /// Number of shards
-    #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..=64))]
-    shards: u32,
-    /// Count misses in a 512 KiB L2 cache instead of instructions
-    #[arg(long)]
-    misses: bool,
-}
 
 /// What is counted, and as which of Valgrind's events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -73,21 +37,6 @@ struct Unit {
 
 const INSTRUCTIONS: Unit = Unit { name: "instructions", events: &["Ir"] };
 const MISSES: Unit = Unit { name: "cache misses", events: &["ILmr", "DLmr", "DLmw"] };
-
-impl Load {
-    fn arguments(&self) -> Vec<String> {
-        // Only Valgrind needs to know of misses.
-        let Self { clients, messages, in_flight, payload, shards, misses: _ } = self;
-        let mut all = vec![
-            format!("--clients={clients}"),
-            format!("--messages={messages}"),
-            format!("--payload={payload}"),
-            format!("--shards={shards}"),
-        ];
-        all.extend(in_flight.map(|count| format!("--in-flight={count}")));
-        all
-    }
-}
 
 /// Instructions or misses of a function.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -194,15 +143,15 @@ impl fmt::Display for Cost {
 ///
 /// # Errors
 /// When there is no Valgrind or no C compiler; what went wrong in that process.
-pub fn count(load: &Load, report: &Path) -> Result<Cost, Box<dyn Error>> {
+pub fn count(load: Load, misses: bool, report: &Path) -> Result<Cost, Box<dyn Error>> {
     let (place, seed) = (Place::new()?, Seed(1));
     let directory = place.room(seed)?;
     let profile = directory.join(PROFILE);
-    let unit = if load.misses { MISSES } else { INSTRUCTIONS };
+    let unit = if misses { MISSES } else { INSTRUCTIONS };
     let mut command = Command::new("valgrind");
     command
         .args(["--tool=callgrind", "--collect-atstart=no", "--dump-line=no"])
-        .args(CACHES.iter().filter(|_| load.misses))
+        .args(CACHES.iter().filter(|_| misses))
         .args([format!("--toggle-collect={COUNTED}"), format!("--zero-before={WHILE}")])
         .arg(format!("--callgrind-out-file={}", profile.display()))
         .arg(std::env::current_exe()?)
@@ -216,87 +165,20 @@ pub fn count(load: &Load, report: &Path) -> Result<Cost, Box<dyn Error>> {
     let kept = report.join(PROFILE);
     std::fs::copy(&profile, &kept)?;
     let profile = std::fs::read(&kept)?;
-    Ok(Cost::read(&String::from_utf8_lossy(&profile), u64::from(load.clients) * load.messages, unit))
+    Ok(Cost::read(&String::from_utf8_lossy(&profile), load.total(), unit))
 }
 
-/// A client, and how many messages it has sent.
-struct Client {
-    device: Device,
-    thread: String,
-    socket: Option<Socket>,
-    heard: u64,
-    sent: u64,
-}
-
-impl Client {
-    async fn new(cluster: Arc<Endpoints>, number: u32, over_socket: bool) -> Self {
-        let node = u16::try_from(number % u32::from(NODES)).map_or(1, |node| node + 1);
-        let device = cluster.device(node, &format!("sender-{number}"), "phone");
-        let thread = device.one_to_one(&format!("reader-{number}")).await;
-        let socket = if over_socket { Some(device.connect().await) } else { None };
-        Self { device, thread, socket, heard: 0, sent: 0 }
-    }
-
-    async fn send(mut self, load: Arc<Load>, messages: u64) -> Self {
-        let text = "x".repeat(load.payload);
-        let (first, last) = (self.sent + 1, self.sent + messages);
-        let Some(socket) = &mut self.socket else {
-            for number in first..=last {
-                let key = format!("{}-{number}", self.thread);
-                let answer = self.device.try_send(&self.thread, &key, number, &text).await.expect("an answer");
-                assert_eq!(answer.status, 202, "{answer:?}");
-            }
-            return Self { sent: last, ..self };
-        };
-        let ciphertext = base64(&text);
-        let (mut next, mut answered) = (first, 0);
-        while answered < messages {
-            while next <= last && next - first - answered < load.in_flight.unwrap_or(1) {
-                let frame = json!({"t": "send", "request_id": next.to_string(), "thread_id": self.thread,
-                    "client_seq": next, "ciphertext": ciphertext});
-                assert!(socket.try_say(&frame).await, "the connection is open");
-                next += 1;
-            }
-            let Next::Frame(frame) = socket.next_within(WITHIN).await else { panic!("there is no answer") };
-            assert_ne!(frame["t"], "error", "{frame}");
-            answered += u64::from(frame["t"] == "sent");
-            self.heard += 1;
-            if self.heard.is_multiple_of(ACK_EVERY) {
-                socket.try_say(&json!({"t": "client_ack", "frame_seq": frame["frame_seq"]})).await;
-            }
-        }
-        Self { sent: last, ..self }
-    }
-}
-
-async fn all<T: 'static>(each: impl Iterator<Item = impl Future<Output = T> + 'static>) -> Vec<T> {
-    let mut under_way = JoinSet::new();
-    for one in each {
-        under_way.spawn_local(one);
-    }
-    under_way.join_all().await
-}
-
-/// Sends what is counted, in this process, which [`count`] has started.
+/// Sends the load in this process, which [`count`] has started.
 pub fn send(home: &Path, load: Load) {
     settle_metrics();
-    let (mut world, cluster) = World::new(home, Size { nodes: NODES, shards: load.shards }, TURN);
-    let load = Arc::new(load);
-    let (clients, over_socket) = (load.clients, load.in_flight.is_some());
-    let clients = world.live(async move {
-        ready(&cluster).await;
-        all((0..clients).map(|number| Client::new(Arc::clone(&cluster), number, over_socket))).await
-    });
-    let warm = Arc::clone(&load);
-    let clients = world.live(all(clients.into_iter().map(move |client| client.send(Arc::clone(&warm), WARM_UP))));
-    send_counted(&mut world, clients, &load);
+    let (mut world, pairs) = Pairs::start(home, load);
+    send_counted(&mut world, pairs);
 }
 
-/// Valgrind knows it by its name.
+/// Valgrind finds this function by its name.
 #[inline(never)]
-fn send_counted(world: &mut World, clients: Vec<Client>, load: &Arc<Load>) {
-    let load = Arc::clone(load);
-    world.live(all(clients.into_iter().map(move |client| client.send(Arc::clone(&load), load.messages))));
+fn send_counted(world: &mut World, pairs: Pairs) {
+    pairs.run(world);
 }
 
 #[cfg(test)]

@@ -58,6 +58,9 @@ struct page {
     struct {
         volatile int64_t open, writes, bytes;
     } peer_io[PARTS];              /* set here: each part's open peer connections, and its writes to them */
+    struct {
+        volatile int64_t count, bytes;
+    } allocations[PARTS];          /* set here: each part's calls to the system's allocator */
 };
 
 static struct page *page;
@@ -211,6 +214,39 @@ ssize_t write(int file, const void *bytes, size_t count) {
 /* Room that is put by for a file without making it longer would be memory, all of it cleared. */
 int fallocate(int file, int mode, off_t from, off_t length) {
     return mode & FALLOC_FL_KEEP_SIZE ? 0 : REAL(fallocate)(file, mode, from, length);
+}
+
+/* Allocations are counted. These functions use glibc's aliases, because dlsym can allocate. */
+
+void *__libc_malloc(size_t), *__libc_calloc(size_t, size_t), *__libc_realloc(void *, size_t);
+
+static void count_allocation(size_t bytes) {
+    if (is_main) {
+        page->allocations[page->part].count++;
+        page->allocations[page->part].bytes += (int64_t)bytes;
+    }
+}
+
+void *malloc(size_t bytes) {
+    count_allocation(bytes);
+    return __libc_malloc(bytes);
+}
+
+void *calloc(size_t count, size_t size) {
+    count_allocation(count * size);
+    return __libc_calloc(count, size);
+}
+
+void *realloc(void *memory, size_t bytes) {
+    count_allocation(bytes);
+    return __libc_realloc(memory, bytes);
+}
+
+int posix_memalign(void **memory, size_t alignment, size_t bytes) {
+    static __typeof__(&posix_memalign) real;
+    real = real ? real : REAL(posix_memalign);
+    count_allocation(bytes);
+    return real(memory, alignment, bytes);
 }
 
 /* Chance: splitmix64. */

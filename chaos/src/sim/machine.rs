@@ -24,6 +24,18 @@ const WALLS: u64 = PEERS + 3 * FIELD as u64;
 const PEER_IO: u64 = WALLS + (PARTS * FIELD) as u64;
 /// The size of one part's [`PeerIo`] in the page.
 const PEER_IO_BYTES: usize = 3 * FIELD;
+const ALLOCATIONS: u64 = PEER_IO + (PARTS * PEER_IO_BYTES) as u64;
+/// The size of one part's [`Allocations`] in the page.
+const ALLOCATIONS_BYTES: usize = 2 * FIELD;
+
+/// A part's calls to the system's allocator so far, including reallocations.
+#[derive(Debug, Clone, Copy)]
+pub struct Allocations {
+    /// The number of calls.
+    pub count: u64,
+    /// The bytes that they requested.
+    pub bytes: u64,
+}
 
 /// A node's connections to other nodes.
 #[derive(Debug, Clone, Copy)]
@@ -57,7 +69,7 @@ impl Page {
     /// # Errors
     /// What the file system says.
     pub fn make(path: &Path) -> io::Result<()> {
-        std::fs::write(path, [0; PEER_IO as usize + PARTS * PEER_IO_BYTES])
+        std::fs::write(path, [0; ALLOCATIONS as usize + PARTS * ALLOCATIONS_BYTES])
     }
 
     /// Opens that of this process.
@@ -102,6 +114,16 @@ impl Page {
         let start = PEER_IO + u64::from(node) * PEER_IO_BYTES as u64;
         let field = |index: u64| self.field(start + index * FIELD as u64).map(i64::unsigned_abs);
         Ok(PeerIo { open: field(0)?, writes: field(1)?, bytes: field(2)? })
+    }
+
+    /// A node's allocations.
+    ///
+    /// # Errors
+    /// When the page cannot be read.
+    pub fn allocations(&self, node: u16) -> io::Result<Allocations> {
+        let start = ALLOCATIONS + u64::from(node) * ALLOCATIONS_BYTES as u64;
+        let field = |index: u64| self.field(start + index * FIELD as u64).map(i64::unsigned_abs);
+        Ok(Allocations { count: field(0)?, bytes: field(1)? })
     }
 
     fn field(&self, offset: u64) -> io::Result<i64> {

@@ -6,7 +6,9 @@
 //! Owns: the machine, its nodes, what goes wrong, and playing stories.
 //! Must not know: what is right; the same oracle judges as elsewhere.
 
+mod chat_load;
 pub mod cost;
+pub mod counts;
 pub mod day;
 mod faults;
 mod guest;
@@ -16,6 +18,7 @@ mod node;
 mod node_health;
 mod part;
 pub mod play;
+mod recorder;
 pub mod regions;
 pub mod scale;
 mod world;

@@ -4,11 +4,13 @@
 //! Must not know: how the figures are measured (see [`measure`]).
 //! Invariants: all figures are counts or simulated times, so they do not depend on the machine.
 
-mod counters;
 mod load;
 mod measure;
 mod outages;
 mod tables;
+mod windows;
+
+pub(super) use measure::settle;
 
 use super::launch::Place;
 use super::machine::NODES_MAX;

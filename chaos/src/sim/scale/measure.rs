@@ -4,12 +4,12 @@
 //! Must not know: what clients send (see [`super::load`]), or how work is counted.
 //! Invariants: no status request runs during a window, because it would add calls to every node.
 
-use super::counters::NodeRecorder;
 use super::load::{Clients, PERIOD};
 use super::{Figures, Setup, outages};
 use crate::links::{Links, Topology, Way};
 use crate::sim::faults::ready;
 use crate::sim::play::settle_metrics;
+use crate::sim::recorder::NodeRecorder;
 use crate::sim::world::{TURN, World};
 use messenger_base::config::{Config, ConfigError, Overrides, RateLimitsConfig};
 use messenger_proto::feature::Feature;
@@ -91,7 +91,7 @@ fn configuration(file: &Path) -> Result<Config, ConfigError> {
 }
 
 /// Waits until every node is ready, every leader is in place and the meta group has its final voters. Returns the status.
-pub(super) async fn settle(cluster: &Endpoints) -> Value {
+pub(in crate::sim) async fn settle(cluster: &Endpoints) -> Value {
     let is_in_place = |shard: &Value| shard["leader"] == shard["replicas"][0]["node"];
     let voters = |replicas: &[Value]| replicas.iter().filter(|replica| replica["role"] != "learner").count();
     for _ in 0..SETTLE_SECONDS_MAX {

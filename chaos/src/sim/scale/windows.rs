@@ -1,93 +1,17 @@
-//! Per-node counts of a simulation.
+//! Per-node rates in a window of a simulation.
 //!
-//! Owns: a metrics recorder that attributes each increment to the node whose turn it is, and the rates of a window.
+//! Owns: reading all counts before and after the window, and their rates.
 //! Must not know: the kinds of calls; it reports whichever labels the nodes register.
 
 use super::{PerNode, Rows, Work};
-use crate::sim::machine::PARTS;
-use crate::sim::part::running;
+use crate::sim::recorder::{ByKind, NodeRecorder, Series};
 use crate::sim::world::World;
-use messenger_raft::metric_names::{APPLY_ENTRIES, KIND, PEER_CALL_BYTES, PEER_CALLS};
-use metrics::{
-    Counter, CounterFn, Gauge, Histogram, HistogramFn, Key, KeyName, Metadata, Recorder, SharedString, Unit,
-};
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-/// One count for each part of the simulation.
-struct Series([AtomicU64; PARTS]);
-
-impl Default for Series {
-    fn default() -> Self {
-        Self([const { AtomicU64::new(0) }; PARTS])
-    }
-}
-
-impl Series {
-    fn of(&self, node: u16) -> u64 {
-        self.0[usize::from(node)].load(Ordering::Relaxed)
-    }
-}
-
-impl CounterFn for Series {
-    fn increment(&self, value: u64) {
-        self.0[usize::from(running())].fetch_add(value, Ordering::Relaxed);
-    }
-
-    fn absolute(&self, value: u64) {
-        self.0[usize::from(running())].fetch_max(value, Ordering::Relaxed);
-    }
-}
-
-/// Keeps only the sum of the samples.
-impl HistogramFn for Series {
-    #[allow(clippy::cast_sign_loss, reason = "the samples are numbers of entries")]
-    fn record(&self, value: f64) {
-        self.increment(value as u64);
-    }
-}
-
-type ByKind = RefCell<BTreeMap<String, Arc<Series>>>;
 /// For each name, one count per node.
 type Counts = BTreeMap<String, Vec<u64>>;
-
-/// Records the metrics that the report uses, and discards all others. Both directions of a kind share one series.
-#[derive(Default)]
-pub(super) struct NodeRecorder {
-    calls: ByKind,
-    bytes: ByKind,
-    entries: Arc<Series>,
-}
-
-impl Recorder for NodeRecorder {
-    fn describe_counter(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
-
-    fn describe_gauge(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
-
-    fn describe_histogram(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
-
-    fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
-        let by_kind = match key.name() {
-            PEER_CALLS => &self.calls,
-            PEER_CALL_BYTES => &self.bytes,
-            _ => return Counter::noop(),
-        };
-        let kind = key.labels().find(|label| label.key() == KIND).expect("both metrics have a kind");
-        Counter::from_arc(Arc::clone(by_kind.borrow_mut().entry(kind.value().to_owned()).or_default()))
-    }
-
-    fn register_gauge(&self, _: &Key, _: &Metadata<'_>) -> Gauge {
-        Gauge::noop()
-    }
-
-    fn register_histogram(&self, key: &Key, _: &Metadata<'_>) -> Histogram {
-        if key.name() == APPLY_ENTRIES { Histogram::from_arc(Arc::clone(&self.entries)) } else { Histogram::noop() }
-    }
-}
 
 /// All counts at one moment.
 struct Reading {
