@@ -108,6 +108,15 @@ impl Sealed {
     }
 }
 
+/// Whether sending a draft calls a hook, resolves a slash command or user groups, or attaches files. Those steps run before the
+/// thread's shard checks the sender's device.
+#[must_use]
+pub fn acts_before_shard(actor: Actor<'_>, hook: &SendHook, draft: &Draft) -> bool {
+    screening::is_needed(actor, hook, &draft.content)
+        || !draft.assets.is_empty()
+        || draft.extras.as_ref().is_some_and(|extras| !extras.audience.groups.is_empty())
+}
+
 /// Stores a message. Limits learn from how long it takes, the `looked_at` before it included.
 ///
 /// # Errors

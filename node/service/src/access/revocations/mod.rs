@@ -9,8 +9,10 @@
 //!
 //! Where shards check themselves what is written, nobody waits for that here but at a device's first request. While a user's
 //! shard does not answer, what its devices read is refused, and what they write is not: a shard without a leader is to stop
-//! nobody's work elsewhere.
+//! nobody's work elsewhere. A send of a device that the node has seen before needs no query at all: see
+//! [`Revocations::is_known_sender`].
 
+mod senders;
 mod uptime;
 
 pub use uptime::{Lapses, uptime};
@@ -25,6 +27,7 @@ use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::keys::{DeviceStatus, DeviceStatusQuery};
 use messenger_proto::rpc::{ForgetDevice, ForgetUser};
 use messenger_router::Router;
+use senders::KnownSenders;
 use std::num::NonZeroUsize;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -86,6 +89,18 @@ struct Devices {
     known: LruCache<(UserId, DeviceId), Entry>,
     /// How often something was forgotten: an answer that was under way then is not kept.
     forgotten: u64,
+    senders: KnownSenders,
+}
+
+impl Devices {
+    /// Updates the known senders with a device's new status.
+    fn update_sender(&mut self, (user, device): (&UserId, &DeviceId), status: Known) {
+        if allow(status).is_ok() && !status.unknown && !status.asked.is_zero() {
+            self.senders.insert(user, device, status.revoked_at);
+        } else {
+            self.senders.remove(user, device);
+        }
+    }
 }
 
 /// Who decides whether a request is carried out.
@@ -137,8 +152,14 @@ impl Revocations {
         Self::of(self.0.router.clone(), Some(peers), self.0.uptime)
     }
 
+    /// An empty cache with the same peers, which measures the age of its entries by another clock than [`uptime`].
+    #[must_use]
+    pub fn with_uptime(self, uptime: fn() -> Duration) -> Self {
+        Self::of(self.0.router.clone(), self.0.peers.clone(), uptime)
+    }
+
     fn of(router: Router, peers: Option<Arc<dyn Peers>>, uptime: fn() -> Duration) -> Self {
-        let devices = Devices { known: LruCache::new(REMEMBERED), forgotten: 0 };
+        let devices = Devices { known: LruCache::new(REMEMBERED), forgotten: 0, senders: KnownSenders::new() };
         Self(Opaque::new(Inner { router, peers, known: Mutex::new(devices), uptime, listener: OnceLock::new() }))
     }
 
@@ -163,6 +184,23 @@ impl Revocations {
     /// is suspended, [`AuthError::Deleted`] once its user is, [`AuthError::Unconfirmed`] when neither can be ruled out and it is to be decided here.
     pub async fn check(&self, identity: &Identity, decides: Decides) -> Result<(), AuthError> {
         self.status(identity, decides).await.map(drop)
+    }
+
+    /// Whether a write that the thread's shard authorizes can skip [`Self::check`]: the last status of the device, however old,
+    /// allowed this token, and the user has a profile. The caller must still check the device before any effect outside that
+    /// shard, and before it returns a rejection or a replay, because the shard checks only new writes.
+    #[must_use]
+    pub fn is_known_sender(&self, identity: &Identity) -> bool {
+        self.lock().senders.contains(&identity.user, &identity.device, identity.issued_at)
+    }
+
+    /// Records that the user of a token now has a profile.
+    pub(crate) fn profile_created(&self, identity: &Identity) {
+        let mut devices = self.lock();
+        let key = (identity.user.clone(), identity.device.clone());
+        if let Some(status) = devices.known.peek(&key).and_then(|entry| entry.known) {
+            devices.update_sender((&key.0, &key.1), Known { unknown: false, ..status });
+        }
     }
 
     /// Whether the user of a token is a guest, from the same cached status as [`Self::check`]. It is `None` if a shard decides
@@ -266,10 +304,12 @@ impl Revocations {
         if !is_current && answer.revoked_at.is_none() {
             return;
         }
-        let entry = devices.known.get_or_insert_mut(key, Entry::default);
+        let entry = devices.known.get_or_insert_mut(key.clone(), Entry::default);
         let before = entry.known.and_then(|known| known.revoked_at);
         let asked = if is_current { answer.asked } else { Duration::ZERO };
-        entry.known = Some(Known { asked, revoked_at: before.max(answer.revoked_at), ..answer });
+        let status = Known { asked, revoked_at: before.max(answer.revoked_at), ..answer };
+        entry.known = Some(status);
+        devices.update_sender((&key.0, &key.1), status);
     }
 
     /// What any node knows of a user's devices is out of date. Returns once all of them go by that.
@@ -289,6 +329,7 @@ impl Revocations {
         for key in of_user.collect::<Vec<_>>() {
             devices.known.pop(&key);
         }
+        devices.senders.remove_user(user);
         drop(devices);
         if let Some(listener) = self.0.listener.get() {
             listener(user, None);
@@ -309,6 +350,7 @@ impl Revocations {
         let mut devices = self.lock();
         devices.forgotten = devices.forgotten.wrapping_add(1);
         devices.known.pop(&(user.clone(), device.clone()));
+        devices.senders.remove(user, device);
         drop(devices);
         if let Some(listener) = self.0.listener.get() {
             listener(user, Some(device));
@@ -494,6 +536,30 @@ mod tests {
         world.shard.send_replace(Some(deleted_at(5)));
         world.revocations.forget(&identity.user, &identity.device);
         assert_eq!(check(Decides::ThreadShard).await, Err(AuthError::Revoked));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_sender_stays_known_until_its_status_changes() {
+        let (world, old, new) = (world(), issued_at(5), issued_at(6));
+        let known_after = async |status| {
+            world.shard.send_replace(Some(status));
+            tokio::time::advance(BELIEVED).await;
+            let _ = world.revocations.check(&new, Decides::Gateway).await;
+            tokio::time::advance(Duration::from_hours(24)).await;
+            [&old, &new].map(|identity| world.revocations.is_known_sender(identity))
+        };
+        assert!(!world.revocations.is_known_sender(&new));
+        assert_eq!(known_after(DeviceStatus { unknown: true, ..suspended(false) }).await, [false; 2]);
+        world.revocations.profile_created(&new);
+        assert!(world.revocations.is_known_sender(&new));
+        assert_eq!(known_after(suspended(true)).await, [false; 2]);
+        assert_eq!(known_after(suspended(false)).await, [true; 2]);
+        assert_eq!(known_after(deleted_at(5)).await, [false, true]);
+        world.revocations.forget(&new.user, &new.device);
+        assert!(!world.revocations.is_known_sender(&new));
+        assert_eq!(known_after(deleted_at(5)).await, [false, true]);
+        world.revocations.forget_user(&new.user);
+        assert!(!world.revocations.is_known_sender(&new));
     }
 
     /// Peers that answer only after a while, and whether all of them know by then.

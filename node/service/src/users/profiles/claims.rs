@@ -24,10 +24,13 @@ pub async fn begin(actor: Actor<'_>) -> Result<(), Refusal> {
 
 /// The same for a user of whom it was just heard that it has none; where it fails, the next request tries again.
 pub async fn introduce(actor: Actor<'_>) {
-    if actor.router.has(Feature::Profiles)
-        && let Err(refusal) = begin(actor).await
-    {
-        tracing::debug!(%refusal, "failed to create the profile of a new user");
+    if !actor.router.has(Feature::Profiles) {
+        return;
+    }
+    match (begin(actor).await, actor.revocations) {
+        (Ok(()), Some(revocations)) => revocations.profile_created(actor.identity),
+        (Ok(()), None) => {}
+        (Err(refusal), _) => tracing::debug!(%refusal, "failed to create the profile of a new user"),
     }
 }
 
