@@ -323,10 +323,7 @@ impl GatewayState {
 
 /// The REST routes, and the ones given, behind the edge.
 pub fn router_with(state: GatewayState, more: axum::Router<GatewayState>) -> axum::Router {
-    let router = routes::add(&state, more)
-        .fallback(routes::fallback::no_route)
-        .layer(axum::middleware::from_fn_with_state(state.clone(), middleware::edge::edge))
-        .with_state(state);
+    let router = routes::add(&state, more).with_state(state);
     middleware::deprecation::announce(router, middleware::deprecation::DEPRECATIONS)
 }
 

@@ -13,8 +13,7 @@ use crate::control::node_stats::StatsSource;
 use crate::control::sessions::{Caller, Others};
 use crate::control::{free_addresses, gossip, ldap_schedule, rate_sharing};
 use crate::jobs::ldap::LdapRunner;
-use axum::http::{HeaderValue, header};
-use axum::response::Response;
+use axum::http::HeaderValue;
 use messenger_admin::status::StatusSource;
 use messenger_admin::{AdminAuth, AdminContext, AdminState, Comparison, READS};
 use messenger_base::auth;
@@ -125,8 +124,8 @@ pub fn start(
     spawn(stop.clone().run_until_cancelled_owned(keep_up(move || folded.run_upkeep())));
     let operators =
         messenger_admin::routes(AdminState { status: Opaque::new(status), metrics, context, auth: auth.clone() });
-    let clients = insistent(client_routes(config, &gateway, &realtime)?, config);
-    let client_limits = ServeLimits::new(node.limits.connections.clone());
+    let clients = client_routes(config, &gateway, &realtime)?;
+    let client_limits = ServeLimits { hsts: hsts(config), ..ServeLimits::new(node.limits.connections.clone()) };
     let admin_limits = ServeLimits {
         listener: "admin",
         // There is room for few, and who holds it without a word must not keep operators and probes out.
@@ -189,15 +188,10 @@ fn auth(config: &Config, operators: Option<Operators>, rates: &Rates) -> Result<
     Ok(AdminAuth::new(operators, rates.clone(), address))
 }
 
-/// Has browsers insist on TLS, where it is spoken (RFC 6797).
-fn insistent(clients: axum::Router, config: &Config) -> axum::Router {
+/// The header that makes browsers require TLS (RFC 6797), if the client listener uses it.
+fn hsts(config: &Config) -> Option<HeaderValue> {
     let seconds = config.tls.client.as_ref().map_or(0, |client| client.hsts_seconds);
-    let value = HeaderValue::try_from(format!("max-age={seconds}")).ok().filter(|_| seconds > 0);
-    let Some(value) = value else { return clients };
-    clients.layer(axum::middleware::map_response(move |mut response: Response| {
-        response.headers_mut().insert(header::STRICT_TRANSPORT_SECURITY, value.clone());
-        std::future::ready(response)
-    }))
+    HeaderValue::try_from(format!("max-age={seconds}")).ok().filter(|_| seconds > 0)
 }
 
 /// Installs the recorder, before anybody takes handles of it. A process has one, whatever runs in it.

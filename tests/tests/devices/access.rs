@@ -121,3 +121,33 @@ async fn a_node_that_was_stopped_takes_nothing_of_those_who_were_shut_out_meanwh
     let elsewhere = desk.at(cluster.client_addr(ASLEEP));
     let _sent: Value = elsewhere.send(&deleted.thread, "another device goes on").await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_deleted_device_can_neither_send_nor_replay_through_any_node_that_knew_it() {
+    let cluster = Cluster::start(Size { nodes: 3, shards: 6 });
+    let _leaders = cluster.settled_leaders();
+    let alice = unique("alice");
+    let (phone, friend) = (cluster.device(1, &alice, "phone"), cluster.device(1, &unique("bob"), "phone"));
+    let thread = phone.one_to_one(&friend.user).await;
+    let path = format!("/v1/threads/{thread}/messages");
+    let send = async |node: u16, client_seq: u16| {
+        let (key, body) = (format!("k{client_seq}"), json!({"client_seq": client_seq, "ciphertext": base64("hi")}));
+        let headers = [("content-type", "application/json"), ("idempotency-key", key.as_str())];
+        let device = phone.at(cluster.client_addr(node));
+        device.try_call(Method::POST, &path, &headers, body.to_string()).await.expect("a response")
+    };
+    for node in 1..=3 {
+        eventually("the send is accepted", || async { (send(node, node).await.status == 202).then_some(()) }).await;
+    }
+    let desk = cluster.device(1, &alice, "desk");
+    eventually("the device is deleted", || async {
+        (desk.delete("/v1/users/me/devices/phone").await.status == 204).then_some(())
+    })
+    .await;
+    for node in 1..=3 {
+        for client_seq in [10 + node, node] {
+            let _problem = send(node, client_seq).await.expect_problem(401, "device_revoked");
+        }
+    }
+    assert_eq!(friend.history(&thread).await.len(), 3);
+}

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use messenger_base::api::error::ApiError;
 use messenger_base::config::LimitsConfig;
 use messenger_proto::error::ErrorCode;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -53,28 +53,38 @@ pub(crate) struct Admission {
     answer_bytes: Room,
 }
 
-/// Room that a request takes, until it is dropped.
+/// Counts a request as in flight until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Admitted {
-    _request: Arc<Mutex<Option<OwnedSemaphorePermit>>>,
-    /// For its body; goes with the request to whoever reads that.
+    /// The request carries a clone to the code that reads its body.
     pub(crate) body: BodyRoom,
 }
 
-/// Room that a request's body takes, until all clones of this are dropped.
+impl Drop for Admitted {
+    fn drop(&mut self) {
+        self.body.release_request();
+    }
+}
+
+/// The capacity that a request's body uses, until all clones are dropped.
 #[derive(Debug, Clone)]
-pub(crate) struct BodyRoom {
-    left: Room,
-    taken: Arc<Mutex<Option<OwnedSemaphorePermit>>>,
-    request: Weak<Mutex<Option<OwnedSemaphorePermit>>>,
+pub(crate) struct BodyRoom(Arc<Mutex<Permits>>);
+
+#[derive(Debug)]
+struct Permits {
+    request: Option<OwnedSemaphorePermit>,
+    bytes: Option<OwnedSemaphorePermit>,
+    bytes_left: Room,
 }
 
 impl BodyRoom {
+    fn lock(&self) -> MutexGuard<'_, Permits> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Stops counting the request as in flight. Another limit must cover it from now on.
     pub(crate) fn release_request(&self) {
-        if let Some(request) = self.request.upgrade() {
-            request.lock().unwrap_or_else(PoisonError::into_inner).take();
-        }
+        self.lock().request = None;
     }
 
     /// Takes so many more bytes of the body.
@@ -83,9 +93,9 @@ impl BodyRoom {
     /// [`ErrorCode::Overloaded`] when there is no room.
     pub(crate) fn take(&self, bytes: usize) -> Result<(), ApiError> {
         let bytes = u32::try_from(bytes).map_err(|_| overloaded())?;
-        let more = self.left.try_take(bytes).map_err(|_| overloaded())?;
-        let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
-        match &mut *taken {
+        let mut permits = self.lock();
+        let more = permits.bytes_left.try_take(bytes).map_err(|_| overloaded())?;
+        match &mut permits.bytes {
             Some(taken) => taken.merge(more),
             none => *none = Some(more),
         }
@@ -115,10 +125,9 @@ impl Admission {
     /// # Errors
     /// [`ErrorCode::Overloaded`] when there is no room.
     pub(crate) fn admit(&self) -> Result<Admitted, ApiError> {
-        let request = Arc::new(Mutex::new(Some(self.requests.try_take(1).map_err(|_| overloaded())?)));
-        let body =
-            BodyRoom { left: self.request_bytes.clone(), taken: Arc::default(), request: Arc::downgrade(&request) };
-        Ok(Admitted { _request: request, body })
+        let request = Some(self.requests.try_take(1).map_err(|_| overloaded())?);
+        let permits = Permits { request, bytes: None, bytes_left: self.request_bytes.clone() };
+        Ok(Admitted { body: BodyRoom(Arc::new(Mutex::new(permits))) })
     }
 
     /// The bytes of an answer to what was carried out; a large one takes room as far as there is any, since it cannot be

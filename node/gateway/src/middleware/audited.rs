@@ -9,8 +9,9 @@
 use crate::GatewayState;
 use crate::routes::devices::prekeys::TAKEN_AT;
 use crate::routes::fits;
+use crate::routes::respond::REPLAYED;
 use axum::extract::Request;
-use axum::http::{HeaderMap, Method};
+use axum::http::{HeaderMap, Method, header};
 use axum::response::Response;
 use messenger_base::api::peer::PeerAddress;
 use messenger_base::api::trace::TraceId;
@@ -43,6 +44,7 @@ struct Parts {
     concealed: AtomicBool,
     discarded: AtomicBool,
     code: OnceLock<ErrorCode>,
+    sent: OnceLock<Told>,
 }
 
 /// What an answer says of what was done; an extension of it.
@@ -102,6 +104,11 @@ impl Gathered {
     /// The request failed with this code, which its response does not carry as an `ApiError`.
     pub(crate) fn rejected(&self, code: ErrorCode) {
         let _ = self.0.code.set(code);
+    }
+
+    /// Records the message of a successful send. Unlike an extension of the response, this allocates nothing.
+    pub(crate) fn sent(&self, message: MessageId, recipients: Option<u32>) {
+        let _ = self.0.sent.set(Told { message: Some(message), recipients, report: None });
     }
 
     /// Sets the thread of a request that names it in its body.
@@ -164,11 +171,12 @@ impl Audited {
     /// It was answered; `code` is that of a refusal.
     pub(crate) fn answered(mut self, response: &mut Response, code: Option<ErrorCode>) {
         self.ended = true;
-        let told = response.extensions_mut().remove::<Told>().unwrap_or_default();
+        let sent = self.parts.sent.get().filter(|_| response.status().is_success()).cloned();
+        let told = sent.or_else(|| response.extensions_mut().remove::<Told>()).unwrap_or_default();
         let ending = Ending {
             status: Some(response.status().as_u16()),
             code: code.or(self.parts.code.get().copied()),
-            replayed: response.headers().contains_key("idempotent-replayed"),
+            replayed: response.headers().contains_key(&REPLAYED),
             recipients: told.recipients,
         };
         self.note(ending, &told, response.headers());
@@ -179,9 +187,12 @@ impl Audited {
             return;
         }
         let (route, target) = self.parts.route.get().cloned().unwrap_or_default();
-        let made = answered.get("location").and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let webhook = target_of("/v1/webhooks/{webhook_id}", made).webhook.filter(|_| route == "/v1/webhooks");
-        let made = target_of("/v1/threads/{thread_id}", made);
+        let location = || answered.get(header::LOCATION).and_then(|value| value.to_str().ok()).unwrap_or_default();
+        let created = match route {
+            "/v1/webhooks" => target_of("/v1/webhooks/{webhook_id}", location()),
+            "/v1/threads" => target_of("/v1/threads/{thread_id}", location()),
+            _ => Target::default(),
+        };
         let thread = target.thread.or(self.parts.thread.get().copied());
         let described = self.parts.described.get().cloned().unwrap_or_default();
         let record = Record {
@@ -195,13 +206,13 @@ impl Audited {
             trace: self.trace,
             payload: self.parts.payload.get().copied(),
             target: Target {
-                thread: thread.or(if route == "/v1/threads" { made.thread } else { None }),
+                thread: thread.or(created.thread),
                 message: target.message.or(told.message),
                 user: target.user.or(described.user),
                 device: target.device.or(described.device),
                 detail: described.detail.or(target.detail),
                 report: told.report.or(described.report),
-                webhook: target.webhook.or(webhook),
+                webhook: target.webhook.or(created.webhook),
                 ..target
             },
             ending,

@@ -26,12 +26,16 @@ const ENCODERS_MAX: usize = 32;
 /// Of gzip, br and zstd alike, a level that costs little and gains most of what there is to gain.
 const LEVEL: CompressionLevel = CompressionLevel::Precise(4);
 
-/// The encodings that a request says it takes.
-pub(crate) struct Accepted(Vec<HeaderValue>);
+/// The `Accept-Encoding` headers of a request. The first is separate, so that the usual case allocates nothing.
+pub(crate) struct Accepted {
+    first: Option<HeaderValue>,
+    others: Vec<HeaderValue>,
+}
 
 impl Accepted {
     pub(crate) fn of(headers: &HeaderMap) -> Self {
-        Self(headers.get_all(header::ACCEPT_ENCODING).iter().cloned().collect())
+        let mut values = headers.get_all(header::ACCEPT_ENCODING).iter().cloned();
+        Self { first: values.next(), others: values.collect() }
     }
 }
 
@@ -55,7 +59,7 @@ impl Compressor {
             }
             return response;
         }
-        let encoder = if accepted.0.is_empty() { None } else { Arc::clone(&self.0).try_acquire_owned().ok() };
+        let encoder = if accepted.first.is_none() { None } else { Arc::clone(&self.0).try_acquire_owned().ok() };
         if let Some(encoder) = encoder {
             return Box::pin(encoded(accepted, response, encoder)).await;
         }
@@ -81,7 +85,7 @@ fn vary(headers: &mut HeaderMap) {
 async fn encoded(accepted: Accepted, response: Response, permit: OwnedSemaphorePermit) -> Response {
     let status = response.status();
     let mut request = Request::new(());
-    for value in accepted.0 {
+    for value in accepted.first.into_iter().chain(accepted.others) {
         request.headers_mut().append(header::ACCEPT_ENCODING, value);
     }
     let mut given = Some(response);

@@ -6,6 +6,7 @@
 //! Must not know: routes, but for the two that health checks use.
 //! Invariants: every answer carries `X-Request-Id`; every error is a problem document, except those of OAuth and SCIM.
 
+use super::admission::Admitted;
 use super::audited::Audited;
 use super::compress::Accepted;
 use super::cors::Visit;
@@ -14,11 +15,12 @@ use crate::routes::cluster::health;
 use crate::routes::files::assets;
 use crate::routes::integrations::incoming_webhooks::without_secret;
 use crate::routes::organization::scim;
+use crate::routing::Responding;
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::{HeaderValue, Method, Uri, header};
 use axum::middleware::Next;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use futures_util::FutureExt;
 use http_body_util::BodyExt;
 use messenger_base::api::error::ApiError;
@@ -36,24 +38,48 @@ pub const HEADERS_MAX: usize = 16 * 1024;
 /// it has sent all hears the refusal.
 pub(crate) const DISCARD_MAX: u64 = 8 * 1024 * 1024;
 
-/// Wraps the whole router.
-pub(crate) async fn edge(State(state): State<GatewayState>, mut request: Request, next: Next) -> Response {
+/// The edge as a layer, for the routes that are not an [`Endpoint`](super::endpoint::Endpoint). Their handlers read the trace id from
+/// the request.
+pub(crate) async fn edge(State(state): State<GatewayState>, request: Request, next: Next) -> Response {
+    let inner = |mut request: Request| {
+        request.extensions_mut().insert(traces::at_work());
+        next.run(request)
+    };
+    around(state, request, inner).await
+}
+
+/// Passes a request to `inner` if it is admitted, and completes the response.
+pub(super) fn around<F: Future<Output = Response> + Send + 'static>(
+    state: GatewayState,
+    mut request: Request,
+    inner: impl FnOnce(Request) -> F + Send + 'static,
+) -> Responding {
     let is_head = request.method() == Method::HEAD;
     assets::resumable::override_method(&mut request);
     let (trace, context) = traces::enter(request.headers(), || traces::name_of(&request));
-    pass(state, request, next, trace, is_head).with_context(context).await
+    Box::pin(pass(state, request, inner, trace, is_head).with_context(context))
 }
 
-async fn pass(state: GatewayState, mut request: Request, next: Next, trace: TraceId, is_head: bool) -> Response {
+async fn pass<F: Future<Output = Response>>(
+    state: GatewayState,
+    mut request: Request,
+    inner: impl FnOnce(Request) -> F,
+    trace: TraceId,
+    is_head: bool,
+) -> Response {
     let started = Instant::now();
     let (uri, method) = (request.uri().clone(), request.method().clone());
-    request.extensions_mut().insert(trace);
     let audited = Audited::begin(&state, &mut request, trace);
     let (visit, accepted) = (Visit::of(&state, &request), Accepted::of(request.headers()));
-    let mut response = match enter(&state, request, next, visit.is_preflight()).await {
-        Ok(response) => response,
-        Err(error) => axum::response::IntoResponse::into_response(error),
+    let handled = 'handled: {
+        let _in_flight = match admit(&state, &mut request, visit.is_preflight()).await {
+            Ok(admitted) => admitted,
+            Err(error) => break 'handled Err(error),
+        };
+        let handled = AssertUnwindSafe(inner(request)).catch_unwind().await;
+        handled.map_err(|_| ApiError::internal("request handler panicked"))
     };
+    let mut response = handled.into_response();
     let error = response.extensions_mut().remove::<ApiError>();
     super::service_level::count(&method, uri.path(), response.status(), error.as_ref().map(ApiError::code));
     if let Some(audited) = audited {
@@ -81,29 +107,21 @@ async fn pass(state: GatewayState, mut request: Request, next: Next, trace: Trac
     response
 }
 
-async fn enter(
-    state: &GatewayState,
-    mut request: Request,
-    next: Next,
-    is_preflight: bool,
-) -> Result<Response, ApiError> {
-    if head_bytes(&request) > HEADERS_MAX {
+/// Checks the request's size and the node's state. Probes and preflights are not counted as requests in flight.
+async fn admit(state: &GatewayState, request: &mut Request, is_preflight: bool) -> Result<Option<Admitted>, ApiError> {
+    if head_bytes(request) > HEADERS_MAX {
         let what = "The request path and headers exceed 16 KiB.";
         return Err(ApiError::new(ErrorCode::HeadersTooLarge, what).closing());
     }
-    // A browser that is refused a preflight could not even show its page why.
-    let room = if is_probe(request.uri()) || is_preflight {
-        None
-    } else {
-        health::check(state.phase())?;
-        check_length(state, &mut request).await?;
-        let admitted = state.admission().admit()?;
-        request.extensions_mut().insert(admitted.body.clone());
-        Some(admitted)
-    };
-    let handled = AssertUnwindSafe(next.run(request)).catch_unwind().await;
-    drop(room);
-    handled.map_err(|_| ApiError::internal("request handler panicked"))
+    // If its preflight were rejected, a page could not read the reason.
+    if is_probe(request.uri()) || is_preflight {
+        return Ok(None);
+    }
+    health::check(state.phase())?;
+    check_length(state, request).await?;
+    let admitted = state.admission().admit()?;
+    request.extensions_mut().insert(admitted.body.clone());
+    Ok(Some(admitted))
 }
 
 fn is_probe(uri: &Uri) -> bool {
@@ -141,7 +159,7 @@ async fn check_length(state: &GatewayState, request: &mut Request) -> Result<(),
     }
     let waits = request.headers().contains_key(header::EXPECT);
     if !waits && length.is_some_and(|length| length <= DISCARD_MAX) {
-        discard(request.body_mut(), DISCARD_MAX, state.body_time()).await;
+        Box::pin(discard(request.body_mut(), DISCARD_MAX, state.body_time())).await;
     }
     Err(body_too_large())
 }

@@ -7,19 +7,19 @@
 //! stands.
 
 use super::audited::Gathered;
+use super::endpoint::Endpoint;
 use super::programs::{self, ChatScope};
 use crate::GatewayState;
 use crate::parse::extract::bearer_of;
 use crate::routes::guest_access::GuestAccess;
 use crate::routes::operation::{Access, Operation, Verb};
-use axum::extract::{Request, State};
+use crate::routes::respond::REPLAYED;
+use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, header};
-use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
-use axum::routing::MethodRouter;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::peer::PeerAddress;
-use messenger_base::auth::{Identity, Scope};
+use messenger_base::auth::{AuthError, Identity, Scope};
 use messenger_raft::send_phase::SendPhase;
 use messenger_service::access::rates::{Charged, Class, Standing, Unknown};
 use messenger_service::access::revocations::{BELIEVED, Decides, uptime};
@@ -37,37 +37,52 @@ const INTRODUCED_WITHIN: Duration = Duration::from_millis(500);
 pub(crate) const WRITES_THAT_GRANT_READING: &[&str] =
     &["linkIdentity", "changeEmail", "registerForNotifications", "exportThread"];
 /// Frequent writes that the thread's shard authorizes.
-const THREAD_WRITES: &[&str] = &["sendMessage", "markRead"];
+const THREAD_WRITES: &[&str] = &["sendMessage", "sendMessages", "markRead"];
 /// Reads that `chat.write` also allows, because resuming an upload needs them.
 pub(crate) const READS_OF_UPLOADERS: &[&str] = &["getUpload"];
 
-/// For how long it was looked at whether a message may be sent; an extension of its request.
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct LookedAt(pub(crate) Duration);
-
-/// An operation's handler, for those alone who may.
-pub(crate) fn limited(
-    state: &GatewayState,
-    operation: &'static Operation,
-    handler: MethodRouter<GatewayState>,
-) -> MethodRouter<GatewayState> {
-    handler.route_layer(from_fn_with_state((state.clone(), operation), limit))
+/// The caller of a request that has passed [`limit`]; an extension of the request.
+#[derive(Debug, Clone)]
+pub(crate) struct Authorized {
+    pub(crate) identity: Arc<Identity>,
+    /// How long the check of the device's status took, if the request is a send.
+    pub(crate) check_time: Duration,
 }
 
-/// The handler of an operation that takes no token, for addresses that are within their limits alone.
-pub(crate) fn limited_by_address(
-    state: &GatewayState,
-    operation: &'static Operation,
-    handler: MethodRouter<GatewayState>,
-) -> MethodRouter<GatewayState> {
-    handler.route_layer(from_fn_with_state((state.clone(), operation), limit_address))
+/// What rejects an operation's request if its device was deleted or suspended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Authority {
+    Gateway,
+    Shard,
+    ThreadShard,
 }
 
-async fn limit_address(
-    State((state, operation)): State<(GatewayState, &'static Operation)>,
-    request: Request,
-    next: Next,
-) -> Response {
+impl Authority {
+    pub(super) fn of(operation: &Operation) -> Self {
+        // Keys are claimed at other users' shards, which do not know whether the caller was revoked. SCIM writes there too.
+        // An append is not a command, so no shard checks its token.
+        if operation.verb == Verb::Get || matches!(operation.limit, Class::KeyFetches | Class::Scim | Class::Appends) {
+            Self::Gateway
+        } else if THREAD_WRITES.contains(&operation.id) {
+            Self::ThreadShard
+        } else {
+            Self::Shard
+        }
+    }
+
+    /// The same at the cluster's active version.
+    fn decides(self, state: &GatewayState) -> Decides {
+        match self {
+            Self::Gateway => Decides::Gateway,
+            Self::ThreadShard if state.decides_writes() == Decides::Shard => Decides::ThreadShard,
+            Self::Shard | Self::ThreadShard => state.decides_writes(),
+        }
+    }
+}
+
+/// Runs an operation that needs no token, if the client's address is within its limits.
+pub(super) async fn limit_address(state: &GatewayState, endpoint: &Endpoint, request: Request) -> Response {
+    let operation = endpoint.operation;
     let gathered = request.extensions().get::<Gathered>();
     if let Some(gathered) = gathered {
         gathered.routed(operation.path, request.uri().path());
@@ -78,25 +93,21 @@ async fn limit_address(
     state.rates().pace(operation.limit, None, address).await;
     let Charged { standing, outcome } = state.rates().charge_address(operation.limit, address);
     let mut response = match outcome {
-        Ok(()) => next.run(request).await,
+        Ok(()) => endpoint.handle(state, request).await,
         Err(error) => error.into_response(),
     };
     // RFC 6749, section 5.1: nothing on the way keeps a token.
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    let more = response.extensions_mut().remove::<Standing>();
-    if let Some(standing) = Standing::tighter(standing, more) {
-        standing.set_headers(response.headers_mut());
-    }
-    response
+    with_standing(response, standing)
 }
 
-/// Who is let in, if the token is good for the operation.
-pub(crate) fn with_scope(identity: Arc<Identity>, operation: &Operation) -> Result<Arc<Identity>, ApiError> {
-    if programs::check(&identity, operation.programs)? == ChatScope::Waived {
-        return Ok(identity);
+/// Checks that the token's scopes and holder allow the operation.
+pub(crate) fn check_scope(identity: &Identity, operation: &Operation) -> Result<(), ApiError> {
+    if programs::check(identity, operation.programs)? == ChatScope::Waived {
+        return Ok(());
     }
     let scope = match operation.access {
-        Access::Open | Access::Anyone => return Ok(identity),
+        Access::Open | Access::Anyone => return Ok(()),
         Access::Read | Access::Later => Scope::Read,
         Access::Write => Scope::Write,
     };
@@ -106,7 +117,7 @@ pub(crate) fn with_scope(identity: Arc<Identity>, operation: &Operation) -> Resu
         id if has_write && READS_OF_UPLOADERS.contains(&id) => Scope::Write,
         _ => scope,
     };
-    if identity.scopes.contains(scope) { Ok(identity) } else { Err(ApiError::missing_scope(scope.as_str())) }
+    if identity.scopes.contains(scope) { Ok(()) } else { Err(ApiError::missing_scope(scope.as_str())) }
 }
 
 /// Rejects a guest, unless the operation is open to guests.
@@ -117,64 +128,75 @@ pub(crate) async fn check_guest(state: &GatewayState, who: &Identity, operation:
     Ok(())
 }
 
-async fn limit(
-    State((state, operation)): State<(GatewayState, &'static Operation)>,
-    mut request: Request,
-    next: Next,
-) -> Response {
-    let gathered = request.extensions().get::<Gathered>().cloned();
-    if let Some(gathered) = &gathered {
+/// Runs an operation if the caller is authenticated, is within its limits and may call it.
+pub(super) async fn limit(state: &GatewayState, endpoint: &Endpoint, mut request: Request) -> Response {
+    let (operation, class) = (endpoint.operation, endpoint.operation.limit);
+    let (peer, arrived) = (peer_of(&request), Instant::now());
+    let gathered = request.extensions().get::<Gathered>();
+    if let Some(gathered) = gathered {
         gathered.routed(operation.path, request.uri().path());
     }
-    let class = operation.limit;
-    let (peer, arrived) = (peer_of(&request), Instant::now());
-    let (standing, mut identity) = admit(&state, class, peer, request.headers(), gathered.as_ref()).await;
-    if let Ok(admitted) = &identity {
-        let (since, room) = (Instant::now(), (class == Class::Sends).then(|| state.rates().look_at_send()));
-        // Keys are claimed at other users' shards, which do not know whether the caller was revoked. SCIM writes there too.
-        // An append is not a command, so no shard checks its token.
-        let decides =
-            if operation.verb == Verb::Get || matches!(class, Class::KeyFetches | Class::Scim | Class::Appends) {
-                Decides::Gateway
-            } else if THREAD_WRITES.contains(&operation.id) && state.decides_writes() == Decides::Shard {
-                Decides::ThreadShard
-            } else {
-                state.decides_writes()
-            };
-        if let Err(revoked) = state.revocations().check(admitted, decides).await {
-            identity = Err(revoked.into());
-        }
-        if room.is_some() {
-            SendPhase::Admit.record(arrived.elapsed());
-            request.extensions_mut().insert(LookedAt(since.elapsed()));
-        }
-    }
-    let mut identity = identity.and_then(|identity| with_scope(identity, operation));
-    if let Ok(admitted) = &identity
-        && let Err(refused) = check_guest(&state, admitted, operation).await
-    {
-        identity = Err(refused);
-    }
-    let mut response = match identity {
-        Ok(identity) => {
-            request.extensions_mut().insert(Arc::clone(&identity));
-            let since = uptime();
-            let response = next.run(request).await;
-            // What was believed then may have run out on the way. To take a key is no read: a refusal would say that none was taken.
-            let is_over = class == Class::Reads && uptime().saturating_sub(since) >= BELIEVED;
-            let check = if is_over { state.revocations().check(&identity, Decides::Gateway).await } else { Ok(()) };
-            let response = check.map_or_else(|error| ApiError::from(error).into_response(), |()| response);
-            // The owner of a SCIM key takes no part in conversations, and needs no profile.
-            if response.status().is_success() && class != Class::Scim && state.revocations().take_unknown(&identity) {
-                // Whoever asks for it after the answer finds it.
-                let deadline = Instant::now() + INTRODUCED_WITHIN;
-                Box::pin(profiles::introduce(Actor { deadline, ..state.actor(&identity) })).await;
-            }
-            response
-        }
-        Err(error) => error.into_response(),
+    let (standing, identity) = admit(state, class, peer, request.headers(), gathered).await;
+    let identity = match identity {
+        Ok(identity) => identity,
+        Err(error) => return with_standing(error.into_response(), standing),
     };
-    // A handler that charged something more says so in an extension.
+    let decides = endpoint.authority.decides(state);
+    let is_deferred = decides == Decides::ThreadShard && state.revocations().is_known_sender(&identity);
+    let (checked, check_time) =
+        if is_deferred { (Ok(()), Duration::ZERO) } else { check_status(state, &identity, class, decides).await };
+    if class == Class::Sends {
+        SendPhase::Admit.record(arrived.elapsed());
+    }
+    let mut allowed = checked.map_err(ApiError::from).and_then(|()| check_scope(&identity, operation));
+    if allowed.is_ok() && endpoint.refuses_guests {
+        allowed = state.actor(&identity).refuse_guest().await.map_err(ApiError::from);
+    }
+    let since = (class == Class::Reads && allowed.is_ok()).then(uptime);
+    let mut response = match allowed.map_err(IntoResponse::into_response) {
+        Ok(()) => {
+            request.extensions_mut().insert(Authorized { identity: Arc::clone(&identity), check_time });
+            endpoint.handle(state, request).await
+        }
+        Err(refused) => refused,
+    };
+    let must_check = if is_deferred {
+        // A shard checks the device only for a new write. A server error stays, because the write may have been applied.
+        response.status().is_client_error() || response.headers().contains_key(&REPLAYED)
+    } else {
+        // The status may have expired during a read. A claim of keys is not a read: an error would imply that none was claimed.
+        since.is_some_and(|since| uptime().saturating_sub(since) >= BELIEVED)
+    };
+    if must_check {
+        let decides = if is_deferred { decides } else { Decides::Gateway };
+        if let Err(error) = state.revocations().check(&identity, decides).await {
+            response = ApiError::from(error).into_response();
+        }
+    }
+    // A known sender has a profile. The owner of a SCIM key takes no part in conversations, and needs none.
+    let may_lack_profile = !is_deferred && class != Class::Scim;
+    if may_lack_profile && response.status().is_success() && state.revocations().take_unknown(&identity) {
+        // A request that follows the response finds the profile.
+        let deadline = Instant::now() + INTRODUCED_WITHIN;
+        Box::pin(profiles::introduce(Actor { deadline, ..state.actor(&identity) })).await;
+    }
+    with_standing(response, standing)
+}
+
+/// Checks the status of the caller's device, and returns how long that took. A send counts as in flight meanwhile.
+async fn check_status(
+    state: &GatewayState,
+    identity: &Identity,
+    class: Class,
+    decides: Decides,
+) -> (Result<(), AuthError>, Duration) {
+    let (since, _in_flight) = (Instant::now(), (class == Class::Sends).then(|| state.rates().look_at_send()));
+    (state.revocations().check(identity, decides).await, since.elapsed())
+}
+
+/// Adds the rate limit headers.
+fn with_standing(mut response: Response, standing: Option<Standing>) -> Response {
+    // A handler that charged more reports it in an extension.
     let more = response.extensions_mut().remove::<Standing>();
     if let Some(standing) = Standing::tighter(standing, more) {
         standing.set_headers(response.headers_mut());

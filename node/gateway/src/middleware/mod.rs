@@ -9,6 +9,7 @@ pub(crate) mod compress;
 pub mod cors;
 pub(crate) mod deprecation;
 pub(crate) mod edge;
+pub(crate) mod endpoint;
 pub(crate) mod held;
 pub(crate) mod limited;
 pub(crate) mod metrics;

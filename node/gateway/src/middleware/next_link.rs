@@ -20,16 +20,26 @@ const LINK_MAX: usize = 3 * 1024;
 pub async fn link_next(request: Request, next: Next) -> Response {
     let uri = matches!(*request.method(), Method::GET | Method::HEAD).then(|| request.uri().clone());
     let response = next.run(request).await;
+    match uri {
+        Some(uri) => with_link(&uri, response).await,
+        None => response,
+    }
+}
+
+/// Adds the link to the response to a GET of `uri`, if there is a next page.
+pub(super) async fn with_link(uri: &Uri, response: Response) -> Response {
     let is_json = response.headers().get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/json");
     let is_page = response.status() == StatusCode::OK && is_json && response.body().size_hint().exact().is_some();
-    let Some(uri) = uri.filter(|_| is_page) else { return response };
+    if !is_page {
+        return response;
+    }
     let (mut parts, body) = response.into_parts();
     // The body is one buffer in memory, so this neither waits nor copies.
     let bytes = match to_bytes(body, usize::MAX).await {
         Ok(bytes) => bytes,
         Err(error) => return ApiError::internal(error).into_response(),
     };
-    if let Some(link) = next_cursor(&bytes).and_then(|cursor| link(&uri, &cursor)) {
+    if let Some(link) = next_cursor(&bytes).and_then(|cursor| link(uri, &cursor)) {
         parts.headers.append(header::LINK, link);
     }
     Response::from_parts(parts, Body::from(bytes))

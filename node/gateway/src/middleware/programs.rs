@@ -5,7 +5,7 @@
 
 use crate::GatewayState;
 use crate::routes::operation::Programs;
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, HeaderName};
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::{AuthError, Holder, Identity, Scope};
 use messenger_proto::api_key::KeyScope;
@@ -15,6 +15,8 @@ use std::sync::Arc;
 
 /// Names the user that an API key acts for.
 pub const ACTS_FOR: &str = "Messenger-User";
+/// A lookup by a string would parse the name for every request.
+static ACTS_FOR_NAME: HeaderName = HeaderName::from_static("messenger-user");
 
 /// Whether an admitted caller also needs `chat.read` or `chat.write`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,13 +60,13 @@ pub(crate) async fn acting(
     identity: Arc<Identity>,
     headers: &HeaderMap,
 ) -> Result<Arc<Identity>, ApiError> {
-    if !headers.contains_key(ACTS_FOR) {
+    if !headers.contains_key(&ACTS_FOR_NAME) {
         return Ok(identity);
     }
     let Holder::Key { acts: true } = identity.holder else {
         return Err(ApiError::missing_scope(KeyScope::Act.as_str()));
     };
-    let mut named = headers.get_all(ACTS_FOR).iter();
+    let mut named = headers.get_all(&ACTS_FOR_NAME).iter();
     let user = named.next().and_then(|user| user.to_str().ok()).and_then(|user| user.parse::<UserId>().ok());
     let user = user.filter(|_| named.next().is_none());
     let user = user.ok_or(AuthError::NoSuchUser)?;

@@ -346,6 +346,9 @@ impl FromJson for EnvelopeKind {
 
 /// Whether a request's query has envelopes taken as they are.
 pub(crate) fn allow_mismatch(uri: &Uri) -> Result<bool, FieldError> {
+    if uri.query().is_none() {
+        return Ok(false);
+    }
     let Ok(mut params) = Params::of(uri) else {
         return Err(FieldError::new(ALLOW_MISMATCH, "the query string is malformed"));
     };

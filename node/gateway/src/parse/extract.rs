@@ -16,10 +16,11 @@ use crate::GatewayState;
 use crate::middleware::admission::BodyRoom;
 use crate::middleware::audited::Gathered;
 use crate::middleware::edge::{DISCARD_MAX, body_too_large, discard};
+use crate::middleware::limited::Authorized;
 use axum::body::Body;
 use axum::extract::{FromRequestParts, Query, Request};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, Uri, header};
+use axum::http::{HeaderMap, HeaderName, Uri, header};
 use bytes::{Bytes, BytesMut};
 use http_body_util::BodyExt;
 use messenger_base::api::error::{ApiError, FieldError};
@@ -48,9 +49,16 @@ pub(crate) struct Caller(pub(crate) Arc<Identity>);
 
 impl FromRequestParts<GatewayState> for Caller {
     type Rejection = ApiError;
+    async fn from_request_parts(parts: &mut Parts, state: &GatewayState) -> Result<Self, ApiError> {
+        Ok(Self(Authorized::from_request_parts(parts, state).await?.identity))
+    }
+}
+
+impl FromRequestParts<GatewayState> for Authorized {
+    type Rejection = ApiError;
     async fn from_request_parts(parts: &mut Parts, _: &GatewayState) -> Result<Self, ApiError> {
-        let identity: Option<Arc<Identity>> = parts.extensions.remove();
-        identity.map(Self).ok_or_else(|| ApiError::internal("operation requires a token but has no authentication"))
+        let missing = || ApiError::internal("operation requires a token but has no authentication");
+        parts.extensions.remove().ok_or_else(missing)
     }
 }
 
@@ -120,10 +128,11 @@ impl Params {
 
 /// The name of the header.
 pub(crate) const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
+static IDEMPOTENCY_KEY_NAME: HeaderName = HeaderName::from_static("idempotency-key");
 
 /// The request's Idempotency-Key, if it has one.
 pub(crate) fn idempotency_key(headers: &HeaderMap) -> Result<Option<IdempotencyKey>, FieldError> {
-    let mut values = headers.get_all(IDEMPOTENCY_KEY).iter();
+    let mut values = headers.get_all(&IDEMPOTENCY_KEY_NAME).iter();
     let Some(value) = values.next() else { return Ok(None) };
     if values.next().is_some() {
         return Err(FieldError::new(IDEMPOTENCY_KEY, "is given more than once"));
@@ -135,22 +144,40 @@ pub(crate) fn idempotency_key(headers: &HeaderMap) -> Result<Option<IdempotencyK
 
 /// Whether there is one at all, good or bad.
 pub(crate) fn has_idempotency_key(headers: &HeaderMap) -> bool {
-    headers.contains_key(IDEMPOTENCY_KEY)
+    headers.contains_key(&IDEMPOTENCY_KEY_NAME)
 }
 
 /// Reads a JSON body, unparsed.
-pub(crate) async fn json_body(state: &GatewayState, request: Request) -> Result<Bytes, ApiError> {
-    check_content_type(request.headers())?;
-    body_bytes(state, request).await
+pub(crate) fn json_body(state: &GatewayState, request: Request) -> impl Future<Output = Result<Bytes, ApiError>> {
+    take_body(state, check_content_type(request.headers()), request)
 }
 
-/// Reads a body, whatever it is.
-pub(crate) async fn body_bytes(state: &GatewayState, request: Request) -> Result<Bytes, ApiError> {
+/// Reads a body of any type.
+pub(crate) fn body_bytes(state: &GatewayState, request: Request) -> impl Future<Output = Result<Bytes, ApiError>> {
+    take_body(state, Ok(()), request)
+}
+
+/// Drops the request's head first, so that the future does not contain it.
+fn take_body(
+    state: &GatewayState,
+    accepted: Result<(), ApiError>,
+    request: Request,
+) -> impl Future<Output = Result<Bytes, ApiError>> {
     let gathered = request.extensions().get::<Gathered>().cloned();
     let room = request.extensions().get::<BodyRoom>().cloned();
-    let room = room.ok_or_else(|| ApiError::internal("request body was read without admission"))?;
-    let mut body = request.into_body();
-    let read = tokio::time::timeout(state.body_time(), collect(&mut body, &room)).await;
+    let room =
+        accepted.and_then(|()| room.ok_or_else(|| ApiError::internal("request body was read without admission")));
+    let body = request.into_body();
+    async move { receive(state, body, &room?, gathered).await }
+}
+
+async fn receive(
+    state: &GatewayState,
+    mut body: Body,
+    room: &BodyRoom,
+    gathered: Option<Gathered>,
+) -> Result<Bytes, ApiError> {
+    let read = tokio::time::timeout(state.body_time(), collect(&mut body, room)).await;
     match read {
         Ok(Ok(bytes)) => {
             if let Some(gathered) = gathered {
@@ -159,7 +186,7 @@ pub(crate) async fn body_bytes(state: &GatewayState, request: Request) -> Result
             Ok(bytes)
         }
         Ok(Err(BodyError::TooLarge)) => {
-            discard(&mut body, DISCARD_MAX, state.body_time()).await;
+            Box::pin(discard(&mut body, DISCARD_MAX, state.body_time())).await;
             Err(body_too_large())
         }
         Ok(Err(BodyError::NoRoom(error))) => Err(error),

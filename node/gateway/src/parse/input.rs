@@ -25,6 +25,10 @@ pub type Complaint = Cow<'static, str>;
 /// Whether arrays and objects are nested deeper than [`DEPTH_MAX`], without parsing anything.
 #[must_use]
 pub fn too_deep(text: &[u8]) -> bool {
+    // Most texts have too few brackets, and the compiler vectorizes this count.
+    if text.iter().filter(|byte| matches!(byte, b'{' | b'[')).count() <= DEPTH_MAX {
+        return false;
+    }
     let (mut depth, mut quoted, mut escaped) = (0_usize, false, false);
     for byte in text {
         if quoted {
@@ -90,15 +94,15 @@ impl<'a> Object<'a> {
     }
 
     fn refuse_repeats(&mut self) {
-        let mut seen = Vec::with_capacity(self.members.len());
-        for (name, value) in std::mem::take(&mut self.members) {
-            if seen.iter().any(|(earlier, _)| *earlier == name) {
+        let mut at = 1;
+        while at < self.members.len() {
+            if self.members[..at].iter().any(|(earlier, _)| *earlier == self.members[at].0) {
+                let (name, _) = self.members.remove(at);
                 self.complain(shown(&name), "is given more than once");
             } else {
-                seen.push((name, value));
+                at += 1;
             }
         }
-        self.members = seen;
     }
 
     /// Whether a member is there and not null.

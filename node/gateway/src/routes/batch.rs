@@ -13,6 +13,7 @@ use messenger_base::api::error::{AnyProblem, ApiError, FieldError};
 use messenger_base::api::schema::described_as;
 use messenger_base::api::trace::TraceId;
 use messenger_base::auth::Identity;
+use messenger_base::traces;
 use messenger_proto::error::{ErrorCode, FIELDS_DETAIL};
 use messenger_proto::ids::Millis;
 use messenger_service::access::rates::{Charged, Class};
@@ -67,10 +68,9 @@ pub(super) struct BatchRequest {
 }
 
 impl BatchRequest {
-    pub(super) fn of(state: &GatewayState, request: &Request) -> Result<Self, ApiError> {
-        let trace = request.extensions().get().copied().ok_or_else(|| ApiError::internal("request has no trace id"))?;
+    pub(super) fn of(state: &GatewayState, request: &Request) -> Self {
         let address = state.rates().client_address(peer_of(request), request.headers());
-        Ok(Self { trace, path: request.uri().path().to_owned(), address, received_at: state.now() })
+        Self { trace: traces::at_work(), path: request.uri().path().to_owned(), address, received_at: state.now() }
     }
 
     /// The problem document of an item's error.

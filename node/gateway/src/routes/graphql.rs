@@ -16,7 +16,7 @@ use super::operation::{Access, Operation, PROGRAM_READ, Verb, bare, body, parame
 use super::{closed, respond};
 use crate::GatewayState;
 use crate::middleware::audited::Gathered;
-use crate::middleware::limited::{check_guest, peer_of, with_scope};
+use crate::middleware::limited::{check_guest, check_scope, peer_of};
 use crate::middleware::programs;
 use crate::parse::extract::{Params, bearer_of, idempotency_key, json_body};
 use axum::extract::Request;
@@ -259,10 +259,11 @@ pub async fn authorize(state: &GatewayState, client: &Client, id: &str) -> Resul
     let operation = operation(id)?;
     let decides = if operation.verb == Verb::Get { Decides::Gateway } else { state.decides_writes() };
     state.revocations().check(&client.identity, decides).await?;
-    let identity = with_scope(Arc::clone(&client.identity), operation)?;
-    check_guest(state, &identity, operation).await?;
-    if state.revocations().take_unknown(&identity) {
-        Box::pin(profiles::introduce(actor(state, &identity).within(INTRODUCED_WITHIN))).await;
+    let identity = &client.identity;
+    check_scope(identity, operation)?;
+    check_guest(state, identity, operation).await?;
+    if state.revocations().take_unknown(identity) {
+        Box::pin(profiles::introduce(actor(state, identity).within(INTRODUCED_WITHIN))).await;
     }
     Ok(())
 }

@@ -38,11 +38,11 @@ pub use organization::guest_access;
 
 use super::GatewayState;
 use super::openapi;
-use crate::middleware::limited::{limited, limited_by_address};
-use crate::middleware::next_link::link_next;
+use crate::middleware::edge::edge;
+use crate::middleware::endpoint::Endpoint;
 use crate::routes::operation::{Access, Operation, Verb};
 use axum::http::HeaderValue;
-use axum::middleware::from_fn;
+use axum::middleware::from_fn_with_state;
 use axum::routing::MethodRouter;
 use messenger_base::api::error::ApiError;
 use std::collections::{BTreeMap, BTreeSet};
@@ -154,27 +154,23 @@ pub(super) fn all() -> impl Iterator<Item = &'static Operation> {
     TABLE.iter().copied()
 }
 
-/// Adds the operations that the gateway itself carries out.
+/// Adds the gateway's own operations and the fallback to `router`, and puts every route behind the edge.
 pub(super) fn add(state: &GatewayState, router: axum::Router<GatewayState>) -> axum::Router<GatewayState> {
     let mut paths: BTreeMap<&'static str, MethodRouter<GatewayState>> = BTreeMap::new();
     for operation in all().filter(|operation| operation.access != Access::Later) {
-        let methods = (operation.handler)(operation.verb.filter());
-        let methods = if operation.is_paged() { methods.route_layer(from_fn(link_next)) } else { methods };
-        let methods = match operation.access {
-            Access::Open => methods,
-            Access::Anyone => limited_by_address(state, operation, methods),
-            _ => limited(state, operation, methods),
-        };
+        let (endpoint, is_tus) = (Endpoint::new(operation), files::assets::resumable::has(operation.path));
         let path = paths.entry(operation.path).or_default();
-        *path = std::mem::take(path).merge(methods);
+        *path = std::mem::take(path).merge(if is_tus { endpoint.without_edge() } else { endpoint.with_edge() });
     }
-    paths.into_iter().fold(organization::scim::add(state, router), |router, (path, methods)| {
-        let methods = closed(path, methods);
-        if files::assets::resumable::has(path) {
-            // A service selects its handler after the edge has run, so the edge can override the method.
-            return router.route_service(path, methods.with_state::<()>(state.clone()));
-        }
-        router.route(path, methods)
+    let (tus, paths): (Vec<_>, Vec<_>) = paths.into_iter().partition(|(path, _)| files::assets::resumable::has(path));
+    // A service selects its handler after the edge has run, so the edge can override the method.
+    let router = tus.into_iter().fold(organization::scim::add(router), |router, (path, methods)| {
+        router.route_service(path, closed(path, methods).with_state::<()>(state.clone()))
+    });
+    // A layer applies only to the routes that exist already. The remaining operations include the edge.
+    let edge = from_fn_with_state(state.clone(), edge);
+    paths.into_iter().fold(router.fallback(fallback::no_route).layer(edge.clone()), |router, (path, methods)| {
+        router.route(path, methods.merge(closed(path, MethodRouter::new()).layer(edge.clone())))
     })
 }
 

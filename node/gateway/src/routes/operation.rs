@@ -5,7 +5,8 @@
 //! Invariants: a fact stands here once. The router, authentication, limits, `Allow` and the served description are made of it.
 
 use crate::GatewayState;
-use axum::routing::{MethodFilter, MethodRouter};
+use crate::routing::{Route, on};
+use axum::routing::MethodFilter;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::limits::{PAGE_DEFAULT, PAGE_MAX};
 use messenger_service::access::rates::Class;
@@ -138,7 +139,7 @@ pub(crate) struct Operation {
     pub(crate) verb: Verb,
     pub(crate) path: &'static str,
     /// Carries it out.
-    pub(crate) handler: fn(MethodFilter) -> MethodRouter<GatewayState>,
+    pub(crate) handler: fn(MethodFilter) -> Route<GatewayState>,
     pub(crate) access: Access,
     /// The middleware checks it for [`Access::Read`] and [`Access::Write`].
     pub(crate) programs: Programs,
@@ -172,7 +173,7 @@ impl Operation {
 pub(crate) const READ: Operation = Operation {
     verb: Verb::Get,
     path: "",
-    handler: |_| MethodRouter::new(),
+    handler: |method| on(method, super::fallback::no_route),
     access: Access::Read,
     programs: Programs::None,
     limit: Class::Reads,

@@ -7,11 +7,16 @@ use super::etag::EntityTag;
 use crate::GatewayState;
 use crate::middleware::held::Holding;
 use axum::body::Body;
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use messenger_base::api::error::ApiError;
 use serde::Serialize;
+
+/// Marks a response that repeats the result of an earlier request.
+pub(crate) static REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
+/// Enough for the headers that the middleware adds, so that the map does not have to grow.
+const HEADERS_EXPECTED: usize = 16;
 
 /// A JSON answer of about `size` bytes to a question.
 ///
@@ -89,6 +94,7 @@ pub(crate) fn response(status: StatusCode, (bytes, holding): (Bytes, Option<Hold
         response.extensions_mut().insert(holding);
     }
     *response.status_mut() = status;
+    *response.headers_mut() = HeaderMap::with_capacity(HEADERS_EXPECTED);
     response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
     response
 }
@@ -114,7 +120,7 @@ pub(crate) fn located(mut response: Response, path: &str) -> Response {
 /// Says whether the answer is a repeat of the first one.
 pub(crate) fn replayed(mut response: Response, replayed: bool) -> Response {
     if replayed {
-        response.headers_mut().insert("idempotent-replayed", HeaderValue::from_static("true"));
+        response.headers_mut().insert(&REPLAYED, HeaderValue::from_static("true"));
     }
     response
 }

@@ -68,8 +68,8 @@ pub(crate) struct Answered {
 
 impl Use {
     /// Lasts until the body is gone; `small`, until its last byte is.
-    pub(crate) fn until_taken(self, body: Body, small: Option<Small>) -> Body {
-        Body::new(Answered { body, _use: self, small })
+    pub(crate) fn until_taken(self, body: Body, small: Option<Small>) -> Answered {
+        Answered { body, _use: self, small }
     }
 }
 
@@ -82,7 +82,10 @@ impl HttpBody for Answered {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
         let frame = std::task::ready!(Pin::new(&mut self.body).poll_frame(context));
-        let keep = |data| self.small.as_ref().map_or_else(|| Bytes::clone(&data), |small| small.piece(data.clone()));
+        let keep = |data| match &self.small {
+            Some(small) => small.piece(data),
+            None => data,
+        };
         Poll::Ready(frame.map(|frame| frame.map(|frame| frame.map_data(keep))))
     }
 

@@ -10,11 +10,12 @@ pub(crate) mod room;
 
 use crate::middleware::admission::SMALL_ANSWER;
 use crate::middleware::held::{HeldAnswers, Holding, Small, TakeLimits};
-use crate::server::idle::Uses;
+use crate::server::idle::{Answered, Use, Uses};
 use crate::server::linger::{Lingering, Unread, discard_when_dropped};
 use crate::server::room::Room;
 use axum::http::{HeaderValue, Request, StatusCode, Version, header};
-use futures_util::future::BoxFuture;
+use axum::response::Response;
+use axum::routing::future::RouteFuture;
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
@@ -26,7 +27,9 @@ use messenger_raft::transport::{NOISE, Refusals};
 use std::convert::Infallible;
 use std::error::Error;
 use std::future::Future;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::OwnedSemaphorePermit;
@@ -47,6 +50,8 @@ pub struct ServeLimits {
     pub grace: Duration,
     /// How fast a client must take an answer.
     pub take: TakeLimits,
+    /// The `Strict-Transport-Security` header of every response, if any.
+    pub hsts: Option<HeaderValue>,
 }
 
 impl ServeLimits {
@@ -59,6 +64,7 @@ impl ServeLimits {
             head_time: Duration::from_secs(75),
             grace: Duration::from_secs(10),
             take: TakeLimits::default(),
+            hsts: None,
         }
     }
 }
@@ -81,7 +87,7 @@ pub async fn serve(
     limits: ServeLimits,
     shutdown: impl Future<Output = ()>,
 ) {
-    let ServeLimits { connections: room, head_time, grace, take, .. } = limits.clone();
+    let ServeLimits { connections: room, head_time, grace, take, hsts, .. } = limits.clone();
     let graceful = GracefulShutdown::new();
     let mut connections = tokio::task::JoinSet::new();
     let (builder, refused) = (Arc::new(builder(&limits)), Arc::new(Refusals::new(limits.listener)));
@@ -96,16 +102,8 @@ pub async fn serve(
         let room = ConnectionRoom { _permit: Arc::new(permit) };
         let held = Arc::new(HeldAnswers::default());
         let unread = Unread::default();
-        let service = Front {
-            app: app.clone(),
-            peer,
-            is_tls: tls.is_some(),
-            uses: Arc::clone(&uses),
-            room,
-            held: Arc::clone(&held),
-            take,
-            unread: unread.clone(),
-        };
+        let shared = Arc::new(Shared { held: Arc::clone(&held), take, unread: unread.clone(), hsts: hsts.clone() });
+        let service = Front { app: app.clone(), peer, is_tls: tls.is_some(), uses: Arc::clone(&uses), room, shared };
         let (tls, builder, watcher) = (tls.clone(), Arc::clone(&builder), graceful.watcher());
         let refused = Arc::clone(&refused);
         connections.spawn(boxed(async move {
@@ -220,7 +218,7 @@ pub struct ConnectionRoom {
 
 /// Bytes of an answer at most, if there are any: what is compressed was small. One that is made up as it goes, as a backup is, has
 /// none, and may take its time.
-fn small_length(response: &axum::response::Response) -> Option<usize> {
+fn small_length(response: &Response) -> Option<usize> {
     match axum::body::HttpBody::size_hint(response.body()).exact() {
         Some(length) => usize::try_from(length).ok().filter(|length| *length > 0),
         None => response.headers().contains_key(header::CONTENT_ENCODING).then_some(SMALL_ANSWER),
@@ -234,21 +232,26 @@ struct Front {
     is_tls: bool,
     uses: Arc<Uses>,
     room: ConnectionRoom,
+    shared: Arc<Shared>,
+}
+
+/// The state of a connection that its responses need.
+struct Shared {
     held: Arc<HeldAnswers>,
     take: TakeLimits,
     unread: Unread,
+    hsts: Option<HeaderValue>,
 }
 
 impl hyper::service::Service<Request<Incoming>> for Front {
-    type Response = axum::response::Response;
+    type Response = Response<Answered>;
     type Error = Infallible;
-    type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
+    type Future = Responding;
 
-    fn call(&self, request: Request<Incoming>) -> Self::Future {
-        let (under_way, is_shared) = (self.uses.begin(), request.version() == Version::HTTP_2);
-        let unread = (!is_shared).then(|| self.unread.clone());
+    fn call(&self, request: Request<Incoming>) -> Responding {
+        let (under_way, is_http2) = (Some(self.uses.begin()), request.version() == Version::HTTP_2);
         let mut request =
-            request.map(|body| if is_shared { discard_when_dropped(body) } else { self.unread.track(body) });
+            request.map(|body| if is_http2 { discard_when_dropped(body) } else { self.shared.unread.track(body) });
         request.extensions_mut().insert(self.peer);
         if self.is_tls {
             // Handlers that build URLs read the scheme from this header, whether a proxy or this listener terminates TLS.
@@ -257,26 +260,47 @@ impl hyper::service::Service<Request<Incoming>> for Front {
         if request.headers().contains_key(header::UPGRADE) {
             request.extensions_mut().insert(self.room.clone());
         }
-        let (answering, held, take) = (self.app.clone().call(request), Arc::clone(&self.held), self.take);
-        Box::pin(async move {
-            let mut response = answering.await?;
-            // Every listener's responses pass through here, so no browser interprets a body as another type.
-            response.headers_mut().insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-            // Where one connection has many answers at once, the system does not notice that some are never taken.
-            let mut small = None;
-            if let Some(holding) = response.extensions_mut().remove::<Holding>() {
-                held.add(holding, take);
-            } else if is_shared && let Some(bytes) = small_length(&response) {
-                held.add(small.insert(Small::default()).holding(bytes), take);
-            }
-            if unread.is_some_and(|unread| unread.requires_close(response.status())) {
-                response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-            }
-            if response.status() == StatusCode::NOT_MODIFIED {
-                // The framework writes 0, and what stands there is to be the length of the body that is not sent.
-                response.headers_mut().remove(header::CONTENT_LENGTH);
-            }
-            Ok(response.map(|body| under_way.until_taken(body, small)))
-        })
+        Responding { routed: self.app.clone().call(request), shared: Arc::clone(&self.shared), under_way, is_http2 }
+    }
+}
+
+/// The future of a response. It is a named type, so that it needs no box.
+struct Responding {
+    routed: RouteFuture<Infallible>,
+    shared: Arc<Shared>,
+    /// Moves to the response's body.
+    under_way: Option<Use>,
+    is_http2: bool,
+}
+
+impl Future for Responding {
+    type Output = Result<Response<Answered>, Infallible>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let Ok(mut response) = ready!(Pin::new(&mut self.routed).poll(context));
+        let under_way = self.under_way.take().expect("a future is not polled after it has completed");
+        let Shared { held, take, unread, hsts } = &*self.shared;
+        if let Some(hsts) = hsts {
+            response.headers_mut().insert(header::STRICT_TRANSPORT_SECURITY, hsts.clone());
+        }
+        // Every listener's responses pass through here, so no browser interprets a body as another type.
+        response.headers_mut().insert(header::X_CONTENT_TYPE_OPTIONS, const { HeaderValue::from_static("nosniff") });
+        // If responses share a connection, TCP does not detect that the client never reads some of them.
+        let mut small = None;
+        if let Some(holding) = response.extensions_mut().remove::<Holding>() {
+            held.add(holding, *take);
+        } else if self.is_http2
+            && let Some(bytes) = small_length(&response)
+        {
+            held.add(small.insert(Small::default()).holding(bytes), *take);
+        }
+        if !self.is_http2 && unread.requires_close(response.status()) {
+            response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+        }
+        if response.status() == StatusCode::NOT_MODIFIED {
+            // axum sets it to 0, but in a 304 it would have to be the length of the omitted body.
+            response.headers_mut().remove(header::CONTENT_LENGTH);
+        }
+        Poll::Ready(Ok(response.map(|body| under_way.until_taken(body, small))))
     }
 }

@@ -16,7 +16,7 @@ use schemars::{JsonSchema, json_schema};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::borrow::Cow;
-use std::fmt::{self, Display};
+use std::fmt::{self, Display, Write as _};
 
 /// A client's name for one request of its own.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -136,7 +136,10 @@ impl Origin {
     /// Known by the client's key, in the scope of the user, the method and the path.
     #[must_use]
     pub fn keyed(user: &UserId, path: PostPath, key: &IdempotencyKey) -> Self {
-        Self::scoped(user, b"POST", &path.to_string(), key)
+        // `to_string` would grow its buffer several times. Writing to a string cannot fail.
+        let mut text = String::with_capacity(80);
+        let _ = write!(text, "{path}");
+        Self::scoped(user, b"POST", &text, key)
     }
 
     fn scoped(user: &UserId, method: &[u8], path: &str, key: &IdempotencyKey) -> Self {

@@ -182,7 +182,7 @@ async fn create(
     if let Some(gathered) = request.extensions().get::<Gathered>() {
         gathered.conceal();
     }
-    let (batch, key) = (BatchRequest::of(&state, &request)?, idempotency_key(request.headers()));
+    let (batch, key) = (BatchRequest::of(&state, &request), idempotency_key(request.headers()));
     let (UserBatch { items: List(items), r#async, callback_url }, key) =
         read_with(&state, request, |object| UserBatch::take(object).zip(object.beside(key))).await?;
     require_admin(&state, &who).await?;

@@ -31,9 +31,10 @@ use messenger_proto::message_batch::BATCH_ITEMS_MAX;
 use messenger_proto::model::Message;
 use messenger_proto::request::Replied;
 use messenger_service::access::rates::Class;
+use messenger_service::access::revocations::Decides;
 use messenger_service::actor::idempotency::IdempotencyKey;
-use messenger_service::messages::Draft;
 use messenger_service::messages::message_batch::{self, Outcome};
+use messenger_service::messages::{Draft, acts_before_shard};
 use messenger_service::threads;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Serialize;
@@ -147,7 +148,7 @@ async fn send(
     path: ThreadPath,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let (batch, allowed) = (BatchRequest::of(&state, &request)?, allow_mismatch(request.uri()));
+    let (batch, allowed) = (BatchRequest::of(&state, &request), allow_mismatch(request.uri()));
     let ((thread, allowed), MessageBatch { items: List(items), atomic }) = read_with(&state, request, |object| {
         path.beside(object).zip(object.beside(allowed)).zip(MessageBatch::take(object))
     })
@@ -160,6 +161,10 @@ async fn send(
     let cost = (&*sender, Class::Sends, items.len());
     let execute = async {
         let results = execute(&state, &sender, thread, items, atomic.unwrap_or_default()).await?;
+        // The shard checks the device only when it stores a message.
+        if results.iter().all(had_no_effect) {
+            state.revocations().check(&sender, Decides::ThreadShard).await?;
+        }
         check_thread(&state, &sender, thread, &results).await?;
         respond(&state, &batch, &results)
     };
@@ -180,6 +185,9 @@ async fn execute(
     let mut valid = Vec::with_capacity(items.len());
     let checked: Vec<_> = items.into_iter().map(|item| item.map(|item| valid.push(item))).collect();
     let (actor, with) = (state.actor(sender), (state.rates(), state.send_hook()));
+    if valid.iter().any(|(_, draft)| acts_before_shard(actor, state.send_hook(), draft)) {
+        state.revocations().check(sender, Decides::ThreadShard).await?;
+    }
     let outcomes = if is_atomic {
         message_batch::send_atomically(actor, with, thread, valid).await?
     } else {
@@ -206,6 +214,10 @@ async fn check_thread(
         Err(refusal) if OF_THREAD.contains(&refusal.code) => Err(refusal.into()),
         _ => Ok(()),
     }
+}
+
+fn had_no_effect(result: &Sent) -> bool {
+    result.as_ref().map_or_else(|error| error.code() != E::OutcomeUnknown, |sent| sent.replayed)
 }
 
 fn sent(outcome: Outcome) -> Sent {

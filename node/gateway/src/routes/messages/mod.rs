@@ -23,10 +23,10 @@ use super::operation::{
     A_CIPHERTEXT, A_MESSAGE, DONE, Key, OF_MESSAGE, Operation, PROGRAM_READ, PROGRAM_WRITE, Verb, body, located,
     success,
 };
-use super::respond::{self, json, json_done, no_content, replayed};
+use super::respond::{json, json_done, no_content, replayed};
 use crate::GatewayState;
-use crate::middleware::audited::Told;
-use crate::middleware::limited::LookedAt;
+use crate::middleware::audited::Gathered;
+use crate::middleware::limited::Authorized;
 use crate::parse::body::read_with;
 use crate::parse::envelopes::{MAY_DIFFER, allow_mismatch};
 use crate::parse::extract::{Caller, IDEMPOTENCY_KEY, MessagePath, ThreadPath, idempotency_key, json_body};
@@ -35,19 +35,21 @@ use crate::parse::read::{Members, request};
 use crate::parse::send::{NewMessage, SendRequest};
 use crate::routing::on;
 use axum::extract::{Request, State};
-use axum::http::StatusCode;
+use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::api::view::{MessageView, RecipientView};
 use messenger_proto::error::{ErrorCode, ErrorCode as E};
-use messenger_proto::ids::MessageId;
+use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::request::Replied;
 use messenger_service::access::rates::Class;
-use messenger_service::actor::idempotency::{Origin, PostPath};
-use messenger_service::messages;
+use messenger_service::access::revocations::Decides;
+use messenger_service::actor::idempotency::{IdempotencyKey, Origin, PostPath};
+use messenger_service::messages::{self, Draft};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
+use std::io::Write;
 
 pub(crate) const OPERATIONS: &[Operation] = &[
     Operation {
@@ -133,7 +135,7 @@ request! {
 /// `POST /v1/threads/{id}/messages`
 pub(crate) async fn send(
     State(state): State<GatewayState>,
-    Caller(sender): Caller,
+    Authorized { identity: sender, check_time }: Authorized,
     path: ThreadPath,
     request: Request,
 ) -> Result<Response, ApiError> {
@@ -141,9 +143,44 @@ pub(crate) async fn send(
         .and_then(|key| key.ok_or_else(|| FieldError::new(IDEMPOTENCY_KEY, "is required")));
     let key_is_missing = !crate::parse::extract::has_idempotency_key(request.headers());
     let allowed = allow_mismatch(request.uri());
-    let looked_at = request.extensions().get::<LookedAt>().copied().unwrap_or_default();
+    let gathered = request.extensions().get::<Gathered>().cloned();
     let body = json_body(&state, request).await?;
-    let mut object = Object::parse(&body)?;
+    let (thread, key, draft) = parse_send(&body, path, allowed, (key, key_is_missing))?;
+    // The body is not needed while the shard works.
+    drop(body);
+    let (actor, hook) = (state.actor(&sender), state.send_hook());
+    if messages::acts_before_shard(actor, hook, &draft) {
+        state.revocations().check(&sender, Decides::ThreadShard).await?;
+    }
+    let Replied { replayed: was_replayed, body: reply } =
+        messages::send(actor, (state.rates(), check_time), hook, Some(&key), thread, draft).await?;
+    if reply.duplicate {
+        return Err(ApiError::duplicate(reply.message));
+    }
+    let size = MessageView::size_hint(&reply.message);
+    let mut response = json_done(&state, StatusCode::ACCEPTED, &MessageView::of(&reply.message), size)?;
+    if let Some(gathered) = gathered {
+        gathered.sent(reply.message.id, reply.message.receipts.as_ref().map(|receipts| receipts.of));
+    }
+    response.headers_mut().extend(location(reply.message.id).map(|path| (header::LOCATION, path)));
+    Ok(replayed(response, was_replayed))
+}
+
+/// The path of a message.
+fn location(id: MessageId) -> Option<HeaderValue> {
+    let mut path = *b"/v1/messages/00000000000000000000000000";
+    write!(&mut path[..], "/v1/messages/{id}").ok()?;
+    HeaderValue::from_bytes(&path).ok()
+}
+
+/// Validates a send. One error reports everything that is invalid in its path, query, key and body.
+fn parse_send(
+    body: &[u8],
+    path: ThreadPath,
+    allowed: Result<bool, FieldError>,
+    (key, key_is_missing): (Result<IdempotencyKey, FieldError>, bool),
+) -> Result<(ThreadId, IdempotencyKey, Draft), ApiError> {
+    let mut object = Object::parse(body)?;
     let thread = path.beside(&mut object);
     let allowed = object.beside(allowed).unwrap_or_default();
     let message = SendRequest::take(&mut object).zip(thread);
@@ -160,19 +197,7 @@ pub(crate) async fn send(
         (Err(errors), Err(error)) => return Err(errors.and_field(error)),
         (Err(errors), Ok(_)) => return Err(errors),
     };
-    // Decoded and hashed, the body is not needed while the shard works.
-    drop(body);
-    let (draft, sends) = (message.allowing_mismatch(allowed).into_draft(), (state.rates(), looked_at.0));
-    let Replied { replayed: was_replayed, body: reply } =
-        messages::send(state.actor(&sender), sends, state.send_hook(), Some(&key), thread, draft).await?;
-    if reply.duplicate {
-        return Err(ApiError::duplicate(reply.message));
-    }
-    let size = MessageView::size_hint(&reply.message);
-    let mut response = json_done(&state, StatusCode::ACCEPTED, &MessageView::of(&reply.message), size)?;
-    let recipients = reply.message.receipts.as_ref().map(|receipts| receipts.of);
-    response.extensions_mut().insert(Told { message: Some(reply.message.id), recipients, report: None });
-    Ok(replayed(respond::located(response, &format!("/v1/messages/{}", reply.message.id)), was_replayed))
+    Ok((thread, key, message.allowing_mismatch(allowed).into_draft()))
 }
 
 /// `GET /v1/messages/{id}`

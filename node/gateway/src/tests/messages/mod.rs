@@ -6,6 +6,7 @@ pub(crate) mod changes;
 pub(crate) mod history;
 pub(crate) mod pins;
 pub(crate) mod replies;
+pub(crate) mod senders;
 pub(crate) mod unread;
 
 use super::harness::{admission, serving, world, world_with};

@@ -9,8 +9,10 @@
 use super::Rule;
 use super::bucket::Verdict;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
+use bytes::Bytes;
 use messenger_proto::ids::Millis;
-use std::fmt::Write;
+use std::fmt::{self, Write};
+use std::ops::Range;
 
 static RATE_LIMIT: HeaderName = HeaderName::from_static("ratelimit");
 static RATE_LIMIT_POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");
@@ -47,20 +49,35 @@ impl Standing {
     /// Says so in an answer's headers.
     pub fn set_headers(self, headers: &mut HeaderMap) {
         let (quota, more_in_s) = (self.rule.quota, self.more_in_ms.div_ceil(1_000));
-        let item = format!("{};r={};t={more_in_s}", self.rule.item(), self.remaining);
-        headers.extend(HeaderValue::try_from(item).ok().map(|item| (RATE_LIMIT.clone(), item)));
-        headers.extend(self.policy.map(|policy| (RATE_LIMIT_POLICY.clone(), policy)));
-        headers.insert(&LIMIT, quota.tokens().into());
-        headers.insert(&REMAINING, self.remaining.into());
-        headers.insert(&RESET, (self.now.0.saturating_add(self.more_in_ms)).div_ceil(1_000).into());
-        headers.insert(&WINDOW, quota.window_s().into());
+        let reset = self.now.0.saturating_add(self.more_in_ms).div_ceil(1_000);
+        // The values are slices of one buffer. Writing to a string cannot fail.
+        let mut text = String::with_capacity(96);
+        let _ = write!(text, "{};r={};t={more_in_s}", self.rule, self.remaining);
+        let mut start = text.len();
+        let ends = [quota.tokens().into(), self.remaining.into(), reset, quota.window_s().into()].map(|number: u64| {
+            let _ = write!(text, "{number}");
+            text.len()
+        });
+        let text = Bytes::from(text);
+        let value = |range: Range<usize>| HeaderValue::from_maybe_shared(text.slice(range)).ok();
+        let mut insert = |name: &HeaderName, value: Option<HeaderValue>| {
+            if let Some(value) = value {
+                headers.insert(name, value);
+            }
+        };
+        insert(&RATE_LIMIT, value(0..start));
+        insert(&RATE_LIMIT_POLICY, self.policy);
+        for (name, end) in [&LIMIT, &REMAINING, &RESET, &WINDOW].into_iter().zip(ends) {
+            insert(name, value(start..end));
+            start = end;
+        }
     }
 }
 
-impl Rule {
-    /// Its name as a string of a structured field.
-    fn item(&self) -> String {
-        format!("\"{}-{}\"", self.class, self.scope.name())
+/// The name of a limit, as a string of a structured field.
+impl fmt::Display for Rule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "\"{}-{}\"", self.class, self.scope.name())
     }
 }
 
@@ -70,7 +87,7 @@ pub(super) fn policy(rules: impl Iterator<Item = Rule>) -> Option<HeaderValue> {
     for rule in rules {
         let comma = if list.is_empty() { "" } else { ", " };
         // Writing to a string does not fail.
-        let _ = write!(list, "{comma}{};q={};w={}", rule.item(), rule.quota.tokens(), rule.quota.window_s());
+        let _ = write!(list, "{comma}{rule};q={};w={}", rule.quota.tokens(), rule.quota.window_s());
     }
     HeaderValue::try_from(list).ok().filter(|list| !list.is_empty())
 }

@@ -10,10 +10,10 @@ pub(crate) mod protocol;
 pub(crate) mod status;
 
 use crate::GatewayState;
-use crate::middleware::limited::limited;
+use crate::middleware::endpoint::Endpoint;
 use crate::routes::operation::{Operation, Programs, READ, Verb};
 use crate::routes::{allow, respond};
-use crate::routing::on;
+use crate::routing::{Route, on};
 use axum::extract::{Request, State};
 use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::Response;
@@ -33,7 +33,7 @@ const fn route(
     verb: Verb,
     path: &'static str,
     id: &'static str,
-    handler: fn(MethodFilter) -> MethodRouter<GatewayState>,
+    handler: fn(MethodFilter) -> Route<GatewayState>,
 ) -> Operation {
     Operation { verb, path, id, handler, limit: Class::Scim, programs: Programs::ScimKeys, tag: "scim", ..READ }
 }
@@ -63,7 +63,7 @@ const OPERATIONS: &[Operation] = &[
 ];
 
 /// Adds the SCIM routes.
-pub(crate) fn add(state: &GatewayState, mut router: axum::Router<GatewayState>) -> axum::Router<GatewayState> {
+pub(crate) fn add(mut router: axum::Router<GatewayState>) -> axum::Router<GatewayState> {
     // An alert on the increase of a counter misses its first event unless the counter starts at zero.
     for result in ["ok", "unauthorized", "rejected", "failed"] {
         counter("read", result).increment(0);
@@ -72,7 +72,7 @@ pub(crate) fn add(state: &GatewayState, mut router: axum::Router<GatewayState>) 
     for path in OPERATIONS.iter().map(|operation| operation.path).collect::<BTreeSet<_>>() {
         let of_path = || OPERATIONS.iter().filter(|operation| operation.path == path);
         let methods = of_path().fold(MethodRouter::new(), |methods, operation| {
-            let handler = limited(state, operation, (operation.handler)(operation.verb.filter()));
+            let handler = Endpoint::new(operation).without_edge();
             methods.merge(handler.route_layer(from_fn_with_state(operation.id, count)))
         });
         let allowed = allow(of_path().map(|operation| operation.verb));

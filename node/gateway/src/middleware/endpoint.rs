@@ -1,0 +1,72 @@
+//! The route of one operation: its middleware and its handler in a single pass.
+//!
+//! Owns: the order of the steps, and the facts about an operation that are computed once at startup.
+//! Must not know: what a step checks, or what a handler does.
+//! Invariants: a request passes through no tower layer, because axum clones and boxes each layer's inner service for every request.
+
+use super::limited::{self, Authority};
+use super::{edge, next_link};
+use crate::GatewayState;
+use crate::routes::guest_access::GuestAccess;
+use crate::routes::operation::{Access, Operation};
+use crate::routing::{Responding, Route};
+use axum::extract::Request;
+use axum::response::Response;
+use axum::routing::MethodRouter;
+use messenger_erased::boxed;
+use std::sync::Arc;
+
+/// An operation, prepared for serving.
+pub(crate) struct Endpoint {
+    pub(super) operation: &'static Operation,
+    pub(super) authority: Authority,
+    pub(super) refuses_guests: bool,
+    is_paged: bool,
+    route: Route<GatewayState>,
+}
+
+impl Endpoint {
+    pub(crate) fn new(operation: &'static Operation) -> Self {
+        Self {
+            operation,
+            authority: Authority::of(operation),
+            refuses_guests: operation.guest_access() == GuestAccess::Refused,
+            is_paged: operation.is_paged(),
+            route: (operation.handler)(operation.verb.filter()),
+        }
+    }
+
+    /// The complete route, including the edge.
+    pub(crate) fn with_edge(self) -> MethodRouter<GatewayState> {
+        let (filter, endpoint) = (self.route.filter(), Arc::new(self));
+        let respond = move |request, state: GatewayState| {
+            let endpoint = Arc::clone(&endpoint);
+            edge::around(state.clone(), request, move |request| endpoint.run(state, request))
+        };
+        Route::new(filter, respond).into()
+    }
+
+    /// The route without the edge, for a protocol that needs a layer between the two.
+    pub(crate) fn without_edge(self) -> MethodRouter<GatewayState> {
+        let (filter, endpoint) = (self.route.filter(), Arc::new(self));
+        Route::new(filter, move |request, state| boxed(Arc::clone(&endpoint).run(state, request))).into()
+    }
+
+    async fn run(self: Arc<Self>, state: GatewayState, request: Request) -> Response {
+        match self.operation.access {
+            Access::Open => self.handle(&state, request).await,
+            Access::Anyone => limited::limit_address(&state, &self, request).await,
+            Access::Read | Access::Write | Access::Later => limited::limit(&state, &self, request).await,
+        }
+    }
+
+    /// Calls the handler of a request that has been admitted.
+    pub(super) fn handle(&self, state: &GatewayState, request: Request) -> Responding {
+        let uri = self.is_paged.then(|| request.uri().clone());
+        let responding = self.route.call(request, state.clone());
+        match uri {
+            Some(uri) => boxed(async move { next_link::with_link(&uri, responding.await).await }),
+            None => responding,
+        }
+    }
+}
