@@ -35,6 +35,7 @@ use messenger_proto::profile::ProfileEvent;
 use messenger_proto::query::Gap;
 use messenger_proto::replies::ReplyThread;
 use serde::Serialize;
+use std::cell::Cell;
 use std::io::Write;
 
 /// A device's envelope as the members of a frame; the rest is in [`sealed`].
@@ -144,59 +145,82 @@ fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
 fn message_members(message: &Message, sealed: bool) -> (Bytes, Bytes) {
     let view = if sealed { MessageView::unopened } else { MessageView::of };
     let body = members(&MsgFrame { message: view(message).for_all() });
-    let text = message.receipts.as_ref().map(|counts| {
-        format!(r#""receipts":{{"of":{},"delivered":{},"read":{}}}"#, counts.of, counts.delivered, counts.read)
+    let counts = message.receipts.as_ref().map(|counts| {
+        let receipts = Counts { of: counts.of, delivered: counts.delivered, read: counts.read };
+        members(&ForSender { receipts })
     });
-    (body, text.unwrap_or_default().into())
+    (body, counts.unwrap_or_default())
+}
+
+/// The members of a `msg` frame that only the sender receives.
+#[derive(Serialize)]
+struct ForSender {
+    receipts: Counts,
+}
+
+#[derive(Serialize)]
+struct Counts {
+    of: u32,
+    delivered: u32,
+    read: u32,
+}
+
+/// The capacity that a thread's [`SCRATCH`] keeps.
+const SCRATCH_BYTES: usize = 16 * 1024;
+
+thread_local! {
+    /// Frames are serialized here and then copied, so that each costs one allocation of its exact size.
+    static SCRATCH: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
 }
 
 /// An object's members, without its braces.
 fn members(value: &impl Serialize) -> Bytes {
-    let mut text = match serde_json::to_vec(value) {
-        Ok(text) => text,
+    let mut text = SCRATCH.take();
+    let members = match serde_json::to_writer(&mut text, value) {
+        Ok(()) => Bytes::copy_from_slice(&text[1..text.len() - 1]),
         Err(error) => {
             // Attachments are checked when they are sent, and nothing else can fail.
             tracing::error!(%error, "a frame could not be encoded");
-            br#"{"t":"error","code":"internal"}"#.to_vec()
+            Bytes::from_static(br#""t":"error","code":"internal""#)
         }
     };
-    text.pop();
-    Bytes::from(text).slice(1..)
+    text.clear();
+    text.shrink_to(SCRATCH_BYTES);
+    SCRATCH.set(text);
+    members
 }
 
-/// A frame's text.
+/// A frame's text. It has no spare capacity, so it becomes [`Bytes`] without another allocation.
 #[must_use]
 pub fn text(frame: &Frame) -> String {
-    let mut text = Vec::with_capacity(64 + weight(&frame.body));
-    // Writing to memory does not fail.
-    let _ = write!(text, r#"{{"frame_seq":{},"#, frame.seq.0);
-    match &frame.body {
-        FrameBody::Event { event, own } => {
-            text.extend_from_slice(&event.body);
-            if *own && !event.for_sender.is_empty() {
-                text.push(b',');
-                text.extend_from_slice(&event.for_sender);
-            }
-            if !event.for_device.is_empty() {
-                text.push(b',');
-                text.extend_from_slice(&event.for_device);
-            }
+    let encoded;
+    let parts: [&[u8]; 3] = match &frame.body {
+        FrameBody::Event { event, own: true } => [&event.body, &event.for_sender, &event.for_device],
+        FrameBody::Event { event, own: false } => [&event.body, &[], &event.for_device],
+        FrameBody::Plain(members) => [members, &[], &[]],
+        FrameBody::Gap { thread, gap } => {
+            encoded = gap_members(*thread, gap);
+            [&encoded, &[], &[]]
         }
-        FrameBody::Gap { thread, gap } => text.extend_from_slice(&gap_members(*thread, gap)),
-        FrameBody::CaughtUp => text.extend_from_slice(&members(&CaughtUpFrame {})),
-        FrameBody::Plain(members) => text.extend_from_slice(members),
+        FrameBody::CaughtUp => {
+            encoded = members(&CaughtUpFrame {});
+            [&encoded, &[], &[]]
+        }
+    };
+    let parts = || parts.into_iter().filter(|part| !part.is_empty());
+    let digits = frame.seq.0.checked_ilog10().map_or(1, |log| log as usize + 1);
+    let length = r#"{"frame_seq":}"#.len() + digits + parts().map(|part| 1 + part.len()).sum::<usize>();
+    let mut text = Vec::with_capacity(length);
+    // Writing to memory does not fail.
+    let _ = write!(text, r#"{{"frame_seq":{}"#, frame.seq.0);
+    for part in parts() {
+        text.push(b',');
+        text.extend_from_slice(part);
     }
     text.push(b'}');
+    debug_assert_eq!(text.len(), length);
     // Every part came from a JSON text.
     String::from_utf8(text).unwrap_or_default()
-}
-
-fn weight(body: &FrameBody) -> usize {
-    match body {
-        FrameBody::Event { event, .. } => event.body.len() + event.for_sender.len() + event.for_device.len(),
-        FrameBody::Plain(members) => members.len(),
-        FrameBody::Gap { .. } | FrameBody::CaughtUp => 192,
-    }
 }
 
 fn gap_members(thread: ThreadId, gap: &Gap) -> Bytes {

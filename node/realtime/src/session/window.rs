@@ -5,6 +5,7 @@
 //! Invariants: frame numbers start at 1 and have no gaps; what an acknowledgement yields is never more than the client
 //! acknowledged; memory is bounded by [`WINDOW_MAX`] entries and one per thread.
 
+use super::frame::Progress;
 use messenger_proto::ids::{Position, Seq, ThreadId};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -77,33 +78,45 @@ impl Window {
         self.last
     }
 
-    /// Takes an acknowledgement of `frame` and all before it; what it means, once per thread.
+    /// Takes an acknowledgement of `frame` and all before it; returns the progress in each thread, in the order of their ids.
     ///
     /// # Errors
     /// [`AckBeyondEnd`] when the frame was not sent; nothing is taken then.
-    pub(super) fn ack(&mut self, frame: FrameSeq) -> Result<BTreeMap<ThreadId, Taken>, AckBeyondEnd> {
+    pub(super) fn ack(&mut self, frame: FrameSeq) -> Result<Vec<Progress>, AckBeyondEnd> {
         if frame > self.last {
             return Err(AckBeyondEnd(frame.0));
         }
         if frame <= self.acked {
-            return Ok(BTreeMap::new());
+            return Ok(Vec::new());
         }
         self.acked = frame;
-        let mut taken = BTreeMap::new();
-        self.older.retain(|thread, older| {
+        let mut progress = Vec::new();
+        let mut add =
+            |Taken { thread, delivered, position, .. }| progress.push(Progress { thread, delivered, position });
+        self.older.retain(|_, older| {
             let covered = older.frame <= frame;
             if covered {
-                taken.insert(*thread, *older);
+                add(*older);
             }
             !covered
         });
         while let Some(entry) = self.unacked.pop_front_if(|entry| entry.frame <= frame) {
-            taken.entry(entry.thread).and_modify(|earlier: &mut Taken| earlier.absorb(&entry)).or_insert(entry);
+            add(entry);
         }
+        // The sort is stable, so a thread's entries stay in the order of their frames.
+        progress.sort_by_key(|entry| entry.thread);
+        progress.dedup_by(|later, earlier| {
+            let is_same = later.thread == earlier.thread;
+            if is_same {
+                earlier.delivered = earlier.delivered.max(later.delivered);
+                earlier.position = later.position.or(earlier.position);
+            }
+            is_same
+        });
         if self.unacked.is_empty() {
             self.unacked.shrink_to(64);
         }
-        Ok(taken)
+        Ok(progress)
     }
 }
 
@@ -128,12 +141,12 @@ mod tests {
         assert_eq!(window.stamp_thread(B, Seq(0), at(7)), FrameSeq(3));
         assert_eq!(window.stamp_thread(A, Seq(2), at(2)), FrameSeq(4));
         let taken = window.ack(FrameSeq(3)).unwrap();
-        assert_eq!((taken[&A].delivered, taken[&A].position), (Seq(1), at(1)));
-        assert_eq!((taken[&B].delivered, taken[&B].position), (Seq(0), at(7)));
+        assert_eq!((taken[0].delivered, taken[0].position), (Seq(1), at(1)));
+        assert_eq!((taken[1].delivered, taken[1].position), (Seq(0), at(7)));
         assert!(window.ack(FrameSeq(3)).unwrap().is_empty(), "an ack is taken once");
         assert!(window.ack(FrameSeq(1)).unwrap().is_empty(), "an older ack means nothing new");
         assert_eq!(window.ack(FrameSeq(5)), Err(AckBeyondEnd(5)));
-        assert_eq!(window.ack(FrameSeq(4)).unwrap()[&A].position, at(2));
+        assert_eq!(window.ack(FrameSeq(4)).unwrap()[0].position, at(2));
     }
 
     #[test]
@@ -142,7 +155,7 @@ mod tests {
         window.stamp_thread(A, Seq(3), at(3));
         let gap = window.stamp_thread(A, Seq(90), None);
         let taken = window.ack(gap).unwrap();
-        assert_eq!((taken[&A].delivered, taken[&A].position), (Seq(90), at(3)));
+        assert_eq!((taken[0].delivered, taken[0].position), (Seq(90), at(3)));
     }
 
     #[test]
@@ -153,10 +166,10 @@ mod tests {
         }
         // The ten oldest are one by now.
         assert!(window.ack(FrameSeq(9)).unwrap().is_empty());
-        assert_eq!(window.ack(FrameSeq(10)).unwrap()[&A].delivered, Seq(10));
-        assert_eq!(window.ack(FrameSeq(11)).unwrap()[&A].delivered, Seq(11));
+        assert_eq!(window.ack(FrameSeq(10)).unwrap()[0].delivered, Seq(10));
+        assert_eq!(window.ack(FrameSeq(11)).unwrap()[0].delivered, Seq(11));
         let all = window.ack(window.last()).unwrap();
-        assert_eq!(all[&A].delivered, Seq(WINDOW_MAX as u64 + 10));
+        assert_eq!(all[0].delivered, Seq(WINDOW_MAX as u64 + 10));
         assert!(window.unacked.is_empty() && window.older.is_empty());
     }
 }

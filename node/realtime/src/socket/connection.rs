@@ -395,10 +395,10 @@ impl Connection {
             Done::Noted { request_id, outcome: Err(error) } => self.refuse(&request_id, &error),
             Done::Renewed { request_id, number, outcome } => self.renewed(&request_id, number, outcome),
             Done::Appended { at, request_ids, outcome } => self.appended(at, &request_ids, outcome),
-            Done::Sent { thread, bytes, outcomes } => {
+            Done::Sent { thread, bytes, request_ids, outcomes } => {
                 self.sends.ended(thread, outcomes.len(), bytes);
-                for (request_id, outcome) in outcomes {
-                    self.answer_send(&request_id, outcome);
+                for (request_id, outcome) in request_ids.iter().zip(outcomes) {
+                    self.answer_send(request_id, outcome);
                 }
             }
         }

@@ -79,6 +79,8 @@ impl Sends {
         let thread = self.threads.entry(id).or_default();
         if thread.waiting.is_empty() && !thread.under_way {
             self.ready.push_back(id);
+            // Most runs have one send, and a send is large.
+            thread.waiting.reserve_exact(1);
         }
         thread.waiting.push(send);
     }
@@ -96,7 +98,9 @@ impl Sends {
             is_quick && send.may_wait() == may_wait && send.until <= latest
         };
         let count = thread.waiting.iter().take_while(fits).count().max(1);
-        Some(thread.waiting.drain(..count).collect())
+        // Usually all of them begin, and then this allocates nothing.
+        let rest = thread.waiting.split_off(count);
+        Some(std::mem::replace(&mut thread.waiting, rest))
     }
 
     /// Those of a thread that were begun, so many with so many bytes, have ended.

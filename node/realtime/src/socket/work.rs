@@ -32,7 +32,7 @@ pub(super) struct Indexed {
 }
 
 /// What came of a send.
-pub(super) type SendOutcome = (RequestId, Result<Replied<MessageReply>, Refusal>);
+pub(super) type SendOutcome = Result<Replied<MessageReply>, Refusal>;
 
 /// What came of one.
 #[allow(clippy::large_enum_variant)] // nearly all are sends, and each is moved once or twice
@@ -48,7 +48,7 @@ pub(super) enum Done {
     /// Storage may be asked.
     Turn(Option<OwnedSemaphorePermit>),
     /// Sends to a thread have ended that were begun together.
-    Sent { thread: ThreadId, bytes: usize, outcomes: Vec<SendOutcome> },
+    Sent { thread: ThreadId, bytes: usize, request_ids: Vec<RequestId>, outcomes: Vec<SendOutcome> },
     /// Append frames of one stream were executed together.
     Appended { at: (ThreadId, MessageId), request_ids: Vec<RequestId>, outcome: Result<Appended, Refusal> },
     /// Who is there was found out for the so manieth time.

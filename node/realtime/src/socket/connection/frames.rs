@@ -66,7 +66,7 @@ impl Connection {
             Ok(Inbound::Pong) => self.timers.pong(Instant::now()),
             Ok(Inbound::Ack(frame)) => return self.acknowledge(&request_id, FrameSeq(frame)),
             Ok(Inbound::Send { thread, key, request }) => {
-                self.send(request_id, thread, key.as_ref(), *request, Payload::of(text.as_bytes()));
+                self.send(request_id, thread, key, *request, Payload::of(text.as_bytes()));
             }
             Ok(Inbound::Read { thread, up_to }) => {
                 self.read(request_id, thread, up_to, Payload::of(text.as_bytes()));

@@ -7,16 +7,16 @@
 
 use super::super::inbound::RequestId;
 use super::super::sends::Send;
-use super::super::work::Done;
+use super::super::work::{Done, SendOutcome};
 use super::Connection;
 use super::Over;
 use super::recorded::{ending_of_read, ending_of_send};
-use crate::encode;
 use crate::presence::greeting;
 use crate::session::{FrameSeq, Progress};
+use crate::{Realtime, encode};
 use axum::http::HeaderMap;
 use messenger_base::api::error::ApiError;
-use messenger_base::auth::Scope;
+use messenger_base::auth::{Identity, Scope};
 use messenger_base::traces;
 use messenger_erased::boxed;
 use messenger_gateway::parse::send::SendRequest;
@@ -33,6 +33,26 @@ use std::time::Duration;
 
 /// A send that has less time left when its turn comes is not begun: its outcome would hardly be known in time.
 const LEAST: Duration = Duration::from_millis(50);
+
+/// Executes sends to one thread in their order, and returns one outcome for each.
+async fn execute(node: &Realtime, identity: &Identity, thread: ThreadId, mut run: Vec<Send>) -> Vec<SendOutcome> {
+    let least = tokio::time::Instant::now() + LEAST;
+    // Deadlines increase along a run.
+    let late = run.iter().take_while(|send| send.until < least).count();
+    let timed_out = |_| Err(Refusal::new(ErrorCode::Unavailable, "the request timed out behind earlier sends"));
+    let mut outcomes = Vec::with_capacity(run.len());
+    outcomes.extend(run.drain(..late).map(timed_out));
+    let Some(first) = run.first() else { return outcomes };
+    let (actor, rates, hook) = (node.actor(identity, first.until), node.rates(), node.send_hook());
+    if run.len() == 1 {
+        let Send { key, draft, .. } = run.remove(0);
+        outcomes.push(messages::send(actor, (rates, Duration::ZERO), hook, key.as_ref(), thread, draft).await);
+    } else {
+        let drafts = run.into_iter().map(|send| (send.key, send.draft)).collect();
+        outcomes.extend(Box::pin(messages::send_each(actor, rates, hook, thread, drafts)).await);
+    }
+    outcomes
+}
 
 impl Connection {
     pub(super) fn acknowledge(&mut self, request_id: &RequestId, frame: FrameSeq) -> Result<(), Over> {
@@ -80,7 +100,7 @@ impl Connection {
         &mut self,
         request_id: RequestId,
         thread: ThreadId,
-        key: Option<&IdempotencyKey>,
+        key: Option<IdempotencyKey>,
         request: SendRequest,
         payload: Payload,
     ) {
@@ -89,7 +109,7 @@ impl Connection {
             return;
         }
         let (bytes, until) = (request.size(), self.until());
-        let (key, draft) = (key.cloned(), request.into_draft());
+        let draft = request.into_draft();
         self.sends.enter(Send { thread, request_id, key, draft, payload, bytes, until });
     }
 
@@ -101,27 +121,16 @@ impl Connection {
     }
 
     /// Sends to one thread, in their order.
-    fn begin_run(&mut self, run: Vec<Send>) {
+    fn begin_run(&mut self, mut run: Vec<Send>) {
         let Some(Send { thread, .. }) = run.first() else { return };
         let (thread, bytes) = (*thread, run.iter().map(|send| send.bytes).sum());
-        let ids: Vec<RequestId> = run.iter().map(|send| send.request_id.clone()).collect();
+        let request_ids: Vec<RequestId> = run.iter_mut().map(|send| send.request_id.take()).collect();
         let records: Vec<_> = run.iter().map(|send| self.begin_record("send", send.payload, thread)).collect();
         let (node, identity) = (self.node.clone(), Arc::clone(&self.identity));
         // On a task of its own: they are sent also when their device has left meanwhile.
         let sending = self.node.tasks().spawn(boxed(async move {
             let (trace, context) = traces::enter(&HeaderMap::new(), || "send".to_owned());
-            let least = tokio::time::Instant::now() + LEAST;
-            let is_late: Vec<bool> = run.iter().map(|send| send.until < least).collect();
-            let in_time: Vec<Send> = run.into_iter().filter(|send| send.until >= least).collect();
-            let until = in_time.iter().map(|send| send.until).min().unwrap_or(least);
-            let drafts = in_time.into_iter().map(|send| (send.key, send.draft)).collect();
-            let sent =
-                messages::send_each(node.actor(&identity, until), node.rates(), node.send_hook(), thread, drafts);
-            let mut sent = sent.with_context(context).await.into_iter();
-            let late = || Err(Refusal::new(ErrorCode::Unavailable, "the request timed out behind earlier sends"));
-            let outcomes =
-                is_late.into_iter().map(|is_late| (!is_late).then(|| sent.next()).flatten().unwrap_or_else(late));
-            let outcomes: Vec<_> = outcomes.collect();
+            let outcomes = execute(&node, &identity, thread, run).with_context(context).await;
             for (record, outcome) in records.into_iter().zip(&outcomes) {
                 let (ending, message) = ending_of_send(outcome);
                 record.end(node.now(), ending, |record| (record.target.message, record.trace) = (message, trace));
@@ -130,8 +139,8 @@ impl Connection {
         }));
         self.work.push(Box::pin(async move {
             let panicked = || Err(Refusal::new(ErrorCode::OutcomeUnknown, "a send's task panicked"));
-            let outcomes = sending.await.unwrap_or_else(|_| ids.iter().map(|_| panicked()).collect());
-            Done::Sent { thread, bytes, outcomes: ids.into_iter().zip(outcomes).collect() }
+            let outcomes = sending.await.unwrap_or_else(|_| request_ids.iter().map(|_| panicked()).collect());
+            Done::Sent { thread, bytes, request_ids, outcomes }
         }));
     }
 
