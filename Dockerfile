@@ -20,11 +20,14 @@ WORKDIR /src
 COPY . .
 # For `messenger --version`: docker build --build-arg SOURCE_COMMIT=$(git rev-parse HEAD) .
 ARG SOURCE_COMMIT
+# 0 omits profile-guided optimization, which halves the build time.
+ARG PGO=1
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
     --mount=type=cache,target=/target,sharing=locked \
     export CARGO_TARGET_DIR=/target \
  && CI=true .ci/web \
- && cargo build --locked --release --workspace --bin messenger \
+ && if [ "$PGO" = 0 ]; then cargo build --locked --release --workspace --bin messenger; \
+    else PGO_CARGO=cargo node/scripts/pgo.sh; fi \
  && install -D -m 0755 --strip /target/release/messenger /out/messenger \
  && install -d /out/lib /out/doc \
  && install -d -m 0700 /out/data \

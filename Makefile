@@ -19,6 +19,8 @@ endif
 
 MESSENGER := $(CARGO_TARGET_DIR)/debug/messenger
 OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
+# The build that is packaged and measured. PGO=0 omits profile-guided optimization, which halves the build time.
+SHIPPED := $(if $(filter 0,$(PGO)),release,release-pgo)
 
 # Names this clone, because the binary may have been built in another one that no longer exists.
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
@@ -141,11 +143,11 @@ release: web ## build the optimized binary, with RocksDB and libstdc++ linked st
 	@.ci/release-cargo build --locked --release --workspace --bin messenger
 	@echo "built $(OPTIMISED)"
 
-release-pgo: web ## the same with profile-guided optimization: about 10 % faster, and built twice
+release-pgo: web ## the same with profile-guided optimization, as in packages and benchmarks; compiles twice
 	@.ci/setup release
 	@node/scripts/pgo.sh
 
-deb: $(if $(BINARY),,release) ## build a Debian package (BINARY=path: from an existing binary)
+deb: $(if $(BINARY),,$(SHIPPED)) ## build a Debian package (BINARY=path: from an existing binary)
 	@deploy/debian/build.sh "$(or $(BINARY),$(OPTIMISED))" "$(CARGO_TARGET_DIR)/debian"
 
 ci: ## run everything that continuous integration checks
@@ -158,7 +160,7 @@ version: ## print the version, and check that all packages have it (TAG=v1.2.3: 
 dist-tools:
 	@deploy/dist/tools.sh $(or $(PARTS),archive deb rpm image chart npm python maven sbom)
 
-dist: dist-tools $(if $(BINARY),,release) ## build all release files (BINARY=path: from an existing binary); see docs/internals/releasing.md
+dist: dist-tools $(if $(BINARY),,$(SHIPPED)) ## build all release files (BINARY=path: from an existing binary); see docs/internals/releasing.md
 	@deploy/dist/build.sh $(if $(filter 1,$(DEBUG)),--debug) $(if $(filter built,$(SDKS)),--built-sdks) \
 	  "$(or $(BINARY),$(OPTIMISED))" "$(or $(DIST),$(CARGO_TARGET_DIR)/dist)" $(PARTS)
 
@@ -179,15 +181,15 @@ test-install: $(if $(BINARY),,build) ## install and upgrade the Debian package i
 test-dist: setup ## build the release files from the unoptimized binary, and install them
 	@.ci/test dist
 
-bench: $(if $(BINARY),,release) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md
+bench: $(if $(BINARY),,$(SHIPPED)) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md
 	@exec node/scripts/bench.py "$(or $(BINARY),$(OPTIMISED))" $(if $(BASELINE),--baseline "$(BASELINE)") \
 	  $(if $(PARTS),--parts $(PARTS)) $(if $(UPDATE),--update)
 
-bench-ldap: $(if $(BINARY),,release) ## measure the synchronization of a large LDAP directory and its effect on messages
+bench-ldap: $(if $(BINARY),,$(SHIPPED)) ## measure the synchronization of a large LDAP directory and its effect on messages
 	@.ci/servers
 	@node/scripts/bench_ldap.py "$(or $(BINARY),$(OPTIMISED))"
 
-bench-grow: release ## measure a cluster with a million messages while it grows and shrinks under load
+bench-grow: $(SHIPPED) ## measure a cluster with a million messages while it grows and shrinks under load
 	@exec node/scripts/grow.py "$(OPTIMISED)"
 
 screenshots: release ## capture the console under load, including docs/operating/console.png (needs Chromium)

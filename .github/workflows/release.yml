@@ -21,7 +21,8 @@ jobs:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 240
+    # Profile-guided optimization compiles the server twice.
+    timeout-minutes: 360
     # A binary that is linked on the runner's own system needs a newer glibc than RHEL 9 has. Building the image needs mounts.
     container:
       image: python:3.11-bookworm

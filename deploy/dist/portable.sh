@@ -16,6 +16,6 @@ problems=$(awk '
   }' <<<"$headers")
 if [ -n "$problems" ]; then
   printf 'error: %s is not portable to Debian 12, Ubuntu 22.04 and RHEL 9:\n%s\n' "$1" "$problems" >&2
-  echo "Build it with 'make release' on Debian 12. To test packaging with another binary, use 'make dist DEBUG=1'." >&2
+  echo "Build it with 'make release-pgo' on Debian 12. To test packaging with another binary, use 'make dist DEBUG=1'." >&2
   exit 1
 fi

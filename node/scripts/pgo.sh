@@ -1,75 +1,111 @@
 #!/usr/bin/env bash
-# Profile-guided release build: a binary that counts what it runs, a minute of load on a local cluster of it, and a binary that the
-# compiler arranges by the counts. It is where `make release` leaves its own.
+# Builds the release binary with profile-guided optimization: compiles an instrumented binary, runs chat traffic on a local cluster of
+# it, and compiles again with the recorded profile. The result is release/messenger in Cargo's target directory.
 #
-#   make release-pgo
+#   node/scripts/pgo.sh                 the whole build, as in `make release-pgo`
+#   node/scripts/pgo.sh train BINARY    only the training loads, to test them with any binary
 #
-# BASE_PORT=17601
+# BASE_PORT=17601  TRAIN_SECONDS=10  LLVM_PROFDATA=path  PGO_CARGO=.ci/release-cargo
 set -euo pipefail
+say() { echo "pgo: $*" >&2; }
+fail() {
+  say "error: $*"
+  exit 1
+}
+
+trained=
+if [ $# -gt 0 ]; then
+  [[ $# -eq 2 && $1 = train && -x $2 ]] || fail "usage: $0 [train BINARY]"
+  trained=$(realpath "$2")
+fi
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 source .ci/lib
 
-target=$CARGO_TARGET_DIR
-mkdir -p "$target/pgo"
-dir=$(cd "$target/pgo" && pwd)
+mkdir -p "$CARGO_TARGET_DIR/pgo"
+target=$(realpath "$CARGO_TARGET_DIR")
+dir=$target/pgo
 port=${BASE_PORT:-17601}
-servers="http://127.0.0.1:$port,http://127.0.0.1:$((port + 1)),http://127.0.0.1:$((port + 2))"
-say() { echo "pgo: $*" >&2; }
+seconds=${TRAIN_SECONDS:-10}
+# Clones share the directory.
+exec 9>"$dir/lock"
+flock --nonblock 9 || fail "another build is using $dir"
 
-host=$(rustc -vV | sed -n 's/^host: //p')
-profdata=$(rustc --print sysroot)/lib/rustlib/$host/bin/llvm-profdata
-if ! [ -x "$profdata" ] && ! rustup component add llvm-tools; then
-  say "llvm-profdata not found; install Rust's llvm-tools component (rustup component add llvm-tools)"
-  exit 2
+cluster=
+stop_cluster() {
+  [ -z "$cluster" ] || { kill -TERM "$cluster" 2>/dev/null || true; wait "$cluster" || true; }
+  cluster=
+}
+trap stop_cluster EXIT
+trap 'exit 130' INT TERM
+
+# train BINARY: each process of the cluster writes its counts to $dir/counts when it exits. Those of the load generator are discarded.
+train() {
+  local binary=$1
+  rm -rf "${dir:?}/counts" "$dir/data"
+  LLVM_PROFILE_FILE="$dir/counts/%p.profraw" "$binary" dev --nodes 3 --shards 6 --data "$dir/data" --base-port "$port" \
+    >"$dir/dev.log" 2>&1 9>&- &
+  cluster=$!
+  local servers="http://127.0.0.1:$port,http://127.0.0.1:$((port + 1)),http://127.0.0.1:$((port + 2))"
+  load() {
+    say "bench $*"
+    LLVM_PROFILE_FILE="$dir/load.profraw" "$binary" bench "$@" --server "$servers" --data "$dir/data" >&2 ||
+      { tail -20 "$dir/dev.log" >&2; fail "a training load failed; the end of the cluster's log is above"; }
+  }
+  chat() { load chat --wait 60s --warmup 1s "$@"; }
+  # Pairs and groups whose receivers acknowledge and read: at saturation, over sockets, and with nothing to batch.
+  chat --seconds "$((3 * seconds))s"
+  chat --seconds "${seconds}s" --transport socket --pairs 500 --groups 25
+  chat --seconds "${seconds}s" --senders 1 --pairs 500 --groups 25
+  # Without these, the compiler would optimize large groups and reads for size.
+  load fan-out --seconds "$((seconds / 2 + 1))s" --warmup 1s
+  load read --messages "$((200 * seconds))" --threads "$((10 * seconds))" --reads "$((10 * seconds))"
+  load inbox --threads "$((10 * seconds))" --reads "$((10 * seconds))"
+  load search --messages "$((500 * seconds))" --queries "$((10 * seconds))" --rounds 0
+  stop_cluster
+  rm -rf "${dir:?}/data" "$dir/load.profraw"
+}
+
+if [ -n "$trained" ]; then
+  train "$trained"
+  exit
 fi
 
-# Compiles the workspace's crates with one more flag, so that what they stand on is not compiled again. Cargo tells wrappers apart by
-# name, and notices itself when a profile changed.
+# The tool must match the compiler's version of LLVM, so the system's is not used.
+host=$(rustc -vV | sed -n 's/^host: //p')
+profdata=${LLVM_PROFDATA:-$(rustc --print sysroot)/lib/rustlib/$host/bin/llvm-profdata}
+if ! [ -x "$profdata" ] && [ -z "${LLVM_PROFDATA:-}" ]; then
+  llvm=$(rustc -vV | sed -n 's/^LLVM version: //p')
+  if ! { have rustup && rustup component add llvm-tools; }; then
+    conda_tool llvm-tools "$llvm" llvm-profdata && profdata=$HOME/.cache/messenger/packages/usr/bin/llvm-profdata
+  fi
+fi
+[ -x "$profdata" ] || fail "llvm-profdata was not found; run \`rustup component add llvm-tools\`, or set LLVM_PROFDATA"
+
+# The flag must be in RUSTFLAGS. Cargo hashes most other settings into the names of symbols, and a profile applies only to functions
+# with the same names. With --target, the flag does not affect build scripts and procedural macros.
+built=$target/$host/release/messenger
 build() {
-  local wrapper=$dir/$1
-  cat >"$wrapper" <<EOF
-#!/bin/sh
-rustc=\$1
-shift
-for argument; do
-  # What runs while it is built is not counted.
-  case \$argument in build_script_* | proc-macro) exec "\$rustc" "\$@" ;; esac
-done
-exec "\$rustc" "\$@" "$2"
-EOF
-  chmod +x "$wrapper"
-  RUSTC_WORKSPACE_WRAPPER=$wrapper .ci/release-cargo build --locked --release --workspace --bin messenger
+  RUSTFLAGS="${RUSTFLAGS:-} $1" "${PGO_CARGO:-.ci/release-cargo}" build --locked --release --workspace --bin messenger --target "$host"
 }
 
-rm -rf "${dir:?}/counts" "$dir/data"
-build count "-Cprofile-generate=$dir/counts"
-# Nobody is to install it.
-mv "$target/release/messenger" "$dir/messenger"
+profile=$dir/messenger.profdata
+build "-Cprofile-generate=$dir/counts"
+# A new profile would make Cargo compile everything again, so it is kept while the binary and the loads are unchanged.
+inputs="$(cat "$built" node/scripts/pgo.sh | cksum) $seconds"
+if ! [ -s "$profile" ] || [ "$(cat "$dir/inputs" 2>/dev/null)" != "$inputs" ]; then
+  rm -f "$dir/inputs"
+  train "$built"
+  # One file from `messenger dev`, and one from each node. A node that was killed leaves an empty one.
+  [ "$(find "$dir/counts" -name '*.profraw' -size +0 | wc -l)" -ge 4 ] || fail "a node exited without writing its counts"
+  # With --sparse, functions that never ran, such as password hashing and image decoding, have no profile instead of a cold one.
+  "$profdata" merge --sparse -o "$profile" "$dir"/counts/*.profraw
+  rm -rf "${dir:?}/counts"
+  echo "$inputs" >"$dir/inputs"
+fi
+build "-Cprofile-use=$profile"
 
-pid=
-stop() {
-  [ -z "$pid" ] || { kill -TERM "$pid" 2>/dev/null || true; wait "$pid" || true; }
-  pid=
-}
-trap stop EXIT
-trap 'exit 130' INT TERM
-"$dir/messenger" dev --nodes 3 --shards 6 --data "$dir/data" --base-port "$port" >"$dir/dev.log" 2>&1 &
-pid=$!
-
-# The load's own counts are not used.
-load() {
-  say "bench $*"
-  LLVM_PROFILE_FILE="$dir/load.profraw" "$dir/messenger" bench "$@" --server "$servers" --data "$dir/data" --wait 60s --warmup 1s >&2 \
-    || { say "the benchmark failed; cluster log:"; tail -20 "$dir/dev.log" >&2; exit 1; }
-}
-load send --transport rest --clients 64 --seconds 15s
-load send --transport rest --clients 256 --seconds 8s
-load send --transport socket --clients 64 --in-flight 16 --seconds 8s
-load deliver --rate 300 --seconds 8s
-load fan-out --seconds 8s
-stop
-
-"$profdata" merge -o "$dir/messenger.profdata" "$dir"/counts/*.profraw
-build use "-Cprofile-use=$dir/messenger.profdata"
-rm -rf "${dir:?}/counts" "$dir/data" "$dir/messenger" "$dir/load.profraw"
+# The compiler silently ignores a profile whose names do not match.
+"$profdata" show --topn=1000 "$profile" | grep -oE '_(ZN|R)[^,; ]*messenger[^,; ]*' >"$dir/hottest" || true
+grep -qaFf "$dir/hottest" "$built" || fail "the binary has none of the profile's hottest functions, so the profile was not applied"
+install -D -m 0755 "$built" "$target/release/messenger"
 say "built $target/release/messenger"

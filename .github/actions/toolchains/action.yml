@@ -7,7 +7,7 @@ runs:
     - uses: dtolnay/rust-toolchain@v1
       with:
         toolchain: 1.95.0
-        components: clippy, rustfmt
+        components: clippy, rustfmt, llvm-tools
     - uses: actions/setup-node@v5
       with:
         node-version: 20
