@@ -4,7 +4,7 @@
 //! Must not know: which object has which member.
 
 use crate::api::schema::{base64, described_as, integer, or_null, text_or};
-use base64::Engine;
+use base64::display::Base64Display;
 use base64::engine::general_purpose::STANDARD;
 use messenger_proto::envelope::EnvelopeKind;
 use messenger_proto::limits::{CIPHERTEXT_MAX, ENVELOPE_KIND_MAX, ENVELOPE_KIND_NAME_MAX};
@@ -32,7 +32,7 @@ pub struct Base64<'a, const MAX: usize>(pub &'a [u8]);
 
 impl<const MAX: usize> Serialize for Base64<'_, MAX> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&STANDARD.encode(self.0))
+        serializer.collect_str(&Base64Display::new(self.0, &STANDARD))
     }
 }
 
