@@ -47,17 +47,20 @@ train() {
   cluster=$!
   local servers="http://127.0.0.1:$port,http://127.0.0.1:$((port + 1)),http://127.0.0.1:$((port + 2))"
   load() {
-    say "bench $*"
-    LLVM_PROFILE_FILE="$dir/load.profraw" "$binary" bench "$@" --server "$servers" --data "$dir/data" >&2 ||
-      { tail -20 "$dir/dev.log" >&2; fail "a training load failed; the end of the cluster's log is above"; }
+    # On a busy machine, a load can time out while it creates its threads.
+    for _ in 1 2 3; do
+      say "bench $*"
+      LLVM_PROFILE_FILE="$dir/load.profraw" "$binary" bench "$@" --server "$servers" --data "$dir/data" >&2 && return
+    done
+    fail "a training load failed three times; see $dir/dev.log and the nodes' logs in $dir/data"
   }
-  chat() { load chat --wait 60s --warmup 1s "$@"; }
-  # Pairs and groups whose receivers acknowledge and read: at saturation, over sockets, and with nothing to batch.
-  chat --seconds "$((3 * seconds))s"
-  chat --seconds "${seconds}s" --transport socket --pairs 500 --groups 25
-  chat --seconds "${seconds}s" --senders 1 --pairs 500 --groups 25
+  # chat SCALE OPTION...: pairs and groups, whose receivers acknowledge and read.
+  chat() { load chat --wait 60s --warmup 1s --pairs "$((20 * $1 * seconds))" --groups "$(($1 * seconds))" "${@:2}"; }
+  chat 10 --seconds "$((3 * seconds))s"
+  chat 3 --seconds "${seconds}s" --transport socket
+  chat 3 --seconds "${seconds}s" --senders 1
   # Without these, the compiler would optimize large groups and reads for size.
-  load fan-out --seconds "$((seconds / 2 + 1))s" --warmup 1s
+  load fan-out --members "$((25 * seconds))" --seconds "$((seconds / 2 + 1))s" --warmup 1s
   load read --messages "$((200 * seconds))" --threads "$((10 * seconds))" --reads "$((10 * seconds))"
   load inbox --threads "$((10 * seconds))" --reads "$((10 * seconds))"
   load search --messages "$((500 * seconds))" --queries "$((10 * seconds))" --rounds 0
