@@ -8,6 +8,7 @@
 pub mod blocking;
 pub mod clock;
 pub mod entry;
+pub mod forwarded;
 pub mod group;
 pub mod metric_names;
 pub mod search;

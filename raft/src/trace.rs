@@ -40,12 +40,16 @@ pub fn at_work() -> Option<SpanContext> {
     })
 }
 
+/// Whether the current span is recorded.
+#[must_use]
+pub fn is_recorded() -> bool {
+    Context::map_current(|context| context.has_active_span() && context.span().span_context().is_sampled())
+}
+
 /// Begins a span under the one at work; `None` if that is not recorded.
 #[must_use]
 pub fn child(name: &'static str, kind: SpanKind, attributes: impl FnOnce() -> Vec<KeyValue>) -> Option<BoxedSpan> {
-    let recorded =
-        Context::map_current(|context| context.has_active_span() && context.span().span_context().is_sampled());
-    recorded.then(|| begin(name, kind, attributes(), &Context::current()))
+    is_recorded().then(|| begin(name, kind, attributes(), &Context::current()))
 }
 
 /// Begins a span under another one.

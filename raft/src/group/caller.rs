@@ -6,6 +6,8 @@
 
 use super::outcome::{Lost, NotDone, Proposed};
 use messenger_proto::command::CommandResult;
+use std::pin::Pin;
+use std::task::{Context, Poll};
 use tokio::sync::oneshot;
 
 /// What a caller waits for.
@@ -19,7 +21,57 @@ pub(super) enum Caller {
     Run(usize, oneshot::Sender<Answer<Vec<CommandResult>>>),
 }
 
+/// The results of a caller's commands.
+#[derive(Debug)]
+#[allow(clippy::large_enum_variant, reason = "nearly all callers have one command")]
+pub(super) enum Applied {
+    One(CommandResult),
+    Run(Vec<CommandResult>),
+}
+
+impl Applied {
+    /// Whether the response must wait for other shards.
+    pub(super) fn has_barrier(&self) -> bool {
+        let results = match self {
+            Self::One(result) => std::slice::from_ref(result),
+            Self::Run(results) => results,
+        };
+        results.iter().flatten().any(|reply| reply.barrier.is_some())
+    }
+}
+
+/// The receiving end of a [`Caller`] of either kind.
+#[derive(Debug)]
+pub(super) enum Awaited {
+    One(oneshot::Receiver<Answer<CommandResult>>),
+    Run(oneshot::Receiver<Answer<Vec<CommandResult>>>),
+}
+
+impl Awaited {
+    pub(super) fn poll(&mut self, context: &mut Context<'_>) -> Poll<Answer<Applied>> {
+        match self {
+            Self::One(answer) => Pin::new(answer).poll(context).map(|it| Ok(it.map_err(stopped)??.map(Applied::One))),
+            Self::Run(answer) => Pin::new(answer).poll(context).map(|it| Ok(it.map_err(stopped)??.map(Applied::Run))),
+        }
+    }
+}
+
+/// The outcome of a caller that was dropped without an answer.
+pub(super) fn stopped(_: oneshot::error::RecvError) -> Lost {
+    Lost("the group stopped".into())
+}
+
 impl Caller {
+    pub(super) fn of_one() -> (Self, Awaited) {
+        let (answer, answered) = oneshot::channel();
+        (Self::One(answer), Awaited::One(answered))
+    }
+
+    pub(super) fn of_run(commands: usize) -> (Self, Awaited) {
+        let (answer, answered) = oneshot::channel();
+        (Self::Run(commands, answer), Awaited::Run(answered))
+    }
+
     /// Whether it waits no more.
     pub(super) fn has_left(&self) -> bool {
         match self {

@@ -29,14 +29,21 @@ pub enum Proposed<T = CommandResult> {
 /// Why nothing was done.
 pub(super) type NotDone = Proposed<Infallible>;
 
-impl NotDone {
-    /// The same to whoever expects something.
-    pub(super) fn of<T>(self) -> Proposed<T> {
+impl<T> Proposed<T> {
+    /// Converts the result, if there is one.
+    pub(super) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Proposed<U> {
         match self {
-            Self::Applied(never) => match never {},
+            Self::Applied(result) => Proposed::Applied(convert(result)),
             Self::NotLeader(leader) => Proposed::NotLeader(leader),
             Self::Overloaded => Proposed::Overloaded,
             Self::ShortOfDisk => Proposed::ShortOfDisk,
         }
+    }
+}
+
+impl NotDone {
+    /// The same outcome for a caller that expects a `T`.
+    pub(super) fn of<T>(self) -> Proposed<T> {
+        self.map(|never| match never {})
     }
 }

@@ -7,17 +7,19 @@
 //! commands came, but for a device's sends that wait together, which are ordered by its numbers; the queue is bounded by
 //! count and by bytes; nothing lingers while the group is idle.
 
-use super::caller::{Answer, Caller, distribute, settle};
+use super::caller::{Answer, Caller, distribute, settle, stopped};
 use super::disk_pressure::Limit;
 use super::outcome::{Lost, NotDone, Proposed};
 use super::pace::{Advice, Gathering, Pace};
 use super::quiescence::Quiescence;
 use super::sequence::{self, Place};
 use crate::clock::HybridClock;
+use crate::forwarded::write_commands;
 use crate::send_phase::SendPhase;
 use crate::store::Format;
 use crate::trace;
 use crate::types::{BatchBytes, TypeConfig};
+use bytes::Bytes;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::command::{Command, CommandResult, Op, Retention, TracedCommand};
@@ -92,8 +94,27 @@ impl Admission {
     }
 }
 
+/// Elements of `CommandBatch::commands`, ready to be concatenated.
+enum Encoded {
+    /// Encoded on this node. Converting it to [`Bytes`] would cost another allocation.
+    Local(Vec<u8>),
+    /// A part of another node's call.
+    Forwarded(Bytes),
+}
+
+impl std::ops::Deref for Encoded {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        match self {
+            Self::Local(bytes) => bytes,
+            Self::Forwarded(bytes) => bytes,
+        }
+    }
+}
+
 struct Waiting {
-    encoded: Vec<u8>,
+    encoded: Encoded,
     place: Option<Place>,
     caller: Caller,
     admitted: OwnedSemaphorePermit,
@@ -161,38 +182,49 @@ impl Proposer {
         caller: Caller,
         answered: oneshot::Receiver<Answer<T>>,
     ) -> Result<Proposed<T>, Lost> {
+        let mut encoded = Vec::with_capacity(commands.iter().map(|command| command.op.weight()).sum());
+        write_commands(commands, &mut encoded);
+        // From the queue to the answer.
+        let proposing = trace::child("propose", SpanKind::Internal, Vec::new);
+        match self.submit(commands, Encoded::Local(encoded), caller, proposing.as_ref().map(trace::name_of)) {
+            Ok(()) => answered.await.map_err(stopped)?,
+            Err(not_done) => Ok(not_done.of()),
+        }
+    }
+
+    /// Queues commands that another node has encoded.
+    #[allow(clippy::result_large_err, reason = "the caller responds with it at once")]
+    pub(super) fn submit_encoded(&self, commands: &[Command], encoded: Bytes, caller: Caller) -> Result<(), NotDone> {
+        self.submit(commands, Encoded::Forwarded(encoded), caller, None)
+    }
+
+    #[allow(clippy::result_large_err, reason = "as above")]
+    fn submit(
+        &self,
+        commands: &[Command],
+        encoded: Encoded,
+        caller: Caller,
+        span: Option<SpanName>,
+    ) -> Result<(), NotDone> {
         // The sender may have seen a new version before this node, and its commands must follow that version's rules.
         if let Err(error) = commands.iter().try_for_each(|command| self.format.admit(command.in_force())) {
             tracing::error!(%error, "cannot record the cluster version");
-            return Ok(Proposed::NotLeader(None));
-        }
-        // As elements of `CommandBatch.commands`, ready to be strung together.
-        let mut encoded = Vec::with_capacity(512 * commands.len());
-        for command in commands {
-            messenger_proto::wire::write_delimited(2, &mut encoded, |buf| command.write(1, buf));
+            return Err(NotDone::NotLeader(None));
         }
         let bytes = u32::try_from(encoded.len()).unwrap_or(u32::MAX);
         // Ending a split frees the copy that may have filled the disk.
         let frees_space = |command: &Command| matches!(command.op, Op::CommitSplit(_) | Op::AbortSplit(_));
         let admission = &self.admission;
-        let admitted = if commands.iter().all(frees_space) { admission.reserve(bytes) } else { admission.admit(bytes) };
-        let admitted = match admitted {
-            Ok(admitted) => admitted,
-            Err(refused) => return Ok(refused.of()),
-        };
-        // From the queue to the answer.
-        let proposing = trace::child("propose", SpanKind::Internal, Vec::new);
-        let span = proposing.as_ref().map(trace::name_of);
+        let admitted =
+            if commands.iter().all(frees_space) { admission.reserve(bytes) } else { admission.admit(bytes) }?;
         let place = commands.first().and_then(Place::of);
         let sends = commands.iter().filter(|command| matches!(command.op, Op::SendMessage(_))).count();
         let is_deferrable = commands.iter().all(is_deferrable);
         let waiting = Waiting { encoded, place, caller, admitted, span, sends, is_deferrable, queued: Instant::now() };
-        match self.queue.try_send(waiting) {
-            Ok(()) => {}
-            Err(mpsc::error::TrySendError::Full(_)) => return Ok(Proposed::Overloaded),
-            Err(mpsc::error::TrySendError::Closed(_)) => return Ok(Proposed::NotLeader(None)),
-        }
-        answered.await.unwrap_or_else(|_| Err(Lost("the group stopped".into())))
+        self.queue.try_send(waiting).map_err(|error| match error {
+            mpsc::error::TrySendError::Full(_) => NotDone::Overloaded,
+            mpsc::error::TrySendError::Closed(_) => NotDone::NotLeader(None),
+        })
     }
 }
 
@@ -400,7 +432,7 @@ mod tests {
         let (answer, answered) = oneshot::channel();
         (
             Waiting {
-                encoded: vec![7; bytes],
+                encoded: Encoded::Local(vec![7; bytes]),
                 place: None,
                 is_deferrable: false,
                 caller: Caller::One(answer),
@@ -461,7 +493,7 @@ mod tests {
         let mut answers = Vec::new();
         for number in [3_u8, 1, 2] {
             let (mut waiting, answered) = waiting(&admission, 1);
-            waiting.encoded = vec![number];
+            waiting.encoded = Encoded::Local(vec![number]);
             waiting.place = Some(Place::of_number(number.into()));
             gathered.push(waiting);
             answers.push(answered);

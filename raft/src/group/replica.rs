@@ -5,6 +5,7 @@
 //! Invariants: a call is answered by a leader only; an answer whose outbox rows are still under way waits for them, up
 //! to the caller's deadline, and is unknown after it.
 
+pub(super) mod bundles;
 mod candidate;
 mod commands;
 mod level;

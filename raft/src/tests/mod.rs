@@ -1,6 +1,6 @@
 //! Tests of the store and of whole groups through the public API.
 
-mod groups;
+pub(crate) mod groups;
 mod store_apply;
 mod store_destroy;
 mod store_erase;

@@ -4,7 +4,7 @@
 //! Must not know: whether the frames are calls or answers.
 //! Invariants: frames keep their order; a message is bounded by count and bytes, but for a single larger frame.
 
-use super::config::TransportConfig;
+use super::config::{FRAME_OVERHEAD, TransportConfig};
 use super::runs::Runs;
 use crate::clock::HybridClock;
 use futures_util::{Stream, stream};
@@ -20,8 +20,6 @@ const DEFERRED_FRAMES_MAX: usize = 8;
 
 /// A frame that waits, with what must be given back when it goes.
 pub(crate) trait Queued: Send + 'static {
-    /// Its bytes, about.
-    fn cost(&self) -> usize;
     /// Whether no request waits for it, so that it can travel with a later frame.
     fn is_deferrable(&self) -> bool {
         false
@@ -67,10 +65,9 @@ async fn next_frames<T: Queued>(queue: &mut mpsc::Receiver<T>, limits: BatchLimi
     let now = Instant::now();
     let (mut frames, mut bytes, mut may_wait) = (Vec::new(), 0, true);
     while let Some(item) = next {
-        let cost = item.cost();
         may_wait &= item.is_deferrable();
         if let Some(frame) = item.into_frame(now) {
-            bytes += cost;
+            bytes += frame.body.len() + FRAME_OVERHEAD;
             frames.push(frame);
         }
         next = if frames.len() >= limits.frames || bytes >= limits.bytes {
@@ -93,14 +90,11 @@ mod tests {
     struct Item(u64, usize, bool);
 
     impl Queued for Item {
-        fn cost(&self) -> usize {
-            self.1
-        }
         fn is_deferrable(&self) -> bool {
             self.1 == 0
         }
         fn into_frame(self, _: Instant) -> Option<Frame> {
-            self.2.then(|| Frame { call: self.0, ..Frame::default() })
+            self.2.then(|| Frame { call: self.0, body: vec![0; self.1].into(), ..Frame::default() })
         }
     }
 
@@ -110,7 +104,7 @@ mod tests {
             sender.send(item).await.unwrap_or_else(|_| unreachable!("the queue is held"));
         }
         drop(sender);
-        let limits = BatchLimits { frames: 4, bytes: 100 };
+        let limits = BatchLimits { frames: 4, bytes: 1_000 };
         batches(queue, HybridClock::system(), FakeRuns::fresh(), limits)
             .map(|message| message.frames.iter().map(|frame| frame.call).collect())
             .collect()
@@ -121,13 +115,13 @@ mod tests {
     async fn what_waits_goes_together_in_order_and_within_bounds() {
         let by_count = (0..9).map(|number| Item(number, 1, true)).collect();
         assert_eq!(messages(by_count).await, [vec![0, 1, 2, 3], vec![4, 5, 6, 7], vec![8]]);
-        let by_bytes = (0..4).map(|number| Item(number, 60, true)).collect();
+        let by_bytes = (0..4).map(|number| Item(number, 600, true)).collect();
         assert_eq!(messages(by_bytes).await, [[0, 1], [2, 3]]);
     }
 
     #[tokio::test]
     async fn what_nobody_waits_for_is_passed_over() {
-        let items = vec![Item(0, 1, false), Item(1, 1, true), Item(2, 500, false), Item(3, 1, true)];
+        let items = vec![Item(0, 1, false), Item(1, 1, true), Item(2, 5_000, false), Item(3, 1, true)];
         assert_eq!(messages(items).await, [[1, 3]]);
         assert!(messages(vec![Item(0, 1, false)]).await.is_empty());
     }
@@ -140,7 +134,7 @@ mod tests {
         for (costs, wait) in cases {
             assert!(costs.iter().all(|cost| sender.try_send(Item(0, *cost, true)).is_ok()));
             let began = Instant::now();
-            let frames = next_frames(&mut queue, BatchLimits { frames: 100, bytes: 100 }).await.unwrap();
+            let frames = next_frames(&mut queue, BatchLimits { frames: 100, bytes: 1_000 }).await.unwrap();
             assert_eq!((frames.len(), began.elapsed()), (costs.len(), wait));
         }
     }

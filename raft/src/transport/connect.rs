@@ -51,6 +51,8 @@ pub(crate) struct Connection {
     /// Set when the connection has ended.
     pub(crate) ended: CancellationToken,
     pub(super) silence: SilenceDetector,
+    /// The highest version that both nodes support.
+    pub(super) version: Version,
 }
 
 impl Connection {
@@ -277,7 +279,7 @@ impl Keeper {
             self.open_lane(&mut client, third, &found).await?,
         ];
         let (ended, silence) = (CancellationToken::new(), SilenceDetector::new(config.round_trip));
-        let connection = Arc::new(Connection { lanes: senders, streams, events, ended, silence });
+        let connection = Arc::new(Connection { lanes: senders, streams, events, ended, silence, version });
         self.slot.send_replace(Link::Open(connection.clone()));
         self.tried.send_replace(Tried::Yes);
         Ok((Published { slot: &self.slot, connection, pending, heard }, incoming, store))

@@ -2,9 +2,13 @@
 //!
 //! Owns: taking messages apart, bounding the work they make, and the way of the answers back.
 //! Must not know: what a call does.
-//! Invariants: a call is answered at most once; work under way and answers that wait are bounded by count and bytes;
+//! Invariants: a call, or a request in a bundle, is answered at most once; work under way and answers that wait are bounded by count and bytes;
 //! calls beyond the bound are refused, appends beyond it hold the lane back; nothing is done for a caller whose time
 //! is up.
+
+mod parts;
+
+pub use parts::Parts;
 
 use super::append::Sessions;
 use super::batch::{BatchLimits, Queued, batches};
@@ -48,10 +52,6 @@ pub(crate) struct Answer {
 }
 
 impl Queued for Answer {
-    fn cost(&self) -> usize {
-        self.frame.body.len() + FRAME_OVERHEAD
-    }
-
     fn is_deferrable(&self) -> bool {
         self.is_deferrable
     }
@@ -232,6 +232,16 @@ impl<G: Groups, H: LinkHandler> Inbound<G, H> {
                     answers,
                     (work, bytes),
                 ));
+            }
+            Method::Commands => {
+                self.runtime.spawn(boxed(async move {
+                    let _held = (work, bytes);
+                    let mut parts = Parts::new(frame.call, meter, answers.clone());
+                    let served = timeout_at(deadline, handler.commands(group, frame.body, deadline, &mut parts)).await;
+                    if let Ok(Err(reason)) = served {
+                        answers.send(frame.call, Err(reason.into())).await;
+                    }
+                }));
             }
             Method::Shard | Method::Node | Method::Admin => {
                 let context = trace::context_of(&frame);

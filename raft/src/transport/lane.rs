@@ -5,12 +5,17 @@
 //! Invariants: both are bounded, by count and bytes; when the connection ends, every call ends at once; a call that
 //! was never taken off the queue surely never left this node.
 
+mod bundle;
+
+pub(crate) use bundle::REQUESTS_MAX as BUNDLE_REQUESTS_MAX;
+
 use super::batch::Queued;
 use super::config::{FRAME_MAX, FRAME_OVERHEAD, TransportConfig};
 use super::method::Method;
 use super::traffic::{Kind, Meter};
 use crate::trace;
 use crate::types::GroupId;
+use bundle::{Bundle, OpenBundles};
 use bytes::Bytes;
 use messenger_proto::rpc::pb::{Failure, Frame};
 use opentelemetry::trace::SpanContext;
@@ -18,8 +23,9 @@ use std::collections::HashMap;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Poll};
+use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, timeout_at};
 
@@ -108,24 +114,32 @@ impl Ticket {
     }
 }
 
+/// The recipient of a response.
+#[derive(Debug)]
+enum Waiter {
+    One(oneshot::Sender<Reply>),
+    /// It stays registered, because its response can have several parts.
+    Bundle(Weak<Bundle>),
+}
+
 /// Calls under way; `None` once the connection has ended.
 #[derive(Debug)]
-pub(crate) struct Pending(Mutex<Option<HashMap<u64, oneshot::Sender<Reply>>>>);
+pub(crate) struct Pending(Mutex<Option<HashMap<u64, Waiter>>>);
 
 impl Pending {
     fn new() -> Self {
         Self(Mutex::new(Some(HashMap::new())))
     }
 
-    fn table(&self) -> MutexGuard<'_, Option<HashMap<u64, oneshot::Sender<Reply>>>> {
+    fn table(&self) -> MutexGuard<'_, Option<HashMap<u64, Waiter>>> {
         // Every operation on the table is one insertion or removal: a panic cannot leave it half done.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn register(&self, call: u64, reply: oneshot::Sender<Reply>) -> bool {
+    fn register(&self, call: u64, waiter: Waiter) -> bool {
         match self.table().as_mut() {
             Some(table) => {
-                table.insert(call, reply);
+                table.insert(call, waiter);
                 true
             }
             None => false,
@@ -139,17 +153,32 @@ impl Pending {
 
     /// Hands an answer to its caller; one that nobody waits for any more is dropped.
     pub(crate) fn complete(&self, frame: Frame) {
-        let reply = self.table().as_mut().and_then(|table| table.remove(&frame.call));
-        if let Some(reply) = reply {
-            // The caller may have left in the meantime.
-            let _ = reply.send(reply_of(frame));
+        let waiter = self.table().as_mut().and_then(|table| match table.get(&frame.call)? {
+            Waiter::Bundle(bundle) => Some(Waiter::Bundle(bundle.clone())),
+            Waiter::One(_) => table.remove(&frame.call),
+        });
+        // The callers may have left in the meantime.
+        match waiter {
+            Some(Waiter::One(reply)) => drop(reply.send(reply_of(frame))),
+            Some(Waiter::Bundle(bundle)) => {
+                if let Some(bundle) = bundle.upgrade() {
+                    bundle.deliver(reply_of(frame));
+                }
+            }
+            None => {}
         }
     }
 
     /// Ends every call under way and any to come.
     pub(crate) fn close(&self) {
         let calls = self.table().take();
-        drop(calls);
+        for waiter in calls.into_iter().flat_map(HashMap::into_values) {
+            if let Waiter::Bundle(bundle) = waiter
+                && let Some(bundle) = bundle.upgrade()
+            {
+                bundle.close();
+            }
+        }
     }
 
     #[cfg(test)]
@@ -169,7 +198,17 @@ fn reply_of(frame: Frame) -> Reply {
 
 /// A call in the queue.
 #[derive(Debug)]
-pub(crate) struct Outgoing {
+pub(crate) struct Outgoing(Payload);
+
+#[derive(Debug)]
+#[allow(clippy::large_enum_variant, reason = "a box would cost an allocation per call")]
+enum Payload {
+    Single(Single),
+    Bundle(Weak<Bundle>),
+}
+
+#[derive(Debug)]
+struct Single {
     number: u64,
     call: Call,
     ticket: Arc<Ticket>,
@@ -180,27 +219,24 @@ pub(crate) struct Outgoing {
 }
 
 impl Queued for Outgoing {
-    fn cost(&self) -> usize {
-        self.call.body.len() + FRAME_OVERHEAD
-    }
-
     /// `None` when there is nobody left to send it for.
     fn into_frame(self, now: Instant) -> Option<Frame> {
-        let left = self.call.deadline.checked_duration_since(now).filter(|left| !left.is_zero())?;
-        if !self.ticket.take() {
+        let Single { number, call, ticket, meter, span, .. } = match self.0 {
+            Payload::Single(single) => single,
+            Payload::Bundle(bundle) => return bundle.upgrade()?.seal(now),
+        };
+        let left = call.deadline.checked_duration_since(now).filter(|left| !left.is_zero())?;
+        if !ticket.take() {
             return None;
         }
-        self.meter.call(&self.call.body);
-        let frame = Frame {
-            call: self.number,
-            method: self.call.method.code(),
-            group: self.call.group.0,
-            body: self.call.body,
-            deadline_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX).max(1),
-            ..Frame::default()
-        };
-        Some(trace::stamp(frame, self.span.as_ref()))
+        meter.call(&call.body);
+        Some(trace::stamp(frame(number, call.method, call.group, call.body, left), span.as_ref()))
     }
+}
+
+fn frame(call: u64, method: Method, group: GroupId, body: Bytes, left: Duration) -> Frame {
+    let deadline_ms = u32::try_from(left.as_millis()).unwrap_or(u32::MAX).max(1);
+    Frame { call, method: method.code(), group: group.0, body, deadline_ms, ..Frame::default() }
 }
 
 /// The caller's end of a lane.
@@ -210,6 +246,7 @@ pub(crate) struct LaneSender {
     bytes: Arc<Semaphore>,
     in_flight: Arc<Semaphore>,
     pending: Arc<Pending>,
+    bundles: OpenBundles,
     next: AtomicU64,
     bytes_max: usize,
 }
@@ -223,6 +260,7 @@ pub(crate) fn lane(config: &TransportConfig) -> (LaneSender, mpsc::Receiver<Outg
         bytes: Arc::new(Semaphore::new(config.queued_bytes)),
         in_flight: Arc::new(Semaphore::new(config.in_flight)),
         pending: pending.clone(),
+        bundles: OpenBundles::default(),
         next: AtomicU64::new(1),
         bytes_max: config.queued_bytes,
     };
@@ -274,12 +312,13 @@ impl LaneSender {
     ) -> Result<(Outgoing, Answer), LinkError> {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         let (reply, receiver) = oneshot::channel();
-        if !self.pending.register(number, reply) {
+        if !self.pending.register(number, Waiter::One(reply)) {
             return Err(ended());
         }
         let ticket = Arc::new(Ticket::default());
         let meter = Kind::of_call(call.method, call.group, &call.body).outbound();
-        let outgoing = Outgoing { number, call, ticket: ticket.clone(), meter, span: trace::at_work(), _bytes: bytes };
+        let single = Single { number, call, ticket: ticket.clone(), meter, span: trace::at_work(), _bytes: bytes };
+        let outgoing = Outgoing(Payload::Single(single));
         Ok((outgoing, Answer { number, receiver, ticket, meter, pending: self.pending.clone(), _slot: slot }))
     }
 

@@ -18,6 +18,7 @@ use arc_swap::ArcSwap;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use futures_util::stream::BoxStream;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::rpc::{InterestChange, StreamItem};
 use std::collections::BTreeMap;
@@ -109,15 +110,10 @@ impl Links {
         deadline: Instant,
     ) -> Result<Bytes, LinkError> {
         let (connection, _in_use) = self.connect(node, deadline).await?;
-        let silence = &connection.silence;
-        // The check is boxed, because every call would otherwise reserve memory for it.
-        if matches!(method, Method::Shard | Method::Heartbeat | Method::Quiesce)
-            && silence.is_suspected()
-            && !Box::pin(silence.confirm(connection.lane(Lane::Priority), deadline)).await
-        {
-            return Err(LinkError::NotSent(format!("node {node} is not responding")));
+        if matches!(method, Method::Shard | Method::Heartbeat | Method::Quiesce) {
+            expect_responsive(node, &connection, deadline).await?;
         }
-        silence.note_call();
+        connection.silence.note_call();
         let call = Call { method, group, body, deadline };
         let answer = connection.lane(lane).try_submit(call).map_err(|error| match error {
             NotQueued::Full => lane::full(),
@@ -125,6 +121,29 @@ impl Links {
         })?;
         drop(connection);
         answer.until(deadline).await
+    }
+
+    /// Adds the request that `write` appends to the next bundle for a group, and waits for its response until `deadline`.
+    /// Returns `None`, without sending anything, if the peer's release does not support bundles.
+    ///
+    /// # Errors
+    /// As [`Self::call`].
+    pub async fn call_bundled(
+        &self,
+        node: NodeId,
+        group: GroupId,
+        write: &(dyn Fn(&mut Vec<u8>) + Sync),
+        deadline: Instant,
+    ) -> Result<Option<Bytes>, LinkError> {
+        let (connection, _in_use) = self.connect(node, deadline).await?;
+        if !connection.version.has(Feature::BundledCommands) {
+            return Ok(None);
+        }
+        expect_responsive(node, &connection, deadline).await?;
+        connection.silence.note_call();
+        let answer = connection.lane(Lane::Calls).try_bundle(group, deadline, write)?;
+        drop(connection);
+        answer.until(deadline).await.map(Some)
     }
 
     /// Pings a peer over an open link, without keeping the link open.
@@ -360,6 +379,16 @@ impl Links {
         messenger_erased::spawn(keeper.run());
         Arc::new(Linked { peer, slot, demand, tried, _stop: stop.drop_guard() })
     }
+}
+
+/// Fails if the peer is suspected and does not respond to a ping.
+async fn expect_responsive(node: NodeId, connection: &Connection, deadline: Instant) -> Result<(), LinkError> {
+    let silence = &connection.silence;
+    // The check is boxed, because every call would otherwise reserve memory for it.
+    if silence.is_suspected() && !Box::pin(silence.confirm(connection.lane(Lane::Priority), deadline)).await {
+        return Err(LinkError::NotSent(format!("node {node} is not responding")));
+    }
+    Ok(())
 }
 
 fn open(node: NodeId, link: Link) -> Result<Arc<Connection>, LinkError> {

@@ -28,6 +28,8 @@ pub enum Method {
     Quiesce = 10,
     /// Has no effect; the caller measures the round trip.
     Ping = 11,
+    /// A bundle of commands for a shard that this node leads. Since version 10.
+    Commands = 12,
 }
 
 impl Method {
@@ -51,6 +53,7 @@ impl Method {
             9 => Self::Admin,
             10 => Self::Quiesce,
             11 => Self::Ping,
+            12 => Self::Commands,
             _ => return None,
         })
     }
@@ -83,7 +86,7 @@ mod tests {
     #[test]
     fn codes_and_methods_answer_to_each_other() {
         let known: Vec<u32> = (0..100).filter(|code| Method::of(*code).is_some()).collect();
-        assert_eq!(known, [1, 2, 3, 4, 5, 7, 8, 9, 10, 11], "6 had a meaning once");
+        assert_eq!(known, [1, 2, 3, 4, 5, 7, 8, 9, 10, 11, 12], "6 had a meaning once");
         assert!(known.iter().all(|code| Method::of(*code).map(Method::code) == Some(*code)));
         assert!(Lane::ALL.iter().enumerate().all(|(index, lane)| lane.index() == index));
     }

@@ -48,6 +48,8 @@ pub use codec::{Append, AppendResult};
 pub use config::TransportConfig;
 pub use confirm::still_leads;
 pub use identity::{Mismatch, Peer, Peers};
+pub use inbound::Parts;
+pub(crate) use lane::BUNDLE_REQUESTS_MAX;
 pub use lane::LinkError;
 pub use links::Links;
 pub use method::{Lane, Method};

@@ -4,6 +4,7 @@
 //! Must not know: how any of them works.
 
 use super::codec::{Append, AppendResult};
+use super::inbound::Parts;
 use super::method::Method;
 use super::quiescent::Quiescent;
 use super::snapshot::SnapshotStore;
@@ -17,6 +18,7 @@ use openraft::raft::{AppendEntriesResponse, TransferLeaderRequest, TransferLeade
 use openraft::storage::{RaftStateMachine, Snapshot};
 use std::future::Future;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 /// A replica of a group, as its peers use it. Errors say why the replica is of no use any more, in words: they are for
 /// the peer's log, and whoever gets one only tries again later.
@@ -126,6 +128,17 @@ pub trait LinkHandler: Send + Sync + 'static {
         group: GroupId,
         body: Bytes,
     ) -> impl Future<Output = Result<Bytes, String>> + Send;
+
+    /// Executes a bundle of commands, and responds through `parts`. The future is dropped at `deadline`.
+    ///
+    /// An error must mean that no command was executed.
+    fn commands(
+        &self,
+        group: GroupId,
+        bundle: Bytes,
+        deadline: Instant,
+        parts: &mut Parts,
+    ) -> impl Future<Output = Result<(), String>> + Send;
 
     /// Opens a shard's live stream to another node; `changes` ends with the subscriber. An error: this node has no replica
     /// of the shard.

@@ -23,7 +23,7 @@ const LABELS: &[(Kind, &str)] = &[
     (Kind::Quiesce, "raft_quiescent_heartbeat"),
     (Kind::Vote, "raft_vote"),
     (Kind::Transfer, "raft_transfer"),
-    (Kind::Shard(1), "shard_command"),
+    (Kind::COMMANDS, "shard_command"),
     (Kind::Shard(2), "shard_query"),
     (Kind::Shard(3), "shard_session"),
     (Kind::Shard(20), "shard_presence"),
@@ -94,6 +94,9 @@ pub(super) enum Kind {
 }
 
 impl Kind {
+    /// A command, or a bundle of commands.
+    pub(super) const COMMANDS: Self = Self::Shard(1);
+
     pub(super) fn of_call(method: Method, group: GroupId, body: &Bytes) -> Self {
         let by_group = |shard, meta| if group == META_GROUP { meta } else { shard };
         match method {
@@ -107,6 +110,7 @@ impl Kind {
             Method::Admin => Self::MetaRequest,
             Method::Quiesce => Self::Quiesce,
             Method::Ping => Self::Ping,
+            Method::Commands => Self::COMMANDS,
         }
     }
 

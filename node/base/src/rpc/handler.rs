@@ -31,7 +31,7 @@ use messenger_proto::wire::Wire;
 use messenger_raft::group::host::{Host, Troubles};
 use messenger_raft::group::outcome::Lost;
 use messenger_raft::group::replica::Replica;
-use messenger_raft::transport::{LinkHandler, Links, Method};
+use messenger_raft::transport::{LinkHandler, Links, Method, Parts};
 use messenger_raft::types::{GroupId, META_GROUP};
 use messenger_router::CallError;
 use opentelemetry::context::FutureExt;
@@ -325,6 +325,17 @@ impl LinkHandler for NodeHandler {
             }
             other => Err(format!("{other:?} for group {group} is not a node-level call")),
         }
+    }
+
+    async fn commands(
+        &self,
+        group: GroupId,
+        bundle: Bytes,
+        deadline: Instant,
+        parts: &mut Parts,
+    ) -> Result<(), String> {
+        tracing::debug!(%group, "handling a bundle of commands");
+        self.host.bundle(group, bundle, deadline, parts).await
     }
 
     fn subscribe(

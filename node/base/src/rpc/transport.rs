@@ -11,7 +11,8 @@ use futures_util::future::join_all;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::rpc::{NodeCall, Relay, ShardOutcome, ShardRequest};
-use messenger_proto::wire::Wire;
+use messenger_proto::wire::{Wire, WireError};
+use messenger_raft::forwarded::Forwarded;
 use messenger_raft::trace;
 use messenger_raft::transport::{Lane, LinkError, Links, Method};
 use messenger_raft::types::{GroupId, META_GROUP};
@@ -147,8 +148,14 @@ pub(super) async fn over_link(
     deadline: Instant,
 ) -> Result<ShardOutcome, CallError> {
     let group = GroupId::of_shard(request.shard);
+    // A frame has room for one span, so a traced command travels alone.
+    if let Some(forwarded) = Forwarded::of(&request.call).filter(|_| !trace::is_recorded())
+        && let Some(answer) = links.call_bundled(node, group, &|body| forwarded.write(body), deadline).await.transpose()
+    {
+        return outcome_of(node, answer, |response| forwarded.outcome(response));
+    }
     let answer = links.call(node, Lane::Calls, Method::Shard, group, request.to_wire().into(), deadline).await;
-    outcome_of(node, answer)
+    outcome_of(node, answer, ShardOutcome::decode_from)
 }
 
 /// How an attempt ended, for its span.
@@ -163,11 +170,13 @@ fn word_for(outcome: &Result<ShardOutcome, CallError>) -> &'static str {
 }
 
 /// What a call over a link came to.
-fn outcome_of(node: NodeId, answer: Result<Bytes, LinkError>) -> Result<ShardOutcome, CallError> {
+fn outcome_of(
+    node: NodeId,
+    answer: Result<Bytes, LinkError>,
+    decode: impl FnOnce(Bytes) -> Result<ShardOutcome, WireError>,
+) -> Result<ShardOutcome, CallError> {
     match answer {
-        Ok(bytes) => {
-            ShardOutcome::decode_from(bytes).map_err(|error| CallError::Lost(format!("malformed response: {error}")))
-        }
+        Ok(bytes) => decode(bytes).map_err(|error| CallError::Lost(format!("malformed response: {error}"))),
         // The node lives, and may lead: nobody should look elsewhere because of this.
         Err(LinkError::Busy(_)) => {
             let detail = format!("too many requests are in flight to node {node}; try again shortly");
@@ -219,7 +228,7 @@ mod tests {
 
     #[test]
     fn a_failed_link_says_what_it_means_for_effects() {
-        let of = |answer| outcome_of(NodeId(2), answer);
+        let of = |answer| outcome_of(NodeId(2), answer, ShardOutcome::decode_from);
         let unknown = ShardOutcome::Refused(Refusal::new(ErrorCode::OutcomeUnknown, "not all members' lists show it"));
         assert_eq!(of(Ok(unknown.to_wire().into())), Ok(unknown), "the node answered: it is not to be shunned");
         let busy = of(Err(LinkError::Busy("the lane is full".into())));

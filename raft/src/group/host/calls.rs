@@ -5,10 +5,14 @@
 //! Invariants: a request about all of a shard never succeeds for a caller whose slot table lacks the shard's last split.
 
 use super::Host;
+use crate::forwarded::read_bundle;
 use crate::group::outcome::Lost;
 use crate::group::replica::Replica;
+use crate::group::replica::bundles::respond;
 use crate::group::tail::Subscriber;
+use crate::transport::Parts;
 use crate::types::GroupId;
+use bytes::Bytes;
 use futures_util::stream::BoxStream;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::ShardId;
@@ -52,6 +56,29 @@ impl Host {
     /// A shard's replica, if it runs on this node and is current enough to serve subscriptions.
     fn voice(&self, shard: ShardId) -> Option<Replica> {
         self.shard(shard).filter(|replica| replica.votes() && replica.is_level() && !self.inner.stall.is_stuck())
+    }
+
+    /// ③ Executes a bundle of commands for a group that this node may lead. The caller drops the future at `deadline`.
+    ///
+    /// # Errors
+    /// If the bundle is malformed. No command was executed then.
+    pub async fn bundle(
+        &self,
+        group: GroupId,
+        bundle: Bytes,
+        deadline: Instant,
+        parts: &mut Parts,
+    ) -> Result<(), String> {
+        let requests = read_bundle(bundle).map_err(|error| format!("malformed bundle: {error}"))?;
+        if let Some(replica) = self.group(group) {
+            replica.bundle(&requests, deadline, parts).await;
+            return Ok(());
+        }
+        for position in 0..requests.len() {
+            respond(parts, &requests, position, ShardOutcome::Redirect(Redirect { leader: None }));
+        }
+        parts.flush().await;
+        Ok(())
     }
 
     /// ③ Carries out a call to a group that this node may lead.

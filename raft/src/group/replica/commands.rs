@@ -12,6 +12,10 @@ use messenger_proto::rpc::{Redirect, RunOutcome, ShardOutcome};
 use messenger_proto::slot::Slot;
 use tokio::time::{Instant, timeout_at};
 
+/// The outcome at a node that cannot tell which node leads.
+pub(super) const NO_LEADER: ShardOutcome = ShardOutcome::Redirect(Redirect { leader: None });
+pub(super) const STALLED: &str = "the disk of the shard's leader is stalled";
+
 impl Replica {
     /// ③ Carries out a command.
     ///
@@ -19,10 +23,7 @@ impl Replica {
     /// [`Lost`] when it may have been carried out.
     pub async fn command(&self, command: &Command, deadline: Instant) -> Result<ShardOutcome, Lost> {
         Ok(match self.proposed(self.0.proposer.propose(command), deadline).await? {
-            Ok(result) => match self.settle(result, deadline).await {
-                Ok(reply) => ShardOutcome::Reply(reply),
-                Err(refusal) => ShardOutcome::Refused(refusal),
-            },
+            Ok(result) => self.settle_one(result, deadline).await,
             Err(not_done) => not_done,
         })
     }
@@ -32,15 +33,22 @@ impl Replica {
     /// # Errors
     /// [`Lost`] when they may have been carried out.
     pub async fn run(&self, commands: &[Command], deadline: Instant) -> Result<ShardOutcome, Lost> {
-        let results = match self.proposed(self.0.proposer.propose_run(commands), deadline).await? {
-            Ok(results) => results,
-            Err(not_done) => return Ok(not_done),
-        };
+        Ok(match self.proposed(self.0.proposer.propose_run(commands), deadline).await? {
+            Ok(results) => self.settle_run(results, deadline).await,
+            Err(not_done) => not_done,
+        })
+    }
+
+    pub(super) async fn settle_one(&self, result: CommandResult, deadline: Instant) -> ShardOutcome {
+        self.settle(result, deadline).await.map_or_else(ShardOutcome::Refused, ShardOutcome::Reply)
+    }
+
+    pub(super) async fn settle_run(&self, results: Vec<CommandResult>, deadline: Instant) -> ShardOutcome {
         let mut outcomes = Vec::with_capacity(results.len());
         for result in results {
             outcomes.push(self.settle(result, deadline).await.into());
         }
-        Ok(ShardOutcome::Run(RunOutcome { outcomes }))
+        ShardOutcome::Run(RunOutcome { outcomes })
     }
 
     /// What a proposal came to, or what there is to say if nothing was done.
@@ -51,24 +59,29 @@ impl Replica {
     ) -> Result<Result<T, ShardOutcome>, Lost> {
         if self.0.stall.is_stuck() {
             // Its core may wait for the disk, and not know yet who leads instead.
-            return Ok(Err(ShardOutcome::Redirect(Redirect { leader: None })));
+            return Ok(Err(NO_LEADER));
         }
         let proposed = tokio::select! {
             proposed = timeout_at(deadline, proposing) => proposed,
-            () = self.0.stall.stuck() => return Err(Lost("the disk of the shard's leader is stalled".into())),
+            () = self.0.stall.stuck() => return Err(Lost(STALLED.into())),
         };
-        Ok(Err(match proposed {
-            Err(_) => return Err(Lost("the command timed out before it was applied".into())),
-            Ok(Err(lost)) => return Err(lost),
-            Ok(Ok(Proposed::Applied(result))) => return Ok(Ok(result)),
-            Ok(Ok(Proposed::NotLeader(leader))) => ShardOutcome::Redirect(Redirect { leader }),
-            // A node that takes nothing, as its disk is almost full, still knows who does.
-            Ok(Ok(Proposed::Overloaded | Proposed::ShortOfDisk)) if !self.leads() => {
+        let proposed = proposed.map_err(|_| Lost("the command timed out before it was applied".into()))??;
+        Ok(self.applied(proposed))
+    }
+
+    /// The result of a proposal, or the outcome if nothing was done.
+    #[allow(clippy::result_large_err, reason = "the caller responds with it at once")]
+    pub(super) fn applied<T>(&self, proposed: Proposed<T>) -> Result<T, ShardOutcome> {
+        Err(match proposed {
+            Proposed::Applied(result) => return Ok(result),
+            Proposed::NotLeader(leader) => ShardOutcome::Redirect(Redirect { leader }),
+            // A node that rejects writes because its disk is almost full still knows the leader.
+            Proposed::Overloaded | Proposed::ShortOfDisk if !self.leads() => {
                 ShardOutcome::Redirect(Redirect { leader: self.leader() })
             }
-            Ok(Ok(Proposed::Overloaded)) => ShardOutcome::Refused(overloaded()),
-            Ok(Ok(Proposed::ShortOfDisk)) => ShardOutcome::Refused(short_of_disk()),
-        }))
+            Proposed::Overloaded => ShardOutcome::Refused(overloaded()),
+            Proposed::ShortOfDisk => ShardOutcome::Refused(short_of_disk()),
+        })
     }
 
     /// The answer to a command, once it may be given.

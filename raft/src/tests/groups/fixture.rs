@@ -11,7 +11,7 @@ use crate::group::registry::Registry;
 use crate::group::timing::Timing;
 use crate::search::SearchOptions;
 use crate::store::{OpenError, Store, StoreOptions};
-use crate::transport::{LinkHandler, Links, Method, Peer, PeerServer, Peers, Runs, TransportConfig};
+use crate::transport::{LinkHandler, Links, Method, Parts, Peer, PeerServer, Peers, Runs, TransportConfig};
 use crate::types::GroupId;
 use bytes::Bytes;
 use futures_util::FutureExt;
@@ -59,11 +59,20 @@ impl CrossShard for Nowhere {
     }
 }
 
-struct NoCalls;
+struct BundlesOnly(Host);
 
-impl LinkHandler for NoCalls {
+impl LinkHandler for BundlesOnly {
     async fn handle(&self, _: NodeId, _: Method, _: GroupId, _: Bytes) -> Result<Bytes, String> {
         Err("nothing is called here".into())
+    }
+    async fn commands(
+        &self,
+        group: GroupId,
+        bundle: Bytes,
+        deadline: Instant,
+        parts: &mut Parts,
+    ) -> Result<(), String> {
+        self.0.bundle(group, bundle, deadline, parts).await
     }
     fn subscribe(
         &self,
@@ -98,7 +107,7 @@ pub struct Node {
     pub host: Host,
     pub store: Store,
     pub registry: Registry,
-    links: Links,
+    pub links: Links,
     stop: CancellationToken,
 }
 
@@ -142,7 +151,7 @@ impl Node {
             erase_every: Duration::from_mins(10).into(),
         })
         .unwrap();
-        let (groups, calls) = (Arc::new(registry.clone()), Arc::new(NoCalls));
+        let (groups, calls) = (Arc::new(registry.clone()), Arc::new(BundlesOnly(host.clone())));
         let server = PeerServer::new(identity, clock, peers, groups, calls, runs, config);
         let listener = TcpListener::bind(addresses[id as usize - 1]).await.unwrap();
         let stop = CancellationToken::new();

@@ -3,7 +3,8 @@
 //! Owns: what holds of a group as such: agreement, failover, catching up by log and by snapshot.
 //! Must not know: routers, gateways.
 
-pub(super) mod fixture;
+mod bundles;
+pub(crate) mod fixture;
 mod jobs;
 mod leadership;
 mod moves;

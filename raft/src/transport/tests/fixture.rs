@@ -299,6 +299,17 @@ impl LinkHandler for Echo {
         }
     }
 
+    async fn commands(&self, _: GroupId, bundle: Bytes, _: Instant, parts: &mut Parts) -> Result<(), String> {
+        for (position, byte) in bundle.iter().enumerate() {
+            // Each byte requests so many mebibytes.
+            if !parts.push(position, |buf| buf.resize(buf.len() + (usize::from(*byte) << 20), 0)) {
+                assert!(parts.push(position, |buf| buf.extend(b"too large")));
+            }
+        }
+        parts.flush().await;
+        Ok(())
+    }
+
     fn subscribe(
         &self,
         _: NodeId,

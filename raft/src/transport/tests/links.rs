@@ -3,7 +3,9 @@
 use super::fixture::*;
 use crate::transport::*;
 use bytes::Bytes;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::NodeId;
+use messenger_proto::version::{Version, Versions};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -34,6 +36,25 @@ async fn large_bodies_pass_and_too_large_ones_are_not_sent() {
     };
     assert_eq!(call(16 * 1024 * 1024).await.unwrap().len(), 16 * 1024 * 1024);
     assert!(matches!(call(16 * 1024 * 1024 + 1).await, Err(LinkError::NotSent(_))));
+}
+
+#[tokio::test]
+async fn the_responses_to_a_bundle_can_exceed_a_frame_together_but_not_alone() {
+    let (one, _two) = pair(TransportConfig::default(), FakePort::default()).await;
+    let calls = [9, 0, 17, 9].map(|mebibytes| {
+        let links = one.links.clone();
+        async move { links.call_bundled(NodeId(2), NO_GROUP, &|body| body.push(mebibytes), soon()).await }
+    });
+    let responses = futures_util::future::join_all(calls).await;
+    let sizes: Vec<_> = responses.into_iter().map(|response| response.unwrap().unwrap().len()).collect();
+    assert_eq!(sizes, [9 << 20, 0, "too large".len(), 9 << 20]);
+}
+
+#[tokio::test]
+async fn no_bundle_is_sent_to_a_release_that_lacks_them() {
+    let versions = Versions { newest: Version(Feature::BundledCommands.version().0 - 1), ..Versions::SPOKEN };
+    let (one, _two) = pair(TransportConfig { versions, ..TransportConfig::default() }, FakePort::default()).await;
+    assert_eq!(one.links.call_bundled(NodeId(2), NO_GROUP, &|body| body.push(0), soon()).await, Ok(None));
 }
 
 #[tokio::test]
