@@ -7,31 +7,20 @@
 //!
 //! 1. every family's rows in memory go to files, so that the write-ahead log holds nothing and is deleted;
 //! 2. the groups' logs, which no longer hold the entries, and the rows' places are compacted down to the last level;
-//! 3. the manifest is written anew, as the one that a compaction writes still has the keys at both ends of the files it replaced;
-//! 4. the database deletes those before it, which it does after it has said that it is done.
+//! 3. the [manifest](super::manifest) is replaced, because it has the first and last key of every file that was compacted.
 
 use super::engine::{Engine, read_error};
 use super::error::StoreError;
 use super::keys::{self, Generation};
 use crate::types::GroupId;
-use rocksdb::{BottommostLevelCompaction, CompactOptions, FlushOptions, WriteBatch};
+use rocksdb::{BottommostLevelCompaction, CompactOptions, FlushOptions};
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::ops::Range;
-use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::thread::sleep;
-use std::time::{Duration, Instant};
-use std::{fs, io};
 
 /// Bytes that are read and written for one range, however small: the database compacts whole files, and half of one is about
 /// what neighbouring ranges have for themselves.
 const RANGE_COST: u64 = 32 << 20;
-
-/// How long the database may take to delete a file that it needs no more.
-const DELETED_WITHIN: Duration = Duration::from_secs(10);
-/// Between two looks whether it did.
-const LOOK_EVERY: Duration = Duration::from_millis(5);
 
 /// The database's count of flushes and compactions that failed.
 const BACKGROUND_ERRORS: &str = "rocksdb.background-errors";
@@ -62,26 +51,6 @@ impl Replaced {
     /// Something older was deleted just now, or did not leave.
     pub(super) fn forget(&self, group: GroupId) {
         self.lock().remove(&group);
-    }
-}
-
-/// Waits until the database has deleted every manifest before the one that is in force now.
-fn await_old_manifests(db: &Path, within: Duration) -> Result<(), StoreError> {
-    let unfinished =
-        |error: io::Error| StoreError::Unfinished(format!("the database's files can't be listed: {error}"));
-    let number = |name: &str| name.trim_end().strip_prefix("MANIFEST-")?.parse::<u64>().ok();
-    let in_force = number(&fs::read_to_string(db.join("CURRENT")).map_err(unfinished)?);
-    let deadline = Instant::now() + within;
-    loop {
-        let names: io::Result<Vec<_>> = fs::read_dir(db).and_then(|all| all.map(|it| Ok(it?.file_name())).collect());
-        let is_old = |name: &OsString| name.to_str().and_then(number).is_some_and(|number| Some(number) < in_force);
-        if !names.map_err(unfinished)?.iter().any(is_old) {
-            return Ok(());
-        }
-        if Instant::now() >= deadline {
-            return Err(StoreError::Unfinished("the database has not deleted an old manifest yet".into()));
-        }
-        sleep(LOOK_EVERY);
     }
 }
 
@@ -122,20 +91,8 @@ impl Engine {
         self.db().flush_cfs_opt(&families, &wait).map_err(|error| self.fatal.raise("flushing rows", error.as_ref()))
     }
 
-    /// Has the manifest written without what past versions of it say: any new file does, so a row that never changes is
-    /// written once more.
-    fn renew_manifest(&self) -> Result<(), StoreError> {
-        let format = self.get(keys::META, keys::FORMAT)?;
-        let format = format.ok_or_else(|| StoreError::Corrupt("the format row is missing".into()))?;
-        let mut batch = WriteBatch::default();
-        batch.put_cf(self.family(keys::META), keys::FORMAT, &*format);
-        self.write(batch)?;
-        self.flush()?;
-        await_old_manifests(self.db().path(), DELETED_WITHIN)
-    }
-
-    /// A part of a family goes to its last level; only within [`Engine::without_failures`], as nothing here says whether it did.
-    fn compact(&self, family: &str, from: &[u8], to: &[u8], last: BottommostLevelCompaction) {
+    /// Compacts a part of a family to its last level. Failures are not reported; see [`Engine::without_failures`].
+    pub(super) fn compact(&self, family: &str, from: &[u8], to: &[u8], last: BottommostLevelCompaction) {
         let mut options = CompactOptions::default();
         options.set_exclusive_manual_compaction(false);
         options.set_bottommost_level_compaction(last);
@@ -178,23 +135,5 @@ impl Engine {
             }
         }
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_an_old_manifest_says_is_not_erased_yet() {
-        let directory = tempfile::tempdir().unwrap();
-        let file = |name: &str| directory.path().join(name);
-        for (name, says) in [("CURRENT", "MANIFEST-000012\n"), ("MANIFEST-000012", ""), ("MANIFEST-000013", "")] {
-            fs::write(file(name), says).unwrap();
-        }
-        await_old_manifests(directory.path(), Duration::ZERO).unwrap();
-        fs::write(file("MANIFEST-000009"), "").unwrap();
-        let waited = await_old_manifests(directory.path(), Duration::ZERO);
-        assert!(matches!(waited, Err(StoreError::Unfinished(_))), "{waited:?}");
     }
 }

@@ -16,6 +16,7 @@
 //! | `meta` | `06` | why the directory is outdated, once that was found |
 //! | `meta`; `log` | `02`; all ones, `BE32` | the log writer's last batch, `BE64` |
 //! | `meta` | `10`, group `BE32`, [`Kind`] | [`super::codec`] |
+//! | `meta` | all ones, of any length | never stored; see [`super::manifest`] |
 //! | `state` | group `BE32`, 0 `BE32`, [`Standing`] | [`super::codec`] |
 //! | `state` | group `BE32`, generation `BE32` from 1, row key | the machine's |
 //!
@@ -47,6 +48,11 @@ const PEER_RUN: u8 = 0x05;
 /// Why the directory is outdated.
 pub(crate) const OUTDATED: &[u8] = &[0x06];
 const GROUP: u8 = 0x10;
+
+/// A key of `meta` that no row has, and that is the last of any file.
+pub(crate) fn manifest_filler(bytes: usize) -> Vec<u8> {
+    vec![u8::MAX; bytes]
+}
 
 /// Bytes before the row key of a state key.
 pub(crate) const STATE_PREFIX: usize = 8;

@@ -17,6 +17,7 @@ mod hot;
 mod keys;
 mod lock;
 mod log;
+mod manifest;
 mod mark;
 pub mod metrics;
 mod options;

@@ -4,7 +4,7 @@
 //! Must not know: what is stored.
 //! Invariants: memory is bounded by [`StoreOptions`]; the log is never written past a sync that failed.
 
-use super::keys;
+use super::{keys, manifest};
 use crate::setting::Setting;
 use messenger_proto::version::Versions;
 use rocksdb::{
@@ -61,10 +61,6 @@ pub enum Moment {
     /// The rows that a received snapshot or a split replaced are gone.
     OldRowsDropped,
 }
-
-/// Every change of the list of files writes the list anew, as [`super::erase`] needs it: the old one names the first and last row
-/// of files that are gone. It takes some 250 bytes a file.
-const MANIFEST: &str = "max_manifest_file_size=0;max_manifest_space_amp_pct=0";
 
 /// Is told of each [`Moment`]; an error it returns is taken as the disk's. For tests of crashes and failing disks.
 pub trait Observer: Send + Sync + 'static {
@@ -166,7 +162,7 @@ impl StoreOptions {
     /// What all column families share.
     pub(crate) fn database(&self, create: bool) -> Options {
         let mut options =
-            Options::default().get_options_from_string(MANIFEST).expect("the database knows these options");
+            Options::default().get_options_from_string(manifest::options()).expect("the database knows these options");
         if let Ok(mut env) = Env::new() {
             // What sorts files can wait; whoever waits for an answer should not.
             env.lower_thread_pool_cpu_priority();

@@ -74,6 +74,24 @@ async fn the_key_of_a_row_that_was_deleted_is_in_no_file_either() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn flushes_append_to_the_manifest_and_each_erasure_replaces_it() {
+    let directory = scratch();
+    let store = open(directory.path());
+    let current = || fs::read_to_string(directory.path().join("db/CURRENT")).unwrap().trim_end().to_owned();
+    let first = current();
+    taken_back(&store).await;
+    store.flush().unwrap();
+    assert_eq!(current(), first);
+    for _ in 0..8 {
+        let before = current();
+        store.erase(&[(GROUP, Erased::All)]).unwrap();
+        assert_ne!(current(), before);
+        let bytes = fs::metadata(directory.path().join("db").join(current())).unwrap().len();
+        assert!(bytes < 512 * 1024, "the filler does not accumulate: {bytes} bytes");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_erasure_that_failed_is_not_taken_for_done() {
     let works: [Work; 2] = [|store| store.erase(&[(GROUP, Erased::All)]), |store| store.reclaim(GROUP)];
     for work in works {
