@@ -4,15 +4,18 @@
 //! Must not know: storage (a subscriber that fell behind resumes there itself), sessions, sockets.
 //! Invariants: a subscriber sees every event published after its interest was in force, in order, or a
 //! [`StreamItem::Reset`] in place of what it missed; it holds a place in the ring and no events, so a slow one costs no
-//! memory; its interest is in force with the next item it takes, however many wait; publishing never waits.
+//! memory; its interest is in force with the next item it takes, however many wait; publishing never waits, and
+//! an event that no subscriber wants is neither kept nor wakes one.
+
+mod interest;
 
 use futures_util::StreamExt;
 use futures_util::stream::{self, BoxStream};
+use interest::{Interest, Wanted};
 use messenger_proto::event::Event;
-use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::rpc::{InForce, InterestChange, Reset, StreamItem};
 use messenger_proto::weight;
-use std::collections::{HashSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{mpsc, watch};
 
@@ -47,6 +50,7 @@ struct Ring {
     closed: bool,
     /// Bumped when everyone who listened was sent away.
     audience: u64,
+    wanted: Wanted,
 }
 
 impl Ring {
@@ -55,6 +59,9 @@ impl Ring {
     }
 
     fn push(&mut self, event: Event) {
+        if !self.wanted.includes(&event) {
+            return;
+        }
         let size = weight::of_event(&event);
         self.events.push_back((Arc::new(event), size));
         self.bytes += size;
@@ -67,47 +74,6 @@ impl Ring {
     }
 }
 
-/// What a subscriber wants to hear.
-#[derive(Debug, Default)]
-struct Interest {
-    threads: HashSet<ThreadId>,
-    users: HashSet<UserId>,
-}
-
-impl Interest {
-    fn change(&mut self, change: InterestChange) -> u64 {
-        for thread in &change.remove_threads {
-            self.threads.remove(thread);
-        }
-        for user in &change.remove_users {
-            self.users.remove(user);
-        }
-        self.threads.extend(change.add_threads);
-        self.users.extend(change.add_users);
-        change.version
-    }
-
-    fn wants(&self, event: &Event) -> bool {
-        match event {
-            Event::Thread(event) => self.threads.contains(&event.thread),
-            Event::User(event) => self.users.contains(&event.user),
-            Event::Device(event) => self.users.contains(&event.user),
-            Event::Suspension(event) => self.users.contains(&event.user),
-            Event::PrekeysLow(event) => self.users.contains(&event.user),
-            Event::Changed(event) => self.users.contains(&event.user),
-            Event::Imported(_) => false,
-            Event::ChannelRead(read) => self.threads.contains(&read.thread),
-            Event::ReplyThread(changed) => self.threads.contains(&changed.state.thread),
-            Event::MemberDevices(event) => self.threads.contains(&event.thread),
-            Event::Asset(kept) => self.users.contains(&kept.asset.owner),
-            Event::Profile(event) => match &event.thread {
-                Some(thread) => self.threads.contains(thread),
-                None => self.users.contains(&event.user),
-            },
-        }
-    }
-}
-
 /// Both ends of a subscription: changes of interest in, items out.
 pub type Subscriber = (mpsc::Sender<InterestChange>, BoxStream<'static, StreamItem>);
 
@@ -115,8 +81,16 @@ impl Tail {
     /// A tail that holds at most about `capacity` bytes of events.
     #[must_use]
     pub fn new(capacity: usize) -> Self {
-        let ring =
-            Ring { first: 0, events: VecDeque::new(), bytes: 0, capacity, generation: 0, closed: false, audience: 0 };
+        let ring = Ring {
+            first: 0,
+            events: VecDeque::new(),
+            bytes: 0,
+            capacity,
+            generation: 0,
+            closed: false,
+            audience: 0,
+            wanted: Wanted::default(),
+        };
         Self { shared: Arc::new(Shared { ring: Mutex::new(ring), end: watch::Sender::new(0) }) }
     }
 
@@ -130,14 +104,17 @@ impl Tail {
         if events.is_empty() || self.shared.end.receiver_count() == 0 {
             return;
         }
-        let end = {
+        let (start, end) = {
             let mut ring = self.ring();
+            let start = ring.end();
             for event in events {
                 ring.push(event);
             }
-            ring.end()
+            (start, ring.end())
         };
-        self.shared.end.send_replace(end);
+        if end > start {
+            self.shared.end.send_replace(end);
+        }
     }
 
     /// Tells every subscriber that it may have missed events.
@@ -206,6 +183,12 @@ struct Follower {
     woken: watch::Receiver<u64>,
 }
 
+impl Drop for Follower {
+    fn drop(&mut self) {
+        std::mem::take(&mut self.interest).withdraw(|apply| apply(&mut self.tail.ring().wanted));
+    }
+}
+
 /// The tail has ended for a subscriber.
 struct Ended;
 
@@ -216,7 +199,10 @@ impl Follower {
             tokio::select! {
                 biased;
                 change = self.changes.recv() => {
-                    let version = self.interest.change(change?);
+                    let change = change?;
+                    let version = change.version;
+                    // Under the ring's lock, so that every event that is published after the confirmation is kept.
+                    self.interest.change(change, &mut self.tail.ring().wanted);
                     return Some(StreamItem::InForce(InForce { version }));
                 }
                 _ = self.woken.changed() => {}
@@ -253,7 +239,7 @@ impl Follower {
 mod tests {
     use super::*;
     use messenger_proto::event::UserEvent;
-    use messenger_proto::ids::Seq;
+    use messenger_proto::ids::{Seq, ThreadId, UserId};
 
     fn event(user: &str, seq: u64) -> Event {
         Event::User(UserEvent {
@@ -283,6 +269,34 @@ mod tests {
         tail.publish(vec![event("a", 1), event("b", 2), event("a", 3)]);
         assert_eq!(items.next().await, Some(StreamItem::Event(event("a", 1).into())));
         assert_eq!(items.next().await, Some(StreamItem::Event(event("a", 3).into())));
+    }
+
+    #[tokio::test]
+    async fn an_event_is_kept_and_wakes_subscribers_only_while_one_wants_it() {
+        let tail = Tail::new(1 << 20);
+        let mut woken = tail.shared.end.subscribe();
+        let mut is_kept = |user| {
+            let before = tail.ring().end();
+            tail.publish(vec![event(user, 1)]);
+            let is_kept = tail.ring().end() > before;
+            assert_eq!(woken.borrow_and_update().has_changed(), is_kept);
+            is_kept
+        };
+        let ((first, mut first_items), (second, mut second_items)) = (tail.subscribe(), tail.subscribe());
+        for version in 1..=2 {
+            first.send(interest(version, "a")).await.unwrap();
+            first_items.next().await.unwrap();
+        }
+        second.send(interest(1, "a")).await.unwrap();
+        second_items.next().await.unwrap();
+        assert!(is_kept("a") && !is_kept("b"));
+
+        let remove_users = vec![UserId::new("a").unwrap(); 2];
+        first.send(InterestChange { remove_users, ..interest(3, "b") }).await.unwrap();
+        first_items.next().await.unwrap();
+        assert!(is_kept("a") && is_kept("b"), "a repeated removal does not affect the other subscriber");
+        drop(second_items);
+        assert!(!is_kept("a") && is_kept("b"));
     }
 
     #[tokio::test]
