@@ -293,11 +293,14 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                     None => break,
                 }
             }
+            let is_full = run.bytes >= bytes || run.entries.len() >= count;
             while !run.entries.is_empty() {
                 self.apply_run(&mut run).await?;
             }
-            // A replica that is behind has much to apply: other groups go on meanwhile.
-            tokio::task::yield_now().await;
+            // A replica that is behind lets other groups run. Otherwise, yielding would only cost a system call.
+            if is_full {
+                tokio::task::yield_now().await;
+            }
         }
         Ok(())
     }

@@ -17,7 +17,9 @@ use super::options::{Moment, StoreOptions};
 use super::wal;
 use crate::types::GroupId;
 use messenger_proto::version::Version;
-use rocksdb::{ColumnFamily, DB, DBPinnableSlice, DBRawIterator, ErrorKind, Range, ReadOptions, WriteBatch};
+use rocksdb::{
+    ColumnFamily, DB, DBPinnableSlice, DBRawIterator, ErrorKind, Range, ReadOptions, WriteBatch, WriteOptions,
+};
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
@@ -42,6 +44,8 @@ pub(crate) struct Engine {
     pub(super) replaced: Replaced,
     /// Bytes written since the last sync began.
     unsynced: AtomicUsize,
+    /// The defaults, which `DB::write` would allocate for each call.
+    write_options: WriteOptions,
     _lock: File,
 }
 
@@ -75,6 +79,7 @@ impl Engine {
             options,
             root: root.to_owned(),
             replaced: Replaced::default(),
+            write_options: WriteOptions::default(),
             unsynced: AtomicUsize::new(0),
             _lock: lock,
         };
@@ -145,7 +150,7 @@ impl Engine {
     pub(crate) fn write(&self, batch: WriteBatch) -> Result<(), StoreError> {
         self.fatal.check()?;
         self.unsynced.fetch_add(batch.size_in_bytes(), Ordering::Relaxed);
-        self.db.write(batch).map_err(|error| self.fatal.raise("writing", error.as_ref()))
+        self.db.write_opt(batch, &self.write_options).map_err(|error| self.fatal.raise("writing", error.as_ref()))
     }
 
     /// Whether so much was written that the next file of the write-ahead log may begin before this one is on disk. After a loss of

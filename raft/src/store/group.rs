@@ -138,9 +138,15 @@ impl Group {
     ) -> Result<(), StoreError> {
         let mut log = self.log();
         let submission = Submission(log.submitted.0 + 1);
-        if let Some(task) = change(&mut log, submission)? {
-            log.submitted = submission;
-            writer.push(Arc::clone(self), submission, task, permit);
+        let Some(task) = change(&mut log, submission)? else { return Ok(()) };
+        log.submitted = submission;
+        let is_committed = task.is_committed();
+        writer.push(Arc::clone(self), submission, task, permit);
+        drop(log);
+        if is_committed {
+            writer.write_here();
+        } else {
+            writer.wake();
         }
         Ok(())
     }

@@ -99,6 +99,32 @@ async fn a_committed_entry_is_acknowledged_with_the_next_sync_of_any_group() {
     assert_eq!(disk.syncs.load(Ordering::SeqCst), before + 1);
 }
 
+/// Records the threads that write and sync.
+#[derive(Default)]
+struct Threads(std::sync::Mutex<Vec<(Moment, std::thread::ThreadId)>>);
+
+impl Observer for Threads {
+    fn at(&self, moment: Moment) -> std::io::Result<()> {
+        self.0.lock().unwrap().push((moment, std::thread::current().id()));
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn an_idle_writer_leaves_a_committed_entry_to_its_caller_but_never_the_sync() {
+    let (threads, directory) = (Arc::new(Threads::default()), scratch());
+    let observed = StoreOptions { observer: Some(threads.clone()), ..options() };
+    let mut log = Store::open(directory.path(), observed).unwrap().log(GROUP).unwrap();
+    threads.0.lock().unwrap().clear();
+    log.leader_commit().set(Some(at(1, 1_000)));
+    let done_here = |moment| threads.0.lock().unwrap().contains(&(moment, std::thread::current().id()));
+    // The writer can still hold its lock just after it has answered.
+    for index in (0..1_000).take_while(|_| !done_here(Moment::Writing)) {
+        log.blocking_append([blank(1, index)]).await.unwrap();
+    }
+    assert!(done_here(Moment::Writing) && !done_here(Moment::Synced));
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_deferred_sync_needs_no_other_write_and_reports_its_failure() {
     let (disk, directory) = (Arc::new(Disk::default()), scratch());
