@@ -123,12 +123,9 @@ impl Shared {
     }
 
     async fn attempt(&self, node: NodeId, to: Destination, call: &ShardCall, until: Instant) -> AttemptResult {
-        let requests = vec![request(to, call.clone(), until)];
-        let no_answer = || Err(CallError::Lost("no response".into()));
-        match timeout_at(until, self.transport.call(node, requests, until)).await {
-            Ok(mut results) => results.pop().unwrap_or_else(no_answer),
-            Err(_) => no_answer(),
-        }
+        let request = request(to, call.clone(), until);
+        let result = timeout_at(until, self.transport.call_one(node, &request, until)).await;
+        result.unwrap_or_else(|_| Err(CallError::Lost("no response".into())))
     }
 }
 

@@ -6,6 +6,7 @@
 
 use async_trait::async_trait;
 use futures_util::stream::BoxStream;
+use messenger_erased::{BoxFuture, boxed};
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::rpc::{InterestChange, ShardOutcome, ShardRequest, StreamItem};
 use std::time::Duration;
@@ -47,6 +48,17 @@ pub trait ShardTransport: Send + Sync + 'static {
         requests: Vec<ShardRequest>,
         deadline: Instant,
     ) -> Vec<Result<ShardOutcome, CallError>>;
+
+    /// [`Self::call`] for one request. A transport can override this to avoid the vectors.
+    fn call_one<'a>(
+        &'a self,
+        node: NodeId,
+        request: &'a ShardRequest,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Result<ShardOutcome, CallError>> {
+        let results = self.call(node, vec![request.clone()], deadline);
+        boxed(async { results.await.pop().unwrap_or_else(|| Err(CallError::Lost("no response".into()))) })
+    }
 
     /// Subscribes to a shard's stream at a node that holds a replica. Items that are not taken wait at the source, in bounded
     /// memory; those that it let go are followed by a [`StreamItem::Reset`].

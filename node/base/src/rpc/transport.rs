@@ -8,6 +8,7 @@
 use super::handler::NodeHandler;
 use bytes::Bytes;
 use futures_util::future::join_all;
+use messenger_erased::{BoxFuture, boxed};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::rpc::{NodeCall, Relay, ShardOutcome, ShardRequest};
@@ -203,11 +204,24 @@ impl ShardTransport for NodeTransport {
         requests: Vec<ShardRequest>,
         deadline: Instant,
     ) -> Vec<Result<ShardOutcome, CallError>> {
-        if let [request] = &requests[..] {
-            return vec![self.one(node, request, deadline).await];
-        }
         // The link strings together what waits, so calls made at once leave at once.
         join_all(requests.iter().map(|request| self.one(node, request, deadline))).await
+    }
+
+    fn call_one<'a>(
+        &'a self,
+        node: NodeId,
+        request: &'a ShardRequest,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Result<ShardOutcome, CallError>> {
+        // Each case has its own future, which is smaller than one for all three.
+        if trace::is_recorded() {
+            boxed(self.one(node, request, deadline))
+        } else if node == self.node {
+            boxed(async move { Ok(self.handler.shard_call(request).await) })
+        } else {
+            boxed(self.remote(node, request, deadline))
+        }
     }
 
     async fn open(&self, node: NodeId, shard: ShardId) -> Result<ShardStream, CallError> {
