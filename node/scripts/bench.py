@@ -157,6 +157,28 @@ def mixed(run: Run) -> None:
             chat_on_cluster(run, "baseline-mixed", "Baseline with groups and read markers", started, *groups)
 
 
+def ratio(run: Run) -> None:
+    """Alternates between new clusters of the two binaries, so that a change in the machine's speed affects both."""
+    if not run.options.baseline:
+        return
+    many = ["--senders", run.size(256, 4)]
+    loads: dict[str, list[object]] = {
+        "1:1, 256 senders": [*PAIRS_ONLY, *many],
+        "With groups and read markers, 256 senders": ["--groups", run.size(100, 2), *many],
+        "1:1, one sender": [*PAIRS_ONLY, "--senders", 1],
+    }
+    common = ["--pairs", run.size(2000, 20), "--warmup", run.seconds(2), "--seconds", run.seconds(6)]
+    builds = ["current", "baseline"]
+    times: dict[str, dict[str, list[float]]] = {name: {build: [] for build in builds} for name in loads}
+    for _ in range(run.size(4, 1)):
+        for build in builds:
+            with run.cluster(3) if build == "current" else run.baseline_cluster() as started:
+                for name, load in loads.items():
+                    times[name][build].append(run.report("chat", *started.target(), *pids(started.pids), *common, *load)["server_cpu_us"])
+        builds.reverse()
+    run.results["ratio"] = times
+
+
 def cores(started: Cluster, seconds: int) -> float:
     before = processor_seconds(started.pids)
     time.sleep(seconds)
@@ -352,6 +374,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "ejabberd": (xmpp, 180),
     "over-socket": (over_socket, 120),
     "mixed": (mixed, 240),
+    "ratio": (ratio, 600),
     "cost": (cost, 180),
     "channel": (channel, 300),
     "inbox": (inbox, 180),

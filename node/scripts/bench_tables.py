@@ -78,6 +78,15 @@ def open_loop(results: Any) -> str:
     return table(head, map(row, systems(results))) if systems(results) else ""
 
 
+def ratio(results: Any) -> str:
+    def row(name: str, times: Any) -> list[object]:
+        ratios = [current / baseline for current, baseline in zip(times["current"], times["baseline"], strict=True)]
+        medians = [micros(statistics.median(times[build])) for build in ("current", "baseline")]
+        return [name, *medians, f"{statistics.median(ratios):.2f}", f"{min(ratios):.2f} to {max(ratios):.2f}"]
+
+    return table(["Server CPU per message", "Current", "Baseline", "Ratio", "Range"], (row(*of) for of in results["ratio"].items()))
+
+
 def p99(windows: Sequence[Any], of: str, summary: Callable[[list[float]], float]) -> float:
     return summary([window[of]["p99_ms"] for window in windows])
 
@@ -248,7 +257,7 @@ def sizing(results: Any) -> str:
 def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
-    chat = (closed_loop, open_loop, light_load, counts, scale_ratio)
+    chat = (ratio, closed_loop, open_loop, light_load, counts, scale_ratio)
     for make in (*chat, channel, inbox, streams, split, scale, sockets, stored, planner, logs, features, search, sizing):
         name = make.__name__.replace("_", " ")
         try:
