@@ -139,6 +139,7 @@ features! {
         OrderedSchedules: "A user's scheduled messages in a thread are sent in order.",
         AtomicGroupEdits: "A request that changes a user group takes effect completely or not at all.",
         SecretRotation: "Operators can rotate the signing secret with `messenger cluster rotate-secret`.",
+        AssetRepair: "A restored cluster repairs the references to files that its restore lost.",
         AccountRepair: "Admins and operators can rename accounts, and detach or relink their external identities.",
         BundledCommands: "Nodes forward the commands that wait for one shard in a single call.",
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",

@@ -47,7 +47,7 @@ pub use channels::{channel, channel_names, channel_reads, channel_wake};
 pub use cluster::rpc;
 pub use cluster::{meta, node_settings, node_stats, restore, slot, split};
 pub use devices::{device_list, envelope, keys, private_data};
-pub use files::{asset, file_name};
+pub use files::{asset, asset_repair, file_name};
 pub use imports::import;
 pub use integrations::card;
 pub use integrations::streams;

@@ -129,6 +129,7 @@ shard_wide! {
     crate::scim::ScimUsersQuery,
     name_upgrade::NamesToUpgradeQuery,
     crate::message_filter::OutdatedKeywordsQuery,
+    crate::asset_repair::UncheckedAssetsQuery,
     app::AppDevicesQuery,
     app::AppsQuery,
     delivery::DeliveriesQuery,

@@ -1,4 +1,5 @@
-//! Background upgrade of the names and notification keywords that an earlier version stored.
+//! Background upgrade of the names and notification keywords that an earlier version stored, and repair of the file references
+//! that a restore lost.
 //!
 //! Owns: when this node upgrades which shard, and at what pace.
 //! Must not know: what changes in a name; see [`upgrade_names`].
@@ -14,6 +15,7 @@ use messenger_router::Router;
 use messenger_service::access::revocations::Revocations;
 use messenger_service::accounts::Accounts;
 use messenger_service::accounts::flows::{AccountContext, upgrade_names};
+use messenger_service::files::assets;
 use messenger_service::notifications::keywords;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -57,7 +59,7 @@ impl NameUpgrade {
                 let count = failures.entry(shard).or_insert(0_u64);
                 *count += 1;
                 if count.is_multiple_of(WARN_EVERY) {
-                    tracing::warn!(%shard, %refusal, "failed to upgrade names repeatedly; retrying");
+                    tracing::warn!(%shard, %refusal, "failed to upgrade the shard's rows repeatedly; retrying");
                 }
             }
         }
@@ -75,6 +77,10 @@ impl NameUpgrade {
         let deadline = Instant::now();
         let accounts =
             self.accounts.as_ref().map(|accounts| AccountContext { accounts, router, revocations, deadline });
+        // First, because a file that no thread references is deleted after a day.
+        if version.has(Feature::AssetRepair) {
+            assets::repair(router, shard).await?;
+        }
         while upgrade_names(router, accounts, shard, version).await? > 0 {
             sleep(PAUSE).await;
         }

@@ -4,4 +4,5 @@
 //! Must not know: how a shard executes them.
 
 pub mod asset;
+pub mod asset_repair;
 pub mod file_name;

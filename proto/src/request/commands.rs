@@ -170,6 +170,7 @@ macro_rules! command_table {
             165 => EndAsset(EndAsset) -> Option<KeptAsset>, Files, asset;
             166 => ForgetAsset(ForgetAsset) -> Done, Files, asset;
             168 => ProcessedAsset(ProcessedAsset) -> KeptAsset, Files, asset, |op| BASE + op.parts.len() * ITEM;
+            970 => MarkAssetsChecked($crate::asset_repair::MarkAssetsChecked) -> Done, AssetRepair, thread;
             167 => ForgetReleasedAssets(ForgetReleasedAssets) -> Done, Files, thread, |op| op.assets.len() * ITEM;
             250 => CreateWebhook($crate::webhook::CreateWebhook) -> Done, Webhooks, webhooks, |op| op.webhook.weight();
             251 => ChangeWebhook($crate::webhook::ChangeWebhook) -> Done, Webhooks, webhooks, |op| BASE + of_text(op.url.as_ref());

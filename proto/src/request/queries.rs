@@ -86,6 +86,7 @@ macro_rules! query_table {
             160 => Asset(AssetQuery) -> Asset(AssetAnswer), Files, asset;
             161 => AssetRoom(AssetRoomQuery) -> AssetRoom(AssetRoomAnswer), Files, user;
             162 => NamesAsset(NamesAssetQuery) -> NamesAsset(NamesAssetAnswer), Files, thread;
+            970 => UncheckedAssets($crate::asset_repair::UncheckedAssetsQuery) -> UncheckedAssets($crate::asset_repair::UncheckedAssets), AssetRepair, for_shard;
             163 => ReleasedAssets(ReleasedAssetsQuery) -> ReleasedAssets(ReleasedAssetsAnswer), Files, thread;
             237 => SearchMessages($crate::message_search::SearchMessages) -> SearchMessages($crate::message_search::SearchMessagesAnswer), ReadableThreads, for_shard, |query| {
                 query.threads.len() * ITEM + query.criteria.text.len()

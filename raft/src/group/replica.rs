@@ -66,6 +66,7 @@ struct Inner {
     quiescence: Quiescence,
     stall: Stall,
     search: Search,
+    record: watch::Receiver<Arc<ClusterState>>,
     looks: level::Looks,
     has_stopped: AtomicBool,
     /// Dropped to stop the tasks.
@@ -135,6 +136,7 @@ impl Replica {
             quiescence,
             stall,
             search,
+            record: record.clone(),
             looks: level::Looks::default(),
             readers: Readers::new(),
             has_stopped: AtomicBool::new(false),
@@ -162,7 +164,8 @@ impl Replica {
         self.0.outbox.clone().work(self.0.proposer.clone(), cross, leads, stopped)
     }
 
-    /// Jobs wait until a restore is complete. They query other shards, and would treat rows that are not loaded yet as deleted.
+    /// Jobs wait until a restore is complete. They would use up their attempts on shards that are still loading, and would find the
+    /// users' thread lists incomplete.
     /// Only a new cluster can be restored, so the wait never has to begin again.
     fn jobs_task(
         &self,

@@ -26,6 +26,7 @@ use crate::engine::rows::shard::{Load, ShardKey, ShardRow};
 use crate::engine::rows::{self, families};
 use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::tables::{TableError, Tables};
 use crate::messages::rows::client_seq::ClientSeqKey;
 use crate::threads::rows::begun_thread::BegunThreadKey;
 use crate::threads::rows::departure::DepartureKey;
@@ -36,7 +37,7 @@ use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
 use crate::threads::rows::user_thread::UserThreadKey;
 use crate::users::rows::user::{UserKey, UserRow};
 use messenger_proto::command::{AllBarrier, Command, OutboxBarrier, Reply, ReplyBody};
-use messenger_proto::error::ErrorCode;
+use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Millis, Seq};
 use messenger_proto::restore::{LoadRows, Loaded, Row, Rows, Whole, chain};
 use messenger_proto::wire::Wire;
@@ -49,6 +50,20 @@ const CLOCKS_APART_MS: u64 = 60_000;
 /// Whether the shard takes rows of a backup, and nothing else.
 pub(crate) fn is_loading(step: &Step<'_>) -> bool {
     step.shard.load.as_ref().is_some_and(|load| !load.whole)
+}
+
+/// Whether the shard has all rows of a backup.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn is_restored(tables: &dyn Tables) -> Result<bool, TableError> {
+    Ok(rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|load| load.whole))
+}
+
+/// The response to a query while rows are missing. A caller would treat any other response as a fact, such as a deleted message.
+#[must_use]
+pub fn still_restoring() -> Refusal {
+    Refusal::new(ErrorCode::Unavailable, "the shard is being restored from a backup")
 }
 
 impl Rule for LoadRows {
@@ -85,7 +100,7 @@ fn answer(load: &Load, waits: bool) -> Outcome {
 fn begin(step: &mut Step<'_>, op: &LoadRows) -> Load {
     let skip = numbers_since(op.made_at, step.now);
     step.shard.ahead = skip;
-    Load { backup: op.backup, rows: 0, digest: 0, skip, whole: false }
+    Load { backup: op.backup, rows: 0, digest: 0, skip, whole: false, assets_checked: None }
 }
 
 /// No less than can have been counted of anything since then.

@@ -32,6 +32,9 @@ pub fn answer(
     if shard.as_ref().and_then(|shard| shard.extent.as_ref()).is_some_and(|extent| !query.is_within(extent)) {
         return Ok(Some(Err(Refusal::wrong_shard())));
     }
+    if shard.as_ref().and_then(|shard| shard.load.as_ref()).is_some_and(|load| !load.whole) {
+        return Ok(Some(Err(crate::still_restoring())));
+    }
     // What happened at the shard's time has happened, whatever the clock says.
     let now = shard.map_or(clock, |shard| shard.last.max(clock));
     match read(tables, index, query, now) {

@@ -3,6 +3,7 @@
 //! Owns: only the list of these modules.
 //! Must not know: consensus, or how rows are stored.
 
+mod asset_repair;
 pub mod assets;
 pub(crate) mod held_assets;
 pub(crate) mod named_assets;

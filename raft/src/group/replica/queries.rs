@@ -77,6 +77,11 @@ impl Replica {
         let Some(shard) = self.0.group.shard() else {
             return messenger_machine::meta::answer(&view, &query).map(Attempt::Done);
         };
+        // Before its first rows arrive, only the cluster's record shows that the shard is incomplete.
+        let is_restoring = self.0.record.borrow().restore.is_some();
+        if is_restoring && !messenger_machine::is_restored(&view)? {
+            return Ok(Attempt::Done(Err(messenger_machine::still_restoring())));
+        }
         let Some(query) = messenger_machine::answerable(&view, query)? else { return Ok(Attempt::AwaitsOutbox) };
         let mut index = IndexReader { search: &self.0.search, shard, rows: &self.0.reader, deadline, waiting };
         let result = messenger_machine::answer(&view, &mut index, &query, self.0.clock.agreed())?;

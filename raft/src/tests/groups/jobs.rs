@@ -300,7 +300,7 @@ async fn a_running_job_that_a_split_moves_is_stopped_and_runs_in_the_child() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_job_runs_until_a_restore_is_complete() {
+async fn no_job_runs_and_no_query_is_answered_until_a_restore_is_complete() {
     let (directory, addresses, ledger) = (tempfile::tempdir().unwrap(), addresses().await, Ledger::default());
     let node = start(1, directory.path(), &addresses[..1], ledger.kinds(1, QUICK)).await;
     add(&[&node], "before", 0).await;
@@ -317,6 +317,9 @@ async fn no_job_runs_until_a_restore_is_complete() {
     add(&[&node], "later", 200).await;
     all_settled(&node).await;
     assert!(ledger.by("restored").is_empty());
+    let ShardCall::Query(query) = super::fixture::history(1) else { unreachable!() };
+    let refused = ShardOutcome::Refused(messenger_machine::still_restoring());
+    assert_eq!(restored.query(&query, deadline).await, refused, "it has no rows of the backup");
 
     node.host.change_record(|record| record.restore = None);
     until("the job has run", || ledger.by("restored") == [1]).await;

@@ -10,6 +10,7 @@ mod preserved;
 mod processing;
 mod readable;
 mod release;
+mod repair;
 mod upload;
 
 pub use download::{find_attached, find_download, read};
@@ -17,6 +18,7 @@ pub use preserved::find_preserved;
 pub use processing::process_due;
 pub use readable::check_readable;
 pub use release::{release, tend};
+pub use repair::repair;
 pub use upload::{Check, Ended, Upload, begin, own};
 
 use crate::actor::Actor;

@@ -72,7 +72,6 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     let (manifest, is_complete) = begin(&store, args.backup, admin).await?;
     let mut files = None;
     if !is_complete {
-        // Files come first, because a shard runs the jobs that process and delete files as soon as it has its rows.
         if !args.no_files && manifest.files().is_some() {
             files = Some(copy_files_back(&store, &manifest, admin).await.map_err(suggest_no_files)?);
         }

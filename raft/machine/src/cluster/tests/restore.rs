@@ -94,6 +94,7 @@ fn a_shard_takes_each_row_once_and_nothing_else_until_it_has_all() {
     let joined = Bytes::from([&parts[0][..], &parts[1][..]].concat());
     assert_eq!(loaded(new.run(load(0, joined, None))), (8, false), "those it has are passed over");
     assert_eq!(new.refused(send(GROUP, "ann", 2)), ErrorCode::Overloaded);
+    assert_eq!(new.history(GROUP, "ann").unwrap_err(), crate::still_restoring());
     let other =
         LoadRows { backup: BackupId(8), made_at: Millis(0), after: 8, rows: Bytes::new(), whole: None, settled: false };
     assert_eq!(new.refused(Op::LoadRows(other)), ErrorCode::Conflict);

@@ -7,6 +7,7 @@
 
 use super::key::row_key;
 use bytes::Bytes;
+use messenger_proto::asset_repair::AssetReference;
 use messenger_proto::ids::{BackupId, CommandId, Millis};
 use messenger_proto::split::Extent;
 use messenger_proto::version::Version;
@@ -69,6 +70,8 @@ messenger_proto::wire_struct! {
         4 => skip: u64,
         /// There are no more.
         5 => whole: bool,
+        /// The last file reference that was checked; see [`crate::files::asset_repair`].
+        6 [AssetRepair] => assets_checked: Option<AssetReference>,
     }
 }
 
@@ -82,6 +85,8 @@ mod tests {
     use super::*;
     use crate::engine::rows::key::Key;
     use crate::engine::rows::testing::row_round_trips;
+    use messenger_proto::asset::AssetId;
+    use messenger_proto::ids::ThreadId;
     use proptest::prelude::*;
 
     proptest! {
@@ -89,7 +94,10 @@ mod tests {
         fn rows_round_trip(last: u64, counter: u32, swept: Option<(u64, [u8; 16])>, sweep_at: u64, rows: Option<u64>) {
             let swept_to =
                 swept.map(|(ms, id)| ExpiryWire { expires: Millis(ms), command: CommandId(id) });
-            let load = rows.map(|rows| Load { backup: BackupId(1), rows, digest: last, skip: 7, whole: rows % 2 == 0 });
+            let assets_checked = swept.map(|(ms, id)| AssetReference { thread: ThreadId(id), asset: AssetId(ms.into()) });
+            let load = rows.map(|rows| Load {
+                backup: BackupId(1), rows, digest: last, skip: 7, whole: rows % 2 == 0, assets_checked,
+            });
             let (last, sweep_at, version) = (Millis(last), Millis(sweep_at), Version(counter.max(1)));
             let access_from = Bytes::from(vec![0x36; rows.map_or(0, |rows| (rows % 4) as usize)]);
             let (names_from, terms_from, ahead) = (access_from.clone(), access_from.clone(), 5);
