@@ -4,12 +4,14 @@
 //! Must not know: who makes an id, or where a thing lives.
 //! Invariants: a value of these types is always well-formed; ordering of [`MessageId`] is the order of its ULID text.
 
+mod name_text;
+
 use crate::wire::{Field, WireError, read_delimited, read_varint, write_delimited, write_varint};
 use bytes::Bytes;
+use name_text::NameText;
 use prost::encoding::WireType;
 use std::fmt;
 use std::str::FromStr;
-use std::sync::Arc;
 
 /// A text that is not a well-formed id of the named kind.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -28,7 +30,7 @@ macro_rules! name_id {
     ($(#[$meta:meta])* $name:ident, $kind:literal) => {
         $(#[$meta])*
         #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub struct $name(Arc<str>);
+        pub struct $name(NameText);
 
         impl $name {
             /// Checks and wraps a text.
@@ -36,22 +38,22 @@ macro_rules! name_id {
             /// # Errors
             /// [`InvalidId`] unless it is 1-64 of `A-Z a-z 0-9 _ . ~ -` and not `.`, `..` or `me`.
             pub fn new(text: &str) -> Result<Self, InvalidId> {
-                if is_name(text) { Ok(Self(text.into())) } else { Err(InvalidId($kind)) }
+                if is_name(text) { Ok(Self(NameText::new(text))) } else { Err(InvalidId($kind)) }
             }
             /// The id's text.
             #[must_use]
             pub fn as_str(&self) -> &str {
-                &self.0
+                self.0.as_str()
             }
         }
         impl fmt::Display for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(&self.0)
+                f.write_str(self.as_str())
             }
         }
         impl fmt::Debug for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(&self.0)
+                f.write_str(self.as_str())
             }
         }
         impl FromStr for $name {
