@@ -96,7 +96,7 @@ crate::wire_struct! {
         1 => by: UserId,
         2 => participant: Participant,
         /// For the member itself: the thread as it is when the event is read. `None` in storage and in streams.
-        3 => thread: Option<Thread>,
+        3 => thread: Option<Box<Thread>>,
     }
 }
 

@@ -42,7 +42,7 @@ pub fn of_event(event: &Event) -> usize {
                     ThreadEventBody::Edited(edited) => {
                         edited.ciphertext.as_ref().map_or(0, Bytes::len) + of_text(edited.card.as_ref())
                     }
-                    ThreadEventBody::ParticipantAdded(added) => added.thread.as_ref().map_or(0, of_thread),
+                    ThreadEventBody::ParticipantAdded(added) => added.thread.as_deref().map_or(0, of_thread),
                     ThreadEventBody::Poll(changed) => changed.poll.as_deref().map_or(0, crate::polls::Poll::weight),
                     ThreadEventBody::Previews(changed) => {
                         changed.current.as_ref().map_or(0, crate::link_previews::CurrentPreviews::weight)

@@ -171,7 +171,7 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// A user's own profile, after the command.
-    pub struct ProfileReply { 1 => profile: Profile }
+    pub struct ProfileReply { 1 => profile: Box<Profile> }
 }
 
 crate::wire_struct! {
@@ -244,7 +244,7 @@ crate::wire_struct! {
         2 => thread: Option<ThreadId>,
         /// Grows with every change, whichever thread it is told in.
         3 => version: u64,
-        4 => profile: Profile,
+        4 => profile: Box<Profile>,
         /// Members who are not told the status message, in order of name.
         5 => away: Vec<UserId>,
         /// Members who block the user, and are told nothing.

@@ -31,7 +31,7 @@ pub(super) fn created(head: Head, created: &Created) -> Bytes {
 pub(super) fn joined(head: Head, added: &ParticipantAdded) -> Bytes {
     let frame = ThreadFrame::new(ThreadOp::ParticipantAdded, head, &added.by);
     let participant = Some(ParticipantView::of(&added.participant));
-    members(&ThreadFrame { participant, thread: added.thread.as_ref().map(ThreadView::of), ..frame })
+    members(&ThreadFrame { participant, thread: added.thread.as_deref().map(ThreadView::of), ..frame })
 }
 
 pub(super) fn left(head: Head, removed: &ParticipantRemoved) -> Bytes {

@@ -206,7 +206,7 @@ fn tell_profile(step: &mut Step<'_>, thread: ThreadId, op: &UpdateMemberSnapshot
     let hidden_from = blocks::keeping_away(&step.rows, &head, thread, &op.user)?;
     let away = blocks::kept_away(&step.rows, thread, &op.user)?;
     let (user, version) = (op.user.clone(), op.snapshot.profile_version);
-    let profile = op.snapshot.profile.as_deref().cloned().unwrap_or_default();
+    let profile = op.snapshot.profile.clone().unwrap_or_default();
     step.emit_event(Event::Profile(ProfileEvent { user, thread: Some(thread), version, profile, away, hidden_from }));
     Ok(())
 }

@@ -81,7 +81,14 @@ fn tell(step: &mut Step<'_>, user: &UserId) -> Result<(), Stop> {
     let version = step.get(&UserKey { user: user.clone() })?.unwrap_or_default().profile_version;
     let profile = of(&step.rows, user)?.unwrap_or_default();
     let (user, away, hidden_from) = (user.clone(), Vec::new(), Vec::new());
-    step.emit_event(Event::Profile(ProfileEvent { user, thread: None, version, profile, away, hidden_from }));
+    step.emit_event(Event::Profile(ProfileEvent {
+        user,
+        thread: None,
+        version,
+        profile: profile.into(),
+        away,
+        hidden_from,
+    }));
     Ok(())
 }
 
@@ -204,7 +211,7 @@ fn rewrite(text: &mut Option<String>, change: Option<&TextChange>) {
 }
 
 fn own(tables: &dyn Tables, user: &UserId) -> Result<ReplyBody, TableError> {
-    Ok(ReplyBody::Profile(ProfileReply { profile: of(tables, user)?.unwrap_or_default() }))
+    Ok(ReplyBody::Profile(ProfileReply { profile: of(tables, user)?.unwrap_or_default().into() }))
 }
 
 impl Rule for BeginProfile {

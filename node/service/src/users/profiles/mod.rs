@@ -213,6 +213,6 @@ pub async fn update(actor: Actor<'_>, change: ProfileChange, now: Millis) -> Res
         metadata: change.metadata,
         status,
     };
-    let profile = actor.do_once(op).await?.profile;
+    let profile = *actor.do_once(op).await?.profile;
     Ok(SeenUser { user, profile, last_active_at: Some(now), status: None })
 }

@@ -142,8 +142,8 @@ impl Missed<'_> {
             ThreadEventBody::ParticipantAdded(ParticipantAdded { participant, thread, .. })
                 if participant.user == self.query.user && self.joined() == Some(key.seq) =>
             {
-                *thread = self.thread_now()?;
-                bytes += thread.as_ref().map_or(0, weight::of_thread);
+                *thread = self.thread_now()?.map(Box::new);
+                bytes += thread.as_deref().map_or(0, weight::of_thread);
             }
             ThreadEventBody::Resent(resent)
                 if resent.to.contains(&self.query.user) && !self.visibility.hides_at(self.tables, resent.of.seq)? =>

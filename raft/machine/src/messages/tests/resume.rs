@@ -141,7 +141,7 @@ fn who_joins_is_told_the_thread_as_it_is() {
         added.collect::<Vec<_>>()
     };
     let thread = shard.thread(GROUP, "cid").unwrap();
-    assert_eq!(told("cid"), [(user("cid"), Some(thread)), (user("dan"), None)]);
+    assert_eq!(told("cid"), [(user("cid"), Some(thread.into())), (user("dan"), None)]);
     assert_eq!(told("bob"), [(user("cid"), None), (user("dan"), None)]);
 }
 
