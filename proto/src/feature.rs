@@ -137,6 +137,8 @@ features! {
         NormalizedKeywords: "Channels index keywords with the normalization of search, including existing keywords.",
         ReplyNotifications: "Reading a reply thread withdraws its notification, even if its channel or chat was already read.",
         OrderedSchedules: "A user's scheduled messages in a thread are sent in order.",
+        CompactReceipts: "A delivery receipt, its time and the device's position are stored in one write.",
+        ExpiryBuckets: "Idempotency keys expire in groups, which saves a write per request.",
         AtomicGroupEdits: "A request that changes a user group takes effect completely or not at all.",
         SecretRotation: "Operators can rotate the signing secret with `messenger cluster rotate-secret`.",
         AssetRepair: "A restored cluster repairs the references to files that its restore lost.",

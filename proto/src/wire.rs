@@ -347,6 +347,22 @@ impl<T: Wire> Field for Box<T> {
     }
 }
 
+impl<T: Wire> Field for Arc<T> {
+    fn requires(&self) -> Version {
+        self.required_version()
+    }
+    fn write(&self, tag: u32, buf: &mut Vec<u8>) {
+        write_message(tag, buf, &**self);
+    }
+    fn merge(slot: &mut Option<Self>, wire_type: WireType, buf: &mut Bytes) -> Result<(), WireError> {
+        *slot = Some(Self::decode_from(read_delimited(wire_type, buf)?)?);
+        Ok(())
+    }
+    fn missing() -> Option<Self> {
+        None
+    }
+}
+
 /// Shared by many readers.
 impl<T: Wire> Wire for Arc<T> {
     fn encode_to(&self, buf: &mut Vec<u8>) {

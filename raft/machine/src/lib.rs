@@ -33,7 +33,7 @@ pub use integrations::webhooks;
 pub use search::message_search;
 
 pub use cluster::restore::{is_restored, still_restoring};
-pub use engine::apply::{Applied, apply};
+pub use engine::apply::{Applied, Omitted, Outputs, apply, apply_for};
 pub use engine::jobs::{adds_timed_rows, first_jobs, job_at, job_counts};
 pub use engine::outbox::{outbox_pending, outbox_scan};
 pub use engine::query::{answer, answerable};

@@ -67,6 +67,9 @@ impl ApplyHook for ShardHook {
         if self.news.shrinks.swap(false, Ordering::Relaxed) {
             self.outbox.removed();
         }
+        if self.news.omitted_events.swap(false, Ordering::Relaxed) {
+            self.tail.report_omission();
+        }
         self.tail.publish(events);
     }
 

@@ -5,10 +5,11 @@
 //! Invariants: a batch that can't be decoded was never proposed by this program: it stops the node rather than letting
 //! replicas differ.
 
+use super::tail::Tail;
 use crate::store::{LogPosition, Machine, Outcome};
 use bytes::Bytes;
-use messenger_machine::Applied;
 use messenger_machine::tables::{Overlay, TableError};
+use messenger_machine::{Applied, Omitted, Outputs};
 use messenger_proto::command::{Command, CommandBatch, CommandResult, Op};
 use messenger_proto::event::Event;
 use messenger_proto::ids::ThreadId;
@@ -43,17 +44,25 @@ pub(super) struct BatchEffects {
     pub(super) erased_threads: Mutex<Vec<ThreadId>>,
     /// A TOTP secret was encrypted, so its earlier form must leave the disk.
     pub(super) encrypted: AtomicBool,
+    /// Events were omitted because the tail had no subscriber.
+    pub(super) omitted_events: AtomicBool,
 }
 
 /// The rules of a shard.
-#[derive(Default)]
 pub(super) struct ShardRules {
+    pub(super) tail: Tail,
     /// For the hook that runs once the rows of a batch are there.
     pub(super) news: Arc<BatchEffects>,
 }
 
 impl Machine for ShardRules {
-    fn apply(&self, tables: &mut Overlay<'_>, position: LogPosition, batch: &Bytes) -> Result<Outcome, TableError> {
+    fn apply(
+        &self,
+        tables: &mut Overlay<'_>,
+        position: LogPosition,
+        batch: &Bytes,
+        has_caller: bool,
+    ) -> Result<Outcome, TableError> {
         let batch = decode(batch, position)?;
         let shrinks = |command: &Command| matches!(command.op, Op::OutboxDelivered(_) | Op::MemberSnapshotDelivered(_));
         if batch.commands.iter().any(shrinks) {
@@ -65,7 +74,11 @@ impl Machine for ShardRules {
         if batch.commands.iter().any(|command| matches!(command.op, Op::EncryptTotp(_))) {
             self.news.encrypted.store(true, Ordering::Relaxed);
         }
-        let applied = messenger_machine::apply(tables, position.index, &batch)?;
+        let outputs = Outputs { replies: has_caller, live_events: self.tail.has_subscribers() };
+        let applied = messenger_machine::apply_for(tables, position.index, &batch, outputs)?;
+        if applied.omitted != Omitted::default() {
+            self.news.omitted_events.store(true, Ordering::Relaxed);
+        }
         if messenger_machine::adds_timed_rows(tables.writes()) {
             self.news.timed.store(true, Ordering::Relaxed);
         }
@@ -91,8 +104,8 @@ impl Machine for ShardRules {
                 self.news.erased_threads.lock().unwrap_or_else(PoisonError::into_inner).push(*thread);
             }
         }
-        let Applied { results, events, reshaped, split } = applied;
-        Ok(Outcome { results, events, reshaped, split })
+        let Applied { results, events, reshaped, split, omitted } = applied;
+        Ok(Outcome { results, events, omitted_messages: omitted.messages, reshaped, split })
     }
 
     fn version(&self, batch: &Bytes) -> Version {
@@ -104,7 +117,13 @@ impl Machine for ShardRules {
 pub(super) struct MetaRules;
 
 impl Machine for MetaRules {
-    fn apply(&self, tables: &mut Overlay<'_>, position: LogPosition, batch: &Bytes) -> Result<Outcome, TableError> {
+    fn apply(
+        &self,
+        tables: &mut Overlay<'_>,
+        position: LogPosition,
+        batch: &Bytes,
+        _: bool,
+    ) -> Result<Outcome, TableError> {
         let applied = messenger_machine::meta::apply(tables, position.index, &decode(batch, position)?)?;
         Ok(Outcome { results: applied.results, events: applied.events, ..Outcome::default() })
     }

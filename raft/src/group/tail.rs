@@ -99,6 +99,22 @@ impl Tail {
         self.shared.ring.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Whether any subscriber follows the tail.
+    #[must_use]
+    pub fn has_subscribers(&self) -> bool {
+        self.shared.end.receiver_count() > 0
+    }
+
+    /// Reports that events were not built because there was no subscriber. Call it after their rows are written.
+    ///
+    /// A subscriber that arrived between that decision and the write may have read storage too early, so it receives a reset. A later
+    /// subscriber finds the rows in storage.
+    pub fn report_omission(&self) {
+        if self.has_subscribers() {
+            self.reset();
+        }
+    }
+
     /// Appends events, in order.
     pub fn publish(&self, events: Vec<Event>) {
         if events.is_empty() || self.shared.end.receiver_count() == 0 {
@@ -311,6 +327,22 @@ mod tests {
         assert_eq!(items.next().await, Some(StreamItem::Event(event("a", 20).into())));
         tail.reset();
         assert_eq!(items.next().await, Some(StreamItem::Reset(Reset {})));
+    }
+
+    #[tokio::test]
+    async fn a_subscriber_that_arrives_while_events_are_omitted_is_reset() {
+        let tail = Tail::new(1 << 20);
+        assert!(!tail.has_subscribers());
+        tail.report_omission();
+        let (changes, mut items) = tail.subscribe();
+        changes.send(interest(1, "a")).await.unwrap();
+        items.next().await.unwrap();
+        tail.publish(vec![event("a", 1)]);
+        assert_eq!(items.next().await, Some(StreamItem::Event(event("a", 1).into())), "it came after the write");
+        tail.report_omission();
+        assert_eq!(items.next().await, Some(StreamItem::Reset(Reset {})));
+        drop(items);
+        assert!(!tail.has_subscribers());
     }
 
     #[tokio::test]

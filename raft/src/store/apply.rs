@@ -74,6 +74,8 @@ pub struct Outcome {
     pub results: Vec<CommandResult>,
     /// What followers of the group are told, in order.
     pub events: Vec<Event>,
+    /// The number of new messages that have no event, because nothing would have consumed it.
+    pub omitted_messages: usize,
     /// Whether the shard's extent changed.
     pub reshaped: bool,
     /// The split that this entry committed.
@@ -82,11 +84,17 @@ pub struct Outcome {
 
 /// The rules of a group; pure.
 pub trait Machine: Send + Sync + 'static {
-    /// Carries out an encoded batch, through `tables` alone.
+    /// Carries out an encoded batch, through `tables` alone. Unless `has_caller` is set, the content of the results is discarded.
     ///
     /// # Errors
     /// [`TableError`] when storage fails; the node then stops.
-    fn apply(&self, tables: &mut Overlay<'_>, position: LogPosition, batch: &Bytes) -> Result<Outcome, TableError>;
+    fn apply(
+        &self,
+        tables: &mut Overlay<'_>,
+        position: LogPosition,
+        batch: &Bytes,
+        has_caller: bool,
+    ) -> Result<Outcome, TableError>;
 
     /// The version of an encoded batch: what has to be in force for it.
     fn version(&self, _batch: &Bytes) -> Version {
@@ -138,6 +146,7 @@ struct Evaluated {
     membership: Option<StoredMembership>,
     results: Vec<BatchResults>,
     events: Vec<Event>,
+    omitted_messages: usize,
     reshaped: bool,
     split: Option<Split>,
 }
@@ -161,7 +170,8 @@ impl StateMachine {
         let mut overlay = Overlay::with_digest(&rows, digest);
         let (mut log_id, mut membership, mut events) = (log_id, None, Vec::new());
         let (mut results, mut reshaped, mut split) = (Vec::with_capacity(run.entries.len()), false, None);
-        for (entry, _) in &run.entries {
+        let mut omitted_messages = 0;
+        for (entry, responder) in &run.entries {
             let at = entry.log_id;
             overlay.mark(&codec::encode_log_id(&at));
             let mut outcome = Outcome::default();
@@ -171,7 +181,7 @@ impl StateMachine {
                     let position = LogPosition { term: Term(at.leader_id.term), index: LogIndex(at.index) };
                     let failed = |error: String| engine.fatal.raise("applying", &error);
                     engine.format.admit(self.machine.version(&batch.0)).map_err(|error| failed(error.to_string()))?;
-                    let applied = self.machine.apply(&mut overlay, position, &batch.0);
+                    let applied = self.machine.apply(&mut overlay, position, &batch.0, responder.is_some());
                     outcome = applied.map_err(|error| failed(error.to_string()))?;
                 }
                 EntryPayload::Membership(changed) => {
@@ -179,7 +189,12 @@ impl StateMachine {
                 }
             }
             results.push(BatchResults(outcome.results));
-            events.extend(outcome.events);
+            if events.is_empty() {
+                events = outcome.events;
+            } else {
+                events.extend(outcome.events);
+            }
+            omitted_messages += outcome.omitted_messages;
             log_id = Some(at);
             reshaped |= outcome.reshaped;
             split = outcome.split;
@@ -199,14 +214,15 @@ impl StateMachine {
         if let Some(membership) = &membership {
             batch.put_cf(state, keys::standing(group, Standing::Membership), codec::encode_membership(membership));
         }
-        Ok(Evaluated { batch, writes, applied, membership, results, events, reshaped, split })
+        Ok(Evaluated { batch, writes, applied, membership, results, events, omitted_messages, reshaped, split })
     }
 
     /// Applies the entries of a run, and removes them from it. Entries after a split are left for the next call.
     async fn apply_run(&self, run: &mut Run) -> Result<(), StoreError> {
         let (begun, group) = (Instant::now(), &self.log.group);
         let spans = trace::of_entries("apply", group.id, run.entries.iter().map(|(entry, _)| entry));
-        let Evaluated { batch, writes, applied, membership, results, events, reshaped, split } = self.evaluate(run)?;
+        let Evaluated { batch, writes, applied, membership, results, events, omitted_messages, reshaped, split } =
+            self.evaluate(run)?;
         group.wait_written(&self.log.store.engine, applied.log_id.map_or(0, |at| at.index)).await?;
         let mut divided = None;
         if let Some(split) = split {
@@ -221,7 +237,7 @@ impl StateMachine {
         }
         group.machine().commands += results.iter().map(|batch| batch.0.len() as u64).sum::<u64>();
         drop(spans);
-        metrics::applied(results.len(), &events, begun.elapsed());
+        metrics::applied(results.len(), &events, omitted_messages, begun.elapsed());
         self.hook.applied(events);
         if let Some((split, is_created)) = divided {
             self.hook.divided(split, is_created);
@@ -244,14 +260,14 @@ impl StateMachine {
     ) -> Result<(), StoreError> {
         let (engine, queue, group) = (&self.log.store.engine, &self.log.store.writer, &self.log.group);
         // Before the write, so that a backup that reads a row also finds it among the changes.
-        group.touched().note(applied.log_id.map_or(0, |at| at.index), writes.keys().map(Vec::as_slice));
+        group.touched().note(applied.log_id.map_or(0, |at| at.index), writes.keys());
         engine.write(batch)?;
         self.splitter.note(writes);
         // A writer that has work syncs anyway.
         if engine.owes_a_sync() && queue.queued_bytes() == 0 {
             group.hand_over(queue, queue.admit(0).await, Task::Sync)?;
         }
-        self.hot.written(applied.generation, writes.iter().map(|(key, value)| (key.as_slice(), value.as_ref())));
+        self.hot.written(applied.generation, writes.entries());
         let mut state = group.machine();
         state.applied = applied;
         if let Some(membership) = membership {

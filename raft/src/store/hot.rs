@@ -16,7 +16,7 @@ use super::keys::Generation;
 use bytes::Bytes;
 use ids::{FilterBudget, IdFilter};
 use messenger_machine::caching::{AccessPattern, first_field};
-use messenger_machine::tables::{TableError, Tables};
+use messenger_machine::tables::{Decoded, Decoder, Found, TableError, Tables, Write};
 use pool::{Pool, Weighted};
 use recent::RecentValues;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,6 +25,8 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// Larger rows are read from the database each time.
 const ROW_BYTES: usize = 4_096;
+/// The estimated heap memory of a decoded row, per byte of its encoding.
+const DECODED_GROWTH: usize = 4;
 /// Each shared table has this many locks, so that groups rarely wait for each other.
 const STRIPES: usize = 16;
 /// Recent values are read within seconds, so a larger table would only occupy the processor's caches.
@@ -44,17 +46,43 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-impl Weighted for Option<Bytes> {
+/// A row in the cache.
+#[derive(Clone)]
+enum Cached {
+    Absent,
+    Encoded(Bytes),
+    /// The row, and its encoded length.
+    Decoded(Decoded, usize),
+}
+
+impl Cached {
+    /// The entry for a row that was written, unless the row is too large.
+    fn of_write(write: &Write) -> Option<Self> {
+        match (&write.value, &write.decoded) {
+            (None, _) => Some(Self::Absent),
+            (Some(value), _) if value.len() > ROW_BYTES => None,
+            (Some(value), Some(row)) => Some(Self::Decoded(Arc::clone(row), value.len())),
+            // The value is copied because it is part of a larger allocation.
+            (Some(value), None) => Some(Self::Encoded(Bytes::copy_from_slice(value))),
+        }
+    }
+}
+
+impl Weighted for Cached {
     fn heap_bytes(&self) -> usize {
-        self.as_ref().map_or(0, Bytes::len)
+        match self {
+            Self::Absent => 0,
+            Self::Encoded(value) => value.len(),
+            Self::Decoded(row, length) => size_of_val(&**row) + DECODED_GROWTH * length,
+        }
     }
 }
 
 /// The memory that the groups of a node share.
 pub(crate) struct RowCache {
     owners: AtomicU64,
-    /// Rows that were read; `None` for one that does not exist.
-    rows: Pool<Option<Bytes>>,
+    /// Rows that were read, including absent ones.
+    rows: Pool<Cached>,
     recent: RecentValues,
     filters: FilterBudget,
 }
@@ -111,7 +139,7 @@ impl HotRows {
         let owner = group.owner;
         match AccessPattern::of(key) {
             AccessPattern::CommandId if group.ids.is_new(key, &cache.filters, stored)? => Ok(None),
-            AccessPattern::CommandId | AccessPattern::WriteOnly => stored.get(key),
+            AccessPattern::CommandId | AccessPattern::WriteOnly | AccessPattern::Decoded => stored.get(key),
             AccessPattern::Recent => {
                 if let Some(row) = cache.recent.get(owner, key) {
                     return Ok(Some(row));
@@ -121,14 +149,48 @@ impl HotRows {
                 Ok(row)
             }
             AccessPattern::Repeated | AccessPattern::RecentFirstField => {
-                if let Some(row) = cache.rows.get(owner, key) {
-                    return Ok(row);
+                match cache.rows.get(owner, key) {
+                    Some(Cached::Absent) => return Ok(None),
+                    Some(Cached::Encoded(row)) => return Ok(Some(row)),
+                    Some(Cached::Decoded(..)) | None => {}
                 }
                 let row = stored.get(key)?;
-                if row.heap_bytes() <= ROW_BYTES {
-                    cache.rows.insert(owner, key, row.clone());
+                if row.as_ref().is_none_or(|row| row.len() <= ROW_BYTES) {
+                    cache.rows.insert(owner, key, row.clone().map_or(Cached::Absent, Cached::Encoded));
                 }
                 Ok(row)
+            }
+        }
+    }
+
+    /// See [`Tables::get_decoded`].
+    pub(crate) fn get_decoded(
+        &self,
+        generation: Generation,
+        key: &[u8],
+        decoder: Decoder,
+        stored: &impl Tables,
+    ) -> Result<Option<Found>, TableError> {
+        if AccessPattern::of(key) != AccessPattern::Decoded {
+            return Ok(self.get(generation, key, stored)?.map(Found::Encoded));
+        }
+        let (rows, owner) = (&self.cache.rows, self.of(generation).owner);
+        let value = match rows.get(owner, key) {
+            Some(Cached::Absent) => return Ok(None),
+            Some(Cached::Decoded(row, _)) => return Ok(Some(Found::Decoded(row))),
+            Some(Cached::Encoded(value)) => Some(value),
+            None => stored.get(key)?,
+        };
+        match value {
+            None => {
+                rows.insert(owner, key, Cached::Absent);
+                Ok(None)
+            }
+            Some(value) if value.len() > ROW_BYTES => Ok(Some(Found::Encoded(value))),
+            Some(value) => {
+                let (length, row) = (value.len(), decoder(value)?);
+                rows.insert(owner, key, Cached::Decoded(Arc::clone(&row), length));
+                Ok(Some(Found::Decoded(row)))
             }
         }
     }
@@ -141,22 +203,14 @@ impl HotRows {
         self.cache.recent.get(self.of(generation).owner, key)
     }
 
-    /// Records rows that were put (`Some`) or deleted (`None`) in the database.
-    pub(crate) fn written<'w>(
-        &self,
-        generation: Generation,
-        writes: impl Iterator<Item = (&'w [u8], Option<&'w Bytes>)>,
-    ) {
+    /// Records rows that were put or deleted in the database.
+    pub(crate) fn written<'w>(&self, generation: Generation, writes: impl Iterator<Item = (&'w [u8], &'w Write)>) {
         let (cache, mut group) = (&*self.cache, self.of(generation));
         let owner = group.owner;
-        for (key, value) in writes {
-            let value = value.map(|value| &value[..]);
-            // The value is copied because it may be part of a larger allocation.
-            let update = |_: &Option<Bytes>| {
-                value.is_none_or(|value| value.len() <= ROW_BYTES).then(|| value.map(Bytes::copy_from_slice))
-            };
+        for (key, write) in writes {
+            let (value, update) = (write.value.as_deref(), |_: &Cached| Cached::of_write(write));
             match AccessPattern::of(key) {
-                AccessPattern::Repeated => cache.rows.update(owner, key, update),
+                AccessPattern::Repeated | AccessPattern::Decoded => cache.rows.update(owner, key, update),
                 AccessPattern::Recent => cache.recent.set(owner, key, value),
                 AccessPattern::RecentFirstField => {
                     cache.rows.update(owner, key, update);

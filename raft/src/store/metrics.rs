@@ -21,10 +21,10 @@ pub(super) fn batch(tasks: usize, bytes: usize) {
 }
 
 #[expect(clippy::cast_precision_loss, reason = "far below 2^52")]
-pub(super) fn applied(entries: usize, events: &[Event], took: Duration) {
+pub(super) fn applied(entries: usize, events: &[Event], omitted_messages: usize, took: Duration) {
     let is_message =
         |event: &&Event| matches!(event, Event::Thread(ThreadEvent { body: ThreadEventBody::Message(_), .. }));
-    SendPhase::Apply.record_many(took, events.iter().filter(is_message).count());
+    SendPhase::Apply.record_many(took, events.iter().filter(is_message).count() + omitted_messages);
     metrics::histogram!(APPLY_ENTRIES).record(entries as f64);
     metrics::histogram!(APPLY_SECONDS).record(took);
 }

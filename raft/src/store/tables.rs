@@ -15,7 +15,7 @@ use super::touched::Changes;
 use super::{Inner, LogId};
 use crate::types::GroupId;
 use bytes::Bytes;
-use messenger_machine::tables::{Direction, TableError, Tables, Visit, Writes};
+use messenger_machine::tables::{Decoder, Direction, Found, TableError, Tables, Visit, Writes};
 use messenger_proto::ids::LogIndex;
 use rocksdb::{DB, DBPinnableSlice, DBRawIterator, SnapshotWithThreadMode, WriteBatch};
 use std::cell::Cell;
@@ -27,6 +27,15 @@ fn row_key(prefix: [u8; STATE_PREFIX], key: &[u8]) -> Vec<u8> {
     full.extend_from_slice(&prefix);
     full.extend_from_slice(key);
     full
+}
+
+/// Calls `access` with the database key of a row, which is on the stack unless it is unusually long.
+fn with_row_key<R>(prefix: [u8; STATE_PREFIX], key: &[u8], access: impl FnOnce(&[u8]) -> R) -> R {
+    let mut buffer = [0; 160];
+    let Some(full) = buffer.get_mut(..STATE_PREFIX + key.len()) else { return access(&row_key(prefix, key)) };
+    full[..STATE_PREFIX].copy_from_slice(&prefix);
+    full[STATE_PREFIX..].copy_from_slice(key);
+    access(full)
 }
 
 fn owned(row: Result<Option<DBPinnableSlice<'_>>, StoreError>) -> Result<Option<Bytes>, TableError> {
@@ -56,14 +65,11 @@ impl<'a> GroupRows<'a> {
     /// Has a batch of writes put and delete rows.
     pub(super) fn write(&self, writes: &Writes, batch: &mut WriteBatch) {
         let state = self.engine.family(keys::STATE);
-        let mut full = self.prefix.to_vec();
         for (key, value) in writes {
-            full.truncate(STATE_PREFIX);
-            full.extend_from_slice(key);
-            match value {
-                Some(value) => batch.put_cf(state, &full, value),
-                None => batch.delete_cf(state, &full),
-            }
+            with_row_key(self.prefix, key, |key| match value {
+                Some(value) => batch.put_cf(state, key, value),
+                None => batch.delete_cf(state, key),
+            });
         }
     }
 }
@@ -75,6 +81,10 @@ impl Tables for GroupRows<'_> {
 
     fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
         Uncached(self).scan(from, to, direction, visit)
+    }
+
+    fn get_decoded(&self, key: &[u8], decoder: Decoder) -> Result<Option<Found>, TableError> {
+        self.hot.get_decoded(self.generation, key, decoder, &Uncached(self))
     }
 
     fn cached_first_field(&self, key: &[u8]) -> Option<Bytes> {
@@ -94,7 +104,7 @@ impl Uncached<'_> {
 
 impl Tables for Uncached<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
-        owned(self.begin_read().get(&self.0.key(key)))
+        with_row_key(self.0.prefix, key, |key| owned(self.begin_read().get(key)))
     }
 
     fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
@@ -228,7 +238,7 @@ impl<'a> GroupTables<'a> {
 
 impl Tables for GroupTables<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
-        owned(self.reads().get(&row_key(self.prefix()?, key)))
+        with_row_key(self.prefix()?, key, |key| owned(self.reads().get(key)))
     }
 
     fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {

@@ -34,9 +34,9 @@ const COMMIT: usize = 60;
 struct Shard;
 
 impl Machine for Shard {
-    fn apply(&self, rows: &mut Overlay<'_>, at: LogPosition, batch: &Bytes) -> Result<Outcome, TableError> {
+    fn apply(&self, rows: &mut Overlay<'_>, at: LogPosition, batch: &Bytes, _: bool) -> Result<Outcome, TableError> {
         let applied = messenger_machine::apply(rows, at.index, &CommandBatch::from_wire(batch).unwrap())?;
-        Ok(Outcome { results: applied.results, events: Vec::new(), reshaped: applied.reshaped, split: applied.split })
+        Ok(Outcome { results: applied.results, reshaped: applied.reshaped, split: applied.split, ..Outcome::default() })
     }
 }
 

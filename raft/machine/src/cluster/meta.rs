@@ -37,7 +37,7 @@ const SECRET_BYTES: usize = 32;
 pub fn apply(tables: &mut Overlay<'_>, index: LogIndex, batch: &CommandBatch) -> Result<Applied, TableError> {
     let mut applied = Applied::default();
     for command in &batch.commands {
-        let result = run_one(tables, batch, &mut applied.events, |step| match &command.op {
+        let result = run_one(tables, batch, &mut applied, |step| match &command.op {
             Op::Meta(MetaCommand::Bootstrap(state)) => bootstrap(step, state),
             Op::Meta(MetaCommand::CheckIn(check_in)) => self::check_in(step, check_in),
             Op::Meta(MetaCommand::Replace(replace)) => self::replace(step, replace),

@@ -185,6 +185,8 @@ fn go_on(shard: &mut ShardRow, was: ShardRow) {
         (shard.last, shard.counter) = (was.last, was.counter);
     }
     (shard.swept_to, shard.sweep_at) = (was.swept_to, was.sweep_at);
+    (shard.keyed_bucket, shard.minted_bucket) = (was.keyed_bucket, was.minted_bucket);
+    shard.last_bucket = was.last_bucket;
     shard.version = shard.version.max(was.version);
     shard.has_webhooks = was.has_webhooks;
     shard.usernames_from = was.usernames_from;

@@ -36,6 +36,32 @@ pub struct Applied {
     pub split: Option<Split>,
     /// Whether the shard's extent changed.
     pub reshaped: bool,
+    /// The events that are missing from `events`; see [`Outputs::live_events`].
+    pub omitted: Omitted,
+}
+
+/// The results of a batch that a replica uses. The rows do not depend on them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Outputs {
+    /// A caller waits for the replies. Otherwise the reply to a send that stores a new message is [`ReplyBody::Done`].
+    pub replies: bool,
+    /// The shard's stream has a subscriber. Otherwise the events of receipts and of new encrypted messages may be omitted, because
+    /// search and erasure do not use them.
+    pub live_events: bool,
+}
+
+impl Outputs {
+    /// Every reply and every event.
+    pub const ALL: Self = Self { replies: true, live_events: true };
+}
+
+/// The numbers of events that were not built.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Omitted {
+    /// New messages.
+    pub messages: usize,
+    /// Receipts.
+    pub receipts: usize,
 }
 
 /// What a rule did.
@@ -59,12 +85,25 @@ impl Outcome {
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt; the overlay is then worth nothing.
 pub fn apply(tables: &mut Overlay<'_>, index: LogIndex, batch: &CommandBatch) -> Result<Applied, TableError> {
+    apply_for(tables, index, batch, Outputs::ALL)
+}
+
+/// As [`apply`], but skips the work for results that the replica does not use.
+///
+/// # Errors
+/// As [`apply`].
+pub fn apply_for(
+    tables: &mut Overlay<'_>,
+    index: LogIndex,
+    batch: &CommandBatch,
+    outputs: Outputs,
+) -> Result<Applied, TableError> {
     let mut applied = Applied { results: Vec::with_capacity(batch.commands.len()), ..Applied::default() };
     for (position, command) in (0..).zip(&batch.commands) {
         let before = applied.events.len();
         let may_reshape = matches!(command.op, Op::PrepareSplit(_) | Op::CommitSplit(_) | Op::AbortSplit(_));
         let extent = if may_reshape { split::extent(tables)? } else { None };
-        let result = run_one(tables, batch, &mut applied.events, |step| run(step, command))
+        let result = run_one(tables, batch, &mut applied, |step| run(step, command, outputs))
             .map_err(|TableError(error)| TableError(format!("applying log entry {index}: {error}")))?;
         applied.results.push(result);
         if may_reshape && split::extent(tables)? != extent {
@@ -89,12 +128,14 @@ fn name_cause(events: &mut [Event], span: &SpanName) {
     }
 }
 
-fn run(step: &mut Step<'_>, command: &Command) -> Result<Reply, Stop> {
+fn run(step: &mut Step<'_>, command: &Command, outputs: Outputs) -> Result<Reply, Stop> {
     // This precedes deduplication: both halves remember the command, but only one has the rows that its reply is made from.
     if step.shard.extent.is_some_and(|extent| !command.op.is_within(&extent)) {
         return Err(Refusal::wrong_shard().into());
     }
     step.bearer.clone_from(&command.bearer);
+    // A command that contains sends needs their replies.
+    step.outputs = Outputs { replies: outputs.replies || !matches!(command.op, Op::SendMessage(_)), ..outputs };
     let mut reply = answer(step, command)?;
     disappear::conceal_in_reply(&mut reply, step.now);
     Ok(reply)

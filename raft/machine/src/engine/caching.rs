@@ -7,10 +7,15 @@
 use super::rows::dedupe::DedupeKey;
 use super::rows::expiry::ExpiryKey;
 use super::rows::key::Key;
+use super::rows::shard::ShardKey;
 use crate::messages::rows::client_seq::ClientSeqKey;
 use crate::messages::rows::history::HistoryKey;
 use crate::messages::rows::message::MessageKey;
 use crate::messages::rows::message_id::MessageIdKey;
+use crate::messages::rows::position::PositionKey;
+use crate::messages::rows::watermark::WatermarkKey;
+use crate::threads::rows::head::HeadKey;
+use crate::threads::rows::member::MemberKey;
 use prost::encoding::{WireType, decode_key, decode_varint};
 
 /// How the rules access a row.
@@ -18,6 +23,8 @@ use prost::encoding::{WireType, decode_key, decode_varint};
 pub enum AccessPattern {
     /// A row that was read is likely to be read again, whether or not it exists.
     Repeated,
+    /// As [`Self::Repeated`], and the row is read with [`get_decoded`](super::tables::Tables::get_decoded).
+    Decoded,
     /// The row is not looked up again after it is written.
     WriteOnly,
     /// The row is small, and is read soon after it is written.
@@ -40,9 +47,15 @@ impl AccessPattern {
             Some(MessageKey::TAG) => Self::RecentFirstField,
             Some(COMMAND_ID_TAG) => Self::CommandId,
             Some(ExpiryKey::TAG | HistoryKey::TAG | ClientSeqKey::TAG) => Self::WriteOnly,
+            Some(tag) if is_decoded(tag) => Self::Decoded,
             _ => Self::Repeated,
         }
     }
+}
+
+/// Whether a family has [`AccessPattern::Decoded`]. Sends and acknowledgements read these families.
+pub(crate) const fn is_decoded(tag: u8) -> bool {
+    matches!(tag, ShardKey::TAG | HeadKey::TAG | MemberKey::TAG | WatermarkKey::TAG | PositionKey::TAG)
 }
 
 /// The start of an encoded row, through the end of field 1. `None` unless the row starts with that field and the field is

@@ -226,8 +226,7 @@ pub fn job_at(tables: &dyn Tables, place: &JobKey) -> Result<Option<Job>, TableE
 /// Whether something was written that waits for its time.
 #[must_use]
 pub fn adds_timed_rows(writes: &Writes) -> bool {
-    let ranges = [KeyWriter::of::<DueKey>().range(), KeyWriter::of::<JobKey>().range()];
-    ranges.into_iter().any(|range| writes.range(range.from..range.to).any(|(_, row)| row.is_some()))
+    [DueKey::TAG, JobKey::TAG].into_iter().any(|tag| writes.range([tag]..[tag + 1]).any(|(_, row)| row.is_some()))
 }
 
 impl Lookup for JobCountsQuery {

@@ -6,6 +6,8 @@
 pub(crate) mod apply;
 pub mod caching;
 pub(crate) mod dedupe;
+pub(crate) mod expiry;
+pub(crate) mod inline_bytes;
 pub(crate) mod jobs;
 pub(crate) mod outbox;
 pub(crate) mod query;
@@ -15,3 +17,4 @@ pub(crate) mod step;
 pub mod tables;
 #[cfg(test)]
 pub(crate) mod tests;
+pub(crate) mod writes;

@@ -6,10 +6,11 @@
 //! Invariants: time never goes back and message ids of a shard never repeat; whatever a step that fails wrote is lost
 //! with it; the shard's row is written by steps that changed something, and by no others.
 
+use super::apply::{Applied, Omitted, Outputs};
 use super::rows::key::Key;
 use super::rows::shard::{ALL_INDEXED, ShardKey, ShardRow};
 use super::rows::{self};
-use super::tables::{Overlay, TableError, Tables, Writes};
+use super::tables::{Overlay, TableError, Tables};
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use bytes::Bytes;
 use messenger_proto::bug_injection::{self, Bug};
@@ -20,6 +21,8 @@ use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, MessageId, Millis, Rev, Seq, ThreadId};
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Version;
+use std::mem::take;
+use std::sync::Arc;
 
 /// Why a command or a query ended early.
 #[derive(Debug)]
@@ -63,8 +66,14 @@ pub(crate) struct Step<'a> {
     pub(crate) bearer: Option<Bearer>,
     /// How far the sweep is, the clock, and the version that rules go by.
     pub(crate) shard: ShardRow,
-    stored: ShardRow,
+    /// The results that this replica uses. They must not affect the rows.
+    pub(crate) outputs: Outputs,
+    /// The events that were not built.
+    pub(crate) omitted: Omitted,
+    stored: Arc<ShardRow>,
+    /// The events of the batch. This command's start at `first_event`.
     events: Vec<Event>,
+    first_event: usize,
     webhooks_muted: bool,
 }
 
@@ -85,20 +94,25 @@ const FRESH: ShardRow = ShardRow {
     digest_window_ms: 0,
     ahead: 0,
     load: None,
+    keyed_bucket: None,
+    minted_bucket: None,
+    last_bucket: 0,
 };
 
 impl<'a> Step<'a> {
     /// A step over `tables` at the time of its batch.
     pub(crate) fn new(tables: &'a dyn Tables, batch: &CommandBatch) -> Result<Self, TableError> {
-        let mut stored = rows::get(tables, &ShardKey)?.unwrap_or(FRESH);
+        let mut stored = rows::get_shared(tables, &ShardKey)?.unwrap_or_else(|| Arc::new(FRESH));
         let stamp = if bug_injection::is(Bug::IdsCollide) { Millis(batch.stamp.0 / 100 * 100) } else { batch.stamp };
         if (bug_injection::is(Bug::IdsGoBack) || bug_injection::is(Bug::IdsCollide)) && stamp < stored.last {
+            let stored = Arc::make_mut(&mut stored);
             (stored.last, stored.counter) = (stamp, 0);
         }
         let now = stored.last.max(Millis(stamp.0.min(MessageId::MS_MAX)));
         // A leader that has not heard yet what is in force takes nothing back.
-        let mut shard = ShardRow { version: stored.version.max(batch.version), ..stored.clone() };
-        if batch.version.has(Feature::LookAlikeNames) && stored == FRESH {
+        let mut shard = ShardRow::clone(&stored);
+        shard.version = shard.version.max(batch.version);
+        if batch.version.has(Feature::LookAlikeNames) && *stored == FRESH {
             // The shard has no accounts from an earlier version.
             shard.usernames_from = ALL_INDEXED;
         }
@@ -108,7 +122,10 @@ impl<'a> Step<'a> {
             bearer: None,
             stored,
             shard,
+            outputs: Outputs::ALL,
+            omitted: Omitted::default(),
             events: Vec::new(),
+            first_event: 0,
             webhooks_muted: false,
         })
     }
@@ -145,12 +162,12 @@ impl<'a> Step<'a> {
 
     /// Whether nothing ever happened in the shard.
     pub(crate) fn is_first(&self) -> bool {
-        self.stored == FRESH
+        *self.stored == FRESH
     }
 
     /// Deletes a row.
     pub(crate) fn delete<K: Key>(&mut self, key: &K) {
-        self.rows.delete(key.encode());
+        self.rows.delete(key.encode_inline().as_bytes());
     }
 
     /// A thread's counters.
@@ -202,7 +219,12 @@ impl<'a> Step<'a> {
 
     /// The events so far.
     pub(crate) fn events(&self) -> &[Event] {
-        &self.events
+        &self.events[self.first_event..]
+    }
+
+    /// Whether subscribers or webhooks consume the events of messages and receipts.
+    pub(crate) fn has_audience(&self) -> bool {
+        self.outputs.live_events || self.shard.has_webhooks
     }
 
     /// Queues no webhook events for this command.
@@ -215,34 +237,45 @@ impl<'a> Step<'a> {
         self.shard.has_webhooks && !self.webhooks_muted
     }
 
-    /// What the step wrote and the events it gave.
-    pub(crate) fn finish(mut self) -> (Writes, Vec<Event>) {
+    /// Stores the shard's row, if the command wrote any row and changed that one.
+    fn finish(&mut self) {
         if !self.rows.writes().is_empty() {
             self.touch();
-            if self.shard != self.stored {
+            if self.shard != *self.stored {
                 rows::put(&mut self.rows, &ShardKey, &self.shard);
             }
         }
-        (self.rows.into_writes(), self.events)
     }
 }
 
-/// Runs one command in a step of its own and, when it succeeds, takes over its writes and events.
+/// Runs one command in a separate step. If the command succeeds, its writes go to `tables` and its events to `applied`.
 pub(crate) fn run_one(
     tables: &mut Overlay<'_>,
     batch: &CommandBatch,
-    events: &mut Vec<Event>,
+    applied: &mut Applied,
     command: impl FnOnce(&mut Step<'_>) -> Result<Reply, Stop>,
 ) -> Result<CommandResult, TableError> {
+    let buffers = take(&mut tables.buffers);
     let mut step = Step::new(&*tables, batch)?;
-    match command(&mut step) {
-        Ok(reply) => {
-            let (writes, given) = step.finish();
-            tables.absorb(writes);
-            events.extend(given);
-            Ok(Ok(reply))
-        }
-        Err(Stop::Refused(refusal)) => Ok(Err(refusal)),
-        Err(Stop::Failed(error)) => Err(error),
+    step.rows.buffers = buffers;
+    (step.first_event, step.omitted) = (applied.events.len(), applied.omitted);
+    step.events = take(&mut applied.events);
+    let result = match command(&mut step) {
+        Ok(reply) => Ok(reply),
+        Err(Stop::Refused(refusal)) => Err(refusal),
+        Err(Stop::Failed(error)) => return Err(error),
+    };
+    if result.is_ok() {
+        step.finish();
+        applied.omitted = step.omitted;
+    } else {
+        step.events.truncate(step.first_event);
     }
+    applied.events = step.events;
+    let (buffers, writes) = (take(&mut step.rows.buffers), step.rows.into_writes());
+    tables.buffers = buffers;
+    if result.is_ok() {
+        tables.absorb(writes);
+    }
+    Ok(result)
 }

@@ -5,9 +5,12 @@
 //! Invariants: keys are relative to the shard; an overlay changes nothing below it; equal writes in equal order give
 //! equal digests.
 
+use super::writes::Buffers;
+pub use super::writes::{Decoded, Write, Writes};
 use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::ops::{Bound, ControlFlow};
+use std::sync::Arc;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// Storage failed; fatal to the node.
@@ -27,6 +30,18 @@ pub enum Direction {
 /// What a scan calls for every row.
 pub type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> ControlFlow<()>;
 
+/// Decodes the rows of one family.
+pub type Decoder = fn(Bytes) -> Result<Decoded, TableError>;
+
+/// A row in the form in which storage has it.
+#[derive(Debug, Clone)]
+pub enum Found {
+    /// The stored bytes.
+    Encoded(Bytes),
+    /// The result of the family's [`Decoder`].
+    Decoded(Decoded),
+}
+
 /// An ordered map of rows. Rules use it as a trait object, so that they are compiled once, in this crate.
 pub trait Tables {
     /// The row at `key`.
@@ -41,6 +56,14 @@ pub trait Tables {
     /// [`TableError`] when storage fails.
     fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError>;
 
+    /// The row at `key`. Storage that caches decoded rows calls `decoder` for a row that is not cached yet.
+    ///
+    /// # Errors
+    /// [`TableError`] when storage fails or the row is corrupt.
+    fn get_decoded(&self, key: &[u8], _decoder: Decoder) -> Result<Option<Found>, TableError> {
+        Ok(self.get(key)?.map(Found::Encoded))
+    }
+
     /// The row at `key` through at least its first field, if that is in memory. `None` does not mean that there is no row.
     fn cached_first_field(&self, _key: &[u8]) -> Option<Bytes> {
         None
@@ -54,10 +77,11 @@ pub struct MemoryTables(pub BTreeMap<Vec<u8>, Bytes>);
 impl MemoryTables {
     /// Takes an overlay's writes.
     pub fn absorb(&mut self, writes: Writes) {
-        for (key, value) in writes {
-            match value {
-                Some(value) => self.0.insert(key, value),
-                None => self.0.remove(&key),
+        for (key, write) in writes.0 {
+            match write.value {
+                // The value is copied because it is part of a larger allocation.
+                Some(value) => self.0.insert(key.to_vec(), Bytes::copy_from_slice(&value)),
+                None => self.0.remove(&key[..]),
             };
         }
     }
@@ -86,26 +110,24 @@ impl Tables for MemoryTables {
     }
 }
 
-/// Rows put (`Some`) or deleted (`None`), in key order.
-pub type Writes = BTreeMap<Vec<u8>, Option<Bytes>>;
-
 /// Writes not yet stored, over the rows that are.
 pub struct Overlay<'a> {
     base: &'a dyn Tables,
     writes: Writes,
     digest: Option<u64>,
+    pub(super) buffers: Buffers,
 }
 
 impl<'a> Overlay<'a> {
     /// An overlay without writes, and without a digest.
     pub fn new(base: &'a dyn Tables) -> Self {
-        Self { base, writes: Writes::new(), digest: None }
+        Self { base, writes: Writes::default(), digest: None, buffers: Buffers::default() }
     }
 
     /// An overlay without writes, whose digest continues an earlier one.
     #[must_use]
     pub fn with_digest(base: &'a dyn Tables, digest: u64) -> Self {
-        Self { base, writes: Writes::new(), digest: Some(digest) }
+        Self { digest: Some(digest), ..Self::new(base) }
     }
 
     /// A hash chained over all that was put, deleted and [marked](Self::mark), in order; 0 of an overlay without one.
@@ -128,25 +150,35 @@ impl<'a> Overlay<'a> {
         self.put_bytes(key, value.into());
     }
 
-    /// Puts a row that is there already.
-    pub fn put_bytes(&mut self, key: Vec<u8>, value: Bytes) {
-        self.chain(|digest| xxh3_64_with_seed(&value, xxh3_64_with_seed(&key, digest)));
-        self.writes.insert(key, Some(value));
+    /// Puts a row that is already encoded.
+    pub fn put_bytes(&mut self, key: impl Into<Bytes>, value: Bytes) {
+        self.write(key.into(), Write { value: Some(value), decoded: None });
+    }
+
+    /// Puts the row that `encode` appends to a buffer.
+    pub(super) fn put_encoded(&mut self, key: &[u8], encode: &dyn Fn(&mut Vec<u8>), decoded: Option<Decoded>) {
+        let (key, value) = (self.buffers.copy(key), self.buffers.encode(encode));
+        self.write(key, Write { value: Some(value), decoded });
     }
 
     /// Deletes a row.
-    pub fn delete(&mut self, key: Vec<u8>) {
-        self.chain(|digest| !xxh3_64_with_seed(&key, digest));
-        self.writes.insert(key, None);
+    pub fn delete(&mut self, key: impl AsRef<[u8]>) {
+        let key = self.buffers.copy(key.as_ref());
+        self.write(key, Write { value: None, decoded: None });
+    }
+
+    fn write(&mut self, key: Bytes, write: Write) {
+        self.chain(|digest| match &write.value {
+            Some(value) => xxh3_64_with_seed(value, xxh3_64_with_seed(&key, digest)),
+            None => !xxh3_64_with_seed(&key, digest),
+        });
+        self.writes.0.insert(key, write);
     }
 
     /// Takes the writes of an overlay over this one.
     pub fn absorb(&mut self, writes: Writes) {
-        for (key, value) in writes {
-            match value {
-                Some(value) => self.put_bytes(key, value),
-                None => self.delete(key),
-            }
+        for (key, write) in writes.0 {
+            self.write(key, write);
         }
     }
 
@@ -165,16 +197,24 @@ impl<'a> Overlay<'a> {
 
 impl Tables for Overlay<'_> {
     fn cached_first_field(&self, key: &[u8]) -> Option<Bytes> {
-        match self.writes.get(key) {
-            Some(value) => value.clone(),
+        match self.writes.0.get(key) {
+            Some(write) => write.value.clone(),
             None => self.base.cached_first_field(key),
         }
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
-        match self.writes.get(key) {
-            Some(value) => Ok(value.clone()),
+        match self.writes.0.get(key) {
+            Some(write) => Ok(write.value.clone()),
             None => self.base.get(key),
+        }
+    }
+
+    fn get_decoded(&self, key: &[u8], decoder: Decoder) -> Result<Option<Found>, TableError> {
+        match self.writes.0.get(key) {
+            Some(Write { decoded: Some(row), .. }) => Ok(Some(Found::Decoded(Arc::clone(row)))),
+            Some(write) => Ok(write.value.clone().map(Found::Encoded)),
+            None => self.base.get_decoded(key, decoder),
         }
     }
 
@@ -182,8 +222,7 @@ impl Tables for Overlay<'_> {
         if from >= to {
             return Ok(());
         }
-        let own = self.writes.range::<[u8], _>((Bound::Included(from), Bound::Excluded(to)));
-        let own = own.map(|(key, value)| (key.as_slice(), value.as_ref()));
+        let own = self.writes.range(from..to).map(|(key, value)| (&key[..], value.as_ref()));
         let base = |visit: Visit<'_>| self.base.scan(from, to, direction, visit);
         match direction {
             Direction::Forward => scan_over(own, direction, base, visit),
@@ -192,12 +231,9 @@ impl Tables for Overlay<'_> {
     }
 }
 
-/// A row put (`Some`) or deleted (`None`).
-pub(crate) type Write<'a> = (&'a [u8], Option<&'a Bytes>);
-
 /// Visits the rows that `base` scans as if `own` had been written over them; both come in `direction`.
 pub(crate) fn scan_over<'a>(
-    own: impl Iterator<Item = Write<'a>>,
+    own: impl Iterator<Item = (&'a [u8], Option<&'a Bytes>)>,
     direction: Direction,
     base: impl FnOnce(Visit<'_>) -> Result<(), TableError>,
     visit: Visit<'_>,

@@ -16,10 +16,10 @@ use crate::files::named_assets;
 use crate::messages::query::locate;
 use crate::messages::replies;
 use crate::messages::rows::client_seq::{ClientSeqKey, ClientSeqRow};
-use crate::messages::rows::history::{HistoryKey, HistoryRow};
 use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow, RowExtras};
 use crate::messages::rows::message_id::{MessageIdKey, MessageIdRow};
-use crate::messages::rows::watermark::{Mark, WatermarkKey};
+use crate::messages::rows::watermark::Mark;
+use crate::messages::watermarks;
 use crate::threads::membership;
 use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
 use crate::threads::rows::member::MemberKey;
@@ -209,7 +209,7 @@ fn up_to_date(step: &Step<'_>, thread: ThreadId, last: Option<&LastMessage>) -> 
     let sender = step.get(&MessageKey { thread, seq })?.map(|row| row.meta.sender);
     let mut users = Vec::new();
     for (user, member) in membership::members(&step.rows, thread)? {
-        let read = step.get(&WatermarkKey { thread, user: user.clone() })?.unwrap_or_default().read_seq();
+        let read = watermarks::look_up(&step.rows, thread, &user)?.read_seq();
         let has_read = read >= seq || !member.sees(seq) || sender.as_ref() == Some(&user);
         if member.present() && !member.is_request() && has_read {
             users.push(user);
@@ -219,17 +219,17 @@ fn up_to_date(step: &Step<'_>, thread: ThreadId, last: Option<&LastMessage>) -> 
 }
 
 /// Marks the whole thread as read by a member, for messages that are not quiet. The read is private, because the export does not
-/// record who read what. The caller stores `head`.
+/// record who read what.
 pub(super) fn mark_read(step: &mut Step<'_>, thread: ThreadId, head: &mut HeadRow, user: &UserId) -> Result<(), Stop> {
     let Some(LastMessage { id, seq }) = head.last.clone() else { return Ok(()) };
     let (at, rev) = (step.now, head.next_rev()?);
-    let key = WatermarkKey { thread, user: user.clone() };
-    let mut marks = step.get(&key)?.unwrap_or_default();
-    marks.delivered = Some(Mark { seq, id, at, rev });
+    let mut marks = watermarks::get(&step.rows, (thread, head), user)?;
+    let mark = Mark { seq, id, at, rev };
+    watermarks::record(step, (thread, user), &mut marks, ReceiptKind::Delivered, &mark);
+    marks.delivered = Some(mark);
     marks.private_read.clone_from(&marks.delivered);
     marks.reader = None;
-    step.put(&key, &marks);
-    step.put(&HistoryKey { thread, kind: ReceiptKind::Delivered, user: user.clone(), up_to: seq }, &HistoryRow { at });
+    watermarks::store(step, (thread, head), user, marks)?;
     let receipt = Receipt {
         kind: ReceiptKind::Read,
         by: user.clone(),

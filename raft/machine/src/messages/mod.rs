@@ -14,6 +14,7 @@ pub(crate) mod message_batch;
 pub(crate) mod own_deletions;
 pub(crate) mod pins;
 pub(crate) mod polls;
+pub(crate) mod positions;
 pub(crate) mod query;
 pub(crate) mod reactions;
 pub(crate) mod readable;
@@ -24,6 +25,7 @@ pub(crate) mod rows;
 pub(crate) mod senders;
 #[cfg(test)]
 pub(crate) mod tests;
+pub(crate) mod watermarks;
 
 use crate::devices::envelopes::{self, Viewer};
 use crate::engine;
@@ -46,7 +48,8 @@ use crate::threads::rows::member::{MemberKey, MemberRow};
 use crate::users::blocks;
 use crate::users::blocks::visibility::Visibility;
 use messenger_proto::bug_injection::{self, Bug};
-use messenger_proto::command::{Command, MessageReply, Reply, ReplyBody, Retention, SendMessage};
+use messenger_proto::command::{Command, Done, MessageReply, Reply, ReplyBody, Retention, SendMessage};
+use messenger_proto::envelope::Envelope;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{ClientSeq, MessageId, Millis, Rev, Seq, ThreadId, UserId};
@@ -89,7 +92,7 @@ fn send(step: &mut Step<'_>, op: &SendMessage, command: &Command) -> Result<Outc
         let is_own_retry = command.nonce != 0 && message.id.0.to_be_bytes()[10..] == command.id.0[10..];
         return Ok(Outcome { reply: reply(message, !is_own_retry), reference: None });
     }
-    let sender = membership::present(step, op.thread, &op.sender)?;
+    let sender = membership::present_shared(step, op.thread, &op.sender)?;
     if let Some(row) = earlier {
         if row.body_hash == command.body_hash && resend::attempt(step, op, command, row.seq)? {
             return again(step, op, row.seq);
@@ -129,19 +132,38 @@ fn send(step: &mut Step<'_>, op: &SendMessage, command: &Command) -> Result<Outc
     wake::sent(step, (op.thread, &mut head), (seq, &row.meta), command.id)?;
     crate::notifications::missed::sent(step, (op.thread, &mut head), (seq, &row.meta), command.id)?;
     step.put(&HeadKey { thread: op.thread }, &head);
-    let receipts = ReceiptCounts { of: head.members.saturating_sub(1), delivered: 0, read: 0 };
-    let message = Message { receipts: (!head.channel).then_some(receipts), ..row.into_message(key) };
-    let hidden_from = blocks::keeping_away(&step.rows, &head, op.thread, &op.sender)?;
-    let body = ThreadEventBody::Message(message.clone());
-    let event = ThreadEvent::new(op.thread, rev, Some(seq), id.created_at(), body);
-    step.emit_event(Event::Thread(ThreadEvent { hidden_from, envelopes: sealed, ..event }));
+    let reply = announce(step, &head, (key, row), sealed)?;
     if let Some(bot) = &op.invokes {
         crate::integrations::webhooks::events::invoked(step, bot, command)?;
     }
-    Ok(Outcome {
-        reply: reply(message, false),
-        reference: Some(Reference::Message(MessageRef { thread: op.thread, seq })),
-    })
+    Ok(Outcome { reply, reference: Some(Reference::Message(MessageRef { thread: op.thread, seq })) })
+}
+
+/// Emits the event of a new message and builds the reply, as far as this replica uses them.
+fn announce(
+    step: &mut Step<'_>,
+    head: &HeadRow,
+    (key, row): (MessageKey, MessageRow),
+    envelopes: Vec<Envelope>,
+) -> Result<Reply, TableError> {
+    let (rev, wants_reply) = (row.meta.rev, step.outputs.replies);
+    let unused = || Reply { replayed: false, body: ReplyBody::Done(Done {}), barrier: None };
+    let message = || {
+        let receipts = ReceiptCounts { of: head.members.saturating_sub(1), delivered: 0, read: 0 };
+        Message { receipts: (!head.channel).then_some(receipts), ..row.into_message(key) }
+    };
+    // Every replica indexes readable messages from their events.
+    if !step.has_audience() && !head.readable {
+        step.omitted.messages += 1;
+        return Ok(if wants_reply { reply(message(), false) } else { unused() });
+    }
+    let message = message();
+    let result = if wants_reply { reply(message.clone(), false) } else { unused() };
+    let hidden_from = blocks::keeping_away(&step.rows, head, key.thread, &message.sender)?;
+    let event =
+        ThreadEvent::new(key.thread, rev, Some(key.seq), message.id.created_at(), ThreadEventBody::Message(message));
+    step.emit_event(Event::Thread(ThreadEvent { hidden_from, envelopes, ..event }));
+    Ok(result)
 }
 
 /// Who writes in a thread has accepted it, and shows it to those from whom it was hidden.

@@ -1,9 +1,9 @@
 //! Delivered and read watermarks of members.
 //!
-//! Owns: the watermarks of members, their history, and the positions of devices.
+//! Owns: when the watermarks of members move. See [`super::watermarks`] and [`super::positions`] for their storage.
 //! Must not know: sockets and acknowledgement frames.
 //! Invariants: marks and positions only move forward; `read` is never ahead of `delivered`; each step of a mark takes
-//! one `rev`, gives one receipt and leaves one row of history, so that the time at which any message was passed is
+//! one `rev`, produces one receipt and is added to the history, so the time at which any message was passed is
 //! exact. A read that runs ahead of delivery moves both marks at once, with one receipt, of kind read, which implies
 //! the other. One's own messages are never delivered to oneself: an acknowledgement that covers no others moves nothing.
 //! What a member takes and reads of a request moves no mark before it accepts the thread, and so nobody is told; see [`accepted`].
@@ -12,12 +12,11 @@
 //! devices receive its event. A channel has no receipts; see [`crate::channels::reads`].
 
 use super::resend::{self, Taken};
-use super::rows::history::{HistoryKey, HistoryRow};
 use super::rows::message_id::MessageIdKey;
-use super::rows::position::{PositionKey, PositionRow};
 use super::rows::resent::ResentKey;
-use super::rows::watermark::{Mark, WatermarkKey, WatermarkRow};
+use super::rows::watermark::{Mark, WatermarkRow};
 use super::senders::Senders;
+use super::{positions, watermarks};
 use crate::channels;
 use crate::devices::rows::member_devices::MemberDevicesKey;
 use crate::engine::apply::Outcome;
@@ -31,13 +30,12 @@ use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
 use crate::threads::rows::member::{MemberKey, MemberRow, SettingsRow};
 use crate::users::blocks::visibility::Visibility;
 use messenger_proto::bug_injection::{self, Bug};
-use messenger_proto::command::{Acknowledge, Acknowledgement, Command, MarkRead};
+use messenger_proto::command::{Acknowledge, Command, MarkRead};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{Receipt, ThreadEventBody};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{DeviceId, MessageId, Position, Seq, ThreadId, UserId};
 use messenger_proto::model::ReceiptKind;
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 /// Messages that one step of a mark looks at for their senders; beyond it everyone is told.
@@ -68,7 +66,7 @@ fn is_rejoining(step: &Step<'_>, op: &MarkRead) -> Result<bool, TableError> {
 /// Moves a member's read mark.
 fn mark_read(step: &mut Step<'_>, op: &MarkRead) -> Result<Outcome, Stop> {
     let mut head = step.head(op.thread)?;
-    let member = membership::present(step, op.thread, &op.user)?;
+    let member = membership::present_shared(step, op.thread, &op.user)?;
     let place = step.get(&MessageIdKey { id: op.up_to })?.filter(|place| place.thread == op.thread);
     let Some(place) = place else {
         return refuse(ErrorCode::NotFound, "there is no such message in the thread");
@@ -89,8 +87,7 @@ fn mark_read(step: &mut Step<'_>, op: &MarkRead) -> Result<Outcome, Stop> {
         channels::reads::advance(step, op, &head, place.seq)?;
         return Ok(Outcome::done(None));
     }
-    let key = WatermarkKey { thread: op.thread, user: op.user.clone() };
-    let mut marks = step.get(&key)?.unwrap_or_default();
+    let mut marks = watermarks::get(&step.rows, (op.thread, &head), &op.user)?;
     // A read that is already recorded as private stays private after the member turns receipts on again.
     let is_private = marks.private_read.as_ref().is_some_and(|mark| place.seq <= mark.seq);
     let known = step.get(&MemberDevicesKey { thread: op.thread, user: op.user.clone() })?;
@@ -100,7 +97,10 @@ fn mark_read(step: &mut Step<'_>, op: &MarkRead) -> Result<Outcome, Stop> {
     }
     let again = resend::read(step, &head, (op.thread, &op.user), place.seq)?;
     if place.seq <= marks.read_seq() && !bug_injection::is(Bug::WatermarkGoesBack) {
-        touch(step, (op.thread, &mut head), Progress::Read(op.device.as_ref()), (key, marks), again)?;
+        let progress = Progress::Read(op.device.as_ref());
+        if let Some(marks) = touch(step, (op.thread, &mut head), progress, (&op.user, marks), again)? {
+            watermarks::store(step, (op.thread, &mut head), &op.user, marks)?;
+        }
         return Ok(Outcome::done(None));
     }
     let reader =
@@ -109,14 +109,13 @@ fn mark_read(step: &mut Step<'_>, op: &MarkRead) -> Result<Outcome, Stop> {
     let mark = Mark { seq: place.seq, id: op.up_to, at: step.now, rev: head.next_rev()? };
     if place.seq > marks.delivered_seq() {
         marks.delivered = Some(mark.clone());
-        keep(step, op.thread, ReceiptKind::Delivered, &op.user, &mark);
+        watermarks::record(step, (op.thread, &op.user), &mut marks, ReceiptKind::Delivered, &mark);
     }
     marks.read = Some(mark.clone());
     marks.private_read = None;
     marks.reader = stored_reader(step, op.device.as_ref());
-    keep(step, op.thread, ReceiptKind::Read, &op.user, &mark);
-    step.put(&key, &marks);
-    step.put(&HeadKey { thread: op.thread }, &head);
+    watermarks::record(step, (op.thread, &op.user), &mut marks, ReceiptKind::Read, &mark);
+    watermarks::store(step, (op.thread, &mut head), &op.user, marks)?;
     tell(step, (op.thread, head.members), Progress::Read(op.device.as_ref()), &op.user, &mark, covered.senders());
     Ok(Outcome::done(None))
 }
@@ -129,16 +128,14 @@ fn read_privately(
     seq: Seq,
 ) -> Result<(), Stop> {
     deliver(step, &mut head, (op.thread, &op.user), seq, member, &mut Senders::default())?;
-    let key = WatermarkKey { thread: op.thread, user: op.user.clone() };
-    let mut marks = step.get(&key)?.unwrap_or_default();
+    let mut marks = watermarks::get(&step.rows, (op.thread, &head), &op.user)?;
     if seq <= marks.read_seq() {
         return Ok(());
     }
     let rev = head.next_rev()?;
     marks.private_read = Some(Mark { seq, id: op.up_to, at: step.now, rev });
     marks.reader = stored_reader(step, op.device.as_ref());
-    step.put(&key, &marks);
-    step.put(&HeadKey { thread: op.thread }, &head);
+    watermarks::store(step, (op.thread, &mut head), &op.user, marks)?;
     let receipt = Receipt {
         kind: ReceiptKind::Read,
         by: op.user.clone(),
@@ -166,15 +163,20 @@ fn acknowledge(step: &mut Step<'_>, op: &Acknowledge) -> Result<Outcome, Stop> {
     for item in &op.items {
         let Some(mut head) = step.get(&HeadKey { thread: item.thread })? else { continue };
         let key = MemberKey { thread: item.thread, user: item.user.clone() };
-        let Some(member) = step.get(&key)? else { continue };
+        let Some(member) = rows::get_shared(&step.rows, &key)? else { continue };
+        let mut moved = None;
         if member.is_request() {
             keep_to_itself(step, (item.thread, &item.user), &member, (item.delivered.min(head.seq), None));
         } else if item.delivered > Seq(0) {
-            deliver(step, &mut head, (item.thread, &item.user), item.delivered, &member, &mut senders)?;
+            moved = move_delivered(step, &mut head, (item.thread, &item.user), item.delivered, &member, &mut senders)?;
         }
         if let Some(position) = item.position {
             let end = member.end().unwrap_or_else(|| head.end());
-            advance(step, end, item, position)?;
+            let position = Position { seq: position.seq.min(end.seq), rev: position.rev.min(end.rev) };
+            positions::advance(step, &mut head, item, position, moved.as_mut())?;
+        }
+        if let Some(marks) = moved {
+            watermarks::store(step, (item.thread, &mut head), &item.user, marks)?;
         }
     }
     Ok(Outcome::done(None))
@@ -225,42 +227,41 @@ fn deliver(
     member: &MemberRow,
     senders: &mut Senders,
 ) -> Result<(), Stop> {
-    if head.channel {
-        return Ok(());
+    if let Some(marks) = move_delivered(step, head, (thread, user), delivered, member, senders)? {
+        watermarks::store(step, (thread, head), user, marks)?;
     }
-    let key = WatermarkKey { thread, user: user.clone() };
-    let mut marks = step.get(&key)?.unwrap_or_default();
+    Ok(())
+}
+
+/// Emits the receipt for a delivery and returns the new watermark, which the caller must store. Returns `None` if nothing is new.
+fn move_delivered(
+    step: &mut Step<'_>,
+    head: &mut HeadRow,
+    (thread, user): (ThreadId, &UserId),
+    delivered: Seq,
+    member: &MemberRow,
+    senders: &mut Senders,
+) -> Result<Option<WatermarkRow>, Stop> {
+    if head.channel {
+        return Ok(None);
+    }
+    let mut marks = watermarks::get(&step.rows, (thread, head), user)?;
     let up_to = delivered.min(head.seq);
     let again = resend::delivered(step, head, (thread, user), (marks.delivered_seq(), up_to))?;
     let visibility = Visibility::of(&step.rows, thread, head, user)?;
     let taker = Member { thread, user, row: member, visibility: &visibility, resent: head.resent };
     let mut covered = covered(&step.rows, senders, &taker, (marks.delivered_seq(), up_to))?;
     let Some((seq, id)) = covered.highest else {
-        return touch(step, (thread, head), Progress::Delivered, (key, marks), again);
+        return touch(step, (thread, head), Progress::Delivered, (user, marks), again);
     };
-    covered.others.extend(again.senders);
+    for sender in &again.senders {
+        covered.add_sender(sender);
+    }
     let mark = Mark { seq, id, at: step.now, rev: head.next_rev()? };
     marks.delivered = Some(mark.clone());
-    step.put(&key, &marks);
-    step.put(&HeadKey { thread }, head);
-    keep(step, thread, ReceiptKind::Delivered, user, &mark);
+    watermarks::record(step, (thread, user), &mut marks, ReceiptKind::Delivered, &mark);
     tell(step, (thread, head.members), Progress::Delivered, user, &mark, covered.senders());
-    Ok(())
-}
-
-fn advance(step: &mut Step<'_>, end: Position, item: &Acknowledgement, position: Position) -> Result<(), Stop> {
-    let key = PositionKey { thread: item.thread, user: item.user.clone(), device: item.device.clone() };
-    let stored = step.get(&key)?.map(|row| row.position);
-    let old = stored.unwrap_or_default();
-    let new = Position { seq: position.seq.min(end.seq).max(old.seq), rev: position.rev.min(end.rev).max(old.rev) };
-    if stored != Some(new) {
-        step.put(&key, &PositionRow { position: new });
-    }
-    Ok(())
-}
-
-fn keep(step: &mut Step<'_>, thread: ThreadId, kind: ReceiptKind, user: &UserId, mark: &Mark) {
-    step.put(&HistoryKey { thread, kind, user: user.clone(), up_to: mark.seq }, &HistoryRow { at: mark.at });
+    Ok(Some(marks))
 }
 
 /// What a device says of the messages up to one.
@@ -285,6 +286,10 @@ fn tell(
     mark: &Mark,
     senders: Option<Vec<UserId>>,
 ) {
+    if !step.has_audience() {
+        step.omitted.receipts += 1;
+        return;
+    }
     let (kind, device) = match progress {
         Progress::Delivered => (ReceiptKind::Delivered, None),
         Progress::Read(device) => (ReceiptKind::Read, device.cloned()),
@@ -299,13 +304,20 @@ fn tell(
 struct Covered {
     /// The highest message of someone else that the member saw; any visible one when there were too many to look at.
     highest: Option<(Seq, MessageId)>,
-    others: BTreeSet<UserId>,
+    /// In order, without duplicates.
+    others: Vec<UserId>,
     too_many: bool,
 }
 
 impl Covered {
     fn senders(self) -> Option<Vec<UserId>> {
-        (!self.too_many).then(|| self.others.into_iter().collect())
+        (!self.too_many).then_some(self.others)
+    }
+
+    fn add_sender(&mut self, sender: &UserId) {
+        if let Err(index) = self.others.binary_search(sender) {
+            self.others.insert(index, sender.clone());
+        }
     }
 }
 
@@ -338,7 +350,7 @@ fn covered(
 ) -> Result<Covered, TableError> {
     let (mut covered, mut newest) = (Covered::default(), None);
     let (mut left, mut hidden) = (SENDERS_SCAN, HIDDEN_SCAN);
-    for range in member.row.attended(after, up_to).into_iter().rev() {
+    for range in member.row.attended_ranges(after, up_to).rev() {
         if covered.too_many {
             break;
         }
@@ -355,9 +367,7 @@ fn covered(
             newest = newest.or(Some((sent.seq, sent.id)));
             if sent.sender != *member.user {
                 covered.highest = covered.highest.or(Some((sent.seq, sent.id)));
-                if !covered.others.contains(&sent.sender) {
-                    covered.others.insert(sent.sender.clone());
-                }
+                covered.add_sender(&sent.sender);
             }
             Ok(ControlFlow::Continue(()))
         })?;
@@ -370,14 +380,15 @@ fn covered(
 
 /// Tells that messages which came twice were taken or read, where no mark moves. The mark says so anew, so that whoever
 /// misses it is told of the mark; where there is none yet, it begins at the last of them, as nothing before is missing.
+/// Returns the new watermark, which the caller must store.
 fn touch(
     step: &mut Step<'_>,
     (thread, head): (ThreadId, &mut HeadRow),
     progress: Progress<'_>,
-    (key, mut marks): (WatermarkKey, WatermarkRow),
+    (user, mut marks): (&UserId, WatermarkRow),
     taken: Taken,
-) -> Result<(), Stop> {
-    let Some((seq, id)) = taken.highest else { return Ok(()) };
+) -> Result<Option<WatermarkRow>, Stop> {
+    let Some((seq, id)) = taken.highest else { return Ok(None) };
     let (at, rev) = (step.now, head.next_rev()?);
     let told = Mark { seq, id, at, rev };
     let moved = |mark: Option<Mark>| match mark {
@@ -395,11 +406,9 @@ fn touch(
     marks.delivered = Some(delivered.0);
     for (kind, (mark, moved)) in &steps {
         if *moved {
-            keep(step, thread, *kind, &key.user, mark);
+            watermarks::record(step, (thread, user), &mut marks, *kind, mark);
         }
     }
-    step.put(&key, &marks);
-    step.put(&HeadKey { thread }, head);
-    tell(step, (thread, head.members), progress, &key.user, &told, Some(taken.senders.into_iter().collect()));
-    Ok(())
+    tell(step, (thread, head.members), progress, user, &told, Some(taken.senders.into_iter().collect()));
+    Ok(Some(marks))
 }

@@ -39,23 +39,21 @@ impl Senders {
         range: SeqRange,
         mut visit: impl FnMut(&Sent) -> Result<ControlFlow<()>, TableError>,
     ) -> Result<(), TableError> {
-        let (known, held) = (self.known.take(), std::mem::take(&mut self.messages));
+        let (known, held) = (self.known.take(), self.messages.len());
         let adjoins = |known: &SeqRange| known.first <= range.last.next() && range.first <= known.last.next();
-        let known = known.filter(|(of, known)| *of == thread && adjoins(known) && held.len() <= HELD_MAX);
+        let known = known.filter(|(of, known)| *of == thread && adjoins(known) && held <= HELD_MAX);
         let Some((_, mut known)) = known else {
-            let (messages, first) = read(tables, thread, range, &mut visit)?;
-            self.messages = messages.into_iter().rev().collect();
+            self.messages.clear();
+            let first = read(tables, thread, range, &mut self.messages, &mut visit)?;
             self.known = Some((thread, SeqRange { first: first.unwrap_or(range.first), last: range.last }));
             return Ok(());
         };
-        self.messages = held;
         let held_before = self.messages.partition_point(|sent| sent.seq <= range.last);
         if range.last > known.last {
             let newer = SeqRange { first: known.last.next().max(range.first), last: range.last };
-            let (messages, first) = read(tables, thread, newer, &mut visit)?;
-            let messages = messages.into_iter().rev();
-            if let Some(first) = first {
-                self.messages = messages.collect();
+            let mut messages = VecDeque::new();
+            if let Some(first) = read(tables, thread, newer, &mut messages, &mut visit)? {
+                self.messages = messages;
                 self.known = Some((thread, SeqRange { first, last: range.last }));
                 return Ok(());
             }
@@ -70,10 +68,7 @@ impl Senders {
         }
         if range.first < known.first {
             let older = SeqRange { first: range.first, last: Seq(known.first.0 - 1).min(range.last) };
-            let (messages, first) = read(tables, thread, older, &mut visit)?;
-            for sent in messages {
-                self.messages.push_front(sent);
-            }
+            let first = read(tables, thread, older, &mut self.messages, &mut visit)?;
             known.first = first.unwrap_or(range.first);
         }
         self.known = Some((thread, known));
@@ -81,19 +76,20 @@ impl Senders {
     }
 }
 
-/// Reads messages from storage, the newest first, and where `visit` broke.
+/// Reads messages from storage, newest first, into the front of `messages`. Returns the message at which `visit` stopped.
 fn read(
     tables: &dyn Tables,
     thread: ThreadId,
     range: SeqRange,
+    messages: &mut VecDeque<Sent>,
     visit: &mut impl FnMut(&Sent) -> Result<ControlFlow<()>, TableError>,
-) -> Result<(Vec<Sent>, Option<Seq>), TableError> {
-    let (mut messages, mut broke) = (Vec::new(), None);
+) -> Result<Option<Seq>, TableError> {
+    let mut broke = None;
     let mut visit_row = |key: MessageKey, row: &[u8]| -> Result<ControlFlow<()>, TableError> {
-        let meta = message::meta_of(row)?;
-        let sent = Sent { seq: key.seq, id: meta.id, sender: meta.sender };
+        let (id, sender) = message::sender_of(row)?;
+        let sent = Sent { seq: key.seq, id, sender };
         let flow = visit(&sent)?;
-        messages.push(sent);
+        messages.push_front(sent);
         if flow.is_break() {
             broke = Some(key.seq);
         }
@@ -102,7 +98,7 @@ fn read(
     // Most acknowledgements follow their messages closely, so storage still has the metadata in memory.
     for seq in (range.first.0..=range.last.0).rev().map(Seq) {
         let key = MessageKey { thread, seq };
-        let Some(meta) = tables.cached_first_field(&key.encode()) else {
+        let Some(meta) = tables.cached_first_field(key.encode_inline().as_bytes()) else {
             message::newest_first(tables, thread, SeqRange { last: seq, ..range }, visit_row)?;
             break;
         };
@@ -110,7 +106,7 @@ fn read(
             break;
         }
     }
-    Ok((messages, broke))
+    Ok(broke)
 }
 
 #[cfg(test)]
@@ -248,6 +244,10 @@ mod tests {
             let all_cached = (first..=first + more).all(|seq| seqs.contains(&seq) && cached.contains(&seq));
             let caching = Caching(Counting(tables(seqs), Cell::new(0)), cached);
             let expected = visited(&mut Senders::default(), &caching.0.0, THREADS[0], range, most);
+            for sent in &expected {
+                let meta = message::meta_of(&row(sent.seq.0)).unwrap();
+                prop_assert_eq!((sent.id, &sent.sender), (meta.id, &meta.sender));
+            }
             prop_assert_eq!(visited(&mut Senders::default(), &caching, THREADS[0], range, most), expected);
             prop_assert!(!all_cached || caching.0.1.get() == 0);
         }

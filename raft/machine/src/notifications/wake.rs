@@ -19,8 +19,7 @@ use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::imports::quiet;
 use crate::messages::rows::message::{self, MessageKey, MessageMeta};
-use crate::messages::rows::position::PositionKey;
-use crate::messages::rows::watermark::WatermarkKey;
+use crate::messages::{positions, watermarks};
 use crate::threads::membership;
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::threads::rows::member::{MemberRow, SeqRange};
@@ -150,7 +149,7 @@ pub(crate) fn read(step: &mut Step<'_>, op: &MarkRead, command: CommandId) -> Re
     if !head.pushes || !can_be_woken(&step.rows, thread, &user)? {
         return Ok(());
     }
-    let marks = step.get(&WatermarkKey { thread, user: user.clone() })?.unwrap_or_default();
+    let marks = watermarks::get(&step.rows, (thread, &head), &user)?;
     let unread = SeqRange { first: Seq(marks.read_seq().0.saturating_add(1)), last: head.seq };
     let mut oldest = None;
     rows::scan::<MessageKey>(&step.rows, &message::messages(thread, unread), Direction::Forward, |_, row| {
@@ -278,7 +277,7 @@ pub(crate) fn to_wake(
     }
     let Some((seq, meta)) = newest.filter(|_| notifies) else { return Ok(None) };
     let is_group = rows::expect(tables, &ThreadKey { thread })?.kind != ThreadKind::OneToOne;
-    let reached = reached(tables, thread, &user, seq)?;
+    let reached = positions::devices_at(tables, thread, &user, seq)?;
     Ok(Some(ToWake { message: meta.id, sender: meta.sender.clone(), user, notify, is_group, reached, by_keyword }))
 }
 
@@ -289,17 +288,9 @@ pub(crate) fn read_seq(
     user: &UserId,
     member: &MemberRow,
 ) -> Result<Seq, TableError> {
-    let marks = rows::get(tables, &WatermarkKey { thread, user: user.clone() })?.unwrap_or_default();
+    let marks = watermarks::look_up(tables, thread, user)?;
     let held = member.settings.as_ref().and_then(|settings| settings.read.as_ref()).map_or(Seq(0), |read| read.seq);
     Ok(marks.read_seq().max(held))
-}
-
-/// The member's devices that have acknowledged an event.
-fn reached(tables: &dyn Tables, thread: ThreadId, user: &UserId, seq: Seq) -> Result<Vec<DeviceId>, TableError> {
-    let range = KeyWriter::of::<PositionKey>().thread(thread).user(user).range();
-    let positions = rows::collect::<PositionKey>(tables, &range, Direction::Forward, usize::MAX)?;
-    let reached = positions.into_iter().filter(|(_, row)| row.position.seq >= seq);
-    Ok(reached.map(|(key, _)| key.device).collect())
 }
 
 /// How many threads a user was woken for and has not read since, up to [`WOKEN_COUNTED`].

@@ -15,7 +15,7 @@ use crate::messages::disappear;
 use crate::messages::query::{locate, receipts, reply_threads};
 use crate::messages::rows::message::{self, MessageKey, MessageMeta};
 use crate::messages::rows::message_id::MessageIdKey;
-use crate::messages::rows::watermark::WatermarkKey;
+use crate::messages::watermarks;
 use crate::threads::arrival;
 use crate::threads::rows::departure::DepartureKey;
 use crate::threads::rows::former_thread::FormerThreadKey;
@@ -200,7 +200,7 @@ pub(crate) fn summaries(tables: &dyn Tables, query: &SummariesQuery) -> Result<S
 
 /// The last message that the viewer has read, whether or not the other members know.
 pub(crate) fn last_read(view: &View<'_>, viewer: &UserId) -> Result<Option<LastMessage>, TableError> {
-    let marks = rows::get(view.tables, &WatermarkKey { thread: view.id, user: viewer.clone() })?.unwrap_or_default();
+    let marks = watermarks::get(view.tables, (view.id, &view.head), viewer)?;
     let marked = marks.own_read().map(|mark| LastMessage { id: mark.id, seq: mark.seq });
     // Reads of a request are kept in the member's row until the request is accepted.
     let kept = view.member.settings.as_ref().and_then(|settings| settings.read.clone());

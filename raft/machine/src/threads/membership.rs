@@ -32,6 +32,7 @@ use messenger_proto::ids::{Rev, Seq, ThreadId, UserId};
 use messenger_proto::limits::{THREAD_MEMBERS_MAX, THREAD_NAMES_MAX, THREAD_STAYS_MAX};
 use messenger_proto::model::{Participant, Role, ThreadKind};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// Up to so many stays are looked up one by one: to scan all that the thread has in its outbox costs more than that.
 const LOOKED_UP: usize = 4;
@@ -45,7 +46,12 @@ pub(crate) fn members(tables: &dyn Tables, thread: ThreadId) -> Result<Vec<(User
 
 /// The member row of someone who is in the thread and writes to it, or a refusal.
 pub(crate) fn present(step: &Step<'_>, thread: ThreadId, user: &UserId) -> Result<MemberRow, Stop> {
-    match step.get(&MemberKey { thread, user: user.clone() })? {
+    present_shared(step, thread, user).map(Arc::unwrap_or_clone)
+}
+
+/// As [`present`], without copying a cached row.
+pub(crate) fn present_shared(step: &Step<'_>, thread: ThreadId, user: &UserId) -> Result<Arc<MemberRow>, Stop> {
+    match rows::get_shared(&step.rows, &MemberKey { thread, user: user.clone() })? {
         Some(row) if row.present() => {
             access::check_member(step, (thread, user), &row)?;
             Ok(row)

@@ -209,6 +209,7 @@ impl Rule for EraseMember {
         forget_settings(step, &key)?;
         crate::threads::thread_limits::erase_member(step, thread, &self.user)?;
         crate::integrations::incoming_webhooks::delete_of_sender(step, thread, &self.user)?;
+        crate::messages::positions::erase_held(step, thread, &self.user)?;
         let positions = KeyWriter::of::<PositionKey>().thread(thread).user(&self.user).range();
         let [mentions, reactions] = [Feed::Mentions, Feed::Reactions].map(|feed| feed(self.user.clone()).range(thread));
         let mut more = erase(step, vec![positions, mentions, reactions], ROWS_MAX)?;

@@ -101,6 +101,12 @@ mod tests {
     use super::*;
     use bytes::Bytes;
 
+    impl Weighted for Option<Bytes> {
+        fn heap_bytes(&self) -> usize {
+            self.as_ref().map_or(0, Bytes::len)
+        }
+    }
+
     #[test]
     fn all_owners_share_one_limit_and_unused_entries_are_evicted_first() {
         const LIMIT: usize = 256 * 1024;

@@ -11,12 +11,20 @@ use messenger_machine::rows::head::HeadKey;
 use messenger_machine::rows::key::Key;
 use messenger_machine::rows::message::MessageKey;
 use messenger_machine::rows::message_id::MessageIdKey;
+use messenger_machine::rows::thread::ThreadKey;
 use messenger_machine::tables::{Direction, MemoryTables, Visit};
 use proptest::prelude::*;
 use std::cell::Cell;
 
-const TAGS: [u8; 6] =
-    [HeadKey::TAG, MessageKey::TAG, MessageIdKey::TAG, ClientSeqKey::TAG, DedupeKey::TAG, ExpiryKey::TAG];
+const TAGS: [u8; 7] = [
+    HeadKey::TAG,
+    ThreadKey::TAG,
+    MessageKey::TAG,
+    MessageIdKey::TAG,
+    ClientSeqKey::TAG,
+    DedupeKey::TAG,
+    ExpiryKey::TAG,
+];
 
 #[derive(Default)]
 struct Database {
@@ -51,21 +59,40 @@ impl Group {
         Self::new(&Arc::new(RowCache::new(8 << 20)))
     }
 
+    /// The decoded form of a row is its bytes.
+    fn get_decoded(&self, key: &[u8]) -> Option<Found> {
+        self.hot.get_decoded(self.generation, key, |value| Ok(Arc::new(value)), &self.database).unwrap()
+    }
+
     /// Looks a row up and compares it with the database.
     fn check(&self, key: &[u8]) {
         let stored = self.database.rows.get(key).unwrap();
-        assert_eq!(self.hot.get(self.generation, key, &self.database).unwrap(), stored, "{key:?}");
+        let found = if AccessPattern::of(key) == AccessPattern::Decoded {
+            self.get_decoded(key).map(|found| match found {
+                Found::Encoded(value) => value,
+                Found::Decoded(row) => row.downcast_ref::<Bytes>().unwrap().clone(),
+            })
+        } else {
+            self.hot.get(self.generation, key, &self.database).unwrap()
+        };
+        assert_eq!(found, stored, "{key:?}");
         if let Some(field) = self.hot.first_field(self.generation, key) {
             assert_eq!(Some(&field[..]), stored.as_deref().and_then(first_field), "{key:?}");
         }
     }
 
     fn write_directly(&mut self, key: &[u8], value: Option<Bytes>) {
-        self.database.rows.absorb([(key.to_vec(), value)].into());
+        match value {
+            Some(value) => self.database.rows.0.insert(key.to_vec(), value),
+            None => self.database.rows.0.remove(key),
+        };
     }
 
     fn write(&mut self, key: &[u8], value: Option<Bytes>) {
-        self.hot.written(self.generation, [(key, value.as_ref())].into_iter());
+        // A restore writes rows without decoding them.
+        let has_decoded = |value: &Bytes| AccessPattern::of(key) == AccessPattern::Decoded && value.len() % 3 == 1;
+        let decoded = value.clone().filter(has_decoded).map(|value| -> Decoded { Arc::new(value) });
+        self.hot.written(self.generation, [(key, &Write { value: value.clone(), decoded })].into_iter());
         self.write_directly(key, value);
     }
 
@@ -132,6 +159,25 @@ fn existing_and_absent_rows_are_read_once() {
         keys().for_each(|key| group.check(&key));
     }
     assert_eq!(group.database.accesses.get(), 5_000);
+}
+
+#[test]
+fn a_row_is_decoded_once_per_generation() {
+    let (mut group, head) = (Group::alone(), key(HeadKey::TAG, 1));
+    let decoded = |group: &Group| match group.get_decoded(&head) {
+        Some(Found::Decoded(row)) => row,
+        other => panic!("{other:?}"),
+    };
+    group.write(&head, Some(row(1, 0)));
+    let first = decoded(&group);
+    assert!(Arc::ptr_eq(&first, &decoded(&group)));
+    let written: Decoded = Arc::new(row(2, 0));
+    let write = Write { value: Some(row(2, 0)), decoded: Some(Arc::clone(&written)) };
+    group.hot.written(group.generation, [(&head[..], &write)].into_iter());
+    assert!(Arc::ptr_eq(&written, &decoded(&group)));
+    group.write_directly(&head, Some(row(3, 0)));
+    group.generation.0 += 1;
+    assert_eq!(decoded(&group).downcast_ref(), Some(&row(3, 0)));
 }
 
 #[test]

@@ -9,8 +9,8 @@ use super::room::Room;
 use crate::snapshot::SnapshotError;
 use crate::store::engine::Engine;
 use crate::store::{StoreError, StoreOptions, keys};
+use messenger_machine::rows::client_seq::ClientSeqKey;
 use messenger_machine::rows::key::Key;
-use messenger_machine::rows::watermark::WatermarkKey;
 use messenger_proto::bug_injection::{self, Bug};
 use rocksdb::{IngestExternalFileOptions, Options, SstFileWriter};
 use std::fs;
@@ -66,7 +66,7 @@ impl<'a> Files<'a> {
     }
 
     pub(in crate::store) fn put(&mut self, key: &[u8], value: &[u8]) -> Result<(), SnapshotError> {
-        if bug_injection::is(Bug::SnapshotLacksFamily) && key.first() == Some(&WatermarkKey::TAG) {
+        if bug_injection::is(Bug::SnapshotLacksFamily) && key.first() == Some(&ClientSeqKey::TAG) {
             return Ok(());
         }
         let full = [&self.prefix[..], key].concat();

@@ -186,14 +186,14 @@ impl Splitter {
         for (key, value) in writes {
             match value {
                 Some(value) if target.takes(halves.side_of(key, value)?) => rows.put_bytes(key.clone(), value.clone()),
-                _ => rows.delete(key.clone()),
+                _ => rows.delete(key),
             }
         }
         rules::settle_half(&mut rows, target.half, split).map_err(corrupt)?;
         let extent = rules::extent(&rows).map_err(corrupt)?;
         debug_assert!(extent.is_some_and(|it| split.at == if target.half == Half::Lower { it.to } else { it.from }));
-        for (key, value) in rows.into_writes() {
-            let full = [&target.prefix(), key.as_slice()].concat();
+        for (key, value) in rows.writes() {
+            let full = [&target.prefix(), &key[..]].concat();
             match value {
                 Some(value) => batch.put_cf(engine.family(keys::STATE), full, value),
                 None => batch.delete_cf(engine.family(keys::STATE), full),

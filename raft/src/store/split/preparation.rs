@@ -87,9 +87,9 @@ impl Preparation {
     }
 
     /// Records keys that have just been written.
-    pub(super) fn note<'k>(&self, keys: impl Iterator<Item = &'k Vec<u8>>) {
+    pub(super) fn note<'k>(&self, keys: impl Iterator<Item = &'k [u8]>) {
         if let Some(changed) = &mut *self.changed() {
-            changed.extend(keys.cloned());
+            changed.extend(keys.map(<[u8]>::to_vec));
         }
     }
 

@@ -26,7 +26,13 @@ pub const COUNT: &[u8] = b"\xffcount";
 pub struct Toy;
 
 impl Machine for Toy {
-    fn apply(&self, tables: &mut Overlay<'_>, position: LogPosition, batch: &Bytes) -> Result<Outcome, TableError> {
+    fn apply(
+        &self,
+        tables: &mut Overlay<'_>,
+        position: LogPosition,
+        batch: &Bytes,
+        _: bool,
+    ) -> Result<Outcome, TableError> {
         let count = tables.get(COUNT)?.map_or(0, |row| u64::from_be_bytes(row[..].try_into().unwrap()));
         tables.put(COUNT.to_vec(), (count + 1).to_be_bytes().to_vec());
         for command in batch.split(|byte| *byte == b';') {

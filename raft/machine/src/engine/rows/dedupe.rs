@@ -20,11 +20,13 @@ messenger_proto::wire_struct! {
     pub struct DedupeRow {
         /// Hash of the request's canonical body.
         1 => body_hash: u64,
-        /// Forgotten from then on; also the key of its expiry row.
+        /// The command counts as unknown from this time on.
         2 => expires: Millis,
         3 => reference: Reference,
         /// The [nonce](messenger_proto::command::Command::nonce) of the command that was executed.
         4 => nonce: u32,
+        /// The number of its [bucket](crate::engine::expiry), or 0 if it has a separate expiry row.
+        5 [ExpiryBuckets] => bucket: u64,
     }
 }
 
@@ -115,7 +117,7 @@ mod tests {
                     barrier: None,
                 }),
             ] {
-                row_round_trips(&DedupeRow { body_hash, expires, reference, nonce });
+                row_round_trips(&DedupeRow { body_hash, expires, reference, nonce, bucket: body_hash });
             }
         }
     }

@@ -68,8 +68,8 @@ families! {
     messages::message_id::MessageIdKey => Prefix, // one per message
     messages::client_seq::ClientSeqKey => Prefix, // one per message
     devices::envelopes::EnvelopesKey => Prefix, // one per message in envelopes and user with devices among them
-    messages::watermark::WatermarkKey => Prefix, // one per member that took a message
-    messages::history::HistoryKey => Prefix, // one per step of a watermark
+    messages::watermark::WatermarkKey => Prefix, // one per member that received a message, unless the head row holds it
+    messages::history::HistoryKey => Prefix, // one per series of about a dozen steps of a watermark
     messages::position::PositionKey => Prefix, // one per device that acknowledged
     devices::member_devices::MemberDevicesKey => Prefix, // one per member that has devices or had
     users::member_blocks::MemberBlocksKey => Copied, // one per user that was a member here and blocks someone or did
@@ -77,7 +77,7 @@ families! {
     users::blocker::BlockerKey => Prefix, // one per pair of them
     messages::resent::ResentKey => Prefix, // one per recipient that a message was sent to again
     engine::dedupe::DedupeKey => Copied, // one per remembered command
-    engine::expiry::ExpiryKey => Copied, // one per remembered command
+    engine::expiry::ExpiryKey => Copied, // one per bucket of up to 16 remembered commands
     messages::due::DueKey => Derived(division::due_thread), // one per message that is to disappear
     devices::member_access::MemberAccessKey => Copied, // one per user that was a member here and has devices that may not write, or had
     users::seen_version::SeenVersionKey => Prefix, // one per edited message and member from whom the last edits are hidden

@@ -5,6 +5,7 @@
 //! Invariants: byte order is the order of the parts; reading rejects bytes that writing cannot produce.
 
 use super::key_part::{self, KeyPart, NUL};
+use crate::engine::inline_bytes::InlineBytes;
 use crate::engine::tables::TableError;
 use messenger_proto::asset::AssetId;
 use messenger_proto::ids::{DeviceId, Seq, ThreadId, UserId};
@@ -70,7 +71,7 @@ pub trait Key: Sized {
     /// The family's first byte.
     const TAG: u8;
     /// What the family's rows hold.
-    type Row: Wire;
+    type Row: Wire + Clone + PartialEq + Send + Sync + 'static;
 
     /// Appends the parts.
     fn write(&self, key: &mut KeyWriter);
@@ -79,9 +80,14 @@ pub trait Key: Sized {
 
     /// The key's bytes.
     fn encode(&self) -> Vec<u8> {
+        self.encode_inline().as_bytes().to_vec()
+    }
+
+    /// The key's bytes, without an allocation unless the key is unusually long.
+    fn encode_inline(&self) -> KeyWriter {
         let mut key = KeyWriter::of::<Self>();
         self.write(&mut key);
-        key.0
+        key
     }
 
     /// Reads a key that takes up all of `bytes`.
@@ -100,19 +106,33 @@ pub trait Key: Sized {
 
 /// Builds keys and the prefixes that scans start from.
 #[derive(Debug, Clone)]
-pub struct KeyWriter(Vec<u8>);
+pub struct KeyWriter {
+    short: InlineBytes<128>,
+    /// The whole key, once it exceeds `short`.
+    long: Vec<u8>,
+}
 
 impl KeyWriter {
     /// The prefix of a family.
     #[must_use]
     pub fn of<K: Key>() -> Self {
-        let mut bytes = Vec::with_capacity(96);
-        bytes.push(K::TAG);
-        Self(bytes)
+        let mut key = Self { short: InlineBytes::default(), long: Vec::new() };
+        key.byte(K::TAG);
+        key
+    }
+
+    /// The bytes so far.
+    #[must_use]
+    pub fn as_bytes(&self) -> &[u8] {
+        if self.long.is_empty() { &self.short } else { &self.long }
     }
 
     pub(super) fn bytes(&mut self, bytes: &[u8]) -> &mut Self {
-        self.0.extend_from_slice(bytes);
+        if !self.long.is_empty() {
+            self.long.extend_from_slice(bytes);
+        } else if !self.short.try_extend(bytes) {
+            self.long = [&self.short[..], bytes].concat();
+        }
         self
     }
 
@@ -175,13 +195,13 @@ impl KeyWriter {
     /// Every key that begins with what was written.
     #[must_use]
     pub fn range(&self) -> KeyRange {
-        KeyRange { from: self.0.clone(), to: after_prefix(self.0.clone()) }
+        KeyRange { from: self.as_bytes().to_vec(), to: after_prefix(self.as_bytes().to_vec()) }
     }
 
     /// Every key that begins with what was written, followed by a number of `from..=to`.
     #[must_use]
     pub fn numbers(&self, from: Seq, to: Seq) -> KeyRange {
-        let with = |number: Seq| self.clone().seq(number).0.clone();
+        let with = |number: Seq| self.clone().seq(number).as_bytes().to_vec();
         KeyRange { from: with(from), to: after_prefix(with(to)) }
     }
 }
@@ -246,6 +266,17 @@ pub(crate) mod tests {
 
     pub(crate) fn seq() -> impl Strategy<Value = Seq> {
         number().prop_map(Seq)
+    }
+
+    proptest! {
+        #[test]
+        fn a_key_of_any_length_keeps_its_parts(parts in proptest::collection::vec(proptest::collection::vec(any::<u8>(), 0..80), 0..6)) {
+            let mut key = KeyWriter::of::<crate::engine::rows::shard::ShardKey>();
+            for part in &parts {
+                key.bytes(part);
+            }
+            prop_assert_eq!(&key.as_bytes()[1..], parts.concat());
+        }
     }
 
     #[test]

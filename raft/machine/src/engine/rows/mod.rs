@@ -12,9 +12,7 @@
 //! `families.rs` lists the families, and how each is divided when its shard [splits](crate::cluster::split): by the slot after the tag
 //! (`prefix`), by a slot derived from another part of the row (`by`), `copied` to both halves, or copied and then `corrected`.
 //!
-//! One message under an Idempotency-Key writes seven rows: message, message id, client seq, dedupe and expiry are new,
-//! head and shard are rewritten (once per batch). One receipt writes watermark, history (two when a read also delivers)
-//! and head; a device's position is one row more.
+//! `messages/tests/row_counts.rs` lists the rows that a message and its acknowledgement write.
 
 pub mod dead_jobs;
 pub mod dedupe;
@@ -32,11 +30,13 @@ pub mod subject_jobs;
 
 pub use families::modules::*;
 
-use super::tables::{Direction, Overlay, TableError, Tables};
+use super::caching;
+use super::tables::{Decoded, Direction, Found, Overlay, TableError, Tables};
 use bytes::Bytes;
 use key::{Key, KeyRange};
 use messenger_proto::wire::Wire;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 
 messenger_proto::wire_struct! {
     /// The value of rows whose key says everything.
@@ -56,7 +56,35 @@ pub fn decode<K: Key>(value: Bytes) -> Result<K::Row, TableError> {
 /// # Errors
 /// [`TableError`] when storage fails or the row is corrupt.
 pub fn get<K: Key>(tables: &dyn Tables, key: &K) -> Result<Option<K::Row>, TableError> {
-    tables.get(&key.encode())?.map(decode::<K>).transpose()
+    let key = key.encode_inline();
+    if const { !caching::is_decoded(K::TAG) } {
+        return tables.get(key.as_bytes())?.map(decode::<K>).transpose();
+    }
+    match tables.get_decoded(key.as_bytes(), decode_shared::<K>)? {
+        Some(Found::Decoded(row)) => row.downcast_ref::<K::Row>().cloned().map(Some).ok_or_else(|| mismatch(K::TAG)),
+        Some(Found::Encoded(value)) => decode::<K>(value).map(Some),
+        None => Ok(None),
+    }
+}
+
+/// As [`get`], but a row that is cached in decoded form is not copied.
+///
+/// # Errors
+/// [`TableError`] when storage fails or the row is corrupt.
+pub fn get_shared<K: Key>(tables: &dyn Tables, key: &K) -> Result<Option<Arc<K::Row>>, TableError> {
+    match tables.get_decoded(key.encode_inline().as_bytes(), decode_shared::<K>)? {
+        Some(Found::Decoded(row)) => row.downcast().map(Some).map_err(|_| mismatch(K::TAG)),
+        Some(Found::Encoded(value)) => Ok(Some(Arc::new(decode::<K>(value)?))),
+        None => Ok(None),
+    }
+}
+
+fn decode_shared<K: Key>(value: Bytes) -> Result<Decoded, TableError> {
+    Ok(Arc::new(decode::<K>(value)?))
+}
+
+fn mismatch(tag: u8) -> TableError {
+    TableError(format!("a cached row of family {tag:02x} has the wrong type"))
 }
 
 /// The row at a key that another row says is there.
@@ -69,7 +97,12 @@ pub fn expect<K: Key>(tables: &dyn Tables, key: &K) -> Result<K::Row, TableError
 
 /// Puts a row.
 pub fn put<K: Key>(overlay: &mut Overlay<'_>, key: &K, row: &K::Row) {
-    overlay.put(key.encode(), row.to_wire());
+    let decoded: Option<Decoded> =
+        if const { caching::is_decoded(K::TAG) } { Some(Arc::new(row.clone())) } else { None };
+    // Otherwise a replica that has the row cached would diverge from one that reads it from disk.
+    #[cfg(test)]
+    assert!(decoded.is_none() || K::Row::from_wire(&row.to_wire()).as_ref() == Ok(row), "the row must round-trip");
+    overlay.put_encoded(key.encode_inline().as_bytes(), &|buf| row.encode_to(buf), decoded);
 }
 
 /// Calls `visit` for the rows of a range until it breaks or fails; the value is yet to be decoded.

@@ -5,6 +5,7 @@
 //! Must not know: when the row is written or read.
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
+use super::expiry::OpenBucket;
 use super::key::row_key;
 use bytes::Bytes;
 use messenger_proto::asset_repair::AssetReference;
@@ -50,6 +51,12 @@ messenger_proto::wire_struct! {
         55 => terms_from: Bytes,
         /// The length of the windows for mail digests, or 0 if digests are off. Since version 9.
         680 => digest_window_ms: u64,
+        /// The latest commands with idempotency keys; see [`crate::engine::expiry`].
+        1100 [ExpiryBuckets] => keyed_bucket: Option<OpenBucket>,
+        /// The latest other remembered commands.
+        1101 [ExpiryBuckets] => minted_bucket: Option<OpenBucket>,
+        /// The number of the latest bucket.
+        1102 [ExpiryBuckets] => last_bucket: u64,
         /// Threads and versions begin to count behind this: what had a lower number may have been lost with a cluster that
         /// this one was restored from.
         95 => ahead: u64,
@@ -83,6 +90,7 @@ messenger_proto::wire_struct! {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::engine::rows::expiry::CommandIds;
     use crate::engine::rows::key::Key;
     use crate::engine::rows::testing::row_round_trips;
     use messenger_proto::asset::AssetId;
@@ -105,9 +113,11 @@ mod tests {
             let has_webhooks = counter % 2 == 0;
             let extent = rows.map(|settled| Extent { from: 0, to: counter, pending: None, committed: None, settled });
             let child_to = has_webhooks.then_some(counter);
+            let bucket = rows.map(|number| OpenBucket { expires: last, number, commands: CommandIds::of(CommandId([7; 16])) });
             row_round_trips(&ShardRow {
                 last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to,
                 usernames_from, terms_from, ahead, load, digest_window_ms: ahead,
+                keyed_bucket: bucket.clone(), minted_bucket: bucket, last_bucket: ahead,
             });
         }
     }

@@ -10,7 +10,7 @@
 use super::super::rows::client_seq::ClientSeqKey;
 use super::super::rows::resent::ResentKey;
 use super::super::rows::watermark::Mark;
-use super::receipts;
+use super::super::watermarks;
 use super::resume::Missed;
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
@@ -45,7 +45,7 @@ pub(crate) fn collect(missed: &Missed<'_>) -> Result<Vec<ThreadEvent>, TableErro
         return Ok(events);
     }
     let mut own = None;
-    for (by, marks) in receipts::marks(missed.tables, missed.thread)? {
+    for (by, marks) in watermarks::all(missed.tables, (missed.thread, &missed.head))? {
         let own_read = by == missed.query.user;
         if own_read && marks.reader.as_ref() == Some(&missed.query.device) {
             continue;

@@ -8,12 +8,11 @@
 
 use super::super::disappear;
 use super::super::resend;
-use super::super::rows::history::{self, HistoryKey};
 use super::super::rows::resent::ResentRow;
-use super::super::rows::watermark::{WatermarkKey, WatermarkRow};
+use super::super::rows::watermark::WatermarkRow;
+use super::super::watermarks;
 use crate::engine::rows;
-use crate::engine::rows::key::KeyWriter;
-use crate::engine::tables::{Direction, TableError, Tables};
+use crate::engine::tables::{TableError, Tables};
 use crate::threads::membership::members;
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::threads::rows::member::MemberRow;
@@ -80,7 +79,7 @@ impl Standings {
         if head.channel {
             return Ok(Self { head, members: Vec::new() });
         }
-        let mut marks: BTreeMap<UserId, WatermarkRow> = marks(tables, thread)?.into_iter().collect();
+        let mut marks = watermarks::all(tables, (thread, &head))?;
         let standing = |(user, member)| {
             let marks = marks.remove(&user).unwrap_or_default();
             (user, member, marks)
@@ -143,13 +142,6 @@ impl Standings {
     }
 }
 
-/// The marks of a thread's members, in order of name.
-pub(crate) fn marks(tables: &dyn Tables, thread: ThreadId) -> Result<Vec<(UserId, WatermarkRow)>, TableError> {
-    let range = KeyWriter::of::<WatermarkKey>().thread(thread).range();
-    let rows = rows::collect::<WatermarkKey>(tables, &range, Direction::Forward, usize::MAX)?;
-    Ok(rows.into_iter().map(|(key, row)| (key.user, row)).collect())
-}
-
 /// Counts the receipts of those of a page that are the viewer's own.
 pub(crate) fn count_own(tables: &dyn Tables, viewer: &UserId, page: &mut [Message]) -> Result<(), TableError> {
     let mut standings: Option<(ThreadId, Standings)> = None;
@@ -192,26 +184,12 @@ struct Times {
 /// A mark that passed the message when it had disappeared says nothing of it: there was nothing to take.
 fn times(tables: &dyn Tables, message: &Message, user: &UserId, marks: &WatermarkRow) -> Result<Times, TableError> {
     let Message { thread, seq, expires_at, .. } = *message;
-    let passed = |kind, mark: Seq| if mark >= seq { passed(tables, thread, kind, user, seq) } else { Ok(None) };
+    let passed = |kind, mark: Seq| {
+        (mark >= seq).then(|| watermarks::passed(tables, (thread, user), marks, kind, seq)).transpose()
+    };
     let delivered_at = passed(ReceiptKind::Delivered, marks.delivered_seq())?;
     if delivered_at.is_none_or(|at| disappear::is_over(expires_at, at)) {
         return Ok(Times { delivered_at: None, read_at: None });
     }
     Ok(Times { delivered_at, read_at: passed(ReceiptKind::Read, marks.public_read_seq())? })
-}
-
-/// When a mark passed a message.
-fn passed(
-    tables: &dyn Tables,
-    thread: ThreadId,
-    kind: ReceiptKind,
-    user: &UserId,
-    seq: Seq,
-) -> Result<Option<Millis>, TableError> {
-    let range = history::steps_from(thread, kind, user, seq);
-    let step = rows::collect::<HistoryKey>(tables, &range, Direction::Forward, 1)?;
-    match step.into_iter().next() {
-        Some((_, step)) => Ok(Some(step.at)),
-        None => Err(TableError("a watermark has no history".into())),
-    }
 }

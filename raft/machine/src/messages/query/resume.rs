@@ -16,11 +16,11 @@
 //! its device is still to hear: a device that never was in the thread, neither by what it acknowledged nor by `last_seen`, is
 //! told nothing.
 
-use super::super::resend;
 use super::super::rows::event::EventKey;
 use super::super::rows::message::{self, MessageKey};
 use super::super::rows::message_id::MessageIdKey;
 use super::super::rows::position::PositionKey;
+use super::super::{positions, resend};
 use super::locate;
 use super::missed_events::{self, EVENT_OVERHEAD};
 use super::missed_receipts;
@@ -166,7 +166,7 @@ impl<'a> Missed<'a> {
         let Some(member) = rows::get(tables, &MemberKey { thread, user: query.user.clone() })? else {
             return Ok(None);
         };
-        if from.unless_new && from.position.is_none() && !member.present() && is_new(tables, query, thread)? {
+        if from.unless_new && from.position.is_none() && !member.present() && is_new(tables, query, thread, &head)? {
             return Ok(None);
         }
         let visibility = Visibility::of(tables, thread, &head, &query.user)?;
@@ -319,9 +319,9 @@ impl<'a> Missed<'a> {
 }
 
 /// Whether nothing says that the device ever was in the thread.
-fn is_new(tables: &dyn Tables, query: &ResumeQuery, thread: ThreadId) -> Result<bool, TableError> {
+fn is_new(tables: &dyn Tables, query: &ResumeQuery, thread: ThreadId, head: &HeadRow) -> Result<bool, TableError> {
     let key = PositionKey { thread, user: query.user.clone(), device: query.device.clone() };
-    if rows::get(tables, &key)?.is_some() {
+    if positions::get(tables, head, &key)?.is_some() {
         return Ok(false);
     }
     let seen = query.last_seen.map_or(Ok(None), |id| rows::get(tables, &MessageIdKey { id }))?;
@@ -336,8 +336,7 @@ fn place(
     head: &HeadRow,
 ) -> Result<(Position, Option<Behind>), TableError> {
     let key = PositionKey { thread, user: query.user.clone(), device: query.device.clone() };
-    let Some(row) = rows::get(tables, &key)? else { return Ok((Position::default(), None)) };
-    let acknowledged = row.position;
+    let Some(acknowledged) = positions::get(tables, head, &key)? else { return Ok((Position::default(), None)) };
     let Some(id) = query.last_seen else { return Ok((acknowledged, None)) };
     if let Some(at) = rows::get(tables, &MessageIdKey { id })?.filter(|at| at.thread == thread) {
         let key = MessageKey { thread, seq: at.seq };

@@ -173,25 +173,45 @@ impl MessageMeta {
 }
 
 const META_TAG: u32 = 1;
+/// Fields of [`MessageMeta`].
+const ID_TAG: u32 = 1;
+const SENDER_TAG: u32 = 3;
 
 /// The small part of an encoded [`MessageRow`].
 ///
 /// # Errors
 /// [`TableError`] when the bytes are none.
 pub fn meta_of(row: &[u8]) -> Result<MessageMeta, TableError> {
-    let corrupt = |error: &dyn std::fmt::Display| TableError(format!("corrupt message row: {error}"));
-    let mut rest = row;
+    MessageMeta::from_wire(field(row, META_TAG)?).map_err(|error| corrupt(&error))
+}
+
+/// The id and the sender of an encoded [`MessageRow`]. Unlike [`meta_of`], it copies nothing to the heap.
+///
+/// # Errors
+/// [`TableError`] when the row is corrupt.
+pub fn sender_of(row: &[u8]) -> Result<(MessageId, UserId), TableError> {
+    let meta = field(row, META_TAG)?;
+    let id: [u8; 16] = field(meta, ID_TAG)?.try_into().map_err(|error| corrupt(&error))?;
+    let sender = std::str::from_utf8(field(meta, SENDER_TAG)?).map_err(|error| corrupt(&error))?;
+    Ok((MessageId(u128::from_be_bytes(id)), UserId::new(sender).map_err(|error| corrupt(&error))?))
+}
+
+fn corrupt(error: &dyn std::fmt::Display) -> TableError {
+    TableError(format!("corrupt message row: {error}"))
+}
+
+/// The content of a required length-delimited field.
+fn field(mut rest: &[u8], wanted: u32) -> Result<&[u8], TableError> {
     while !rest.is_empty() {
         let (tag, wire_type) = decode_key(&mut rest).map_err(|error| corrupt(&error))?;
-        if tag == META_TAG && wire_type == WireType::LengthDelimited {
+        if tag == wanted && wire_type == WireType::LengthDelimited {
             let length = decode_varint(&mut rest).map_err(|error| corrupt(&error))?;
-            let meta = usize::try_from(length).ok().and_then(|length| rest.get(..length));
-            let meta = meta.ok_or_else(|| corrupt(&"length exceeds the buffer"))?;
-            return MessageMeta::from_wire(meta).map_err(|error| corrupt(&error));
+            let content = usize::try_from(length).ok().and_then(|length| rest.get(..length));
+            return content.ok_or_else(|| corrupt(&"length exceeds the buffer"));
         }
         skip_field(wire_type, tag, &mut rest, DecodeContext::default()).map_err(|error| corrupt(&error))?;
     }
-    Err(corrupt(&"no meta"))
+    Err(corrupt(&"a field is missing"))
 }
 
 /// Up to so many events are looked up one by one: to begin a scan costs more than that.
@@ -213,7 +233,7 @@ pub fn newest_first(
     }
     for seq in (range.first.0..=range.last.0).rev() {
         let key = MessageKey { thread, seq: Seq(seq) };
-        let Some(row) = tables.get(&key.encode())? else { continue };
+        let Some(row) = tables.get(key.encode_inline().as_bytes())? else { continue };
         if visit(key, &row)?.is_break() {
             break;
         }

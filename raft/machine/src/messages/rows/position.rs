@@ -2,7 +2,7 @@
 //!
 //! Layout: `1a | thread | user NUL | device NUL`.
 //! Owns: the place that resume starts from.
-//! Must not know: when the row is written or read.
+//! Must not know: when the row is written or read; use [`crate::messages::positions`] to access it.
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
 use crate::engine::rows::key::row_key;

@@ -1,12 +1,13 @@
 //! Row of a member's delivered and read watermarks.
 //!
 //! Layout: `18 | thread | user NUL`.
-//! Owns: the latest step of each kind; the steps before are in [`super::history`].
-//! Must not know: when the row is written or read.
+//! Owns: the latest steps of each kind, and one device's position. Earlier steps are in [`super::history`].
+//! Must not know: when the row is written or read; use [`crate::messages::watermarks`] to access it.
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
+use super::history::Steps;
 use crate::engine::rows::key::row_key;
-use messenger_proto::ids::{DeviceId, MessageId, Millis, Rev, Seq, ThreadId, UserId};
+use messenger_proto::ids::{DeviceId, MessageId, Millis, Position, Rev, Seq, ThreadId, UserId};
 
 row_key! {
     pub struct WatermarkKey[0x18, slot(thread)] => WatermarkRow {
@@ -26,7 +27,23 @@ messenger_proto::wire_struct! {
         3 => reader: Option<DeviceId>,
         /// How far the member has read without sending a receipt; always ahead of `read`. Since version 8.
         4 => private_read: Option<Mark>,
+        /// The steps of `delivered` that follow its history rows.
+        5 [CompactReceipts] => delivered_steps: Option<Steps>,
+        /// The steps of `read` that follow its history rows.
+        6 [CompactReceipts] => read_steps: Option<Steps>,
+        /// The position of the device that last acknowledged a delivery. It overrides that device's [row](super::position).
+        7 [CompactReceipts] => position: Option<DevicePosition>,
     }
+}
+
+messenger_proto::wire_struct! {
+    /// How far a device has acknowledged a thread.
+    pub struct DevicePosition { 1 => device: DeviceId, 2 => position: Position }
+}
+
+messenger_proto::wire_struct! {
+    /// A watermark that is stored in the thread's head row instead of a separate row.
+    pub struct InlineWatermark { 1 => user: UserId, 2 => marks: WatermarkRow }
 }
 
 messenger_proto::wire_struct! {
@@ -81,7 +98,14 @@ mod tests {
             let [delivered, read, private_read] = marks.map(|mark| {
                 mark.map(|(seq, id, at, rev)| Mark { seq: Seq(seq), id: MessageId(id), at: Millis(at), rev: Rev(rev) })
             });
-            row_round_trips(&WatermarkRow { delivered, read, reader, private_read });
+            let steps = |mark: &Mark| {
+                let mut steps = Steps::default();
+                steps.push(mark.seq, mark.at);
+                steps
+            };
+            let (delivered_steps, read_steps) = (delivered.as_ref().map(steps), read.as_ref().map(steps));
+            let position = reader.clone().map(|device| DevicePosition { device, position: Position::default() });
+            row_round_trips(&WatermarkRow { delivered, read, reader, private_read, delivered_steps, read_steps, position });
         }
     }
 

@@ -3,6 +3,7 @@
 pub(crate) mod activity;
 pub(crate) mod cards;
 pub(crate) mod changes;
+pub(crate) mod compact_rows;
 pub(crate) mod disappear;
 pub(crate) mod edit_history;
 pub(crate) mod later;
@@ -18,5 +19,6 @@ pub(crate) mod receipts;
 pub(crate) mod replies;
 pub(crate) mod resend;
 pub(crate) mod resume;
+pub(crate) mod row_counts;
 pub(crate) mod sending;
 pub(crate) mod unread;

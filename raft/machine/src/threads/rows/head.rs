@@ -8,8 +8,10 @@
 use super::member::SeqRange;
 use crate::engine::rows::key::row_key;
 use crate::engine::tables::TableError;
+use crate::messages::rows::watermark::InlineWatermark;
 use messenger_proto::ids::{MessageId, Millis, Position, Rev, Seq, ThreadId};
 use messenger_proto::import::ImportedSpan;
+use std::sync::Arc;
 
 row_key! {
     #[derive(Copy)]
@@ -69,6 +71,9 @@ messenger_proto::wire_struct! {
         51 => unannounced: Option<ImportedSpan>,
         /// The thread is an imported channel that has not received its last members. Since version 9.
         52 => awaits_members: bool,
+        /// The watermarks of up to two members; see [`crate::messages::watermarks`].
+        60 [CompactReceipts] => first_watermark: Option<Arc<InlineWatermark>>,
+        61 [CompactReceipts] => second_watermark: Option<Arc<InlineWatermark>>,
     }
 }
 
@@ -131,6 +136,7 @@ mod tests {
     use super::*;
     use crate::engine::rows::key::Key;
     use crate::engine::rows::testing::row_round_trips;
+    use crate::messages::rows::watermark::WatermarkRow;
     use proptest::prelude::*;
 
     proptest! {
@@ -140,8 +146,11 @@ mod tests {
             let (blocks, is_hidden, resent) = (members / 2, members % 2 == 0, seq % 2 == 0);
             let skipped = vec![Skipped { after: Seq(rev), numbers: seq }; members as usize % 3];
             let (changes_hidden_from, hidden) = (Some(Seq(rev)).filter(|_| is_hidden), members / 3);
+            let inline = Some(Arc::new(InlineWatermark { user: "ann".parse().unwrap(), marks: WatermarkRow::default() }));
             row_round_trips(&HeadRow {
                 activity: None,
+                first_watermark: inline.clone().filter(|_| resent),
+                second_watermark: inline.filter(|_| is_hidden),
                 readable: true,
                 seq: Seq(seq),
                 rev: Rev(rev),

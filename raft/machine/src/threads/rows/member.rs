@@ -186,15 +186,16 @@ impl MemberRow {
     /// For which of the events after `after` up to `up_to` the member was there, in order.
     #[must_use]
     pub fn attended(&self, after: Seq, up_to: Seq) -> Vec<SeqRange> {
-        let mut ranges = Vec::new();
-        for span in &self.spans {
+        self.attended_ranges(after, up_to).collect()
+    }
+
+    /// As [`Self::attended`], without an allocation.
+    pub(crate) fn attended_ranges(&self, after: Seq, up_to: Seq) -> impl DoubleEndedIterator<Item = SeqRange> {
+        self.spans.iter().filter_map(move |span| {
             let first = span.joined_seq.max(Seq(after.0.saturating_add(1)));
             let last = span.last_seq().min(up_to);
-            if after < up_to && first <= last {
-                ranges.push(SeqRange { first, last });
-            }
-        }
-        ranges
+            (after < up_to && first <= last).then_some(SeqRange { first, last })
+        })
     }
 
     /// The place just before the first event in the member's sight: its joining, or what followed when it cleared the thread.
