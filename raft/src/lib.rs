@@ -5,6 +5,7 @@
 
 #![forbid(unsafe_code)]
 
+pub mod background;
 pub mod blocking;
 pub mod clock;
 pub mod entry;

@@ -56,7 +56,13 @@ pub const DIRECTION: &str = "direction";
 pub const JOBS_RUNNING: &str = "messenger_jobs_running";
 /// Runs of jobs that ended. Labels: [`KIND`], [`OUTCOME`].
 pub const JOB_RUNS: &str = "messenger_job_runs_total";
-/// The kind of a job, or of a call between nodes.
+/// The share of the node that background work could use when its last step began.
+pub const BACKGROUND_SHARE: &str = "messenger_background_share_ratio";
+/// How long a step of background work waited for admission. Label: [`KIND`].
+pub const BACKGROUND_WAIT_SECONDS: &str = "messenger_background_wait_seconds";
+/// The cost of a step of background work. Label: [`KIND`].
+pub const BACKGROUND_WORK_SECONDS: &str = "messenger_background_work_seconds";
+/// The kind of a job, of background work, or of a call between nodes.
 pub const KIND: &str = "kind";
 /// `done`, `failed` (it is tried again) or `dead`.
 pub const OUTCOME: &str = "outcome";
@@ -98,6 +104,9 @@ pub fn describe() {
     describe_counter!(PEER_CALLS, Unit::Count, "Calls to and from other nodes, by kind and direction");
     describe_counter!(PEER_CALL_BYTES, Unit::Bytes, "Request and response bytes of calls to and from other nodes");
     describe_gauge!(JOBS_RUNNING, Unit::Count, "Running jobs on the shards this node leads, by kind");
+    describe_gauge!(BACKGROUND_SHARE, "Share of the node that background work could use at its last step, from 0 to 1");
+    describe_histogram!(BACKGROUND_WAIT_SECONDS, Unit::Seconds, "Wait of a background step for admission, by kind");
+    describe_histogram!(BACKGROUND_WORK_SECONDS, Unit::Seconds, "Time charged for a background step, by kind");
     describe_counter!(JOB_RUNS, Unit::Count, "Finished job runs, by kind and outcome");
     describe_counter!(
         CONNECTIONS_REFUSED,

@@ -52,8 +52,9 @@ pub struct Source {
 }
 
 /// Where the rules of the domain live: decided by their arguments alone.
-const PURE: [&str; 17] = [
+const PURE: [&str; 18] = [
     "raft/machine/src/",
+    "raft/src/background/budget.rs",
     "raft/src/group/leadership/balance.rs",
     "raft/src/group/meta_voters.rs",
     "raft/src/group/members.rs",

@@ -5,6 +5,7 @@
 
 use messenger_base::config::LimitsConfig;
 use messenger_gateway::Room;
+use messenger_raft::background::Background;
 use messenger_raft::setting::Setting;
 use messenger_raft::store::StoreOptions;
 use messenger_router::placement::auto_split::Thresholds;
@@ -26,6 +27,8 @@ pub struct Limits {
     pub splits: Setting<Thresholds>,
     /// Client connections.
     pub connections: Room,
+    /// The admission control of background work.
+    pub background: Background,
 }
 
 fn erase_every(config: &LimitsConfig) -> Duration {
@@ -57,7 +60,10 @@ impl Limits {
     /// Those that are configured.
     #[must_use]
     pub fn new(config: &LimitsConfig) -> Self {
+        let background = Background::default();
+        background.set_minimum_share(config.background_percent);
         Self {
+            background,
             disk_reserve_bytes: config.disk_reserve_bytes.into(),
             erase_every: erase_every(config).into(),
             move_bytes_per_second: config.move_bytes_per_second.into(),
@@ -72,6 +78,7 @@ impl Limits {
         self.disk_reserve_bytes.set(config.disk_reserve_bytes);
         self.erase_every.set(erase_every(config));
         self.move_bytes_per_second.set(config.move_bytes_per_second);
+        self.background.set_minimum_share(config.background_percent);
         self.moves.set(moves(config));
         self.splits.set(splits(config));
         self.connections.resize(config.connections as usize);

@@ -301,7 +301,8 @@ fn assemble(
     let webhooks = Webhooks::new(webhook_sender.clone(), mails.clone());
     let digests = Digests { mails: mails.clone(), is_active: Arc::new(move |user| present.is_active(user)) };
     let (scratch, previews) = (config.node.data_dir.clone(), &config.link_previews);
-    let jobs = crate::jobs::kinds(main.clone(), mails, waking, &webhooks, media.clone(), scratch, previews);
+    let jobs = webhooks.register(main.clone()).with_background(limits.background.clone());
+    let jobs = crate::jobs::kinds(jobs, mails, waking, &webhooks, media.clone(), scratch, previews);
     let jobs = crate::jobs::ldap::register(crate::jobs::digests::register(jobs, digests), &cross, &ldap_parts);
     let host = Host::new(HostParts {
         node: identity.node,

@@ -6,6 +6,7 @@
 use super::tasks;
 use messenger_proto::task::IMPORT;
 use messenger_proto::thread_id::ClusterSecret;
+use messenger_raft::background::Background;
 use messenger_raft::group::jobs::kinds::{Kinds, Policy};
 use messenger_service::files::media::Media;
 use messenger_service::imports::Importer;
@@ -26,13 +27,20 @@ pub(crate) fn register(
     media: Option<Media>,
     scratch: PathBuf,
 ) -> Kinds {
+    let background = kinds.background().clone();
     kinds.with(IMPORT, POLICY, move |job| {
-        let importer = importer(&mails, sender.clone(), media.clone(), scratch.clone());
+        let importer = importer(&mails, sender.clone(), media.clone(), scratch.clone(), background.clone());
         tasks::run(Arc::clone(&mails.cross), job, |run| async move { Box::pin(importer?.work(run)).await })
     })
 }
 
-fn importer(mails: &Mails, sender: WebhookSender, media: Option<Media>, scratch: PathBuf) -> Result<Importer, Halt> {
+fn importer(
+    mails: &Mails,
+    sender: WebhookSender,
+    media: Option<Media>,
+    scratch: PathBuf,
+    background: Background,
+) -> Result<Importer, Halt> {
     let secret = mails.record.get().and_then(|record| <[u8; 32]>::try_from(&record.borrow().secret[..]).ok());
     Ok(Importer {
         accounts: tasks::accounts(mails)?,
@@ -40,5 +48,6 @@ fn importer(mails: &Mails, sender: WebhookSender, media: Option<Media>, scratch:
         sender,
         secret: secret.map(ClusterSecret).ok_or_else(|| Halt::Retry("the node is starting".to_owned()))?,
         scratch,
+        background,
     })
 }

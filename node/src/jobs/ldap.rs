@@ -9,6 +9,7 @@ use messenger_base::rpc::cross::RouterCross;
 use messenger_proto::ids::UserId;
 use messenger_proto::ldap::{LDAP_SYNC, LdapReport, LdapRunRef};
 use messenger_proto::wire::Wire;
+use messenger_raft::background::Background;
 use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
 use messenger_service::access::revocations::Revocations;
 use messenger_service::accounts::Accounts;
@@ -69,15 +70,18 @@ impl Observer for LdapRunner {
 pub(crate) fn register(kinds: Kinds, cross: &Arc<RouterCross>, parts: &LdapParts) -> Kinds {
     // The parts lead back to the host that owns the kinds. A strong reference would keep a stopped node's store open.
     let (cross, parts) = (Arc::clone(cross), Arc::downgrade(parts));
-    kinds.with(LDAP_SYNC, POLICY, move |task| run(Arc::clone(&cross), parts.upgrade().unwrap_or_default(), task))
+    let background = kinds.background().clone();
+    kinds.with(LDAP_SYNC, POLICY, move |task| {
+        run(Arc::clone(&cross), parts.upgrade().unwrap_or_default(), background.clone(), task)
+    })
 }
 
-async fn run(cross: Arc<RouterCross>, parts: LdapParts, task: Task) -> Result<(), Failure> {
+async fn run(cross: Arc<RouterCross>, parts: LdapParts, background: Background, task: Task) -> Result<(), Failure> {
     let LdapRunRef { id } = LdapRunRef::decode_from(task.payload).map_err(Failure::for_good)?;
     let (router, runner) = cross.router().zip(parts.get()).ok_or_else(|| Failure::new("the node is starting"))?;
     let (accounts, revocations) = (&runner.accounts, &runner.revocations);
     let context = AccountContext { accounts, router: &router, revocations, deadline: Instant::now() };
-    let result = Box::pin(ldap::execute(context, runner, id, task.failures)).await;
+    let result = Box::pin(ldap::execute(context, runner, &background, id, task.failures)).await;
     runner.finished.notify_one();
     if let Some(report) = result.map_err(Failure::new)?.filter(|report| !report.dry_run) {
         log(&report);

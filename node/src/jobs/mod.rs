@@ -38,11 +38,10 @@ use messenger_service::notifications::wake;
 use messenger_service::notifications::wake::Pushes;
 use std::path::PathBuf;
 use std::sync::Arc;
-use tokio::runtime::Handle;
 
-/// All kinds; they run on `runtime`.
+/// Adds the kinds of all other features to those of `webhooks`.
 pub(crate) fn kinds(
-    runtime: Handle,
+    kinds: Kinds,
     mails: Mails,
     pushes: Pushes,
     webhooks: &Webhooks,
@@ -51,7 +50,7 @@ pub(crate) fn kinds(
     previews: &LinkPreviewsConfig,
 ) -> Kinds {
     let cross = Arc::clone(&mails.cross);
-    let kinds = PushPlatform::ALL.iter().fold(webhooks.register(runtime), |kinds, platform| {
+    let kinds = PushPlatform::ALL.iter().fold(kinds, |kinds, platform| {
         let pushes = pushes.clone();
         kinds.with(push_kind(*platform), wake::PUSH_POLICY, move |task| pushes.clone().push(task))
     });
@@ -129,8 +128,8 @@ mod tests {
         let waking = Pushes::beside(&mails, pusher, Arc::new(|_, _| false));
         let webhooks = Webhooks::new(WebhookSender::default(), mails.clone());
         // It panics otherwise.
-        let kinds =
-            kinds(Handle::current(), mails, waking, &webhooks, None, PathBuf::new(), &LinkPreviewsConfig::default());
+        let first = webhooks.register(tokio::runtime::Handle::current());
+        let kinds = kinds(first, mails, waking, &webhooks, None, PathBuf::new(), &LinkPreviewsConfig::default());
         drop(later::register(kinds, &Arc::default(), &Arc::default()));
     }
 }

@@ -204,7 +204,8 @@ impl Host {
             .timing
             .to_config()
             .map_err(|error| HostError::Raft { group: META_GROUP, message: error.to_string() })?;
-        let admission = Admission::new(parts.admission_bytes);
+        let background = parts.jobs.background().clone();
+        let admission = Admission::new(parts.admission_bytes).reporting_to(background.clone());
         let (store, reserve) = (parts.store.clone(), parts.disk_reserve_bytes.clone());
         let disk_pressure = DiskPressure::new(store, reserve, admission.clone());
         let trim = trim::follow(parts.store.clone(), parts.registry.clone(), parts.timing.keep_bytes);
@@ -217,7 +218,7 @@ impl Host {
         let rounds = rounds::follow(parts.registry.clone(), parts.links.clone(), parts.timing);
         let rounds = parts.runtime.spawn(boxed(rounds));
         let (search, record) = (Search::new(parts.search.clone()), watch::Sender::new(Arc::new(no_record())));
-        let index = search.clone().follow(parts.store.clone(), parts.erase_every.clone());
+        let index = search.clone().follow(parts.store.clone(), parts.erase_every.clone(), background);
         let (pressure, erase) = (watch.spawn(boxed(disk_pressure.follow())), watch.spawn(boxed(erase)));
         let sizes = watch.spawn(boxed(split::measure(parts.store.clone())));
         let watches =

@@ -13,6 +13,7 @@ use super::outcome::{Lost, NotDone, Proposed};
 use super::pace::{Advice, Gathering, Pace};
 use super::quiescence::Quiescence;
 use super::sequence::{self, Place};
+use crate::background::Background;
 use crate::clock::HybridClock;
 use crate::forwarded::write_commands;
 use crate::send_phase::SendPhase;
@@ -23,6 +24,7 @@ use bytes::Bytes;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::command::{Command, CommandResult, Op, Retention, TracedCommand};
+use messenger_proto::delivery::BATCH_MAX;
 use messenger_proto::ids::{Millis, NodeId};
 use messenger_proto::limits::PACK_MAX;
 use messenger_proto::trace::SpanName;
@@ -54,13 +56,20 @@ pub struct Admission {
     bytes: Arc<Semaphore>,
     closed: Arc<AtomicBool>,
     short_of_disk: Arc<AtomicBool>,
+    background: Background,
 }
 
 impl Admission {
     /// Admits at most `bytes` bytes.
     #[must_use]
     pub fn new(bytes: u32) -> Self {
-        Self { bytes: Arc::new(Semaphore::new(bytes as usize)), closed: Arc::default(), short_of_disk: Arc::default() }
+        let bytes = Arc::new(Semaphore::new(bytes as usize));
+        Self { bytes, closed: Arc::default(), short_of_disk: Arc::default(), background: Background::default() }
+    }
+
+    /// Reports the waits of sends to the admission control of background work.
+    pub(super) fn reporting_to(self, background: Background) -> Self {
+        Self { background, ..self }
     }
 
     /// Admits nothing from now on while storage is at a limit.
@@ -152,8 +161,9 @@ impl Proposer {
     {
         let (queue, waiting) = mpsc::channel(QUEUE);
         let (in_flight, pace) = (FuturesUnordered::new(), Pace::for_round_trip(quiescence.round_trip()));
+        let background = admission.background.clone();
         messenger_erased::spawn(
-            Worker { raft, clock, format: format.clone(), waiting, in_flight, pace, quiescence }.run(),
+            Worker { raft, clock, format: format.clone(), waiting, in_flight, pace, quiescence, background }.run(),
         );
         Self { queue, admission, format }
     }
@@ -230,7 +240,9 @@ impl Proposer {
 
 /// Whether a command can wait for another one. A read marker from REST has a retention, and is not deferred.
 fn is_deferrable(command: &Command) -> bool {
-    command.retention == Retention::None && matches!(command.op, Op::Acknowledge(_) | Op::MarkRead(_))
+    // A full batch of webhook outcomes indicates a backlog, whose next batch waits for this command.
+    let settles_few = matches!(&command.op, Op::SettleDeliveries(op) if op.outcomes.len() < BATCH_MAX);
+    command.retention == Retention::None && (settles_few || matches!(command.op, Op::Acknowledge(_) | Op::MarkRead(_)))
 }
 
 type InFlight = std::pin::Pin<Box<dyn Future<Output = ()> + Send>>;
@@ -311,6 +323,7 @@ struct Worker<S: openraft::storage::RaftStateMachine<TypeConfig>> {
     in_flight: FuturesUnordered<InFlight>,
     pace: Pace,
     quiescence: Quiescence,
+    background: Background,
 }
 
 impl<S: openraft::storage::RaftStateMachine<TypeConfig>> Worker<S> {
@@ -381,6 +394,8 @@ impl<S: openraft::storage::RaftStateMachine<TypeConfig>> Worker<S> {
         };
         let proposed = Instant::now();
         let (sends, size) = (gathered.end_queue_phase(proposed), gathered.size());
+        let waits = gathered.commands.iter().map(|it| (proposed.saturating_duration_since(it.queued), it.sends));
+        self.background.record_sends(waits, self.quiescence.round_trip());
         let (batch, callers, admitted) = gathered.batch(stamp, self.format.in_force());
         if callers.is_empty() {
             return;

@@ -7,6 +7,7 @@
 
 use super::Search;
 use super::backlog::{Pending, Progress, THREAD_BYTES, Task};
+use crate::background::{Background, WorkKind};
 use crate::blocking;
 use crate::metric_names::{
     SEARCH_DOCUMENTS, SEARCH_FAILURES, SEARCH_INDEX_BYTES, SEARCH_MEMORY_BYTES, SEARCH_PENDING, SEARCH_ROUND_SECONDS,
@@ -46,7 +47,7 @@ enum Failure {
 
 impl Search {
     /// Keeps the index current until the task is aborted.
-    pub(crate) async fn follow(self, store: Store, erase_every: Setting<Duration>) {
+    pub(crate) async fn follow(self, store: Store, erase_every: Setting<Duration>, background: Background) {
         let (mut index, mut retry, mut failed_at) = (None, RETRY_MIN, None::<Instant>);
         let mut is_bulk = false;
         loop {
@@ -54,7 +55,11 @@ impl Search {
             let erase_after = erase_every.get();
             let round = move || (indexer.round(erase_after), indexer.index);
             // Work that takes more than one round is a rebuild or an import, which must not delay sends.
-            let outcome = if is_bulk { blocking::run_patiently(round) } else { blocking::run(round) }.await;
+            let outcome = if is_bulk {
+                background.run(WorkKind::Index, async { blocking::run_patiently(round).await }).await
+            } else {
+                blocking::run(round).await
+            };
             is_bulk = matches!(outcome, Ok((Ok(true), _)));
             let (why, broken) = match outcome {
                 Ok((Ok(has_more), open)) => {

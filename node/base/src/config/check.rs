@@ -213,6 +213,7 @@ impl Config {
             ("limits.shard_bytes", limits.shard_bytes, if limits.shard_bytes == 0 { 0..=0 } else { MIB..=1 << 50 }),
             ("limits.shard_commands_per_second", limits.shard_commands_per_second.into(), 0..=10_000_000),
             ("limits.shard_busy_seconds", limits.shard_busy_seconds.into(), 5..=86_400),
+            ("limits.background_percent", limits.background_percent.into(), 1..=100),
             ("limits.erase_every_seconds", limits.erase_every_seconds.into(), 1..=86_400),
         ];
         let automatic = [
@@ -384,6 +385,7 @@ keys = "keys.json"
             ("id = 1\ndata_dir", "id = 2\ndata_dir", "node.id"),
             ("replication = 1", "replication = 2", "cluster.replication"),
             ("[auth]", "[threads]\nallow_e2e = false\nallow_server = false\n[auth]", "threads: allow_e2e"),
+            ("[auth]", "[limits]\nbackground_percent = 0\n[auth]", "limits.background_percent"),
             ("[auth]", "[search]\nmemory_bytes = 1024\n[auth]", "search.memory_bytes"),
             ("[auth]", "[link_previews]\nallowed_hosts = ['a/b']\n[auth]", "link_previews.allowed_hosts"),
             ("replication = 1", "replication = 11", "cluster.replication"),

@@ -45,6 +45,9 @@ pub struct LimitsConfig {
     /// 86,400.
     #[serde(skip_serializing_if = "is_default_erase")]
     pub erase_every_seconds: u32,
+    /// The percentage of the node's processor time that background work gets while sends are delayed: 1 to 100.
+    #[serde(skip_serializing_if = "is_default_background")]
+    pub background_percent: u32,
     /// Shards on the move at once, when this node leads the meta group: 1 to 1,000.
     #[serde(skip_serializing_if = "is_default_moves")]
     pub moves: u32,
@@ -84,6 +87,11 @@ fn is_default_moves(moves: &u32) -> bool {
 #[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
 fn is_default_moves_per_node(moves: &u32) -> bool {
     *moves == LimitsConfig::default().moves_per_node
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
+fn is_default_background(percent: &u32) -> bool {
+    *percent == LimitsConfig::default().background_percent
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
@@ -128,6 +136,7 @@ impl Default for LimitsConfig {
             store_open_files: 0,
             disk_reserve_bytes: 512 << 20,
             erase_every_seconds: 600,
+            background_percent: 10,
             moves: 8,
             moves_per_node: 1,
             move_bytes_per_second: 32 << 20,

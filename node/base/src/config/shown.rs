@@ -68,6 +68,7 @@ impl Config {
             ("store_open_files", limits.store_open_files.into()),
             ("disk_reserve_bytes", limits.disk_reserve_bytes),
             ("erase_every_seconds", limits.erase_every_seconds.into()),
+            ("background_percent", limits.background_percent.into()),
             ("moves", limits.moves.into()),
             ("moves_per_node", limits.moves_per_node.into()),
             ("move_bytes_per_second", limits.move_bytes_per_second),
@@ -134,7 +135,7 @@ mod tests {
         ] {
             assert!(all.iter().any(|known| known == name), "{name} in {shown}");
         }
-        assert_eq!(table["limits"].as_table().unwrap().len(), 19, "a limit that is not shown");
+        assert_eq!(table["limits"].as_table().unwrap().len(), 20, "a limit that is not shown");
         // A secret has no place in the configuration itself: it would be shown.
         for name in all.iter().filter(|name| !name.ends_with("_file")) {
             let secret = ["secret", "password", "token", "private", "credential"];

@@ -172,9 +172,10 @@ impl Target<'_> {
     /// Reads the next batch of posts.
     async fn load(&self, from: usize) -> Result<Vec<Loaded>, Halt> {
         let (export, index) = (Arc::clone(&self.import.export), self.index);
+        let size = self.import.node.background.batch_size(IMPORT_BATCH_MAX);
         let reading = spawn_blocking(move || {
             let (mut posts, mut bytes, mut files) = (Vec::new(), 0, 0);
-            for position in (from..export.stamps(index).len()).take(IMPORT_BATCH_MAX) {
+            for position in (from..export.stamps(index).len()).take(size) {
                 let (post, is_reply) = export.post(index, position)?;
                 bytes += post.content.text.len() + 128 * (post.content.reactions.len() + post.content.mentions.len());
                 files += post.content.attachments.len();

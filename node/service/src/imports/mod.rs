@@ -37,6 +37,7 @@ use messenger_proto::request::{CommandHeader, Operation, Replied, Routed};
 use messenger_proto::task::{PARAMS_MAX, Task, TaskKind};
 use messenger_proto::thread_id::ClusterSecret;
 use messenger_proto::wire::Wire;
+use messenger_raft::background::{Background, WorkKind};
 use messenger_router::Router;
 use report::Journal;
 use sha2::{Digest, Sha256};
@@ -115,6 +116,8 @@ pub struct Importer {
     pub secret: ClusterSecret,
     /// The directory for temporary files.
     pub scratch: PathBuf,
+    /// The node's admission control.
+    pub background: Background,
 }
 
 /// Everything about one import that does not change while it runs.
@@ -198,9 +201,10 @@ impl Import {
         self.router.ask(query, deadline()).await
     }
 
-    /// Runs an idempotent command.
+    /// Runs an idempotent command when the node admits it.
     async fn run<O: Operation + Routed>(&self, op: O) -> Result<O::Reply, Refusal> {
-        Ok(self.router.run(CommandHeader::INTERNAL, op, deadline()).await?.body)
+        let step = async { self.router.run(CommandHeader::INTERNAL, op, deadline()).await };
+        Ok(self.node.background.run(WorkKind::Import, step).await?.body)
     }
 }
 

@@ -18,6 +18,7 @@ use messenger_proto::accounts::{AccountAnswer, AccountQuery, ClaimName, NameId, 
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::UserId;
 use messenger_proto::import::MarkImportedGuest;
+use messenger_raft::background::WorkKind;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -245,7 +246,8 @@ async fn assign_one(
         // The picture may have taken long to download.
         let (context, usernames) =
             (AccountContext { deadline: deadline(), ..context }, profile::usernames(person, &user));
-        match context.create_imported(&user, (&usernames, email.as_ref()), new, person.is_guest).await {
+        let create = context.create_imported(&user, (&usernames, email.as_ref()), new, person.is_guest);
+        match import.node.background.run(WorkKind::Import, Box::pin(create)).await {
             // Another import created it, or one of its names was taken over after a crash. The id is valid without an account.
             Err(refusal) if refusal.code == ErrorCode::Conflict => {}
             created => notes.skip(Reason::EmailTakenOver, created?.into(), &person.username),

@@ -2,8 +2,8 @@
 //!
 //! Owns: passing each webhook's due deliveries to the courier in batches, recording the outcomes, and sweeping.
 //! Must not know: HTTP, the retry schedule.
-//! Invariants: a delivery has one attempt in flight, and a webhook never waits for another webhook. A batch is read only after a
-//! majority has confirmed the leader, and a delivery stays queued until its outcome is in the log.
+//! Invariants: a delivery has one attempt in flight, and a webhook never waits for another's endpoint. A batch is read only after
+//! it is admitted and a majority has confirmed the leader, and a delivery stays queued until its outcome is in the log.
 //!
 //! A delivery is not a separate job, because every job costs a read of the leader's quorum and a command.
 
@@ -11,6 +11,7 @@ mod attempts;
 
 use super::courier::Courier;
 use super::queue::{Look, PAUSE_FAILED, Queue};
+use crate::background::{Background, WorkKind};
 use crate::blocking;
 use crate::clock::HybridClock;
 use crate::group::outcome::Proposed;
@@ -45,10 +46,13 @@ const RATE_SAMPLE_MIN: u32 = 4;
 const LOOK_EVERY_MS: u64 = 50;
 /// The longest wait before the webhook is read again, since it may have been changed.
 const WAIT_MAX: Duration = Duration::from_secs(1);
+/// The estimated processor time of one attempt and its outcome. An attempt's duration is mostly the endpoint's, so it is not used.
+const ATTEMPT_COST: Duration = Duration::from_micros(200);
 
 /// The delivery queues of a group.
 pub(super) struct Deliveries<'a> {
     pub(super) courier: &'a dyn Courier,
+    pub(super) background: &'a Background,
     pub(super) runtime: &'a Handle,
     pub(super) reader: &'a GroupReader,
     pub(super) proposer: &'a Proposer,
@@ -149,6 +153,10 @@ impl Deliveries<'_> {
         if !wait.is_zero() {
             return none(wait.min(WAIT_MAX));
         }
+        // Admission control must not cause a queue to overflow and drop events.
+        if webhooks::pending(&self.reader.view(), id)? < webhook.backlog_max as usize / 2 {
+            self.background.admit(WorkKind::Webhooks).await;
+        }
         if self.gate.pass().await != Readable::Yes {
             return none(PAUSE_FAILED);
         }
@@ -163,6 +171,7 @@ impl Deliveries<'_> {
         let Some((webhook, mut parcels, waiting)) = read.await.unwrap_or(Ok(None))? else { return none(PAUSE_FAILED) };
         let has_more = parcels.len() == BATCH_MAX || parcels.len() < waiting;
         parcels.retain(|parcel| !in_flight.contains(&parcel.delivery.id));
+        self.background.charge(WorkKind::Webhooks, ATTEMPT_COST * parcels.len() as u32);
         let new = || parcels.iter().map(|parcel| &parcel.delivery).filter(|it| it.status == DeliveryStatus::Pending);
         let elapsed_ms = new().next().map_or(0, |oldest| now.0.saturating_sub(oldest.id.queued_at().0));
         let interval =

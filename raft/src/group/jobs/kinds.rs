@@ -5,6 +5,7 @@
 //! Invariants: a kind is there once; the pause before another run grows up to its bound, and is at least half of its step.
 
 use super::courier::Courier;
+use crate::background::Background;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
@@ -130,13 +131,26 @@ pub struct Kinds {
     pub(super) runtime: Handle,
     by_name: Arc<BTreeMap<JobKind, Kind>>,
     pub(super) courier: Option<Arc<dyn Courier>>,
+    background: Background,
 }
 
 impl Kinds {
     /// No kinds yet; those that are added run on `runtime`.
     #[must_use]
     pub fn new(runtime: Handle) -> Self {
-        Self { runtime, by_name: Arc::default(), courier: None }
+        Self { runtime, by_name: Arc::default(), courier: None, background: Background::default() }
+    }
+
+    /// Sets the node's admission control. Call it before adding a kind that uses [`Self::background`].
+    #[must_use]
+    pub fn with_background(self, background: Background) -> Self {
+        Self { background, ..self }
+    }
+
+    /// The node's admission control for background work.
+    #[must_use]
+    pub fn background(&self) -> &Background {
+        &self.background
     }
 
     /// Sets the sender of webhook deliveries.

@@ -94,6 +94,7 @@ impl Jobs {
         let all = queues.iter().map(|queue| work_off(queue, &self.reader, &means, self.wake.subscribe()));
         let deliveries = self.kinds.courier.as_deref().map(|courier| Deliveries {
             courier,
+            background: self.kinds.background(),
             looked: std::sync::Mutex::default(),
             runtime: &self.kinds.runtime,
             reader: &self.reader,

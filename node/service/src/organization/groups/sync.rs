@@ -22,6 +22,7 @@ use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::request::{CommandHeader, Operation, Routed};
 use messenger_proto::slot::Slot;
 use messenger_proto::user_groups::{AttachedChannel, ForgetGroupMember};
+use messenger_raft::background::{Background, WorkKind};
 use messenger_router::Router;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -53,7 +54,7 @@ pub(crate) async fn forget(router: &Router, user: &UserId) -> Result<(), Refusal
 ///
 /// # Errors
 /// A shard's refusal. The failed item has moved to the end of the queue, and the job must be repeated.
-pub async fn run_round(router: &Router, round: u64) -> Result<(), Refusal> {
+pub async fn run_round(router: &Router, background: &Background, round: u64) -> Result<(), Refusal> {
     let pending = router.ask(GroupWorkQuery {}, deadline()).await?;
     if pending.round != round {
         return Ok(());
@@ -61,7 +62,7 @@ pub async fn run_round(router: &Router, round: u64) -> Result<(), Refusal> {
     let (until, mut outcomes, mut result) = (Instant::now() + ROUND_WITHIN, Vec::new(), Ok(()));
     for item in pending.items {
         let mut outcome = WorkOutcome { number: item.number, failed: false, next: None, skipped: Vec::new() };
-        result = execute(router, item, pending.revision, &mut outcome).await;
+        result = execute(router, background, item, pending.revision, &mut outcome).await;
         outcomes.push(WorkOutcome { failed: result.is_err(), ..outcome });
         if result.is_err() || Instant::now() >= until {
             break;
@@ -71,11 +72,17 @@ pub async fn run_round(router: &Router, round: u64) -> Result<(), Refusal> {
     result
 }
 
-async fn execute(router: &Router, item: QueuedWork, revision: u64, outcome: &mut WorkOutcome) -> Result<(), Refusal> {
+async fn execute(
+    router: &Router,
+    background: &Background,
+    item: QueuedWork,
+    revision: u64,
+    outcome: &mut WorkOutcome,
+) -> Result<(), Refusal> {
     let MembersWork { group, added, removed, threads, roles } = match item.work {
         GroupWork::Restored(_) => return Ok(()),
         GroupWork::Review(work) => {
-            outcome.next = review(router, work, revision).await?;
+            outcome.next = background.run(WorkKind::Directory, review(router, work, revision)).await?;
             return Ok(());
         }
         GroupWork::Members(work) => work,
@@ -89,11 +96,12 @@ async fn execute(router: &Router, item: QueuedWork, revision: u64, outcome: &mut
     let mut result = Ok(());
     if roles {
         for users in added.chunks(ROLES_AT_ONCE).chain(removed.chunks(ROLES_AT_ONCE)) {
-            result = result.and(follow_roles(router, users.to_vec()).await.map(drop));
+            result =
+                result.and(background.run(WorkKind::Directory, follow_roles(router, users.to_vec())).await.map(drop));
         }
     }
     for thread in threads {
-        match follow_channel(router, thread, &added, &removed).await {
+        match background.run(WorkKind::Directory, follow_channel(router, thread, &added, &removed)).await {
             Ok(0) => {}
             Ok(skipped) => {
                 tracing::warn!(%group, %thread, skipped, "members of a user group could not join an attached channel");

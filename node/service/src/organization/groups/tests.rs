@@ -166,7 +166,8 @@ impl World {
     }
 
     async fn round(&self) -> Result<(), Refusal> {
-        sync::run_round(&self.router, self.rows.ask(GroupWorkQuery {}).round).await
+        let background = messenger_raft::background::Background::default();
+        sync::run_round(&self.router, &background, self.rows.ask(GroupWorkQuery {}).round).await
     }
 
     async fn drain(&self) {

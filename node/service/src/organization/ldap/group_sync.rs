@@ -135,9 +135,8 @@ pub(super) async fn execute(
     }
     for group in known.into_values() {
         if !run.is_dry {
-            run.pacer.wait(1).await;
             let id = group.id;
-            ignore_missing(retried(|deadline| run.groups(deadline).delete(id)).await)?;
+            ignore_missing(run.step(1, |deadline| run.groups(deadline).delete(id)).await)?;
         }
         record(totals, "delete_group", &group.name, None);
     }
@@ -150,8 +149,7 @@ fn ignore_missing(result: Result<(), Refusal>) -> Result<(), Refusal> {
 }
 
 async fn create(run: &Run<'_>, wanted: &Wanted<'_>) -> Result<UserGroup, Refusal> {
-    run.pacer.wait(1).await;
-    retried(|deadline| async move {
+    run.step(1, |deadline| async move {
         let groups = run.groups(deadline);
         // An earlier attempt may have succeeded.
         if let Some(group) = groups.find_by_external_id(wanted.external_id).await? {
@@ -186,8 +184,7 @@ async fn extend(run: &Run<'_>, wanted: &Wanted<'_>, current: Option<UserGroup>) 
     };
     let (id, is_renamed) = (current.id, current.name != wanted.name || current.description != wanted.description);
     if is_renamed && !run.is_dry {
-        run.pacer.wait(1).await;
-        retried(|deadline| {
+        run.step(1, |deadline| {
             let (name, description) = (Some(wanted.name.clone()), Some(wanted.description.clone()));
             run.groups(deadline).update(id, GroupUpdate { name, description, ..GroupUpdate::default() })
         })
@@ -217,9 +214,9 @@ async fn change_members(run: &Run<'_>, id: GroupId, members: &[UserId], is_addit
         return Ok(());
     }
     for part in members.chunks(MEMBERS_PER_COMMAND) {
-        run.pacer.wait(part.len().div_ceil(MEMBERS_PER_UNIT) as u32).await;
+        let changes = part.len().div_ceil(MEMBERS_PER_UNIT) as u32;
         let (add, remove) = part.split_at(if is_addition { part.len() } else { 0 });
-        retried(|deadline| run.groups(deadline).change_members(id, add, remove)).await?;
+        run.step(changes, |deadline| run.groups(deadline).change_members(id, add, remove)).await?;
     }
     Ok(())
 }

@@ -16,8 +16,10 @@ use messenger_proto::error::Refusal;
 use messenger_proto::ids::UserId;
 use messenger_proto::ldap::LdapTotals;
 use messenger_proto::people::Provision;
+use messenger_raft::background::WorkKind;
 use std::collections::{HashMap, HashSet};
 use tokio::sync::Mutex;
+use tokio::time::Instant;
 
 /// The number of accounts that are changed at the same time.
 const CONCURRENCY: usize = 32;
@@ -181,11 +183,11 @@ async fn create_together(
     let size = (run.pacer.per_second() as usize / 2).clamp(1, BATCH_MAX);
     // Batches share the pace, so they finish together. Without this lock, they would also claim their names together.
     let claiming = Mutex::new(());
-    let (mut waiting, mut running) = (people.chunks(size), FuturesUnordered::new());
+    let (mut waiting, mut running) = (people, FuturesUnordered::new());
     loop {
-        while running.len() < BATCHES_AT_ONCE
-            && let Some(batch) = waiting.next()
-        {
+        while running.len() < BATCHES_AT_ONCE && !waiting.is_empty() {
+            let batch;
+            (batch, waiting) = waiting.split_at(run.background.batch_size(size).min(waiting.len()));
             running.push(create_batch(run, batch, &claiming));
         }
         let Some(created) = running.next().await else { return Ok(()) };
@@ -198,12 +200,17 @@ async fn create_together(
 
 async fn create_batch(run: &Run<'_>, people: &[Person], claiming: &Mutex<()>) -> Result<Vec<Provision>, Refusal> {
     let turn = claiming.lock().await;
-    let commands = retried(|deadline| async move { Box::pin(run.people(deadline).reserve(people)).await }).await?;
+    // Only this step waits for admission, so that the wait cannot let the claims expire.
+    let reserve = retried(|deadline| async move { Box::pin(run.people(deadline).reserve(people)).await });
+    let commands = run.background.run(WorkKind::Directory, reserve).await?;
     drop(turn);
     let mut created = Vec::new();
     for reserved in &commands {
         run.pacer.wait(reserved.people.len() as u32).await;
-        for account in retried(|deadline| async move { run.people(deadline).create_reserved(reserved).await }).await? {
+        let began = Instant::now();
+        let accounts = retried(|deadline| async move { run.people(deadline).create_reserved(reserved).await }).await?;
+        run.background.charge(WorkKind::Directory, began.elapsed());
+        for account in accounts {
             run.observer.changed(&account.user, Action::Create);
             created.push(account);
         }
@@ -212,12 +219,12 @@ async fn create_batch(run: &Run<'_>, people: &[Person], claiming: &Mutex<()>) ->
 }
 
 async fn change(run: &Run<'_>, person: Person) -> (Person, Result<Outcome, Refusal>) {
-    run.pacer.wait(1).await;
     let wanted = &person;
-    let result = retried(|deadline| async move {
-        let people = run.people(deadline);
-        if run.is_dry { Box::pin(people.plan(wanted)).await } else { Box::pin(people.apply(wanted)).await }
-    })
-    .await;
+    let result = run
+        .step(1, |deadline| async move {
+            let people = run.people(deadline);
+            if run.is_dry { Box::pin(people.plan(wanted)).await } else { Box::pin(people.apply(wanted)).await }
+        })
+        .await;
     (person, result)
 }

@@ -20,6 +20,7 @@ use messenger_proto::ldap::{
 };
 use messenger_proto::request::CommandHeader;
 use messenger_proto::user_groups::GroupSource;
+use messenger_raft::background::{Background, WorkKind};
 use messenger_raft::blocking;
 use tokio::time::Instant;
 
@@ -56,14 +57,30 @@ pub(super) struct Run<'a> {
     directory: &'a Directory,
     pub(super) observer: &'a dyn Observer,
     pub(super) pacer: Pacer,
+    pub(super) background: &'a Background,
     /// Whether changes are only counted.
     pub(super) is_dry: bool,
 }
 
 impl<'a> Run<'a> {
-    fn new(context: AccountContext<'a>, directory: &'a Directory, observer: &'a dyn Observer, is_dry: bool) -> Self {
+    fn new(
+        context: AccountContext<'a>,
+        directory: &'a Directory,
+        observer: &'a dyn Observer,
+        background: &'a Background,
+        is_dry: bool,
+    ) -> Self {
         let rate = directory.config().changes_per_second * if is_dry { DRY_RUN_SPEEDUP } else { 1 };
-        Self { context, directory, observer, pacer: Pacer::new(rate), is_dry }
+        Self { context, directory, observer, pacer: Pacer::new(rate), background, is_dry }
+    }
+
+    /// Executes an idempotent step of this many changes, when `changes_per_second` and the node's admission control allow it.
+    pub(super) async fn step<T, F>(&self, changes: u32, step: impl Fn(Instant) -> F) -> Result<T, Refusal>
+    where
+        F: Future<Output = Result<T, Refusal>>,
+    {
+        self.pacer.wait(changes).await;
+        self.background.run(WorkKind::Directory, retried(step)).await
     }
 
     pub(super) fn people(&self, deadline: Instant) -> People<'a> {
@@ -79,12 +96,13 @@ impl<'a> Run<'a> {
 async fn synchronize(
     context: AccountContext<'_>,
     observer: &dyn Observer,
+    background: &Background,
     order: &LdapRun,
     totals: &mut LdapTotals,
 ) -> Result<Option<String>, RunError> {
     let directory = super::directory(context)?;
     let config = directory.config();
-    let start = |is_dry: bool| Run::new(context, directory, observer, is_dry);
+    let start = |is_dry: bool| Run::new(context, directory, observer, background, is_dry);
     // Accounts are listed first. Otherwise, one that a sign-in creates after the directory was read would seem to have left it.
     let known = Box::pin(people_sync::known(&start(true))).await?;
     let active: Vec<String> =
@@ -137,6 +155,7 @@ async fn synchronize(
 pub async fn execute(
     context: AccountContext<'_>,
     observer: &dyn Observer,
+    background: &Background,
     id: u64,
     failures: u32,
 ) -> Result<Option<LdapReport>, Refusal> {
@@ -147,7 +166,7 @@ pub async fn execute(
     let started_at = order.started_at.unwrap_or_else(|| context.accounts.now());
     let mut totals = LdapTotals::default();
     let result = if failures < FAILURES_MAX {
-        Box::pin(synchronize(context, observer, order, &mut totals)).await
+        Box::pin(synchronize(context, observer, background, order, &mut totals)).await
     } else {
         Err(RunError::Interrupted)
     };
