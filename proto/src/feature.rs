@@ -144,6 +144,7 @@ features! {
         AssetRepair: "A restored cluster repairs the references to files that its restore lost.",
         AccountRepair: "Admins and operators can rename accounts, and detach or relink their external identities.",
         BundledCommands: "Nodes forward the commands that wait for one shard in a single call.",
+        WebhookCursors: "An event is stored once for all webhooks, which reduces the writes of each message.",
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",
     }
 }

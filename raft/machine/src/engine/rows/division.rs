@@ -77,3 +77,8 @@ pub(crate) fn delivery_id(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
 pub(crate) fn retry_id(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(DeliveryDueKey::decode(key)?.id.slot())
 }
+
+pub(crate) fn feed_event(_: &[u8], value: &[u8]) -> Result<Slot, TableError> {
+    let row = super::decode::<super::feed_event::FeedEventKey>(Bytes::copy_from_slice(value))?;
+    Ok(messenger_proto::ids::MessageId(row.event.id.0).slot())
+}

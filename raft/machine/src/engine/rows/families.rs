@@ -162,6 +162,9 @@ families! {
     integrations::delivery_due::DeliveryDueKey => Derived(division::retry_id), // one per delivery that will be retried
     integrations::delivery_response::DeliveryResponseKey => Prefix, // one per delivery about a message that had a response body
     integrations::event_sequence::EventSequenceKey => Prefix, // one per user that had a webhook event
+    integrations::feed::FeedKey => Corrected, // one, while the feed has events
+    integrations::feed_event::FeedEventKey => Derived(division::feed_event), // one per recent event that a webhook has not attempted
+    integrations::delivered_batch::DeliveredBatchKey => Corrected, // one per batch of successful deliveries, up to 200 per webhook
     integrations::incoming_webhooks::IncomingWebhooksKey => Prefix, // one per thread with incoming webhooks
     integrations::bot_commands::BotCommandsKey => Prefix, // one per user with slash commands
     integrations::task::TaskKey => Prefix, // one per background task, 500 of a user at most

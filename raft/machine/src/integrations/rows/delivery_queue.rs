@@ -30,6 +30,8 @@ messenger_proto::wire_struct! {
         /// The webhook was deleted, and its deliveries are being deleted.
         8 => removed: bool,
         9 => backlog_max: u32,
+        /// The successful deliveries that are stored in batches. `from` is the time in the key of the oldest batch.
+        10 [WebhookCursors] => batched: Option<Lane>,
     }
 }
 
@@ -92,7 +94,7 @@ impl DeliveryQueueRow {
         }
     }
 
-    /// The number of deliveries that are pending or retrying.
+    /// The number of deliveries that are pending or retrying and have a row.
     #[must_use]
     pub fn waiting(&self) -> u32 {
         self.pending.count.saturating_add(self.retrying.count)

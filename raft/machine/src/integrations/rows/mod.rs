@@ -6,11 +6,14 @@
 pub mod api_key;
 pub mod app;
 pub mod bot_commands;
+pub mod delivered_batch;
 pub mod delivery;
 pub mod delivery_due;
 pub mod delivery_queue;
 pub mod delivery_response;
 pub mod event_sequence;
+pub mod feed;
+pub mod feed_event;
 pub mod incoming_webhooks;
 pub mod task;
 pub mod task_part;

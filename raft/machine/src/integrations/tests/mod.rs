@@ -4,6 +4,7 @@ pub(crate) mod api_keys;
 pub(crate) mod apps;
 pub(crate) mod bots;
 pub(crate) mod deliveries;
+mod feed;
 pub(crate) mod slack_apps;
 pub(crate) mod streams;
 pub(crate) mod tasks;

@@ -5,6 +5,7 @@
 //! Invariants: an event is queued in the same write as its change, and not again when the command is repeated. A full queue
 //! drops and counts the event. A webhook of one member receives only what that member's devices may see.
 
+use super::feed::{self, Feed};
 use super::queue::Queue;
 use crate::engine::step::{Step, Stop};
 use crate::integrations::rows::event_sequence::{EventSequenceKey, EventSequenceRow};
@@ -157,18 +158,29 @@ fn queue(
         return Ok(());
     }
     event.id = EventId(step.next_message_id(slot, command)?.0);
+    let has_feed = step.has(Feature::WebhookCursors);
+    let mut feed = if has_feed { Feed::load(&step.rows)? } else { Feed::default() };
     for filter in filters {
         let Some(mut queue) = Queue::open(&step.rows, filter.webhook)? else { continue };
-        for version in &filter.versions {
-            if queue.is_full() {
+        let mut is_changed = !has_feed;
+        for &version in &filter.versions {
+            if queue.is_full(&feed) {
                 queue.count_dropped(step.now);
-            } else {
+            } else if !has_feed {
                 let id = DeliveryId(step.next_message_id(slot, command)?.0);
-                queue.push(step, id, event.clone(), *version);
+                queue.push(step, id, event.clone(), version);
+            } else if feed.add_recipient(event.id, filter.webhook, version) {
+                continue;
+            } else {
+                queue.push(step, feed::delivery_id(event.id, filter.webhook, version), event.clone(), version);
             }
+            is_changed = true;
         }
-        queue.save(step)?;
+        if is_changed {
+            queue.save(step)?;
+        }
     }
+    feed.append(step, event);
     Ok(())
 }
 

@@ -1,14 +1,17 @@
 //! Webhooks in a shard: the registry or its copy, and one queue of deliveries for each webhook.
 //!
-//! When a message is sent, [`events`] adds a pending delivery for each webhook that subscribes to it, in the same write as the
-//! message. The shard's leader finds the queue with [`next_work`], reads a batch with [`due_parcels`], sends it, and proposes
-//! the outcomes. Each delivery then becomes delivered, retrying or dead, and is deleted when it is too old.
+//! When a message is sent, [`events`] appends one event to the [`feed`] for all webhooks that subscribe to it, in the same write as
+//! the message. The shard's leader finds a webhook with [`next_work`], reads a batch at its cursor with [`due_parcels`], sends it,
+//! and proposes the outcomes. That moves the cursor, adds the successes to [`delivered`], and gives each failure a row in the
+//! [`queue`]. Before version 10, every delivery has such a row from the start.
 //!
 //! Owns: the rules and queries of [`messenger_proto::webhook`] and [`messenger_proto::delivery`].
 //! Must not know: HTTP, signatures, the retry schedule.
 //! Invariants: a webhook never causes another command to be rejected. A delivery holds no message text and, since version 9, no emoji.
 
+mod delivered;
 pub(crate) mod events;
+mod feed;
 mod outcomes;
 mod parcels;
 mod queue;

@@ -6,8 +6,9 @@
 //! attempt, by becoming a dead letter, by its replacement, or with its webhook.
 
 use super::events::blank;
+use super::feed::{self, Feed};
 use super::queue::{Queue, REMOVED_MAX};
-use super::{recount, responses};
+use super::{delivered, recount, responses};
 use crate::engine::apply::Outcome;
 use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop, refuse};
@@ -20,8 +21,10 @@ use messenger_proto::delivery::{
     RESPONSE_MAX, Redeliver, SettleDeliveries, SweepDeliveries, WAITING_MS, WebhookEvent,
 };
 use messenger_proto::error::ErrorCode;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::Millis;
 use messenger_proto::webhook::{EventType, Webhook, WebhookId, registry_slot};
+use std::collections::{BTreeMap, BTreeSet};
 
 const WAITING: [DeliveryStatus; 2] = [DeliveryStatus::Pending, DeliveryStatus::Retrying];
 
@@ -39,21 +42,57 @@ impl Rule for SettleDeliveries {
         if self.outcomes.len() > BATCH_MAX {
             return refuse(ErrorCode::InvalidRequest, "there are too many outcomes");
         }
-        if let Some(mut queue) = Queue::open(&step.rows, self.webhook)? {
-            self.outcomes.iter().try_for_each(|outcome| settle(step, &mut queue, outcome))?;
-            queue.trim(step)?;
-            queue.save(step)?;
+        let Some(mut queue) = Queue::open(&step.rows, self.webhook)? else { return Ok(Outcome::done(None)) };
+        let first_attempts = self.outcomes.iter().filter(|outcome| outcome.earlier == 0);
+        let first_attempts: BTreeSet<DeliveryId> = first_attempts.map(|outcome| outcome.id).collect();
+        let mut feed = Feed::load(&step.rows)?;
+        let passed = feed.advance(&step.rows, self.webhook, |id| first_attempts.contains(&id))?;
+        let mut passed: BTreeMap<_, _> = passed.into_iter().map(|delivery| (delivery.id, delivery)).collect();
+        let mut successes = Vec::new();
+        for outcome in &self.outcomes {
+            let found = match (outcome.earlier == 0).then(|| passed.remove(&outcome.id)).flatten() {
+                None => take(step, (&mut queue, &mut feed), outcome)?,
+                found => found,
+            };
+            let Some(mut delivery) = found else { continue };
+            record(step, &mut queue, &mut delivery, outcome)?;
+            if delivery.status == DeliveryStatus::Delivered && step.has(Feature::WebhookCursors) {
+                successes.push(delivery);
+            } else {
+                queue.insert(step, &delivery);
+            }
         }
+        delivered::add(step, &mut queue, successes);
+        queue.trim(step)?;
+        feed.save(step)?;
+        queue.save(step)?;
         Ok(Outcome::done(None))
     }
 }
 
-fn settle(step: &mut Step<'_>, queue: &mut Queue, outcome: &Attempted) -> Result<(), TableError> {
-    let found = queue.find(&step.rows, outcome.id, &WAITING)?;
-    let Some(mut delivery) = found.filter(|delivery| delivery.attempts.len() == outcome.earlier as usize) else {
-        return Ok(());
-    };
-    queue.take(step, &delivery);
+/// Removes the waiting delivery that an outcome names, if it has a row or has overtaken an earlier delivery in the feed.
+fn take(
+    step: &mut Step<'_>,
+    (queue, feed): (&mut Queue, &mut Feed),
+    outcome: &Attempted,
+) -> Result<Option<Delivery>, TableError> {
+    match queue.find(&step.rows, outcome.id, &WAITING)? {
+        Some(delivery) if delivery.attempts.len() == outcome.earlier as usize => {
+            queue.take(step, &delivery);
+            Ok(Some(delivery))
+        }
+        None if outcome.earlier == 0 => feed.extract(step, queue.webhook, outcome.id),
+        _ => Ok(None),
+    }
+}
+
+/// Adds an attempt to a delivery, which the caller then stores, and to the statistics.
+fn record(
+    step: &mut Step<'_>,
+    queue: &mut Queue,
+    delivery: &mut Delivery,
+    outcome: &Attempted,
+) -> Result<(), TableError> {
     let error = outcome.attempt.error.as_deref().map(|error| cut(error, ERROR_MAX));
     delivery.attempts.push(Attempt { error, ..outcome.attempt.clone() });
     (delivery.status, delivery.due, delivery.dead) = match (outcome.dead, outcome.retry_at) {
@@ -65,9 +104,8 @@ fn settle(step: &mut Step<'_>, queue: &mut Queue, outcome: &Attempted) -> Result
         (None, None) => (DeliveryStatus::Delivered, None, None),
     };
     let response = outcome.response.as_deref().map(|body| cut(body, RESPONSE_MAX));
-    responses::set(step, queue.webhook, &mut delivery, response)?;
-    count(&mut queue.row.history, &delivery, step.now);
-    queue.insert(step, &delivery);
+    responses::set(step, queue.webhook, delivery, response)?;
+    count(&mut queue.row.history, delivery, step.now);
     Ok(())
 }
 
@@ -98,6 +136,13 @@ impl Rule for SweepDeliveries {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
         let Some(mut queue) = Queue::open(&step.rows, self.webhook)? else { return Ok(Outcome::done(None)) };
         let (now, removed) = (step.now, queue.row.removed);
+        let mut feed = Feed::load(&step.rows)?;
+        let is_closed = feed.has_closed_cursor(self.webhook);
+        let is_stalled = |id: DeliveryId| is_closed || id.queued_at().0.saturating_add(feed::KEPT_MS) <= now.0;
+        for delivery in feed.advance(&step.rows, self.webhook, is_stalled)? {
+            queue.insert(step, &delivery);
+        }
+        feed.save(step)?;
         for &status in DeliveryStatus::ALL {
             recount::count_more(&step.rows, (self.webhook, status), queue.row.lane_mut(status), recount::SWEEP_COUNTS)?;
             let is_over = |queued_at| removed || expiry(status, queued_at) <= now;
@@ -129,7 +174,7 @@ fn accepting(step: &Step<'_>, id: WebhookId) -> Result<(Webhook, Queue), Stop> {
     if webhook.disabled.is_some() {
         return refuse(ErrorCode::Conflict, "the webhook is disabled; enable it first");
     }
-    if queue.is_full() {
+    if queue.is_full(&Feed::load(&step.rows)?) {
         return refuse(ErrorCode::Conflict, "the webhook's backlog is full; retry when it has caught up");
     }
     Ok((webhook, queue))
@@ -144,12 +189,20 @@ fn queued(id: DeliveryId, event: EventId) -> Outcome {
 impl Rule for Redeliver {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         let (_, mut queue) = accepting(step, self.webhook)?;
-        let Some(old) = queue.find(&step.rows, self.id, DeliveryStatus::ALL)? else {
+        let mut feed = Feed::load(&step.rows)?;
+        let old = if let Some(old) = queue.find(&step.rows, self.id, DeliveryStatus::ALL)? {
+            if old.status != DeliveryStatus::Delivered {
+                queue.delete(step, &old);
+            }
+            old
+        } else if let Some(old) = feed.extract(step, self.webhook, self.id)? {
+            feed.save(step)?;
+            old
+        } else if let Some(old) = delivered::find(&step.rows, &queue, self.id, step.now)? {
+            old
+        } else {
             return refuse(ErrorCode::NotFound, "there is no such delivery; it may have been resent or have expired");
         };
-        if old.status != DeliveryStatus::Delivered {
-            queue.delete(step, &old);
-        }
         let (id, event) = (DeliveryId(step.next_message_id(self.id.slot(), command.id)?.0), old.event.id);
         queue.push(step, id, old.event, old.version);
         queue.save(step)?;

@@ -1,11 +1,12 @@
-//! One webhook's queue of deliveries in a shard.
+//! One webhook's deliveries in a shard that have a row each, and its counters.
 //!
 //! Owns: adding and removing a delivery together with its index row, its response and the counters.
 //! Must not know: why a delivery changes its status.
 //! Invariants: after [`Queue::save`], each lane has its exact count and the time of its oldest delivery, and `next_retry` is the
 //! time of the first retry. The lanes stay within their limits. After a split, counts are low until [`recount`] has finished.
 
-use super::{recount, responses};
+use super::feed::Feed;
+use super::{delivered, recount, responses};
 use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
 use crate::engine::rows::{self, Nothing};
 use crate::engine::step::Step;
@@ -20,6 +21,12 @@ use std::collections::BTreeSet;
 
 /// The maximum number of deliveries that one command removes from a lane.
 pub(super) const REMOVED_MAX: usize = 512;
+
+/// A delivery that has not been attempted.
+pub(super) fn new_delivery(id: DeliveryId, event: WebhookEvent, version: PayloadVersion) -> Delivery {
+    let (status, attempts) = (DeliveryStatus::Pending, Vec::new());
+    Delivery { id, event, version, status, attempts, due: None, dead: None, response: None }
+}
 
 /// A queue that a command is changing.
 pub(super) struct Queue {
@@ -37,8 +44,8 @@ impl Queue {
     }
 
     /// Whether no further delivery may wait.
-    pub(super) fn is_full(&self) -> bool {
-        self.row.waiting() >= self.row.backlog_max
+    pub(super) fn is_full(&self, feed: &Feed) -> bool {
+        self.row.waiting().saturating_add(feed.count(self.webhook)) >= self.row.backlog_max
     }
 
     /// Up to `limit` deliveries of a status whose ids are below `before`.
@@ -99,8 +106,7 @@ impl Queue {
 
     /// Adds a pending delivery.
     pub(super) fn push(&mut self, step: &mut Step<'_>, id: DeliveryId, event: WebhookEvent, version: PayloadVersion) {
-        let (status, attempts) = (DeliveryStatus::Pending, Vec::new());
-        self.insert(step, &Delivery { id, event, version, status, attempts, due: None, dead: None, response: None });
+        self.insert(step, &new_delivery(id, event, version));
     }
 
     /// Adds a delivery to the lane of its status.
@@ -150,10 +156,11 @@ impl Queue {
                 }
             }
         }
-        Ok(())
+        delivered::trim(step, self)
     }
 
-    /// Stores the counters. The queue of a deleted webhook is deleted once it is empty.
+    /// Stores the counters. The queue of a deleted webhook is deleted once it is empty and its sweeps have trimmed the feed, so
+    /// save the feed first.
     pub(super) fn save(mut self, step: &mut Step<'_>) -> Result<(), TableError> {
         for status in std::mem::take(&mut self.shortened) {
             let lane = self.row.lane_mut(status);
@@ -166,7 +173,8 @@ impl Queue {
             }
         }
         let key = DeliveryQueueKey { webhook: self.webhook };
-        if self.row.removed && DeliveryStatus::ALL.iter().all(|status| self.row.lane(*status).count == 0) {
+        let is_empty = DeliveryStatus::ALL.iter().all(|status| self.row.lane(*status).count == 0);
+        if self.row.removed && is_empty && self.row.batched.is_none() && !Feed::load(&step.rows)?.needs_trim() {
             step.delete(&key);
         } else {
             step.put(&key, &self.row);

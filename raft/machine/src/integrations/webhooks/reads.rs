@@ -4,21 +4,23 @@
 //! Must not know: how a batch is sent.
 //! Invariants: the cost of a read depends on the number of webhooks and on its limit, not on the backlog.
 
+use super::feed::{self, Feed};
 use super::outcomes::expiry;
 use super::queue::Queue;
-use super::{parcels, responses};
+use super::{delivered, parcels, responses};
 use crate::engine::rows;
-use crate::engine::rows::key::KeyWriter;
+use crate::engine::rows::key::{Key, KeyWriter};
 use crate::engine::rows::shard::ShardKey;
 use crate::engine::rule::Lookup;
 use crate::engine::step::{Stop, refuse};
 use crate::engine::tables::{Direction, TableError, Tables, Writes};
 use crate::integrations::rows::delivery_queue::{DeliveryQueueKey, DeliveryQueueRow};
+use crate::integrations::rows::feed::FeedKey;
 use crate::integrations::rows::webhook::WebhookKey;
 use crate::integrations::rows::webhook_filters::WebhookFiltersKey;
 use messenger_proto::delivery::{
-    BATCH_MAX, Deliveries, DeliveriesQuery, DeliveryStatus, DueParcelsQuery, Parcel, ParcelQuery, Parcels, QueueStats,
-    Queues, QueuesQuery,
+    BATCH_MAX, Deliveries, DeliveriesQuery, Delivery, DeliveryId, DeliveryStatus, DueParcelsQuery, Parcel, ParcelQuery,
+    Parcels, QueueStats, Queues, QueuesQuery,
 };
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::Millis;
@@ -36,7 +38,8 @@ const SWEEP_DELAY_MS: u64 = 60_000;
 pub enum Work {
     /// Attempts a batch of deliveries.
     Send(WebhookId),
-    /// Removes deliveries that are too old, or whose webhook was deleted, and continues counting them after a split.
+    /// Removes deliveries that are too old, or whose webhook was deleted, and continues counting them after a split. Also moves
+    /// stalled deliveries out of the feed, and trims it.
     Sweep(WebhookId),
 }
 
@@ -49,17 +52,23 @@ fn queues(tables: &dyn Tables) -> Result<Vec<(DeliveryQueueKey, DeliveryQueueRow
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
 pub fn next_work(tables: &dyn Tables) -> Result<Vec<(Work, Millis)>, TableError> {
-    let mut work = Vec::new();
-    for (DeliveryQueueKey { webhook }, queue) in queues(tables)? {
-        let send = if queue.pending.count > 0 { Some(Millis(0)) } else { queue.next_retry };
+    let (mut work, queues) = (Vec::new(), queues(tables)?);
+    let feed = if queues.is_empty() { Feed::default() } else { Feed::load(tables)? };
+    for (index, (DeliveryQueueKey { webhook }, queue)) in queues.into_iter().enumerate() {
+        let in_feed = feed.oldest(webhook);
+        let send = if queue.pending.count > 0 || in_feed.is_some() { Some(Millis(0)) } else { queue.next_retry };
         work.extend(send.filter(|_| queue.sends).map(|due| (Work::Send(webhook), due)));
-        let expiries =
-            DeliveryStatus::ALL.iter().filter_map(|status| Some(expiry(*status, queue.lane(*status).oldest()?)));
+        let expiries = DeliveryStatus::ALL
+            .iter()
+            .filter_map(|status| Some(expiry(*status, queue.lane(*status).oldest()?)))
+            .chain(queue.batched.as_ref().map(|lane| expiry(DeliveryStatus::Delivered, lane.from)))
+            .chain(in_feed.map(|oldest| Millis(oldest.0.saturating_add(feed::KEPT_MS))));
         let sweep = expiries.min().map(|first| Millis(first.0.saturating_add(SWEEP_DELAY_MS)));
         let is_counting = DeliveryStatus::ALL.iter().any(|status| queue.lane(*status).uncounted.is_some());
-        work.extend(
-            if queue.removed || is_counting { Some(Millis(0)) } else { sweep }.map(|due| (Work::Sweep(webhook), due)),
-        );
+        // The sweep of any webhook trims the feed.
+        let trims = index == 0 && feed.needs_trim();
+        let is_due = queue.removed || is_counting || trims || feed.has_closed_cursor(webhook);
+        work.extend(if is_due { Some(Millis(0)) } else { sweep }.map(|due| (Work::Sweep(webhook), due)));
     }
     if !work.is_empty() && rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|load| !load.whole) {
         work.clear();
@@ -70,8 +79,7 @@ pub fn next_work(tables: &dyn Tables) -> Result<Vec<(Work, Millis)>, TableError>
 /// Whether the writes may change the result of [`next_work`].
 #[must_use]
 pub fn changes_queues(writes: &Writes) -> bool {
-    let range = KeyWriter::of::<DeliveryQueueKey>().range();
-    writes.range(range.from..range.to).next().is_some()
+    [DeliveryQueueKey::TAG, FeedKey::TAG].into_iter().any(|tag| writes.range([tag]..[tag + 1]).next().is_some())
 }
 
 /// A webhook, as this shard knows it.
@@ -87,11 +95,12 @@ pub fn webhook(tables: &dyn Tables, id: WebhookId) -> Result<Option<Webhook>, Ta
 /// # Errors
 /// [`TableError`] when storage fails or the row is corrupt.
 pub fn pending(tables: &dyn Tables, id: WebhookId) -> Result<usize, TableError> {
-    Ok(Queue::open(tables, id)?.map_or(0, |queue| queue.row.pending.count as usize))
+    let in_rows = Queue::open(tables, id)?.map_or(0, |queue| queue.row.pending.count);
+    Ok(in_rows.saturating_add(Feed::load(tables)?.count(id)) as usize)
 }
 
 /// Up to `limit` deliveries that are due. While some are pending, retries fill up to half of the batch, so that neither kind
-/// waits for the other.
+/// waits for the other. Pending deliveries are in the order in which they were queued.
 ///
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
@@ -105,14 +114,18 @@ pub fn due_parcels(
         return Ok(Vec::new());
     };
     let (mut due, limit) = (Vec::new(), limit.min(BATCH_MAX));
+    let mut pending = queue.oldest(tables, DeliveryStatus::Pending, limit)?;
+    pending.extend(Feed::load(tables)?.first(tables, webhook.id, limit)?);
+    pending.sort_by_key(|delivery| (feed::position(delivery.id.0), delivery.id));
     if queue.row.next_retry.is_some_and(|first| first <= now) {
-        let room = limit - (queue.row.pending.count as usize).min(limit / 2);
+        let room = limit - pending.len().min(limit / 2);
         for key in queue.retries(tables, room)?.into_iter().take_while(|key| key.due <= now) {
             due.extend(queue.find(tables, key.id, &[DeliveryStatus::Retrying])?);
         }
     }
     // The first delivery is the circuit breaker's trial, which a retry that always fails must not be while another is pending.
-    for (index, pending) in queue.oldest(tables, DeliveryStatus::Pending, limit - due.len())?.into_iter().enumerate() {
+    pending.truncate(limit - due.len());
+    for (index, pending) in pending.into_iter().enumerate() {
         due.insert((2 * index).min(due.len()), pending);
     }
     let (mut batch, mut bytes) = (Vec::new(), 0);
@@ -134,10 +147,21 @@ impl Lookup for DueParcelsQuery {
     }
 }
 
+/// A delivery, wherever it is stored.
+fn find(tables: &dyn Tables, queue: &Queue, id: DeliveryId, now: Millis) -> Result<Option<Delivery>, TableError> {
+    if let Some(delivery) = queue.find(tables, id, DeliveryStatus::ALL)? {
+        return Ok(Some(delivery));
+    }
+    match Feed::load(tables)?.find(tables, queue.webhook, id)? {
+        None => delivered::find(tables, queue, id, now),
+        found => Ok(found),
+    }
+}
+
 impl Lookup for ParcelQuery {
     fn look_up(&self, tables: &dyn Tables, now: Millis) -> Result<Box<Parcel>, Stop> {
         if let (Some(webhook), Some(queue)) = (webhook(tables, self.webhook)?, Queue::open(tables, self.webhook)?)
-            && let Some(delivery) = queue.find(tables, self.id, DeliveryStatus::ALL)?
+            && let Some(delivery) = find(tables, &queue, self.id, now)?
         {
             let delivery = responses::attach(tables, webhook.id, delivery, now)?;
             return Ok(Box::new(parcels::of(tables, &webhook, delivery, now)?));
@@ -151,7 +175,15 @@ impl Lookup for DeliveriesQuery {
         let (mut found, limit) = (Vec::new(), (self.limit as usize).min(BATCH_MAX));
         if let Some(queue) = Queue::open(tables, self.webhook)?.filter(|queue| !queue.row.removed) {
             for &status in DeliveryStatus::ALL.iter().filter(|status| self.status.is_none_or(|only| only == **status)) {
-                found.extend(queue.list(tables, (status, self.before), Direction::Backward, limit)?);
+                let before = self.before.unwrap_or(DeliveryId(u128::MAX));
+                if status == DeliveryStatus::Delivered {
+                    found.extend(delivered::latest(tables, &queue, now)?.into_iter().filter(|it| it.id < before));
+                } else {
+                    found.extend(queue.list(tables, (status, self.before), Direction::Backward, limit)?);
+                }
+                if status == DeliveryStatus::Pending {
+                    found.extend(Feed::load(tables)?.last(tables, self.webhook, before, limit)?);
+                }
             }
         }
         found.sort_by_key(|delivery| Reverse(delivery.id));
@@ -162,12 +194,13 @@ impl Lookup for DeliveriesQuery {
 
 impl Lookup for QueuesQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<Queues, Stop> {
+        let feed = Feed::load(tables)?;
         let live = queues(tables)?.into_iter().filter(|(_, queue)| !queue.removed);
         let queues = live.map(|(DeliveryQueueKey { webhook }, queue)| QueueStats {
             webhook,
-            waiting: queue.waiting(),
+            waiting: queue.waiting().saturating_add(feed.count(webhook)),
             dead: queue.dead.count,
-            oldest: queue.pending.oldest().into_iter().chain(queue.retrying.oldest()).min(),
+            oldest: [queue.pending.oldest(), queue.retrying.oldest(), feed.oldest(webhook)].into_iter().flatten().min(),
             history: queue.history,
         });
         Ok(Queues {

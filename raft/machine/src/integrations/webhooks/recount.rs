@@ -6,7 +6,8 @@
 //! `uncounted` is where it continues. Until it has finished, a stored lane counts at least [`BATCH_MAX`] deliveries, so every read
 //! of a batch or a page is complete, and the leader sweeps the queue, which counts more.
 
-use crate::cluster::split::Half;
+use super::{delivered, feed};
+use crate::cluster::split::{self, Half};
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
 use crate::engine::tables::{Direction, Overlay, TableError, Tables};
@@ -22,6 +23,8 @@ pub(super) const SWEEP_COUNTS: usize = 4_096;
 
 /// Starts counting every queue of one half. The parent keeps the statistics, so that their sum over all shards does not change.
 pub(crate) fn after_split(rows: &mut Overlay<'_>, half: Half) -> Result<(), TableError> {
+    feed::after_split(rows)?;
+    let extent = split::extent(rows)?.ok_or_else(|| TableError("a shard has no extent after a split".into()))?;
     let all = KeyWriter::of::<DeliveryQueueKey>().range();
     for (key, mut queue) in rows::collect::<DeliveryQueueKey>(rows, &all, Direction::Forward, usize::MAX)? {
         for &status in DeliveryStatus::ALL {
@@ -32,6 +35,7 @@ pub(crate) fn after_split(rows: &mut Overlay<'_>, half: Half) -> Result<(), Tabl
         let retries = KeyWriter::of::<DeliveryDueKey>().part(&key.webhook).range();
         let first = rows::collect::<DeliveryDueKey>(rows, &retries, Direction::Forward, 1)?;
         queue.next_retry = first.first().map(|(retry, _)| retry.due);
+        delivered::after_split(rows, key.webhook, &mut queue, &extent)?;
         if half == Half::Upper {
             queue.history = QueueHistory::default();
         }

@@ -5,6 +5,7 @@
 //! Invariants: a shard's webhooks, filters and queue settings change together. Every change of the registry has a higher version
 //! and adds a job that copies it, so that a crash leaves no shard behind.
 
+use super::feed::Feed;
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
 use crate::engine::rows;
@@ -47,6 +48,9 @@ fn install(step: &mut Step<'_>, registry: &Registry) -> Result<(), Stop> {
         let queue = step.get(&key)?.unwrap_or_default();
         step.put(&key, &DeliveryQueueRow { sends: false, removed: true, ..queue });
         step.delete(&WebhookKey { webhook: old.id });
+        let mut feed = Feed::load(&step.rows)?;
+        feed.discard(old.id);
+        feed.save(step)?;
     }
     for new in &registry.webhooks {
         let old = before.iter().find(|old| old.id == new.id);

@@ -1,0 +1,54 @@
+//! Row of the cursors into the shard's feed of webhook events. Since version 10.
+//!
+//! Layout: `b7`.
+//! Owns: the row's key and value.
+//! Must not know: when the row is written or read.
+//! Invariants: the tag and the layout never change; the value only gains fields.
+
+use crate::engine::rows::key::row_key;
+use messenger_proto::ids::MessageId;
+use messenger_proto::webhook::{PayloadVersion, WebhookId};
+
+row_key! {
+    #[derive(Copy)]
+    pub struct FeedKey[0xb7] => FeedRow;
+}
+
+messenger_proto::wire_struct! {
+    /// The state of the feed. The row exists only while the feed has events.
+    #[derive(Default)]
+    pub struct FeedRow {
+        /// No event is stored before this position. Scans start here, so that they skip the tombstones of deleted rows.
+        1 => floor: Option<MessageId>,
+        2 => cursors: Vec<FeedCursor>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The pending deliveries of one webhook in one payload version: the events in `first..=last` that have the cursor's bit.
+    pub struct FeedCursor {
+        1 => webhook: WebhookId,
+        2 => version: PayloadVersion,
+        /// The cursor's index in the bitmap of an event. It is reused after the cursor is removed.
+        3 => bit: u32,
+        4 => first: MessageId,
+        5 => last: MessageId,
+        /// The number of deliveries, or 0 if the cursor is closed.
+        6 => count: u32,
+        /// The number of events that were appended after `last`.
+        7 => gap: u32,
+        /// A split has made the count unknown. The cursor accepts no events, and sweeps move its deliveries to rows.
+        8 => is_closed: bool,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::rows::key::Key;
+
+    #[test]
+    fn the_layout_is_pinned() {
+        assert_eq!(FeedKey.encode(), [0xb7]);
+    }
+}
