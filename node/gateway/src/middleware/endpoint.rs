@@ -13,6 +13,7 @@ use crate::routing::{Responding, Route};
 use axum::extract::Request;
 use axum::response::Response;
 use axum::routing::MethodRouter;
+use futures_util::future::Either;
 use messenger_erased::boxed;
 use std::sync::Arc;
 
@@ -52,11 +53,12 @@ impl Endpoint {
         Route::new(filter, move |request, state| boxed(Arc::clone(&endpoint).run(state, request))).into()
     }
 
-    async fn run(self: Arc<Self>, state: GatewayState, request: Request) -> Response {
+    /// Not an `async fn`, whose future would hold another copy of the request.
+    fn run(self: Arc<Self>, state: GatewayState, request: Request) -> impl Future<Output = Response> + Send + 'static {
         match self.operation.access {
-            Access::Open => self.handle(&state, request).await,
-            Access::Anyone => limited::limit_address(&state, &self, request).await,
-            Access::Read | Access::Write | Access::Later => limited::limit(&state, &self, request).await,
+            Access::Open => Either::Left(self.handle(&state, request)),
+            Access::Anyone => Either::Left(boxed(async move { limited::limit_address(&state, &self, request).await })),
+            Access::Read | Access::Write | Access::Later => Either::Right(limited::limit(state, self, request)),
         }
     }
 

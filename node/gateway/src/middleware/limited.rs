@@ -129,17 +129,16 @@ pub(crate) async fn check_guest(state: &GatewayState, who: &Identity, operation:
 }
 
 /// Runs an operation if the caller is authenticated, is within its limits and may call it.
-pub(super) async fn limit(state: &GatewayState, endpoint: &Endpoint, mut request: Request) -> Response {
-    let (operation, class) = (endpoint.operation, endpoint.operation.limit);
+pub(super) async fn limit(state: GatewayState, endpoint: Arc<Endpoint>, mut request: Request) -> Response {
+    let (state, operation, class) = (&state, endpoint.operation, endpoint.operation.limit);
     let (peer, arrived) = (peer_of(&request), Instant::now());
     let gathered = request.extensions().get::<Gathered>();
     if let Some(gathered) = gathered {
         gathered.routed(operation.path, request.uri().path());
     }
-    let (standing, identity) = admit(state, class, peer, request.headers(), gathered).await;
-    let identity = match identity {
-        Ok(identity) => identity,
-        Err(error) => return with_standing(error.into_response(), standing),
+    let (standing, identity) = match admit(state, class, peer, request.headers(), gathered).await {
+        (standing, Ok(identity)) => (standing, identity),
+        (standing, Err(error)) => return with_standing(error.into_response(), standing),
     };
     let decides = endpoint.authority.decides(state);
     let is_deferred = decides == Decides::ThreadShard && state.revocations().is_known_sender(&identity);
@@ -148,17 +147,18 @@ pub(super) async fn limit(state: &GatewayState, endpoint: &Endpoint, mut request
     if class == Class::Sends {
         SendPhase::Admit.record(arrived.elapsed());
     }
-    let mut allowed = checked.map_err(ApiError::from).and_then(|()| check_scope(&identity, operation));
-    if allowed.is_ok() && endpoint.refuses_guests {
-        allowed = state.actor(&identity).refuse_guest().await.map_err(ApiError::from);
+    // The error is large, so it is boxed while it is held across an await.
+    let mut rejection =
+        checked.map_err(ApiError::from).and_then(|()| check_scope(&identity, operation)).err().map(Box::new);
+    if rejection.is_none() && endpoint.refuses_guests {
+        rejection = state.actor(&identity).refuse_guest().await.err().map(|refusal| Box::new(refusal.into()));
     }
-    let since = (class == Class::Reads && allowed.is_ok()).then(uptime);
-    let mut response = match allowed.map_err(IntoResponse::into_response) {
-        Ok(()) => {
-            request.extensions_mut().insert(Authorized { identity: Arc::clone(&identity), check_time });
-            endpoint.handle(state, request).await
-        }
-        Err(refused) => refused,
+    let since = (class == Class::Reads && rejection.is_none()).then(uptime);
+    let mut response = if let Some(error) = rejection {
+        (*error).into_response()
+    } else {
+        request.extensions_mut().insert(Authorized { identity: Arc::clone(&identity), check_time });
+        endpoint.handle(state, request).await
     };
     let must_check = if is_deferred {
         // A shard checks the device only for a new write. A server error stays, because the write may have been applied.

@@ -63,6 +63,15 @@ pub(crate) async fn acting(
     if !headers.contains_key(&ACTS_FOR_NAME) {
         return Ok(identity);
     }
+    // Boxed, so that the future of every other request does not grow.
+    Box::pin(act_for_named_user(state, identity, headers)).await
+}
+
+async fn act_for_named_user(
+    state: &GatewayState,
+    identity: Arc<Identity>,
+    headers: &HeaderMap,
+) -> Result<Arc<Identity>, ApiError> {
     let Holder::Key { acts: true } = identity.holder else {
         return Err(ApiError::missing_scope(KeyScope::Act.as_str()));
     };

@@ -25,7 +25,7 @@ use messenger_proto::slot::Slot;
 use messenger_router::{CallError, Router, ShardStream, ShardTransport};
 use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
-use messenger_service::access::revocations::{Revocations, uptime};
+use messenger_service::access::revocations::Revocations;
 use messenger_service::accounts::{Accounts, Providers, Secrets};
 use messenger_service::files::media::Media;
 use messenger_service::moderation::audit::Audit;
@@ -47,11 +47,6 @@ pub(super) const START: u64 = 1_780_162_931_000;
 
 /// The one origin whose pages may use the API.
 pub(super) const ORIGIN: &str = "https://chat.example";
-
-thread_local! {
-    /// The time that [`World::age_statuses`] has added to the uptime.
-    static SKIPPED: std::cell::Cell<Duration> = const { std::cell::Cell::new(Duration::ZERO) };
-}
 
 /// What becomes of the next calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -415,7 +410,7 @@ fn made(
     authenticator.believe_own(Secrets::of(&cluster_state().signing_secrets).unwrap().believed().unwrap());
     let parts = GatewayParts {
         tell: Arc::new(|_| {}),
-        revocations: Revocations::new(router.clone()).with_uptime(|| uptime() + SKIPPED.get()),
+        revocations: Revocations::new(router.clone()).with_uptime(super::messages::senders::skewed_uptime),
         bearers: Bearers::new(authenticator, rates.clone(), router.clone(), Arc::clone(&now)),
         router: router.clone(),
         cluster: cluster_watch,
@@ -473,11 +468,6 @@ impl World {
 
     pub(super) fn advance(&self, ms: u64) {
         self.clock.fetch_add(ms, Ordering::SeqCst);
-    }
-
-    /// Makes the cached statuses of devices older, in a test that runs on one thread.
-    pub(super) fn age_statuses(by: Duration) {
-        SKIPPED.set(SKIPPED.get() + by);
     }
 
     pub(super) fn fault(&self, fault: Fault) {

@@ -7,11 +7,27 @@ use messenger_proto::ids::{DeviceId, UserId};
 use messenger_proto::keys::DeleteDevice;
 use messenger_proto::moderation::Suspend;
 use messenger_proto::request::CommandHeader;
+use messenger_service::access::revocations::uptime;
 use serde_json::{Value, json};
+use std::cell::Cell;
 use std::time::Duration;
 
 /// Longer than any cached status is used.
 const IDLE: Duration = Duration::from_mins(10);
+
+thread_local! {
+    static SKIPPED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+}
+
+/// The clock of the fixture's revocation cache.
+pub(crate) fn skewed_uptime() -> Duration {
+    uptime() + SKIPPED.get()
+}
+
+/// Advances that clock, in a test that runs on one thread.
+fn pause() {
+    SKIPPED.set(SKIPPED.get() + IDLE);
+}
 
 fn message(client_seq: u64) -> Value {
     json!({"client_seq": client_seq, "ciphertext": "aGk="})
@@ -45,11 +61,11 @@ async fn a_send_after_a_long_pause_causes_no_query() {
     let alice = world.client("alice");
     let thread = alice.pair("bob").await;
     let before = queries(&world).await;
-    World::age_statuses(IDLE);
+    pause();
     let id = alice.say(&thread, 1).await;
-    World::age_statuses(IDLE);
+    pause();
     assert_eq!(send_batch(&alice, &thread, 2).await.expect(207)["succeeded"], 1);
-    World::age_statuses(IDLE);
+    pause();
     alice.post(&format!("/v1/threads/{thread}/read"), &json!({"up_to_msg_id": id})).await.expect_empty(204);
     assert_eq!(queries(&world).await, before);
 }
@@ -94,7 +110,7 @@ async fn a_replay_or_a_rejection_makes_a_node_that_was_not_notified_refresh_the_
         alice.say(&thread, 1).await;
         let (user, device) = alice_and_phone();
         world.router.run(CommandHeader::INTERNAL, DeleteDevice { user, device }, deadline()).await.unwrap();
-        World::age_statuses(IDLE);
+        pause();
         let request = async || match case {
             "replay" => send(&alice, &thread, 1).await,
             "batch replay" => send_batch(&alice, &thread, 1).await,

@@ -230,8 +230,8 @@ impl Revocations {
             if left.is_zero() {
                 return if goes_on { allowed } else { Err(AuthError::Unconfirmed) };
             }
-            // It never changes, and is closed once the question has ended.
-            let _ = tokio::time::timeout(left, question.changed()).await;
+            // The channel closes when the query ends. The wait is boxed, so that the future of every request does not grow.
+            let _ = Box::pin(tokio::time::timeout(left, question.changed())).await;
         }
     }
 
