@@ -31,6 +31,7 @@ use messenger_proto::restore::{LoadRows, Loaded, Whole};
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Versions;
 use messenger_router::placement;
+use messenger_service::files::assets;
 use messenger_service::integrations::webhooks;
 
 pub(super) const ROUTES: &[Route] = &[
@@ -175,6 +176,18 @@ pub(super) async fn rows(
     json(&RowsTaken { rows, whole })
 }
 
+/// Runs before any job, because a job deletes a file that no thread references. The shards store their progress, so a repeated
+/// request continues.
+async fn repair_file_references(context: &Opaque<AdminContext>, shards: Vec<ShardId>) -> Result<(), Problem> {
+    let repair = |shard: ShardId| {
+        let context = context.clone();
+        async move { assets::repair(&context.router, shard).await }
+    };
+    let repairs = stream::iter(shards).map(repair).buffer_unordered(ASKED).try_collect::<()>();
+    let unfinished = |_| ApiError::new(ErrorCode::Unavailable, "The shards are still checking their file references.");
+    Ok(tokio::time::timeout_at(AdminContext::deadline(), repairs).await.map_err(unfinished)??)
+}
+
 /// `POST /admin/restore/end`
 pub(super) async fn end(State(context): State<Opaque<AdminContext>>, _: Named, uri: Uri) -> Result<Response, Problem> {
     let Sent { backup, made_at, .. } = sent(&uri)?;
@@ -193,7 +206,10 @@ pub(super) async fn end(State(context): State<Opaque<AdminContext>>, _: Named, u
             }
         };
         let shards: Vec<ShardId> = record.shards.iter().map(|placed| placed.shard).collect();
-        stream::iter(shards).map(ask).buffer_unordered(ASKED).try_collect::<()>().await?;
+        stream::iter(shards.clone()).map(ask).buffer_unordered(ASKED).try_collect::<()>().await?;
+        if record.version.has(Feature::AssetRepair) {
+            repair_file_references(&context, shards).await?;
+        }
         if record.version.has(Feature::Webhooks) {
             webhooks::reconcile(&context.router, AdminContext::deadline()).await?;
         }

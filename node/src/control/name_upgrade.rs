@@ -1,5 +1,5 @@
 //! Background upgrade of the names and notification keywords that an earlier version stored, and repair of the file references
-//! that a restore lost.
+//! that an earlier release's restore lost.
 //!
 //! Owns: when this node upgrades which shard, and at what pace.
 //! Must not know: what changes in a name; see [`upgrade_names`].
@@ -77,16 +77,14 @@ impl NameUpgrade {
         let deadline = Instant::now();
         let accounts =
             self.accounts.as_ref().map(|accounts| AccountContext { accounts, router, revocations, deadline });
-        // First, because a file that no thread references is deleted after a day.
-        if version.has(Feature::AssetRepair) {
-            assets::repair(router, shard).await?;
-        }
+        // It depends on other shards, so its failure does not stop the upgrades.
+        let repaired = if version.has(Feature::AssetRepair) { assets::repair(router, shard).await } else { Ok(()) };
         while upgrade_names(router, accounts, shard, version).await? > 0 {
             sleep(PAUSE).await;
         }
         if version.has(Feature::NormalizedKeywords) {
             keywords::upgrade(router, shard).await?;
         }
-        Ok(())
+        repaired
     }
 }
