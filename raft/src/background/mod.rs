@@ -1,13 +1,13 @@
 //! Admission control for a node's background work.
 //!
 //! Shard leaders report how long each send waited for its log entry. While sends are delayed, the [`budget`] lowers the share of
-//! background work to a minimum. An import, for example, passes each command to [`Background::run`], which waits until imports have
-//! paid for their earlier commands, runs it, and charges the time that it took.
+//! background work to a minimum. An import, for example, passes each command to [`Background::run`], which waits until imports are
+//! within their budget, runs it, and charges the time that it took.
 //!
 //! Owns: the counters of sends, waiting for the budget, and the metrics.
 //! Must not know: what the work does, or which shard it concerns.
-//! Invariants: reporting sends takes no lock and allocates nothing. A step waits up to [`WAIT_MAX`], and holds nothing that another
-//! step needs, so a step that is stuck or canceled blocks no other. There is no task and no timer while nothing waits.
+//! Invariants: reporting sends takes no lock and allocates nothing. A step waits up to [`WAIT_MAX`], and admission reserves
+//! nothing, so a step that is stuck or canceled blocks no other. There is no task and no timer while nothing waits.
 
 mod budget;
 
@@ -79,7 +79,7 @@ fn cores() -> u32 {
 }
 
 impl Background {
-    /// Sets the percentage of the node's processor time that background work gets even while sends are delayed.
+    /// Sets the percentage of the node's cores that background work gets even while sends are delayed.
     pub fn set_minimum_share(&self, percent: u32) {
         self.0.state.lock().unwrap_or_else(PoisonError::into_inner).budget.set_minimum(percent);
     }

@@ -45,7 +45,7 @@ pub struct LimitsConfig {
     /// 86,400.
     #[serde(skip_serializing_if = "is_default_erase")]
     pub erase_every_seconds: u32,
-    /// The percentage of the node's processor time that background work gets while sends are delayed: 1 to 100.
+    /// The percentage of the node's cores that background work gets while sends are delayed: 1 to 100.
     #[serde(skip_serializing_if = "is_default_background")]
     pub background_percent: u32,
     /// Shards on the move at once, when this node leads the meta group: 1 to 1,000.

@@ -243,9 +243,9 @@ async fn assign_one(
     let mut notes = Notes::default();
     if user == own && known.profile.is_none() {
         let new = profile::of(import, person, &user, &mut notes).await?;
-        // The picture may have taken long to download.
-        let (context, usernames) =
-            (AccountContext { deadline: deadline(), ..context }, profile::usernames(person, &user));
+        // The picture may have taken long to download, and admission control can wait too.
+        let context = AccountContext { deadline: deadline() + messenger_raft::background::WAIT_MAX, ..context };
+        let usernames = profile::usernames(person, &user);
         let create = context.create_imported(&user, (&usernames, email.as_ref()), new, person.is_guest);
         match import.node.background.run(WorkKind::Import, Box::pin(create)).await {
             // Another import created it, or one of its names was taken over after a crash. The id is valid without an account.

@@ -154,7 +154,7 @@ impl Deliveries<'_> {
             return none(wait.min(WAIT_MAX));
         }
         // Admission control must not cause a queue to overflow and drop events.
-        if webhooks::pending(&self.reader.view(), id)? < webhook.backlog_max as usize / 2 {
+        if !webhooks::is_half_full(&self.reader.view(), &webhook)? {
             self.background.admit(WorkKind::Webhooks).await;
         }
         if self.gate.pass().await != Readable::Yes {

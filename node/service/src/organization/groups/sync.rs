@@ -82,7 +82,7 @@ async fn execute(
     let MembersWork { group, added, removed, threads, roles } = match item.work {
         GroupWork::Restored(_) => return Ok(()),
         GroupWork::Review(work) => {
-            outcome.next = background.run(WorkKind::Directory, review(router, work, revision)).await?;
+            outcome.next = review(router, work, revision).await?;
             return Ok(());
         }
         GroupWork::Members(work) => work,
@@ -92,6 +92,9 @@ async fn execute(
             MembersWork { group: work.group, added, removed, threads: work.threads, roles: work.roles }
         }
     };
+    // Access ends promptly even under load, so reviews and removals bypass admission control.
+    let unthrottled = Background::default();
+    let background = if removed.is_empty() { background } else { &unthrottled };
     // A shard that does not respond must not delay the steps in other shards, so its error is returned last.
     let mut result = Ok(());
     if roles {

@@ -29,8 +29,8 @@ use std::ops::ControlFlow;
 pub(super) const KEPT_MS: u64 = 10 * 60 * 1_000;
 /// The number of consecutive events for other cursors after which a cursor's new deliveries get rows.
 const GAP_MAX: u32 = 64;
-/// The maximum number of events that one move of a cursor scans.
-const SCAN_MAX: usize = 4_096;
+/// The maximum number of events that one move of a cursor scans. It covers a full batch of 128 deliveries with the longest gaps.
+const SCAN_MAX: usize = 129 * GAP_MAX as usize;
 /// The bits of an id below its counter.
 const ENTROPY_BITS: u32 = 48;
 
@@ -46,7 +46,12 @@ fn after(position: MessageId) -> MessageId {
 /// The id of an event's delivery. It has the event's time, slot and counter, and ends with the version.
 pub(super) fn delivery_id(event: EventId, webhook: WebhookId, version: PayloadVersion) -> DeliveryId {
     let mixed = event.0 ^ (webhook.0 << 8 & ((1 << ENTROPY_BITS) - 1));
-    DeliveryId(mixed & !0xff | version as u128)
+    // These numbers are stored, so they must not depend on the order of the variants.
+    let version = match version {
+        PayloadVersion::First => 1,
+        PayloadVersion::Preview => 2,
+    };
+    DeliveryId(mixed & !0xff | version)
 }
 
 fn range(from: MessageId, to: MessageId) -> KeyRange {
@@ -174,7 +179,7 @@ impl Feed {
         Ok(found)
     }
 
-    /// A webhook's deliveries with ids below `before`, in no order. They include the `limit` highest.
+    /// A webhook's deliveries with ids below `before`, in unspecified order. They include the `limit` highest.
     pub(super) fn last(
         &self,
         tables: &dyn Tables,

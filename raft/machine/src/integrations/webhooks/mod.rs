@@ -21,4 +21,4 @@ mod registry;
 pub(crate) mod responses;
 mod slack_apps;
 
-pub use reads::{Work, changes_queues, due_parcels, next_work, pending, webhook};
+pub use reads::{Work, changes_queues, due_parcels, is_half_full, next_work, pending, webhook};

@@ -99,6 +99,17 @@ pub fn pending(tables: &dyn Tables, id: WebhookId) -> Result<usize, TableError> 
     Ok(in_rows.saturating_add(Feed::load(tables)?.count(id)) as usize)
 }
 
+/// Whether a webhook's pending and retrying deliveries fill half of its backlog limit. After a split, their number is unknown for a
+/// while, and this returns true.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn is_half_full(tables: &dyn Tables, webhook: &Webhook) -> Result<bool, TableError> {
+    let (feed, in_rows) =
+        (Feed::load(tables)?, Queue::open(tables, webhook.id)?.map_or(0, |queue| queue.row.waiting()));
+    Ok(feed.has_closed_cursor(webhook.id) || in_rows.saturating_add(feed.count(webhook.id)) >= webhook.backlog_max / 2)
+}
+
 /// Up to `limit` deliveries that are due. While some are pending, retries fill up to half of the batch, so that neither kind
 /// waits for the other. Pending deliveries are in the order in which they were queued.
 ///
