@@ -149,8 +149,9 @@ pub(super) async fn over_link(
     deadline: Instant,
 ) -> Result<ShardOutcome, CallError> {
     let group = GroupId::of_shard(request.shard);
-    // A frame has room for one span, so a traced command travels alone.
-    if let Some(forwarded) = Forwarded::of(&request.call).filter(|_| !trace::is_recorded())
+    // A frame has one trace id, so a command is sent separately if its spans are recorded or the leader logs each request.
+    let needs_trace_id = || trace::is_recorded() || tracing::enabled!(tracing::Level::DEBUG);
+    if let Some(forwarded) = Forwarded::of(&request.call).filter(|_| !needs_trace_id())
         && let Some(answer) = links.call_bundled(node, group, &|body| forwarded.write(body), deadline).await.transpose()
     {
         return outcome_of(node, answer, |response| forwarded.outcome(response));

@@ -26,8 +26,8 @@ type Settling<'a> = FuturesUnordered<BoxFuture<'a, (usize, ShardOutcome)>>;
 pub(in crate::group) fn respond(parts: &mut Parts, requests: &[Received], position: usize, outcome: ShardOutcome) {
     let commands = requests[position].commands.as_slice();
     if !parts.push(position, |buf| write_outcome(commands, outcome, buf)) {
-        let refusal = Refusal::new(ErrorCode::Internal, "the response is too large");
-        let _always_fits = parts.push(position, |buf| write_outcome(commands, ShardOutcome::Refused(refusal), buf));
+        let outcome = unknown(Lost("the response is too large".into()));
+        let _always_fits = parts.push(position, |buf| write_outcome(commands, outcome, buf));
     }
 }
 
@@ -102,13 +102,16 @@ impl Replica {
 
     /// The outcome of a request that waits for no other shard.
     fn immediate(&self, result: Result<Proposed<Applied>, Lost>) -> ShardOutcome {
-        match result.map(|proposed| self.applied(proposed)) {
-            Ok(Ok(Applied::One(result))) => result.map_or_else(ShardOutcome::Refused, ShardOutcome::Reply),
-            Ok(Ok(Applied::Run(results))) => {
+        let proposed = match result {
+            Ok(proposed) => proposed,
+            Err(lost) => return unknown(lost),
+        };
+        match self.applied(proposed) {
+            Ok(Applied::One(result)) => result.map_or_else(ShardOutcome::Refused, ShardOutcome::Reply),
+            Ok(Applied::Run(results)) => {
                 ShardOutcome::Run(RunOutcome { outcomes: results.into_iter().map(Into::into).collect() })
             }
-            Ok(Err(not_done)) => not_done,
-            Err(lost) => unknown(lost),
+            Err(not_done) => not_done,
         }
     }
 
