@@ -199,7 +199,7 @@ mod tests {
             device: send.device.clone(),
             client_seq: send.client_seq,
             ciphertext,
-            content_type: send.content_type.clone(),
+            content_type: send.content_type,
             attachments: Vec::new(),
             reply_to: None,
             edited_at: None,

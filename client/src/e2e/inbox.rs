@@ -43,6 +43,7 @@ pub struct Received {
 
 /// What became of a message that came.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[allow(clippy::large_enum_variant, reason = "nearly every arrival is a message")]
 pub enum Arrival {
     /// It says something.
     Message(Received),

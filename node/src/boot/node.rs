@@ -295,9 +295,8 @@ fn assemble(
     let (cross, recorded) = (Arc::new(RouterCross::default()), Arc::new(OnceLock::new()));
     let mails = Mails { mailer: mailer.clone(), clock: clock.clone(), cross: cross.clone(), record: recorded.clone() };
     let (sessions, send_parts, ldap_parts) = (Arc::new(NodeSessions::default()), Arc::default(), LdapParts::default());
-    let (connected, present) = (Arc::clone(&sessions), Arc::clone(&sessions));
-    let waking =
-        Pushes::beside(&mails, pusher.clone(), Arc::new(move |user, device| connected.is_connected(user, device)));
+    let (online, present) = (Arc::clone(&sessions), Arc::clone(&sessions));
+    let waking = Pushes::beside(&mails, pusher.clone(), Arc::new(move |user, id| online.is_connected(user, id)));
     let webhooks = Webhooks::new(webhook_sender.clone(), mails.clone());
     let digests = Digests { mails: mails.clone(), is_active: Arc::new(move |user| present.is_active(user)) };
     let (scratch, previews) = (config.node.data_dir.clone(), &config.link_previews);

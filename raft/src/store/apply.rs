@@ -84,7 +84,7 @@ pub struct Outcome {
 
 /// The rules of a group; pure.
 pub trait Machine: Send + Sync + 'static {
-    /// Carries out an encoded batch, through `tables` alone. Unless `has_caller` is set, the content of the results is discarded.
+    /// Executes an encoded batch, through `tables` alone. Unless `has_caller` is set, the content of the results is discarded.
     ///
     /// # Errors
     /// [`TableError`] when storage fails; the node then stops.

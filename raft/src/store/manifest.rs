@@ -19,7 +19,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
-/// A smaller manifest is not replaced. This is room for a few hundred changes.
+/// A smaller manifest is not replaced. This is enough for a few hundred changes.
 const BYTES_MIN: u64 = 64 * 1024;
 /// A larger manifest is replaced when it has grown by this share, so the cost of a change does not depend on the number of files.
 const GROWTH_PERCENT: u64 = 25;

@@ -163,7 +163,7 @@ impl LogWriter {
         }
     }
 
-    /// Makes the writer look at its queue.
+    /// Wakes the writer.
     pub(crate) fn wake(&self) {
         if let Some(thread) = &self.thread {
             thread.thread().unpark();

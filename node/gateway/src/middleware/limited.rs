@@ -49,7 +49,7 @@ pub(crate) struct Authorized {
     pub(crate) check_time: Duration,
 }
 
-/// What rejects an operation's request if its device was deleted or suspended.
+/// The component that rejects an operation's request if its device was deleted or suspended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Authority {
     Gateway,
@@ -70,7 +70,7 @@ impl Authority {
         }
     }
 
-    /// The same at the cluster's active version.
+    /// Returns the authority at the cluster's active version.
     fn decides(self, state: &GatewayState) -> Decides {
         match self {
             Self::Gateway => Decides::Gateway,

@@ -5,7 +5,7 @@
 //! version, each command has its own expiry row.
 //!
 //! Owns: the buckets, and the sweep that deletes them with their commands.
-//! Must not know: what a command did.
+//! Must not know: how a repeated command is answered.
 //! Invariants: each deduplication row is listed exactly once, in an open bucket or in an expiry row, and is never deleted before it
 //! expires. Every new expiry row sorts after the swept ones, so the sweep never reads over their tombstones.
 

@@ -31,7 +31,7 @@ fn field_of<'h>(head: &'h mut HeadRow, user: &UserId) -> Option<&'h mut Arc<Inli
     [head.first_watermark.as_mut(), head.second_watermark.as_mut()]
         .into_iter()
         .flatten()
-        .find(|held| held.user == *user)
+        .find(|inlined| inlined.user == *user)
 }
 
 /// A member's watermark, which is empty until the member receives a message.
@@ -40,8 +40,8 @@ pub(crate) fn get(
     (thread, head): (ThreadId, &HeadRow),
     user: &UserId,
 ) -> Result<WatermarkRow, TableError> {
-    match inline(head).find(|held| held.user == *user) {
-        Some(held) => Ok(held.marks.clone()),
+    match inline(head).find(|inlined| inlined.user == *user) {
+        Some(inlined) => Ok(inlined.marks.clone()),
         None => Ok(rows::get(tables, &WatermarkKey { thread, user: user.clone() })?.unwrap_or_default()),
     }
 }
@@ -58,8 +58,8 @@ pub(crate) fn all(
 ) -> Result<BTreeMap<UserId, WatermarkRow>, TableError> {
     let range = KeyWriter::of::<WatermarkKey>().thread(thread).range();
     let separate = rows::collect::<WatermarkKey>(tables, &range, Direction::Forward, usize::MAX)?;
-    let held = inline(head).map(|held| (held.user.clone(), held.marks.clone()));
-    Ok(separate.into_iter().map(|(key, marks)| (key.user, marks)).chain(held).collect())
+    let inlined = inline(head).map(|inlined| (inlined.user.clone(), inlined.marks.clone()));
+    Ok(separate.into_iter().map(|(key, marks)| (key.user, marks)).chain(inlined).collect())
 }
 
 /// Stores a watermark that has moved, and the head row.
@@ -71,8 +71,8 @@ pub(crate) fn store(
 ) -> Result<(), TableError> {
     let key = WatermarkKey { thread, user: user.clone() };
     let is_small = step.has(Feature::CompactReceipts) && head.members <= 2 && !head.channel;
-    if let Some(held) = field_of(head, user) {
-        *held = Arc::new(InlineWatermark { user: key.user, marks });
+    if let Some(inlined) = field_of(head, user) {
+        *inlined = Arc::new(InlineWatermark { user: key.user, marks });
     } else if is_small && head.second_watermark.is_none() {
         if step.get(&key)?.is_some() {
             step.delete(&key);
@@ -92,8 +92,8 @@ pub(crate) fn update(
     user: &UserId,
     marks: WatermarkRow,
 ) {
-    if let Some(held) = field_of(head, user) {
-        *held = Arc::new(InlineWatermark { user: user.clone(), marks });
+    if let Some(inlined) = field_of(head, user) {
+        *inlined = Arc::new(InlineWatermark { user: user.clone(), marks });
         step.put(&HeadKey { thread }, head);
     } else {
         step.put(&WatermarkKey { thread, user: user.clone() }, &marks);

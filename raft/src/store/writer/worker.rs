@@ -85,7 +85,7 @@ pub(super) fn run(worker: &Mutex<Worker>) {
     }
 }
 
-/// The same as a task, for a simulation, in which a sync takes simulated time.
+/// Runs the writer as a task, for a simulation, in which a sync takes simulated time.
 pub(super) async fn take_turns(worker: Arc<Mutex<Worker>>, wake: Arc<Notify>) {
     loop {
         let next = worker.lock().expect(POISONED).next();

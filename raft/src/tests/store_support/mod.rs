@@ -38,7 +38,7 @@ impl Machine for Toy {
         for command in batch.split(|byte| *byte == b';') {
             match command.iter().position(|byte| *byte == b'=') {
                 Some(at) => tables.put(command[..at].to_vec(), command[at + 1..].to_vec()),
-                None => tables.delete(command.to_vec()),
+                None => tables.delete(command),
             }
         }
         let event = UserEvent {

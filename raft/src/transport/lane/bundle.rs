@@ -1,7 +1,7 @@
 //! Bundles: requests to one group that leave as one call.
 //!
-//! The first request queues an empty call. Later requests append to its body until the lane sends it, so a bundle never waits
-//! for company and needs no task or timer. The response can arrive in several parts, so a slow request delays no other.
+//! The first request queues an empty call. Later requests append to its body until the lane sends it, so a bundle is never
+//! delayed to collect requests, and needs no task or timer. The response can arrive in several parts, so a slow request delays no other.
 //!
 //! Owns: which bundle a request joins, and returning each response to its caller.
 //! Must not know: what the requests mean.
@@ -232,7 +232,7 @@ impl LaneSender {
         let permit = if state.body.len() > FRAME_MAX {
             Err(LinkError::NotSent(format!("{added} bytes exceed the size limit of a call")))
         } else {
-            // At most FRAME_MAX and a little.
+            // At most `FRAME_MAX + FRAME_OVERHEAD`.
             let cost = (added + FRAME_OVERHEAD).min(self.bytes_max) as u32;
             self.bytes.clone().try_acquire_many_owned(cost).map_err(|_| self.no_capacity())
         };

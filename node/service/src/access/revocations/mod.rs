@@ -286,7 +286,7 @@ impl Revocations {
                 let revoked_at = status.revoked_at.filter(|_| !bug_injection::is(Bug::DeletedDeviceWrites));
                 let DeviceStatus { suspended, deleted, unknown, guest, .. } = status;
                 let known = Known { asked: now, revoked_at, suspended, deleted, unknown, guest };
-                self.note((user, device), known, forgotten);
+                self.note(&(user, device), known, forgotten);
             }
             Err(refusal) => {
                 tracing::debug!(%refusal, "device status lookup failed");
@@ -298,7 +298,7 @@ impl Revocations {
 
     /// Keeps an answer, unless something was forgotten while it was under way: then no more of it than that a device was
     /// deleted, which stays so, to be asked again at once.
-    fn note(&self, key: (UserId, DeviceId), answer: Known, forgotten: u64) {
+    fn note(&self, key: &(UserId, DeviceId), answer: Known, forgotten: u64) {
         let mut devices = self.lock();
         let is_current = devices.forgotten == forgotten;
         if !is_current && answer.revoked_at.is_none() {

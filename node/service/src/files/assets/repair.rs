@@ -91,8 +91,8 @@ mod tests {
         }
 
         fn upload(&self, is_complete: bool) -> AssetId {
-            let begin = BeginAsset { user: ann(), about: Box::default(), size: 1, room: u64::MAX };
-            let ReplyBody::Asset(begun) = self.run(begin) else { panic!("not an asset") };
+            let op = BeginAsset { user: ann(), about: Box::default(), size: 1, room: u64::MAX };
+            let ReplyBody::Asset(begun) = self.run(op) else { panic!("not an asset") };
             let whole = WholeAsset { sha256: vec![1; 32].into(), about: Box::default(), process: false };
             let (asset, hashing, whole) = (begun.id, Bytes::new(), is_complete.then_some(whole));
             self.run(ExtendAsset { asset, user: ann(), from: 0, to: 1, keep: 0, parts: vec![1], hashing, whole });

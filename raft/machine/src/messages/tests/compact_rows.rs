@@ -28,9 +28,9 @@ fn actions() -> impl Strategy<Value = Vec<Action>> {
 }
 
 /// Keys are reused often, so that commands are replayed, and claims and expired rows are replaced.
-fn command((kind, who, number, _): Action, index: usize, sent: &[Message]) -> Command {
+fn command((kind, who, number, _): Action, index: usize, messages: &[Message]) -> Command {
     let (name, send) = (NAMES[who], send(GROUP, NAMES[who], index as u64));
-    let recent = sent.iter().rev().nth(usize::from(number % 4 == 0));
+    let recent = messages.iter().rev().nth(usize::from(number % 4 == 0));
     match (kind, recent) {
         (0..14, Some(last)) => received(name, if number % 5 == 0 { "tablet" } else { "phone" }, last.seq),
         (14..20, Some(last)) => unremembered(read(name, last.id)),
