@@ -255,6 +255,8 @@ fn action() -> impl Strategy<Value = Action> {
 
 fn perform(shard: &mut Shard, threads: [ThreadId; 2], number: u64, action: &Action) {
     shard.now += 1;
+    // The versions need different numbers of sweeps, and a message's id depends on its command's.
+    shard.minted = u128::from(number + 2) << 100 | u128::from(number) << 16;
     match action {
         Action::Send(thread) => drop(shard.send(threads[*thread], "ann", number)),
         Action::Settle(id, results) => {
