@@ -3,9 +3,11 @@
 //! Owns: its commands, what they print, and their exit statuses.
 //! Must not know: what is done to a cluster, or what is right.
 
+mod arguments;
 mod help;
 mod values;
 
+use self::arguments::{PlaceArgs, ProveArgs, ReplayArgs, RunArgs, ShrinkArgs, SimArgs};
 use self::help::{
     EXIT_STATUS, PROVE_EXAMPLES, REPLAY_EXAMPLES, RUN_EXAMPLES, SHRINK_EXAMPLES, SIM_EXAMPLES, SIM_STATUS,
 };
@@ -18,18 +20,15 @@ use crate::scenarios::{SCENARIOS, Scenario};
 use crate::shrink::{Chosen, shrink};
 use crate::sim::{self, Story, cost, counts, day, regions, scale};
 use crate::workload::Seed;
-use clap::{Args, Parser, Subcommand};
-use messenger_proto::bug_injection::Bug;
+use clap::{Parser, Subcommand};
 use messenger_tests::cluster::binary;
 use rand::RngExt;
 use std::error::Error;
 use std::fmt::Write;
 use std::fs;
-use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::Duration;
-use values::{duration, mistake, named, seeds};
 
 /// A round is no longer than this, so that each can be played again by itself.
 const ROUND_MAX: Duration = Duration::from_mins(2);
@@ -152,88 +151,6 @@ enum Commands {
     },
     /// List the scenarios
     List,
-}
-
-#[derive(Debug, Args)]
-struct SimArgs {
-    /// Seeds to simulate: a range that excludes its end, or a single seed
-    #[arg(long, value_name = "A..B", value_parser = seeds)]
-    seeds: Range<u64>,
-    /// Initial nodes, from 3 to 8
-    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u16).range(3..=8))]
-    nodes: u16,
-    /// Fault injection duration per seed, in simulated time
-    #[arg(long = "for", value_name = "DURATION", value_parser = duration, default_value = "60s")]
-    length: Duration,
-    /// Inject only the faults with these numbers, such as 0,3,7, or none
-    #[arg(long, value_name = "NUMBERS")]
-    only: Option<Chosen>,
-    /// Output directory for the logs and records of failed seeds
-    #[arg(long, value_name = "DIR", default_value = ".messenger/sim")]
-    report: PathBuf,
-}
-
-#[derive(Debug, Args)]
-struct RunArgs {
-    /// Scenario to run, see `list` [default: all scenarios in sequence]
-    #[arg(long, value_name = "NAME", value_parser = named)]
-    scenario: Option<&'static Scenario>,
-    /// Seed that determines the faults, their targets and the client workload [default: random]
-    #[arg(long, value_name = "N")]
-    seed: Option<u64>,
-    /// Total fault injection duration; long runs are split into rounds of up to two minutes
-    #[arg(long = "for", value_name = "DURATION", value_parser = duration, default_value = "60s")]
-    length: Duration,
-    #[command(flatten)]
-    place: PlaceArgs,
-}
-
-#[derive(Debug, Args)]
-struct ReplayArgs {
-    /// The `round.json` file of the round to replay
-    file: PathBuf,
-    #[command(flatten)]
-    place: PlaceArgs,
-}
-
-#[derive(Debug, Args)]
-struct ShrinkArgs {
-    /// The `round.json` file of a round that violated an invariant
-    #[arg(required_unless_present = "seed", conflicts_with = "seed")]
-    file: Option<PathBuf>,
-    /// Attempts per subset of faults, because real nodes are not deterministic
-    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
-    tries: u32,
-    /// Seed of a failed simulation
-    #[arg(long, value_name = "N")]
-    seed: Option<u64>,
-    /// Initial nodes of that simulation
-    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u16).range(3..=8))]
-    nodes: u16,
-    /// Fault injection duration of that simulation
-    #[arg(long = "for", value_name = "DURATION", value_parser = duration, default_value = "60s")]
-    length: Duration,
-    #[command(flatten)]
-    place: PlaceArgs,
-}
-
-#[derive(Debug, Args)]
-struct ProveArgs {
-    /// Bug to inject [default: all bugs in sequence]
-    #[arg(long, value_name = "NAME", value_parser = mistake)]
-    bug: Option<Bug>,
-    #[command(flatten)]
-    place: PlaceArgs,
-}
-
-#[derive(Debug, Args)]
-struct PlaceArgs {
-    /// Path of the `messenger` binary [default: next to this program]
-    #[arg(long, value_name = "FILE", env = "MESSENGER_BIN")]
-    messenger: Option<PathBuf>,
-    /// Output directory for the report, with one subdirectory per round
-    #[arg(long, value_name = "DIR", default_value = ".messenger/chaos")]
-    report: PathBuf,
 }
 
 /// Runs the command line of this process.
@@ -465,6 +382,7 @@ fn conclude(report: &Path, played: &[Played]) -> Verdict {
 
 #[cfg(test)]
 mod tests {
+    use super::values::duration;
     use super::*;
     use clap::CommandFactory;
 

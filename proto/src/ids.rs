@@ -274,8 +274,7 @@ macro_rules! ulid_id {
 
 /// A message's ULID: `ms48 | slot14 | counter18 | entropy48`, so that it is routed without an index.
 ///
-/// Strictly increasing along its thread's order, since a thread's messages share the slot and the shard
-/// advances `(ms, counter)` with each one.
+/// It increases strictly within a thread, whose messages share a slot, because the shard advances `(ms, counter)` for each.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct MessageId(pub u128);
 
