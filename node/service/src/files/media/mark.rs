@@ -16,6 +16,8 @@ const WITHIN: Duration = Duration::from_secs(5);
 /// Without conditional writes, nodes that start together overwrite each other's marks. Each waits this long before it reads the mark
 /// back, so that all of them get the last one.
 const SETTLE: Duration = Duration::from_secs(2);
+/// A store that is slow to accept writes must still be identified within [`WITHIN`].
+const PROBE_WITHIN: Duration = Duration::from_secs(2);
 
 /// Whether a store has a mark, and so was used by a cluster.
 pub(super) async fn is_there(store: &dyn ObjectStore) -> Result<bool, Error> {
@@ -30,10 +32,21 @@ async fn read(store: &dyn ObjectStore, place: &Place) -> Result<Option<StoreId>,
     }
 }
 
+/// Whether the store ignores or rejects the condition in a request to create the existing mark again.
+async fn lacks_conditions(store: &dyn ObjectStore, place: &Place, mark: StoreId) -> bool {
+    let create = store.put_opts(place, mark.to_string().into(), PutOptions::from(PutMode::Create));
+    matches!(timeout(PROBE_WITHIN, create).await, Ok(Ok(_) | Err(Error::NotImplemented { .. } | Error::Generic { .. })))
+}
+
 async fn read_or_make(store: &dyn ObjectStore) -> Result<Option<StoreId>, Error> {
     let place = Place::from(FILES_MARK);
     if let Some(mark) = read(store, &place).await? {
-        return Ok(Some(mark));
+        if !lacks_conditions(store, &place, mark).await {
+            return Ok(Some(mark));
+        }
+        // A node that started at the same time may be about to overwrite it.
+        sleep(SETTLE).await;
+        return read(store, &place).await;
     }
     let mark = StoreId(rand::random()).to_string();
     let create = || store.put_opts(&place, mark.clone().into(), PutOptions::from(PutMode::Create));
@@ -71,7 +84,62 @@ pub(super) async fn of(store: &dyn ObjectStore) -> Option<StoreId> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use futures_util::stream::BoxStream;
     use object_store::memory::InMemory;
+    use object_store::{
+        CopyOptions, GetOptions, GetResult, ListResult, MultipartUpload, ObjectMeta, PutMultipartOptions, PutPayload,
+        PutResult, Result,
+    };
+
+    #[derive(Debug, Default)]
+    struct IgnoresConditions(InMemory);
+
+    impl std::fmt::Display for IgnoresConditions {
+        fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            f.write_str("a store without conditional writes")
+        }
+    }
+
+    #[async_trait::async_trait]
+    impl ObjectStore for IgnoresConditions {
+        async fn put_opts(&self, place: &Place, payload: PutPayload, _: PutOptions) -> Result<PutResult> {
+            self.0.put(place, payload).await
+        }
+        async fn put_multipart_opts(
+            &self,
+            place: &Place,
+            how: PutMultipartOptions,
+        ) -> Result<Box<dyn MultipartUpload>> {
+            self.0.put_multipart_opts(place, how).await
+        }
+        async fn get_opts(&self, place: &Place, how: GetOptions) -> Result<GetResult> {
+            self.0.get_opts(place, how).await
+        }
+        fn delete_stream(&self, places: BoxStream<'static, Result<Place>>) -> BoxStream<'static, Result<Place>> {
+            self.0.delete_stream(places)
+        }
+        fn list(&self, prefix: Option<&Place>) -> BoxStream<'static, Result<ObjectMeta>> {
+            self.0.list(prefix)
+        }
+        async fn list_with_delimiter(&self, prefix: Option<&Place>) -> Result<ListResult> {
+            self.0.list_with_delimiter(prefix).await
+        }
+        async fn copy_opts(&self, from: &Place, to: &Place, how: CopyOptions) -> Result<()> {
+            self.0.copy_opts(from, to, how).await
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_node_that_reads_a_mark_just_before_it_is_overwritten_gets_the_last_one() {
+        let (store, place) = (IgnoresConditions::default(), Place::from(FILES_MARK));
+        let [first, last] = [1, 2].map(|byte| StoreId([byte; 16]));
+        store.put(&place, first.to_string().into()).await.unwrap();
+        let racing_node = async {
+            sleep(SETTLE / 2).await;
+            store.put(&place, last.to_string().into()).await.unwrap();
+        };
+        assert_eq!(tokio::join!(of(&store), racing_node).0, Some(last));
+    }
 
     #[tokio::test]
     async fn a_store_keeps_its_mark() {
