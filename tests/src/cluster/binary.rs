@@ -36,12 +36,12 @@ pub fn messenger() -> &'static Path {
         for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_of_package)) {
             build.env_remove(name);
         }
-        let built = build
+        let status = build
             .args(["build", "--quiet", "--workspace", "--bin", "messenger"])
             .current_dir(root)
             .status()
             .expect("cargo runs");
-        assert!(built.success(), "the binary under test does not build");
+        assert!(status.success(), "the binary under test does not build");
         // Tests run from `<target>/<profile>/deps`; the binary lies beside that folder.
         let own = std::env::current_exe().expect("a process knows its own path");
         own.parent().and_then(Path::parent).expect("a test lies in a target directory").join("messenger")
