@@ -108,8 +108,12 @@ pub(super) async fn leader_dies_with_an_errand(play: &mut Play<'_>) {
             break thread;
         }
     };
-    let between = play.others(here.leader).into_iter().find(|node| *node != there.leader).expect("there are four");
-    cut(play, here.leader, &[there.leader]);
+    let followers: Vec<u16> = play.others(here.leader).into_iter().filter(|node| *node != there.leader).collect();
+    let [near, between] = followers[..] else { panic!("the scene has four nodes") };
+    // The nodes form a line. Both shards keep a majority, but a single relay cannot connect their leaders.
+    cut(play, here.leader, &[there.leader, between]);
+    cut(play, there.leader, &[near]);
+    play.insist(&thread, &[between]).await;
     let began = play.clock.now();
     // Answered when the leader has given up telling the other shard, so that no new one is asked to do it again.
     let path = format!("/v1/threads/{thread}/participants");
@@ -140,6 +144,7 @@ pub(super) async fn leader_dies_with_an_errand(play: &mut Play<'_>) {
         let all = found.participants.iter().map(|participant| participant.user_id.to_string()).collect();
         record.participants.insert(node, all);
     }
+    play.tell_all().await;
 }
 
 /// Two shards, neither of which is on the node that leads the other: nothing is amiss with either when those two nodes do
