@@ -374,7 +374,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "ejabberd": (xmpp, 180),
     "over-socket": (over_socket, 120),
     "mixed": (mixed, 240),
-    "ratio": (ratio, 600),
+    "ratio": (ratio, 1500),
     "cost": (cost, 180),
     "channel": (channel, 300),
     "inbox": (inbox, 180),
