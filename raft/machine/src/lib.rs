@@ -26,7 +26,7 @@ mod search;
 mod threads;
 mod users;
 
-pub use cluster::{meta, split};
+pub use cluster::{meta, replay, split};
 pub use engine::{caching, rows, tables};
 pub use files::assets;
 pub use integrations::webhooks;

@@ -27,7 +27,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-const DATABASE: &str = "db";
+pub(super) const DATABASE: &str = "db";
 const INCOMING: &str = "incoming";
 /// Bytes that may wait for a sync which nobody waits for: half of the rows' memory, with which the write-ahead log's file changes.
 const UNSYNCED_MAX: usize = 512 * 1024;
@@ -257,7 +257,7 @@ pub(crate) fn read_error(error: &rocksdb::Error) -> StoreError {
     }
 }
 
-fn open_error(root: &Path, error: &rocksdb::Error) -> OpenError {
+pub(super) fn open_error(root: &Path, error: &rocksdb::Error) -> OpenError {
     let (path, reason) = (root.to_owned(), error.to_string());
     match error.kind() {
         // The directory's own lock is ours already, so something else uses the database inside it.

@@ -255,7 +255,7 @@ impl GroupLog {
     }
 }
 
-fn decode_entry(value: &[u8]) -> Result<Entry, StoreError> {
+pub(super) fn decode_entry(value: &[u8]) -> Result<Entry, StoreError> {
     crate::entry::decode_entry(bytes::Bytes::copy_from_slice(value))
         .map_err(|error| StoreError::Corrupt(format!("a log entry can't be read: {error}")))
 }

@@ -33,6 +33,20 @@ pub(super) fn take(root: &Path) -> Result<File, OpenError> {
     Ok(file)
 }
 
+/// Takes the lock for reading, which modifies nothing; `None` in a copy that lacks the file.
+pub(super) fn share(root: &Path) -> Result<Option<File>, OpenError> {
+    let io = |error: io::Error| OpenError::Io { path: root.to_owned(), reason: error.to_string() };
+    let file = match File::open(root.join(FILE)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        opened => opened.map_err(io)?,
+    };
+    match file.try_lock_shared() {
+        Ok(()) => Ok(Some(file)),
+        Err(TryLockError::WouldBlock) => Err(OpenError::Locked(root.to_owned())),
+        Err(TryLockError::Error(error)) => Err(io(error)),
+    }
+}
+
 /// Who uses a data directory now, if anybody does. Whoever starts at the same moment may be refused for it.
 #[must_use]
 pub fn holder(root: &Path) -> Option<Holder> {

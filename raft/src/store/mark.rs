@@ -106,6 +106,11 @@ impl SyncedMark {
     }
 }
 
+/// The last batch that was synced in a directory; `None` if the file is missing or damaged.
+pub(super) fn read(root: &Path) -> Option<u64> {
+    decode(std::fs::read(root.join(FILE)).ok()?.try_into().ok()?)
+}
+
 fn encode(batch: u64) -> [u8; LENGTH] {
     let number = batch.to_be_bytes();
     let mut bytes = [0; LENGTH];

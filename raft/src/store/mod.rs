@@ -20,6 +20,7 @@ mod log;
 mod manifest;
 mod mark;
 pub mod metrics;
+pub mod offline;
 mod options;
 mod pressure;
 mod reads;

@@ -17,7 +17,9 @@
 use super::error::OpenError;
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
+use tempfile::TempDir;
 
 /// Where what was taken away is kept, beside the database.
 const ASIDE: &str = "damaged";
@@ -30,6 +32,38 @@ const TYPES: std::ops::RangeInclusive<u8> = 1..=4;
 /// Ends the log at the first place that its reader would stumble over.
 pub(crate) fn settle(root: &Path, db: &Path) -> Result<(), OpenError> {
     settle_logs(root, db).map_err(|error| OpenError::Io { path: db.to_owned(), reason: error.to_string() })?;
+    check_manifest(root, db)
+}
+
+/// The read-only form of [`settle`]. If the log is damaged, returns a temporary database that consists of links to the original's
+/// files, and a copy of the damaged file's intact part.
+pub(super) fn intact_view(root: &Path, db: &Path) -> Result<Option<TempDir>, OpenError> {
+    check_manifest(root, db)?;
+    link_intact_files(db).map_err(|error| OpenError::Io { path: db.to_owned(), reason: error.to_string() })
+}
+
+fn link_intact_files(db: &Path) -> io::Result<Option<TempDir>> {
+    let db = db.canonicalize()?;
+    let logs = logs(&db)?;
+    for (number, log) in logs.iter().enumerate() {
+        let Some(Odd { at, .. }) = first_odd(&mut File::open(log)?)? else { continue };
+        let private = fs::Permissions::from_mode(0o700);
+        let view = tempfile::Builder::new().prefix("messenger-recover-").permissions(private).tempdir()?;
+        for entry in fs::read_dir(&db)? {
+            let entry = entry?;
+            let (from, to) = (entry.path(), view.path().join(entry.file_name()));
+            if from == *log {
+                io::copy(&mut File::open(from)?.take(at), &mut File::create(to)?)?;
+            } else if !logs[number..].contains(&from) {
+                symlink(from, to)?;
+            }
+        }
+        return Ok(Some(view));
+    }
+    Ok(None)
+}
+
+fn check_manifest(root: &Path, db: &Path) -> Result<(), OpenError> {
     match manifest_is_odd(db) {
         Ok(false) => Ok(()),
         Ok(true) => {

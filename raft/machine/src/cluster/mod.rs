@@ -4,6 +4,7 @@
 //! Must not know: consensus, or how rows are stored.
 
 pub mod meta;
+pub mod replay;
 pub(crate) mod restore;
 pub(crate) mod rows;
 pub mod split;

@@ -104,7 +104,7 @@ fn begin(step: &mut Step<'_>, op: &LoadRows) -> Load {
 }
 
 /// No less than can have been counted of anything since then.
-fn numbers_since(then: Millis, now: Millis) -> u64 {
+pub(super) fn numbers_since(then: Millis, now: Millis) -> u64 {
     now.0.saturating_sub(then.0).saturating_add(CLOCKS_APART_MS).saturating_mul(NUMBERS_PER_MS)
 }
 

@@ -10,7 +10,7 @@ use crate::engine::apply::Outcome;
 use crate::engine::jobs;
 use crate::engine::rows::dedupe::DedupeKey;
 use crate::engine::rows::key::Key;
-use crate::engine::rows::shard::ShardKey;
+use crate::engine::rows::shard::{ShardKey, ShardRow};
 use crate::engine::rows::{self, families};
 use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse};
@@ -75,8 +75,13 @@ pub fn settle_half(rows: &mut Overlay<'_>, half: Half, split: Split) -> Result<(
     if half == Half::Upper {
         shard.extent = Some(Extent { from: split.at, to, settled: split.number, ..UNKNOWN });
     }
+    store_half(rows, half, &shard)
+}
+
+/// Stores the shard's row with its new extent, and corrects the counters of the remaining rows.
+pub(super) fn store_half(rows: &mut Overlay<'_>, half: Half, shard: &ShardRow) -> Result<(), TableError> {
     // The clock, the id counter and the cursors are positions in key order or in time, which are valid in both halves.
-    rows::put(rows, &ShardKey, &shard);
+    rows::put(rows, &ShardKey, shard);
     jobs::recount_dead(rows)?;
     webhooks::recount::after_split(rows, half)
 }

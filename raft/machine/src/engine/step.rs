@@ -78,7 +78,7 @@ pub(crate) struct Step<'a> {
 }
 
 /// Without a row, a shard is at the beginning of time.
-const FRESH: ShardRow = ShardRow {
+pub(crate) const FRESH: ShardRow = ShardRow {
     last: Millis(0),
     counter: 0,
     swept_to: None,

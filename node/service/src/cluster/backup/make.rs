@@ -48,7 +48,7 @@ pub struct MadeShard {
 
 /// A backup in the making.
 pub struct Making {
-    store: BackupStore,
+    pub(super) store: BackupStore,
     lease: Lease,
 }
 

@@ -17,6 +17,7 @@ pub mod frames;
 mod lease;
 mod make;
 pub mod manifest;
+pub mod offline;
 pub mod prior;
 mod prune;
 mod read;

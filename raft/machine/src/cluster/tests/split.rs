@@ -1,13 +1,15 @@
 //! Tests of the split commands, of requests with an outdated route, and of the counters of each half.
 
 use super::restore::restored;
+use crate::cluster::replay::Replay;
 use crate::cluster::split::{Half, Side, extent, settle_half, side_of};
+use crate::engine::tables::{Direction, MemoryTables, Tables};
 use crate::engine::tests::*;
 use crate::integrations::tests::deliveries::{due, failed, rejected, settle, stats, succeeded, sweep};
 use crate::integrations::tests::webhooks::{ALL, deliveries, lookup, register, webhook};
 use crate::integrations::webhooks::{Work, next_work};
 use messenger_proto::delivery::{BATCH_MAX, DeliveryStatus};
-use messenger_proto::ids::{BackupId, ShardId};
+use messenger_proto::ids::{BackupId, LogIndex, ShardId};
 use messenger_proto::job::{DropJob, JobCountsQuery, JobDead, JobKind, JobOutcome, NewJob, SettleJob};
 use messenger_proto::query::SummariesQuery;
 use messenger_proto::request::CommandHeader;
@@ -16,6 +18,8 @@ use messenger_proto::slot::{SLOT_COUNT, Slot};
 use messenger_proto::split::{AbortSplit, CommitSplit, Extent, ExtentQuery, PrepareSplit, Split};
 use messenger_proto::webhook::{EventType, Webhook};
 use proptest::prelude::*;
+use std::ops::ControlFlow;
+use std::sync::Arc;
 
 const END: u32 = SLOT_COUNT as u32;
 const MIDDLE: u32 = END / 2;
@@ -56,8 +60,22 @@ fn halves(shard: &Shard, split: Split) -> [Shard; 2] {
 /// Splits a shard that owns every slot.
 pub(crate) fn divide(shard: &Shard, at: u32) -> [Shard; 2] {
     let (mut shard, split) = (shard.clone(), split(1, at));
+    let mut parent = Replay::new(Arc::new(shard.tables.clone()));
     assert_eq!(internal(&mut shard, vec![prepare(split, 0, END), commit(split)]).split, Some(split));
-    halves(&shard, split)
+    let divided = halves(&shard, split);
+    // An offline replay of the same entry must produce the same halves.
+    let batch = messenger_proto::wire::Wire::to_wire(shard.log.last().unwrap());
+    let (_, child) = parent.apply(LogIndex(1), &batch.into()).unwrap().unwrap();
+    for (replay, half) in [parent, child].iter().zip(&divided) {
+        let mut rows = MemoryTables::default();
+        let mut keep = |key: &[u8], value: &[u8]| {
+            rows.0.insert(key.to_vec(), value.to_vec().into());
+            ControlFlow::Continue(())
+        };
+        replay.scan(&[], &[u8::MAX], Direction::Backward, &mut keep).unwrap();
+        assert_eq!(rows, half.tables);
+    }
+    divided
 }
 
 fn is_upper(slot: Slot) -> bool {
