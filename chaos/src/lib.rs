@@ -24,6 +24,7 @@ pub mod power;
 pub mod proof;
 pub mod readable;
 pub mod report;
+pub mod restored;
 pub mod round;
 pub mod run;
 pub mod scenarios;
