@@ -69,7 +69,10 @@ async fn record(context: &AdminContext) -> Result<ClusterState, Problem> {
 pub(super) async fn known(State(context): State<Opaque<AdminContext>>) -> Result<Response, Problem> {
     let record = record(&context).await?;
     let backup = record.restore.and_then(|restore| restore.backup).or(record.restored);
-    json(&RestoreKnown { backup_id: backup.map(|backup| backup.to_string()) })
+    json(&RestoreKnown {
+        backup_id: backup.map(|backup| backup.to_string()),
+        cluster_id: Some(record.cluster.to_string()),
+    })
 }
 
 /// `POST /admin/restore`

@@ -107,6 +107,9 @@ pub struct RestoreBegun {
 pub struct RestoreKnown {
     /// The ULID of the backup that the cluster began with, or is to go on with; `None` where there is none.
     pub backup_id: Option<String>,
+    /// The cluster's own id. Releases up to 0.3.0 omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<String>,
 }
 
 /// How far a shard is, and what rows that were sent are answered with.
