@@ -215,10 +215,9 @@ mod tests {
     fn as_many_are_kept_as_either_bound_wants() {
         let now = Millis(100 * DAY_MS);
         let backups: Vec<BackupId> = (90..100).map(|day| fresh_id(Millis(day * DAY_MS))).collect();
-        let kept = |keep, keep_days| {
-            let config =
-                BackupConfig { place: "b".into(), every_seconds: 1, keep, keep_days, files: false, operator: None };
-            kept(&config, &backups, now)
+        let kept = |keep: u32, keep_days: u32| {
+            let config = serde_json::json!({ "place": "b", "keep": keep, "keep_days": keep_days });
+            kept(&serde_json::from_value(config).unwrap(), &backups, now)
         };
         assert_eq!([kept(3, 0), kept(3, 7), kept(8, 7), kept(0, 7)], [Some(3), Some(7), Some(8), None]);
     }

@@ -44,6 +44,8 @@ const THREADS_MAX: usize = 1_000;
 const USERS_MAX: usize = 100;
 /// How long a round waits for a group's log to be cut short.
 const PURGE_MAX: Duration = Duration::from_secs(30);
+/// How long erasure is postponed for a continuous backup that stores nothing.
+const SHIPPING_MAX: Duration = Duration::from_hours(1);
 /// Between two looks at whether it was.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
@@ -235,6 +237,12 @@ async fn cut_log(store: &Store, registry: &Registry, group: GroupId, upto: LogIn
     let Some(port) = registry.port(group) else { return true };
     let raft = port.raft();
     let until = Instant::now() + PURGE_MAX;
+    while store.awaits_shipping(group, upto, SHIPPING_MAX) {
+        if Instant::now() > until {
+            return false;
+        }
+        sleep(LOOK_EVERY).await;
+    }
     while store.purged(group).is_some_and(|purged| purged < upto) {
         // A note of the applied position: only what it covers can go.
         let noted = raft.trigger().snapshot().await;

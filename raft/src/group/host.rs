@@ -208,7 +208,12 @@ impl Host {
         let admission = Admission::new(parts.admission_bytes).reporting_to(background.clone());
         let (store, reserve) = (parts.store.clone(), parts.disk_reserve_bytes.clone());
         let disk_pressure = DiskPressure::new(store, reserve, admission.clone());
-        let trim = trim::follow(parts.store.clone(), parts.registry.clone(), parts.timing.keep_bytes);
+        let trim = trim::follow(
+            parts.store.clone(),
+            parts.registry.clone(),
+            parts.timing.keep_bytes,
+            parts.timing.keep_entries,
+        );
         let erasures = Erasures::default();
         let (store, registry) = (parts.store.clone(), parts.registry.clone());
         let erase = erase::follow(store, registry, erasures.clone(), parts.erase_every.clone());
@@ -321,7 +326,11 @@ impl Host {
         let may_campaign =
             rejoin_guard.is_lifted(reader.view().applied()?) && self.troubles().fitness() == Fitness::Fit;
         // Another one is let stand later, if need be: see [`Host::campaigns`].
-        let config = openraft::Config { enable_elect: may_campaign, ..(*self.inner.config).clone() };
+        let mut config = openraft::Config { enable_elect: may_campaign, ..(*self.inner.config).clone() };
+        if parts.store.ships(group) {
+            // The library would purge unshipped entries, so `trim` purges instead.
+            config.max_in_snapshot_log_to_keep = u64::MAX;
+        }
         let agreements = Agreements::default();
         let snapshots = parts.registry.stored_snapshots();
         let network = GroupNetwork::new(parts.links.clone(), group, agreements.clone(), snapshots);

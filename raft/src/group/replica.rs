@@ -10,6 +10,7 @@ mod candidate;
 mod commands;
 mod level;
 mod queries;
+mod shipping;
 mod whole;
 
 use super::backfill;

@@ -15,12 +15,12 @@ use tokio::time::{MissedTickBehavior, interval};
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 /// Has logs that hold more than `keep` bytes purged to half of it, and long ones lose their beginning; ends with its task.
-pub(super) async fn follow(store: Store, registry: Registry, keep: u64) {
+pub(super) async fn follow(store: Store, registry: Registry, keep: u64, keep_entries: u64) {
     let mut tick = interval(LOOK_EVERY);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         tick.tick().await;
-        for (group, upto) in store.surplus(keep) {
+        for (group, upto) in store.due_purges(keep, keep_entries) {
             let Some(port) = registry.port(group) else { continue };
             let raft = port.raft();
             // A note of the applied position: only what it covers can go. Should it come too late, the next look finds it.

@@ -11,6 +11,7 @@ use super::engine::{Engine, read_error};
 use super::error::StoreError;
 use super::keys::{self, Kind};
 use super::sizes::Sizes;
+use super::unshipped::Shipped;
 use super::{LogId, Vote};
 use crate::entry::{Entry, encoded_len};
 use crate::types::GroupId;
@@ -56,6 +57,7 @@ pub(crate) struct GroupLog {
     first: u64,
     tail: VecDeque<Cached>,
     sizes: Sizes,
+    pub(super) shipped: Shipped,
     /// Counts truncations, so that a reader notices one.
     truncations: u64,
     pub(crate) submitted: Submission,
@@ -196,6 +198,11 @@ impl GroupLog {
     pub(crate) fn surplus(&self, keep: u64) -> Option<u64> {
         let is_whole = self.purged.is_none() && !self.is_empty();
         self.sizes.surplus(keep).or_else(|| (is_whole && self.sizes.bytes() > WHOLE_MAX).then_some(self.first))
+    }
+
+    /// The approximate size of the entries that a continuous backup still needs.
+    pub(super) fn unshipped_bytes(&self) -> u64 {
+        if self.shipped.index + 1 >= self.end() { 0 } else { self.sizes.after(self.shipped.index) }
     }
 
     /// The last entry with at least so many bytes behind it.

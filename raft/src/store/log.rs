@@ -47,7 +47,7 @@ impl LogStore {
     }
 
     /// The entries of `range` that the log has, from the first on until `limit` bytes are reached.
-    async fn read(&self, range: Range<u64>, limit: usize) -> Result<Vec<Entry>, StoreError> {
+    pub(super) async fn read(&self, range: Range<u64>, limit: usize) -> Result<Vec<Entry>, StoreError> {
         for _ in 0..READ_ATTEMPTS {
             let plan = self.group.log().plan(range.clone(), limit);
             if plan.stored.is_empty() {

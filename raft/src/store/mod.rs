@@ -30,6 +30,7 @@ pub(crate) mod snapshot;
 mod split;
 mod tables;
 mod touched;
+mod unshipped;
 mod wal;
 mod write_times;
 mod writer;

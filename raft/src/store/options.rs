@@ -114,6 +114,8 @@ pub struct StoreOptions {
     pub snapshot_file_bytes: u64,
     /// Bytes that are to stay free on the disk when a snapshot comes in: a log that can't be written ends the node.
     pub disk_reserve_bytes: Setting<u64>,
+    /// Bytes of log that all shards together retain for a continuous backup; 0 without one.
+    pub unshipped_bytes: u64,
     /// What the node speaks: the formats of a data directory that it can use.
     pub versions: Versions,
     /// Told of crash-worthy moments.
@@ -143,6 +145,7 @@ impl Default for StoreOptions {
             snapshot_file_bytes: 64 * MIB as u64,
             disk_reserve_bytes: 0.into(),
             versions: Versions::SPOKEN,
+            unshipped_bytes: 0,
             observer: None,
         }
     }

@@ -55,6 +55,11 @@ impl Sizes {
         self.total - self.gone
     }
 
+    /// The bytes of the entries after `index`, counted from the preceding mark.
+    pub(crate) fn after(&self, index: u64) -> u64 {
+        self.total - self.marks.iter().rfind(|mark| mark.index <= index).map_or(self.gone, |mark| mark.total)
+    }
+
     /// Up to where the log is to be purged so that it holds no more than `keep` bytes; `None` while it does not.
     pub(crate) fn surplus(&self, keep: u64) -> Option<u64> {
         if self.bytes() <= keep {

@@ -27,6 +27,15 @@ pub struct BackupConfig {
     /// Whether backups include photos and files.
     #[serde(default)]
     pub files: bool,
+    /// Whether nodes also ship every committed change, so that the cluster can be restored to any point in time.
+    #[serde(default)]
+    pub continuous: bool,
+    /// Seconds between two shipments: 1 to 20.
+    #[serde(default = "ten_seconds")]
+    pub continuous_seconds: u32,
+    /// Bytes of log that a node retains while it cannot ship them: 1 MiB to 1 TiB.
+    #[serde(default = "one_gibibyte")]
+    pub continuous_max_bytes: u64,
     /// The file with an operator's credential, of the role `full`, that other nodes are asked with.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub operator: Option<PathBuf>,
@@ -38,6 +47,14 @@ fn daily() -> u32 {
 
 fn two_weeks() -> u32 {
     14
+}
+
+fn ten_seconds() -> u32 {
+    10
+}
+
+fn one_gibibyte() -> u64 {
+    1 << 30
 }
 
 impl BackupConfig {
@@ -53,6 +70,8 @@ impl BackupConfig {
             found.add::<()>(Err(ConfigError::invalid("backup.place", "must be a directory or s3://BUCKET/PREFIX")));
         }
         found.add(within("backup.every_seconds", self.every_seconds.into(), 0..=31 * 86_400));
+        found.add(within("backup.continuous_seconds", self.continuous_seconds.into(), 1..=20));
+        found.add(within("backup.continuous_max_bytes", self.continuous_max_bytes, (1 << 20)..=(1 << 40)));
         found.add(within("backup.keep", self.keep.into(), 0..=100_000));
         found.add(within("backup.keep_days", self.keep_days.into(), 0..=3_650));
     }

@@ -28,6 +28,8 @@ const LOOKS: Duration = Duration::from_secs(10);
 /// After it has given back what one of them took, the node rests for so many times as long as that kept it busy; not while the
 /// disk is short.
 const RESTS: u32 = 9;
+/// How long a replica is kept for a continuous backup that stores nothing.
+const SHIPPING_MAX: Duration = Duration::from_mins(5);
 
 impl Host {
     /// Stops a shard's replica and, if it is `needless` still when it has stopped, destroys it; otherwise it runs again.
@@ -37,6 +39,11 @@ impl Host {
     /// [`HostError`] when storage fails.
     pub async fn retire(&self, shard: ShardId, needless: impl Future<Output = bool>) -> Result<bool, HostError> {
         let group = GroupId::of_shard(shard);
+        // The new replica may have started from a snapshot, so this one can have the only copy of some entries.
+        let store = &self.inner.parts.store;
+        if store.applied(group).is_some_and(|applied| store.awaits_shipping(group, applied.index, SHIPPING_MAX)) {
+            return Ok(false);
+        }
         let replica = self.inner.groups.write().unwrap_or_else(PoisonError::into_inner).remove(&group);
         if let Some(replica) = replica {
             self.inner.parts.registry.remove(group);

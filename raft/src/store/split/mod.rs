@@ -225,7 +225,7 @@ impl Group {
 }
 
 impl Store {
-    fn in_use(&self, group: GroupId) -> Option<Arc<Group>> {
+    pub(super) fn in_use(&self, group: GroupId) -> Option<Arc<Group>> {
         self.0.groups.lock().unwrap_or_else(PoisonError::into_inner).get(&group).cloned()
     }
 

@@ -95,6 +95,12 @@ pub struct Manifest {
     pub backup_id: BackupId,
     /// When it was begun; every shard is as it was then or later.
     pub made_at: Rfc3339,
+    /// When the last shard had been read. A restore to a point in time can start from this backup for any later time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub finished_at: Option<Rfc3339>,
+    /// Whether a restore to a point in time built this backup from another one and the shipped log.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub replayed: bool,
     /// The version that made it.
     pub version: String,
     /// The cluster it is of.
@@ -265,6 +271,8 @@ pub(super) mod tests {
             format: format_of(&shards, &[]),
             backup_id: BackupId(backup),
             made_at: Rfc3339(Millis(1_780_162_931_000)),
+            finished_at: None,
+            replayed: false,
             version: "1.2.3".into(),
             cluster_id: ClusterId([7; 16]),
             incarnation: None,

@@ -80,7 +80,7 @@ pub async fn create(
         let reader = Reader { making: &making, store, admin, storage: storage.as_ref(), earlier: Earlier::of(earlier) };
         let read = reader.read_all(&source, &bar).await?;
         // Rows may be of a version that was put in force meanwhile.
-        Ok((read, describe(admin).await?.store_format))
+        Ok((read, describe(admin).await?))
     };
     let mut stop = std::pin::pin!(stop);
     let made = tokio::select! {
@@ -88,7 +88,7 @@ pub async fn create(
         why = &mut stop => Err(why),
     };
     bar.finish_and_clear();
-    let (ReadShards { shards, splits, written, read, files_written }, store_format) = match made {
+    let (ReadShards { shards, splits, written, read, files_written }, end) = match made {
         Ok(made) => made,
         Err(error) => {
             making.give_up().await;
@@ -99,11 +99,13 @@ pub async fn create(
         format: format_of(&shards, &splits),
         backup_id,
         made_at: source.now,
+        finished_at: Some(end.now),
+        replayed: false,
         version: env!("CARGO_PKG_VERSION").into(),
         cluster_id: cluster,
         incarnation,
         secret: source.secret,
-        store_format,
+        store_format: end.store_format,
         shards,
         splits,
     };
