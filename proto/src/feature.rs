@@ -135,6 +135,7 @@ features! {
     10 => {
         AccountKinds: "An account records whether it belongs to a person or a bot.",
         NormalizedKeywords: "Channels index keywords with the normalization of search, including existing keywords.",
+        CertificateBackoff: "The delay after a failed certificate order survives restarts and leader changes.",
         ReplyNotifications: "Reading a reply thread withdraws its notification, even if its channel or chat was already read.",
         OrderedSchedules: "A user's scheduled messages in a thread are sent in order.",
         CompactReceipts: "A delivery receipt, its time and the device's position are stored in one write.",

@@ -45,9 +45,10 @@ pub(super) fn start(
 ) -> Result<JoinSet<()>, BootError> {
     let mut tasks = JoinSet::new();
     let (Some(acme), Some(tls)) = (&config.tls.acme, tls) else { return Ok(tasks) };
-    let (client, clock) = (AcmeClient::new(acme).map_err(BootError::Config)?, node.clock.clone());
+    let clock = node.clock.clone();
+    let client = AcmeClient::new(acme, Arc::new(move || clock.agreed())).map_err(BootError::Config)?;
     tasks.spawn(boxed(serve_stored(node.host.record(), tls)));
-    tasks.spawn(boxed(client.keep_current(node.host.clone(), node.meta.clone(), Arc::new(move || clock.agreed()))));
+    tasks.spawn(boxed(client.keep_current(node.host.clone(), node.meta.clone())));
     if let Some(listener) = redirect {
         let names = acme.names.clone();
         let respond = move |uri: Uri, headers: HeaderMap| ready(Redirect::permanent(&location(&names, &uri, &headers)));

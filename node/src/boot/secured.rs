@@ -29,7 +29,7 @@ pub fn tls_problem(config: &Config) -> Option<String> {
 /// Reads them all, to be sure that a node can before it makes anything.
 pub(super) fn check(config: &Config) -> Result<(), BootError> {
     let secured = Secured::read(&config.tls)?;
-    config.tls.acme.as_ref().map(AcmeClient::new).transpose().map_err(BootError::Config)?;
+    config.tls.acme.as_ref().map(AcmeClient::check).transpose().map_err(BootError::Config)?;
     if !config.joins() {
         let identity = Identity { cluster: config.cluster_id()?, node: config.node_id(), store: StoreId([0; 16]) };
         secured.with_peers(&config.tls, identity)?;

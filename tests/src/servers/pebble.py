@@ -1,13 +1,16 @@
 """Runs Pebble, an ACME certificate authority for tests, with a DNS server that resolves every name to 127.0.0.1."""
 
+import base64
 import json
 import os
 import socket
 import ssl
 import subprocess
 import sys
+import threading
 import time
 import urllib.request
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 settings = json.loads(os.environ["SERVER"])
@@ -46,7 +49,7 @@ deadline = time.monotonic() + 30
 while True:
     try:
         socket.create_connection(("127.0.0.1", settings["base_port"] + 2), timeout=5).close()
-        client.open(f"https://{acme}/dir", timeout=5).close()
+        directory = json.load(client.open(f"https://{acme}/dir", timeout=5))
         Path("root.pem").write_bytes(client.open(f"https://{management}/roots/0", timeout=5).read())
         break
     except OSError:
@@ -54,5 +57,40 @@ while True:
             raise
         time.sleep(0.05)
 
-print(json.dumps({"port": settings["base_port"]}), flush=True)
+
+class Extensions(BaseHTTPRequestHandler):
+    """Serves Pebble's directory with renewal information and rate limits, which Debian's Pebble lacks."""
+
+    def respond(self, status: int, body: object) -> None:
+        data = json.dumps(body).encode()
+        self.send_response(status)
+        self.send_header("Retry-After", "7200")
+        self.send_header("Content-Length", str(len(data)))
+        self.end_headers()
+        self.wfile.write(data)
+
+    def do_GET(self) -> None:
+        if self.path == "/dir":
+            limited = {"newOrder": f"{extended}/order"} if Path("rate-limited").exists() else {}
+            self.respond(200, directory | limited | {"renewalInfo": f"{extended}/renewal"})
+        else:
+            self.respond(200, {"suggestedWindow": {"start": "2020-01-01T00:00:00Z", "end": "2020-01-02T00:00:00Z"}})
+
+    def do_POST(self) -> None:
+        payload = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["payload"]
+        print(json.dumps({"order": json.loads(base64.urlsafe_b64decode(payload + "=="))}), flush=True)
+        self.respond(429, {"type": "urn:ietf:params:acme:error:rateLimited"})
+
+    def log_request(self, *_: object) -> None:
+        print(json.dumps({"path": self.path}), flush=True)
+
+
+server = ThreadingHTTPServer(("127.0.0.1", 0), Extensions)
+context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+context.load_cert_chain("cert.pem", "key.pem")
+server.socket = context.wrap_socket(server.socket, server_side=True)
+extended = f"https://127.0.0.1:{server.server_port}"
+threading.Thread(target=server.serve_forever, daemon=True).start()
+
+print(json.dumps({"port": settings["base_port"], "extended": f"{extended}/dir"}), flush=True)
 sys.stdin.read()

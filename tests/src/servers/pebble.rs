@@ -6,7 +6,7 @@
 use super::Server;
 use crate::cluster::ports;
 use crate::missing;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::process::Command;
 use tempfile::TempDir;
@@ -39,6 +39,25 @@ impl Pebble {
     #[must_use]
     pub fn directory(&self) -> String {
         format!("https://127.0.0.1:{}/dir", self.server.port)
+    }
+
+    /// A directory whose renewal information asks to replace every certificate immediately.
+    #[must_use]
+    pub fn extended_directory(&self) -> String {
+        self.server.wait_said("its directory", |line| line["extended"].as_str().map(str::to_owned))
+    }
+
+    /// Makes that directory reject orders with a `Retry-After` of two hours, or accept them again.
+    pub fn set_rate_limited(&self, is_limited: bool) {
+        let marker = self.files.path().join("rate-limited");
+        let changed = if is_limited { std::fs::write(marker, "") } else { std::fs::remove_file(marker) };
+        changed.expect("the directory is writable");
+    }
+
+    /// What that directory has received: the `path` of each request, or each rejected `order`.
+    #[must_use]
+    pub fn received(&self, kind: &str) -> Vec<Value> {
+        self.server.said().iter().filter_map(|line| line.get(kind).cloned()).collect()
     }
 
     /// The value for `tls.acme.ca`.

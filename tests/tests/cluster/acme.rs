@@ -40,7 +40,7 @@ async fn admin(cluster: &Cluster, method: Method, path: &str) -> Option<Value> {
     cluster.admin_request(2, method, path).await.filter(|answer| answer.status == 200).map(|answer| answer.json())
 }
 
-fn configure(cluster: &Cluster, pebble: &Pebble, redirect_base: u16) {
+fn configure(cluster: &Cluster, pebble: &Pebble, directory: &str, redirect_base: u16) {
     let id = std::fs::read_to_string(cluster.data().join("cluster-id")).expect("the cluster has an id");
     let issue = ["cert", "node", "--dir", "tls", "--cluster", id.trim(), "--node", "1", "--host", "internal.test"];
     for command in [&["cert", "ca", "--dir", "tls"][..], &issue] {
@@ -49,9 +49,8 @@ fn configure(cluster: &Cluster, pebble: &Pebble, redirect_base: u16) {
     for node in cluster.nodes() {
         let sections = format!(
             "\n[tls.client]\ncert = '{0}/tls/node-1.pem'\nkey = '{0}/tls/node-1.key'\n\
-             [tls.acme]\nnames = ['{NAME}', 'www.{NAME}']\ndirectory = '{1}'\nca = '{2}'\nredirect_port = {3}\n",
+             [tls.acme]\nnames = ['{NAME}', 'www.{NAME}']\ndirectory = '{directory}'\nca = '{1}'\nredirect_port = {2}\n",
             cluster.directory().display(),
-            pebble.directory(),
             pebble.ca().display(),
             redirect_base + node,
         );
@@ -68,7 +67,7 @@ async fn nodes_share_one_account_and_renew_their_certificate_without_a_restart()
     let renew = "/admin/certificate/renew";
     cluster.admin_request(1, Method::POST, renew).await.unwrap().expect_problem(409, "conflict");
     let redirect_base = ports::free_base(4);
-    configure(&cluster, &pebble, redirect_base);
+    configure(&cluster, &pebble, &pebble.directory(), redirect_base);
 
     // The authority validates through node 3, which is down.
     cluster.nodes().for_each(|node| cluster.kill(node));
@@ -110,4 +109,48 @@ async fn nodes_share_one_account_and_renew_their_certificate_without_a_restart()
     let response = raw(SocketAddr::from((Ipv4Addr::LOCALHOST, redirect_base + 3)), request.as_bytes()).unwrap();
     let response = String::from_utf8(response).unwrap();
     assert!(response.starts_with("HTTP/1.1 308") && response.contains(&format!("https://{NAME}/a?b")), "{response}");
+}
+
+#[tokio::test]
+async fn the_authority_schedules_renewals_and_its_rate_limit_outlasts_a_restart() {
+    let cluster = Cluster::start(Size { nodes: 1, shards: 1 });
+    let Some(pebble) = Pebble::start(cluster.client_addr(1).port(), 86_400).await else { return };
+    std::fs::write(cluster.directory().join("root.pem"), pebble.root().await).unwrap();
+    configure(&cluster, &pebble, &pebble.extended_directory(), ports::free_base(2));
+    let restart = || {
+        cluster.kill(1);
+        cluster.start_node(1);
+    };
+    let request = async |method: Method, path: &str| {
+        cluster.admin_request(1, method, path).await.filter(|answer| answer.status == 200)
+    };
+    let status = async || request(Method::GET, "/admin/certificate").await.map(|answer| answer.json());
+    let between = |status: &Value, from: &str, to: &str| Some(status[to].as_u64()? - status[from].as_u64()?);
+    restart();
+    let first = next_certificate(&cluster, &[1], "").await;
+
+    // The suggested window has passed, but the node that obtained a certificate keeps it for an hour.
+    let hours_left = wait::eventually("an earlier renewal", || async {
+        Some((between(&status().await?, "renews_at_ms", "expires_at_ms")? + 1_800_000) / 3_600_000)
+            .filter(|hours| *hours > 8)
+    })
+    .await;
+    assert_eq!(hours_left, 23);
+
+    pebble.set_rate_limited(true);
+    restart();
+    let failed =
+        wait::eventually("a rejected order", || async { status().await.filter(|it| it["error"].is_string()) }).await;
+    assert_eq!(between(&failed, "failed_at_ms", "retry_at_ms"), Some(7_200_000), "{failed}");
+    let replaced = format!("/renewal/{}", pebble.received("order")[0]["replaces"].as_str().unwrap());
+    assert!(pebble.received("path").contains(&Value::String(replaced)));
+
+    restart();
+    wait::eventually("readiness", || request(Method::GET, "/readyz")).await;
+    assert_eq!(status().await, Some(failed));
+    pebble.set_rate_limited(false);
+    wait::eventually("a renewal request", || request(Method::POST, "/admin/certificate/renew")).await;
+    next_certificate(&cluster, &[1], &first).await;
+    assert_eq!(pebble.received("order").len(), 1);
+    assert_eq!(status().await.unwrap()["retry_at_ms"], Value::Null);
 }

@@ -76,6 +76,8 @@ async fn setup_resumes_after_a_failure_and_its_node_grows_to_three() {
     assert!(setup(&dir, &ca, port, &[NAME], 2).contains("--agree-tos") && !dir.exists());
     let failure = setup(&dir, &blocked, port, &["caht.example.org", "--agree-tos"], 1);
     assert!(failure.contains("forward TCP port 443") && !failure.contains("#code="), "{failure}");
+    // Another run retries without waiting for the node's backoff.
+    assert!(setup(&dir, &blocked, port, &["caht.example.org"], 1).contains("forward TCP port 443"));
     let link = format!("https://{NAME}:{port}/#code=");
     assert!(setup(&dir, &ca, port, &["https://Chat.Example.org./", "--agree-tos"], 0).contains(&link));
 

@@ -21,4 +21,8 @@ pub struct CertificateStatus {
     pub error: Option<String>,
     /// When it failed.
     pub failed_at_ms: Option<u64>,
+    /// When the cluster retries an unsuccessful order.
+    pub retry_at_ms: Option<u64>,
+    /// The end of the delay that the certificate authority requested with `Retry-After`.
+    pub rate_limited_until_ms: Option<u64>,
 }

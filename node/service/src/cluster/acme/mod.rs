@@ -8,18 +8,22 @@
 //! Must not know: how a listener selects a certificate.
 //! Invariants: a failed order leaves the previous certificate active. Private keys are never logged or returned by an API.
 
+mod backoff;
 mod order;
+mod renewal_info;
 mod state;
 mod transport;
 
 pub use state::{request_renewal, status};
 
+use backoff::{OrderBackoff, after};
 use messenger_base::auth::Clock;
 use messenger_base::config::AcmeConfig;
 use messenger_base::metric_names;
 use messenger_base::rpc::meta::MetaClient;
 use messenger_base::tls::{ListenerTls, ManagedCertificates, ManagedError};
 use messenger_proto::feature::Feature;
+use messenger_proto::ids::Millis;
 use messenger_proto::meta::ClusterState;
 use messenger_raft::group::host::Host;
 use messenger_raft::types::META_GROUP;
@@ -34,16 +38,27 @@ use transport::Transport;
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 const ORDER_TIMEOUT: Duration = Duration::from_mins(5);
 const ERROR_CHARS_MAX: usize = 1_000;
+/// Limits the orders if an authority suggests replacing every new certificate immediately.
+const EARLY_RENEWAL_AGE_MIN: Duration = Duration::from_hours(1);
 
-/// The pause after consecutive failures. Let's Encrypt allows five failed validations per name and hour.
-fn retry_after(failures: usize) -> Duration {
-    Duration::from_mins([1, 5, 20].get(failures.saturating_sub(1)).copied().unwrap_or(60))
+/// What a leader keeps only in memory.
+struct Schedule {
+    /// The backoff, if it could not be saved.
+    unsaved: Option<OrderBackoff>,
+    next_info_check: Instant,
+    earliest_renewal: Millis,
+}
+
+enum Action {
+    Order,
+    CheckRenewalInfo,
 }
 
 /// The client of one certificate authority.
 pub struct AcmeClient {
     config: AcmeConfig,
     transport: Transport,
+    clock: Clock,
 }
 
 impl AcmeClient {
@@ -51,12 +66,20 @@ impl AcmeClient {
     ///
     /// # Errors
     /// A message that names the setting, if the root certificates cannot be read.
-    pub fn new(config: &AcmeConfig) -> Result<Self, String> {
-        Ok(Self { config: config.clone(), transport: Transport::new(config.ca.as_deref())? })
+    pub fn new(config: &AcmeConfig, clock: Clock) -> Result<Self, String> {
+        Ok(Self { config: config.clone(), transport: Transport::new(config.ca.as_deref(), Arc::clone(&clock))?, clock })
+    }
+
+    /// Checks that a client can be prepared.
+    ///
+    /// # Errors
+    /// Those of [`AcmeClient::new`].
+    pub fn check(config: &AcmeConfig) -> Result<(), String> {
+        Self::new(config, Arc::new(|| Millis(0))).map(drop)
     }
 
     /// Orders a certificate whenever one is due and this node leads the meta group.
-    pub async fn keep_current(self, host: Host, meta: MetaClient, clock: Clock) {
+    pub async fn keep_current(self, host: Host, meta: MetaClient) {
         let mut record = host.record();
         if record
             .wait_for(|record| record.epoch > 0)
@@ -72,56 +95,71 @@ impl AcmeClient {
         {
             return;
         }
-        let (mut failures, mut retry_at, mut requests) = (0, Instant::now(), 0);
+        let mut schedule = Schedule { unsaved: None, next_info_check: Instant::now(), earliest_renewal: Millis(0) };
         loop {
             sleep(CHECK_EVERY).await;
             if host.group(META_GROUP).and_then(|group| group.leading_term()).is_none() {
                 continue;
             }
-            let local = AcmeState::of(&record.borrow());
-            let is_paused = Instant::now() < retry_at && local.renewal_requests == requests;
-            if is_paused || !local.is_due(&self.config, clock()) {
+            let mut local = AcmeState::of(&record.borrow());
+            if self.next_action(&mut local, &mut schedule).is_none() {
                 continue;
             }
             // A new leader may not have applied its predecessor's certificate yet.
             let Ok(mut store) = Store::read(&meta).await else { continue };
-            if !store.state.is_due(&self.config, clock()) {
-                continue;
-            }
-            requests = store.state.renewal_requests;
-            match self.renew(&mut store, &clock).await {
-                Ok(()) => {
-                    (failures, retry_at) = (0, Instant::now());
-                    tracing::info!(names = self.config.names.join(","), "obtained a certificate");
+            match self.next_action(&mut store.state, &mut schedule) {
+                Some(Action::Order) => self.renew(&mut store, &mut schedule).await,
+                Some(Action::CheckRenewalInfo) => {
+                    let interval = self.check_renewal_info(&mut store, schedule.earliest_renewal).await;
+                    schedule.next_info_check = Instant::now() + interval;
                 }
-                Err(error) => {
-                    failures += 1;
-                    let pause = retry_after(failures);
-                    retry_at = Instant::now() + pause;
-                    tracing::error!(%error, retry_in_seconds = pause.as_secs(), "cannot obtain a certificate");
-                }
+                None => {}
             }
         }
     }
 
-    /// Places one order, and stores its outcome.
-    async fn renew(&self, store: &mut Store<'_>, clock: &Clock) -> Result<(), OrderError> {
-        let ordered =
-            timeout(ORDER_TIMEOUT, Box::pin(self.order(store, clock))).await.unwrap_or(Err(OrderError::Timeout));
-        match ordered {
-            Ok(certificate) => Ok(store.save_certificate(certificate).await?),
-            Err(error) => {
-                store.state.challenges.clear();
-                if error.invalidates_account() {
-                    store.state.account = None;
-                }
-                let text = error.to_string().replace(char::is_control, " ").chars().take(ERROR_CHARS_MAX).collect();
-                store.state.failure = Some(Failure { at: clock(), error: text });
-                // The caller logs the failure even if it cannot be stored.
-                let _ = store.save().await;
-                Err(error)
-            }
+    /// Adds any unsaved backoff to `state`, and returns what is due.
+    fn next_action(&self, state: &mut AcmeState, schedule: &mut Schedule) -> Option<Action> {
+        let now = (self.clock)();
+        if !state.is_due(&self.config, now) {
+            schedule.unsaved = None;
+            return (Instant::now() >= schedule.next_info_check).then_some(Action::CheckRenewalInfo);
         }
+        let known = state.backoff.take().into_iter().chain(schedule.unsaved.clone());
+        state.backoff = known.max_by_key(|backoff| (backoff.renewal_requests, backoff.retry_at));
+        (!state.is_paused(&self.config, now)).then_some(Action::Order)
+    }
+
+    /// Places one order, and stores its outcome.
+    async fn renew(&self, store: &mut Store<'_>, schedule: &mut Schedule) {
+        store.state.begin_order(&self.config, (self.clock)());
+        if store.saves_backoff && store.save().await.is_err() {
+            return;
+        }
+        let begun = store.state.backoff.clone();
+        let ordered = timeout(ORDER_TIMEOUT, Box::pin(self.order(store))).await.unwrap_or(Err(OrderError::Timeout));
+        let outcome = match ordered {
+            Ok(certificate) => store.save_certificate(certificate).await.map_err(OrderError::Store),
+            Err(error) => Err(error),
+        };
+        let now = (self.clock)();
+        let Err(error) = outcome else {
+            let earliest_renewal = after(now, EARLY_RENEWAL_AGE_MIN);
+            *schedule = Schedule { unsaved: None, next_info_check: Instant::now(), earliest_renewal };
+            tracing::info!(names = self.config.names.join(","), "obtained a certificate");
+            return;
+        };
+        store.state.backoff = begun;
+        let pause = store.state.back_off(now, self.transport.requested_delay().or(error.requested_delay()));
+        tracing::error!(%error, retry_in_seconds = pause.as_secs(), "cannot obtain a certificate");
+        store.state.challenges.clear();
+        if error.invalidates_account() {
+            store.state.account = None;
+        }
+        let text = error.to_string().replace(char::is_control, " ").chars().take(ERROR_CHARS_MAX).collect();
+        store.state.failure = Some(Failure { at: now, error: text });
+        let is_saved = store.save().await.is_ok() && store.saves_backoff;
+        schedule.unsaved = store.state.backoff.clone().filter(|_| !is_saved);
     }
 }
 
@@ -155,15 +193,4 @@ fn activate(state: &AcmeState, listener: &ListenerTls) -> Result<(), ManagedErro
     }
     listener.replace_managed(managed);
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn fewer_than_five_orders_fail_within_an_hour() {
-        assert!((1..=4).map(retry_after).sum::<Duration>() > Duration::from_hours(1));
-        assert_eq!(retry_after(usize::MAX), Duration::from_hours(1));
-    }
 }

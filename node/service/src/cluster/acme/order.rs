@@ -5,17 +5,18 @@
 //! Invariants: the account and the challenges are stored before the authority is asked to validate a name.
 
 use super::AcmeClient;
+use super::renewal_info::Leaf;
 use super::state::{Challenge, Store, StoredAccount, StoredCertificate};
+use super::transport::RETRY_AFTER_MAX;
 use bytes::Bytes;
 use instant_acme::{
     Account, AuthorizationStatus, ChallengeType, Identifier, NewAccount, NewOrder, Order, OrderStatus, RetryPolicy,
 };
-use messenger_base::auth::Clock;
 use messenger_base::tls::{ManagedCertificates, ManagedError};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::Millis;
 use messenger_proto::meta::SecretBytes;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.5).timeout(Duration::from_mins(2));
 
@@ -47,6 +48,12 @@ impl OrderError {
         matches!(self, Self::Account(_) | Self::Credentials(_))
     }
 
+    /// The delay that the authority requested for a pending order, if it was too long to wait for.
+    pub(super) fn requested_delay(&self) -> Option<Duration> {
+        let Self::Authority(instant_acme::Error::Timeout(Some(next))) = self else { return None };
+        Some(next.saturating_duration_since(Instant::now()).min(RETRY_AFTER_MAX))
+    }
+
     /// In response to a new order or an account update, these problem types mean that the account was deleted or deactivated.
     fn of_account(error: instant_acme::Error) -> Self {
         let concerns_account = |kind: &str| kind.ends_with(":accountDoesNotExist") || kind.ends_with(":unauthorized");
@@ -60,7 +67,7 @@ impl OrderError {
 }
 
 impl AcmeClient {
-    pub(super) async fn order(&self, store: &mut Store<'_>, clock: &Clock) -> Result<StoredCertificate, OrderError> {
+    pub(super) async fn order(&self, store: &mut Store<'_>) -> Result<StoredCertificate, OrderError> {
         if let Some(retired) = &store.state.retired_account {
             match self.deactivate(retired).await {
                 Ok(()) => {
@@ -75,18 +82,40 @@ impl AcmeClient {
         let mut names = self.config.names.clone();
         names.sort();
         names.dedup();
-        let identifiers: Vec<Identifier> = names.iter().cloned().map(Identifier::Dns).collect();
-        let mut order = account.new_order(&NewOrder::new(&identifiers)).await.map_err(OrderError::of_account)?;
+        let mut order =
+            self.new_order(&account, &names, store.state.certificate.as_ref()).await.map_err(OrderError::of_account)?;
         validate(&mut order, store).await?;
         let key = order.finalize().await?;
         let chain = order.poll_certificate(&POLLING).await?;
 
         let expires = ManagedCertificates::default().add_certificate(&names, chain.as_bytes(), key.as_bytes())?;
-        let (now, expires_at) = (clock(), Millis(u64::try_from(expires).unwrap_or(0).saturating_mul(1_000)));
+        let (now, expires_at) = ((self.clock)(), Millis(u64::try_from(expires).unwrap_or(0).saturating_mul(1_000)));
         let lifetime_ms = expires_at.0.checked_sub(now.0).ok_or(OrderError::Expired)?;
         let renews_at = Millis(now.0 + lifetime_ms / 3 * 2);
         let directory = self.config.directory.clone();
         Ok(StoredCertificate { directory, names, chain, key: SecretBytes(key.into()), expires_at, renews_at })
+    }
+
+    /// Identifies the certificate that the order replaces (RFC 9773), which can exempt the order from rate limits.
+    async fn new_order(
+        &self,
+        account: &Account,
+        names: &[String],
+        current: Option<&StoredCertificate>,
+    ) -> Result<Order, instant_acme::Error> {
+        let identifiers: Vec<Identifier> = names.iter().cloned().map(Identifier::Dns).collect();
+        let replaced = current
+            .filter(|it| it.directory == self.config.directory && names.iter().any(|name| it.names.contains(name)));
+        if let Some(leaf) = replaced.and_then(Leaf::of) {
+            match account.new_order(&NewOrder::new(&identifiers).replaces(leaf.id)).await {
+                // The authority may lack the extension, or the certificate may belong to another account or an interrupted order.
+                Err(error) if self.transport.requested_delay().is_none() => {
+                    tracing::debug!(%error, "ordering the certificate without a predecessor");
+                }
+                outcome => return outcome,
+            }
+        }
+        account.new_order(&NewOrder::new(&identifiers)).await
     }
 
     async fn open(&self, stored: &StoredAccount) -> Result<Account, OrderError> {

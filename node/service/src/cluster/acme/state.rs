@@ -3,11 +3,13 @@
 //! Owns: its encoding in the cluster record, and whether a certificate is due.
 //! Must not know: the ACME protocol.
 
+use super::backoff::OrderBackoff;
 use bytes::Bytes;
 use messenger_base::config::AcmeConfig;
 use messenger_base::operator_api::certificate::CertificateStatus;
 use messenger_base::rpc::meta::MetaClient;
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::Millis;
 use messenger_proto::meta::{AcmeRevision, ClusterState, MetaCommand, SecretBytes};
 use messenger_proto::wire::Wire;
@@ -32,6 +34,7 @@ messenger_proto::wire_struct! {
         5 => renewal_requests: u64,
         /// An account that an operator replaced, and that the next order deactivates.
         6 => retired_account: Option<StoredAccount>,
+        21 [CertificateBackoff] => backoff: Option<OrderBackoff>,
     }
 }
 
@@ -86,6 +89,8 @@ impl AcmeState {
 pub(super) struct Store<'a> {
     meta: &'a MetaClient,
     revision: u64,
+    /// Whether the cluster's version allows saving the backoff.
+    pub(super) saves_backoff: bool,
     pub(super) state: AcmeState,
 }
 
@@ -93,12 +98,19 @@ impl<'a> Store<'a> {
     pub(super) async fn read(meta: &'a MetaClient) -> Result<Self, Refusal> {
         let record = meta.record(Instant::now() + STORE_TIMEOUT).await?;
         let revision = record.acme.as_ref().map_or(0, |stored| stored.number);
-        Ok(Self { meta, revision, state: AcmeState::of(&record) })
+        Ok(Self {
+            meta,
+            revision,
+            saves_backoff: record.version.has(Feature::CertificateBackoff),
+            state: AcmeState::of(&record),
+        })
     }
 
     /// Fails if another node has saved its copy since this one was read.
     pub(super) async fn save(&mut self) -> Result<(), Refusal> {
-        let next = AcmeRevision { number: self.revision + 1, state: SecretBytes(self.state.to_wire().into()) };
+        let mut state = self.state.clone();
+        state.backoff = state.backoff.filter(|_| self.saves_backoff);
+        let next = AcmeRevision { number: self.revision + 1, state: SecretBytes(state.to_wire().into()) };
         self.meta.decide(MetaCommand::StoreAcme(next), Instant::now() + STORE_TIMEOUT).await?;
         self.revision += 1;
         Ok(())
@@ -113,6 +125,7 @@ impl<'a> Store<'a> {
         loop {
             (self.state.certificate, self.state.failure) = (Some(certificate.clone()), None);
             self.state.challenges.clear();
+            self.state.backoff = None;
             let Err(refusal) = self.save().await else { return Ok(()) };
             match Self::read(self.meta).await {
                 Ok(current) if current.state.certificate == self.state.certificate => return Ok(()),
@@ -133,8 +146,12 @@ pub fn status(record: &ClusterState) -> CertificateStatus {
 }
 
 impl From<AcmeState> for CertificateStatus {
-    fn from(AcmeState { certificate, failure, .. }: AcmeState) -> Self {
+    fn from(state: AcmeState) -> Self {
+        let backoff = state.active_backoff().cloned();
+        let AcmeState { certificate, failure, .. } = state;
         Self {
+            retry_at_ms: backoff.as_ref().map(|backoff| backoff.retry_at.0),
+            rate_limited_until_ms: backoff.and_then(|backoff| backoff.rate_limited_until).map(|until| until.0),
             expires_at_ms: certificate.as_ref().map(|stored| stored.expires_at.0),
             renews_at_ms: certificate.as_ref().map(|stored| stored.renews_at.0),
             names: certificate.map(|stored| stored.names).unwrap_or_default(),

@@ -11,7 +11,7 @@ mod retry_after;
 
 pub(crate) use guard::{HostSetting, PrivateHosts, URL_MAX};
 pub(crate) use lookup::SystemNames;
-pub(crate) use retry_after::retry_after;
+pub(crate) use retry_after::{retry_after, retry_after_up_to};
 
 use guard::{Guard, NotPublic};
 use messenger_base::files;

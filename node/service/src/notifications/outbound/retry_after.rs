@@ -24,13 +24,18 @@ fn parse_date(text: &str) -> Option<Millis> {
 
 /// How long the response requests to wait, up to an hour. `None` if the header is missing or invalid.
 pub(crate) fn retry_after(headers: &HeaderMap, now: Millis) -> Option<Duration> {
+    retry_after_up_to(headers, now, WAIT_MAX)
+}
+
+/// [`retry_after`] with another limit.
+pub(crate) fn retry_after_up_to(headers: &HeaderMap, now: Millis, limit: Duration) -> Option<Duration> {
     let text = headers.get(RETRY_AFTER)?.to_str().ok()?.trim();
     let wait = if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit()) {
-        text.parse().map_or(WAIT_MAX, Duration::from_secs)
+        text.parse().map_or(limit, Duration::from_secs)
     } else {
         Duration::from_millis(parse_date(text)?.0.saturating_sub(now.0))
     };
-    Some(wait.min(WAIT_MAX))
+    Some(wait.min(limit))
 }
 
 #[cfg(test)]

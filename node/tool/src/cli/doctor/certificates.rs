@@ -90,8 +90,9 @@ fn acme_verdict(names: &[String], status: &CertificateStatus, now: u64) -> Findi
         .error
         .as_deref()
         .map_or("Check that every node has [tls.acme], and that the cluster runs version 9", likely_fix);
-    let fix =
-        format!("{advice}. The cluster retries within an hour; to retry now, see docs/operating/certificates.md.");
+    let wait = status.retry_at_ms.map(|ms| period((ms / 1_000).saturating_sub(now)));
+    let when = wait.map_or_else(|| "automatically".to_owned(), |wait| format!("in {wait}"));
+    let fix = format!("{advice}. The cluster retries {when}; to retry now, see docs/operating/certificates.md.");
     let is_covered = names.iter().all(|name| status.names.contains(name));
     let Some(expires) = status.expires_at_ms.filter(|_| is_covered).map(|ms| ms / 1_000) else {
         return Finding::failed(format!("no ACME certificate has been issued for {list}{cause}"), fix);

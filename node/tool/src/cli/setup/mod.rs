@@ -93,9 +93,10 @@ pub async fn run(args: SetupArgs) -> Result<(), CliError> {
     layout.install(service.group())?;
     let config = layout::read(&layout.config())?;
     let node = LocalNode::new(&layout, &config)?;
-    let change = layout.prepare_change(&settings(&config)?, &acme)?;
+    let before = settings(&config)?;
+    let change = layout.prepare_change(&before, &acme)?;
     let mut started_ms = 0;
-    // A restart makes the node retry a failed order immediately.
+    // A restart applies any fix in node.env or the system's root certificates.
     if change.is_some() || !node.has_certificate(&args.name).await? {
         // Stopping first ensures that a crash cannot leave a node running with outdated settings.
         service.stop(&config.node.data_dir).await?;
@@ -108,6 +109,10 @@ pub async fn run(args: SetupArgs) -> Result<(), CliError> {
     }
     node.wait_ready(&mut service, args.timeout).await?;
     service.enable()?;
+    // With other settings, the node places a new order by itself.
+    if (&before.names, &before.directory, &before.email) == (&acme.names, &acme.directory, &acme.email) {
+        node.retry_order(&args.name, started_ms).await?;
+    }
     outln!("Waiting for a certificate for {} from {}.", args.name, acme.directory);
     node.wait_certificate(&args.name, started_ms, &mut service, args.timeout).await?;
     layout.mark_complete()?;

@@ -107,6 +107,23 @@ impl LocalNode {
         }
     }
 
+    /// Ends the delay after an earlier run's failed order, unless the CA requested it.
+    pub(super) async fn retry_order(&self, name: &str, since_ms: u64) -> Result<(), CliError> {
+        let (status, now) = (self.certificate().await?, now_ms());
+        let has_retried = status.failed_at_ms.is_some_and(|at| at >= since_ms);
+        if covers(&status, name) || has_retried || status.retry_at_ms.is_none_or(|at| at <= now) {
+            return Ok(());
+        }
+        if let Some(until) = status.rate_limited_until_ms.filter(|until| *until > now) {
+            return Err(CliError::Failed(format!(
+                "the CA accepts no order for {name} for another {} min ({}): run this command again after that",
+                (until - now).div_ceil(60_000),
+                status.error.unwrap_or_default()
+            )));
+        }
+        self.admin.ask(&Call::new(Method::POST, format!("{CERTIFICATE_PATH}/renew"))).await.map(drop)
+    }
+
     /// Waits for the certificate. Failures before `since_ms` belong to an earlier run, and are ignored.
     pub(super) async fn wait_certificate(
         &self,
