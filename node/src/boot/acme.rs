@@ -6,6 +6,7 @@
 
 use super::BootError;
 use super::node::Node;
+use super::reload::InForce;
 use axum::response::Redirect;
 use http::uri::PathAndQuery;
 use http::{HeaderMap, Uri, header};
@@ -13,7 +14,7 @@ use messenger_base::config::Config;
 use messenger_base::tls::ListenerTls;
 use messenger_erased::boxed;
 use messenger_gateway::Room;
-use messenger_gateway::server::{ServeLimits, serve};
+use messenger_gateway::server::{Balancers, ServeLimits, serve};
 use messenger_raft::group::host::stored_record;
 use messenger_raft::store::Store;
 use messenger_service::cluster::acme::{AcmeClient, activate_stored, serve_stored};
@@ -40,11 +41,11 @@ pub(super) fn load(config: &Config, store: &Store, tls: Option<&ListenerTls>) {
 pub(super) fn start(
     config: &Config,
     node: &Node,
-    tls: Option<ListenerTls>,
+    in_force: &InForce,
     redirect: Option<TcpListener>,
 ) -> Result<JoinSet<()>, BootError> {
     let mut tasks = JoinSet::new();
-    let (Some(acme), Some(tls)) = (&config.tls.acme, tls) else { return Ok(tasks) };
+    let (Some(acme), Some(tls)) = (&config.tls.acme, in_force.secured.client.clone()) else { return Ok(tasks) };
     let clock = node.clock.clone();
     let client = AcmeClient::new(acme, Arc::new(move || clock.agreed())).map_err(BootError::Config)?;
     tasks.spawn(boxed(serve_stored(node.host.record(), tls)));
@@ -53,7 +54,8 @@ pub(super) fn start(
         let names = acme.names.clone();
         let respond = move |uri: Uri, headers: HeaderMap| ready(Redirect::permanent(&location(&names, &uri, &headers)));
         let limits = ServeLimits::new(Room::new(REDIRECT_CONNECTIONS));
-        let limits = ServeLimits { listener: "redirect", head_time: REDIRECT_HEAD_TIME, ..limits };
+        let balancers = Balancers::of(&in_force.rates);
+        let limits = ServeLimits { listener: "redirect", head_time: REDIRECT_HEAD_TIME, balancers, ..limits };
         tasks.spawn(boxed(serve(listener, None, axum::Router::new().fallback(respond), limits, pending())));
     }
     Ok(tasks)

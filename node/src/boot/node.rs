@@ -201,7 +201,7 @@ async fn live(
     node.serve_peers(&raft, peer, wire);
     let serving = serving::start(config, checked.believed, &node, secured, (client, admin), checked.pages)?;
     let measuring = gauges::follow(node.host.clone(), Arc::clone(&node.sessions), readiness.clone());
-    let _acme = acme::start(config, &node, serving.in_force().secured.client.clone(), redirect)?;
+    let _acme = acme::start(config, &node, serving.in_force(), redirect)?;
     let _measured = AbortOnDropHandle::new(messenger_erased::spawn(measuring));
     let _led =
         AbortOnDropHandle::new(messenger_erased::spawn(led::follow(node.host.clone(), node.links.clone(), readiness)));

@@ -23,7 +23,7 @@ use messenger_base::metric_names;
 use messenger_base::traces::Exporting;
 use messenger_erased::{Opaque, spawn};
 use messenger_gateway::middleware::cors::Origins;
-use messenger_gateway::server::{ServeLimits, serve};
+use messenger_gateway::server::{Balancers, ServeLimits, serve};
 use messenger_gateway::{AdmissionLimits, AsksConsent, DEADLINE, GatewayParts, GatewayState, Pages, Room};
 use messenger_raft::metric_names::SEND_PHASE_SECONDS;
 use messenger_raft::{blocking, send_phase};
@@ -125,7 +125,11 @@ pub fn start(
     let operators =
         messenger_admin::routes(AdminState { status: Opaque::new(status), metrics, context, auth: auth.clone() });
     let clients = client_routes(config, &gateway, &realtime)?;
-    let client_limits = ServeLimits { hsts: hsts(config), ..ServeLimits::new(node.limits.connections.clone()) };
+    let client_limits = ServeLimits {
+        hsts: hsts(config),
+        balancers: Balancers::of(&shared.rates),
+        ..ServeLimits::new(node.limits.connections.clone())
+    };
     let admin_limits = ServeLimits {
         listener: "admin",
         // There is room for few, and who holds it without a word must not keep operators and probes out.

@@ -301,3 +301,30 @@ async fn sends_and_history_reads_count_toward_the_service_levels_and_every_phase
     let _failed = alice.post(&others[0].0, &[], &json!({"items": [item("c"), item("d")]})).await;
     assert_eq!(count("send", "error"), errors + 3, "a batch counts once");
 }
+
+#[test]
+fn only_a_listed_balancer_can_name_a_client_with_the_proxy_protocol() {
+    let cluster = Cluster::start(ONE);
+    let status = |header: &[u8]| {
+        let request = b"GET /v1/threads HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
+        let response = raw(cluster.client_addr(1), &[header, request].concat()).expect("the node listens");
+        String::from_utf8_lossy(&response).split(' ').nth(1).and_then(|code| code.parse::<u16>().ok())
+    };
+    let text = |client: u8| format!("PROXY TCP4 192.0.2.{client} 192.0.2.99 1 80\r\n").into_bytes();
+    let binary = |client: u8| [&b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c"[..], &[192, 0, 2, client], &[1; 8]].concat();
+    assert_eq!((status(b""), status(&text(1))), (Some(401), Some(400)));
+
+    let known = fs::read_to_string(cluster.config(1)).expect("dev wrote it");
+    let limits = with_limits(&known, &TIGHT.replace("per_address = 0", "per_address = 1"));
+    let mut config: toml::Table = limits.parse().expect("it is TOML");
+    config
+        .insert("proxies".into(), toml::Value::Table("proxy_protocol = ['127.0.0.0/8']".parse().expect("it is TOML")));
+    fs::write(cluster.config(1), config.to_string()).expect("it is writable");
+    process::signal(cluster.pid(1).expect("the node runs"), Signal::SIGHUP);
+    wait::until("the reload", wait::PATIENCE, || cluster.log(1).contains("SIGHUP: reloaded").then_some(()));
+
+    let statuses = [text(1), binary(1), binary(2), text(2)].map(|header| status(&header));
+    assert_eq!(statuses, [401, 429, 401, 429].map(Some), "each client has a separate limit");
+    assert_eq!(status(b""), None);
+    wait::until("a warning", wait::PATIENCE, || cluster.log(1).contains("no valid PROXY header").then_some(()));
+}

@@ -208,6 +208,9 @@ pub struct ProxiesConfig {
     pub trusted: Vec<Network>,
     /// The header that they add the address of their peer to; the other one is not looked at.
     pub header: ForwardedHeader,
+    /// Addresses and networks of the load balancers that begin every connection with a PROXY protocol header.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub proxy_protocol: Vec<Network>,
 }
 
 /// A header that proxies write.

@@ -6,7 +6,10 @@
 
 mod idle;
 mod linger;
+mod proxy_protocol;
 pub(crate) mod room;
+
+pub use proxy_protocol::Balancers;
 
 use crate::middleware::admission::SMALL_ANSWER;
 use crate::middleware::held::{HeldAnswers, Holding, Small, TakeLimits};
@@ -52,6 +55,8 @@ pub struct ServeLimits {
     pub take: TakeLimits,
     /// The `Strict-Transport-Security` header of every response, if any.
     pub hsts: Option<HeaderValue>,
+    /// The peers that send a PROXY protocol header.
+    pub balancers: Balancers,
 }
 
 impl ServeLimits {
@@ -65,6 +70,7 @@ impl ServeLimits {
             grace: Duration::from_secs(10),
             take: TakeLimits::default(),
             hsts: None,
+            balancers: Balancers::default(),
         }
     }
 }
@@ -93,7 +99,7 @@ pub async fn serve(
     let (builder, refused) = (Arc::new(builder(&limits)), Arc::new(Refusals::new(limits.listener)));
     tokio::pin!(shutdown);
     loop {
-        let (stream, peer, permit) = tokio::select! {
+        let (mut stream, peer, permit) = tokio::select! {
             accepted = accept(&listener, &room) => accepted,
             Some(_) = connections.join_next() => continue,
             () = &mut shutdown => break,
@@ -103,10 +109,13 @@ pub async fn serve(
         let held = Arc::new(HeldAnswers::default());
         let unread = Unread::default();
         let shared = Arc::new(Shared { held: Arc::clone(&held), take, unread: unread.clone(), hsts: hsts.clone() });
-        let service = Front { app: app.clone(), peer, is_tls: tls.is_some(), uses: Arc::clone(&uses), room, shared };
+        let mut service =
+            Front { app: app.clone(), peer, is_tls: tls.is_some(), uses: Arc::clone(&uses), room, shared };
         let (tls, builder, watcher) = (tls.clone(), Arc::clone(&builder), graceful.watcher());
-        let refused = Arc::clone(&refused);
+        let (refused, balancers) = (Arc::clone(&refused), limits.balancers.clone());
         connections.spawn(boxed(async move {
+            let Some(client) = balancers.client(&mut stream, peer, head_time, &refused).await else { return };
+            service.peer = client;
             let Some(stream) = agreed(tls.as_ref(), stream, &refused).await else { return };
             let stream = TokioIo::new(Lingering::new(stream, unread));
             let connection = builder.serve_connection_with_upgrades(stream, service).into_owned();

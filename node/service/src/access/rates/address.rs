@@ -77,7 +77,11 @@ mod tests {
     use proptest::prelude::*;
 
     fn proxies(trusted: &[&str], header: ForwardedHeader) -> ProxiesConfig {
-        ProxiesConfig { trusted: trusted.iter().map(|network| network.parse().unwrap()).collect(), header }
+        ProxiesConfig {
+            trusted: trusted.iter().map(|network| network.parse().unwrap()).collect(),
+            header,
+            ..ProxiesConfig::default()
+        }
     }
 
     fn of(peer: &str, fields: &[(&'static str, &str)], proxies: &ProxiesConfig) -> String {
