@@ -44,22 +44,36 @@ impl Diagnosis {
     }
 }
 
-/// Starts a proxy for one connection, which passes each line of the request head through `rewrite`. Returns its URL.
-async fn proxy(port: u16, rewrite: fn(&str) -> &str) -> String {
+/// Starts a proxy, which passes each line of a request head through `rewrite`. Returns its URL.
+async fn proxy(port: u16, body_limit: u64, rewrite: fn(&str) -> &str) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let url = format!("http://{}", listener.local_addr().expect("it is bound"));
     tokio::spawn(async move {
-        let mut client = BufReader::new(listener.accept().await?.0);
-        let mut node = TcpStream::connect(("127.0.0.1", port)).await?;
-        let (mut head, mut line) = (String::new(), String::new());
-        while !head.ends_with("\r\n\r\n") && client.read_line(&mut line).await? > 0 {
-            head.push_str(rewrite(&line));
-            line.clear();
+        while let Ok((client, _)) = listener.accept().await {
+            tokio::spawn(forward(BufReader::new(client), port, body_limit, rewrite));
         }
-        node.write_all(head.as_bytes()).await?;
-        copy_bidirectional(&mut client, &mut node).await
     });
     url
+}
+
+async fn forward(
+    mut client: BufReader<TcpStream>,
+    port: u16,
+    body_limit: u64,
+    rewrite: fn(&str) -> &str,
+) -> std::io::Result<()> {
+    let (mut head, mut line) = (String::new(), String::new());
+    while !head.ends_with("\r\n\r\n") && client.read_line(&mut line).await? > 0 {
+        head.push_str(rewrite(&line));
+        line.clear();
+    }
+    if head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse::<u64>().ok()) > Some(body_limit) {
+        client.write_all(b"HTTP/1.1 413 Content Too Large\r\nContent-Length: 0\r\n\r\n").await?;
+        return tokio::io::copy(&mut client, &mut tokio::io::sink()).await.map(drop);
+    }
+    let mut node = TcpStream::connect(("127.0.0.1", port)).await?;
+    node.write_all(head.as_bytes()).await?;
+    copy_bidirectional(&mut client, &mut node).await.map(drop)
 }
 
 /// Generates the files of a cluster in `root/cluster`, and returns its first client port. Node 1 is installed in `root`,
@@ -95,18 +109,19 @@ async fn doctor_passes_a_healthy_node_and_names_the_fix_for_each_fault() {
     let (ca, secret) = (path("cluster/ca/ca.pem"), path("cluster/operator.secret"));
     succeed(&["backup", "create", utf8(&backups), &admin, "--ca", utf8(&ca), "--credential-file", utf8(&secret)]);
 
-    let (working, direct) = (proxy(port, |line| line).await, format!("https://127.0.0.1:{}", port + 1));
+    let (working, direct) = (proxy(port, u64::MAX, |line| line).await, format!("https://127.0.0.1:{}", port + 1));
     let healthy = Diagnosis::of(&config, &["--url", &working, "--url", &direct, "--backups", utf8(&backups)]);
     assert_eq!(healthy.exit, Some(0), "{healthy:#?}");
     assert!(healthy.findings.iter().all(|finding| finding["status"] != "skipped"), "{healthy:#?}");
-    for check in ["configuration", "node", "certificates", "peers", "storage", "websocket", "backup"] {
+    for check in ["configuration", "node", "certificates", "peers", "storage", "websocket", "upload", "backup"] {
         healthy.assert(check, "ok", "");
     }
 
     let pid = process::with_argument(utf8(&config))[0].to_string();
     assert!(Command::new("prlimit").args(["--pid", &pid, "--nofile=900"]).status().expect("prlimit runs").success());
-    let no_upgrade = proxy(port, |line| if line.starts_with("upgrade:") { "" } else { line }).await;
-    let other_host = proxy(port, |line| if line.starts_with("host:") { "host: upstream\r\n" } else { line }).await;
+    let no_upgrade = proxy(port, 1 << 20, |line| if line.starts_with("upgrade:") { "" } else { line }).await;
+    let other_host =
+        proxy(port, 4 << 20, |line| if line.starts_with("host:") { "host: upstream\r\n" } else { line }).await;
     fs::write(path("wrong.secret"), "wrong").expect("it is writable");
     let urls = format!("--url={no_upgrade},{other_host}");
     let faulty = Diagnosis::of(&config, &[&urls, "--credential-file", utf8(&path("wrong.secret"))]);
@@ -114,6 +129,8 @@ async fn doctor_passes_a_healthy_node_and_names_the_fix_for_each_fault() {
     faulty.assert("open-files", "warning", "can open 900 files");
     faulty.assert("websocket", "failed", "proxy_set_header Upgrade");
     faulty.assert("websocket", "failed", "proxy_set_header Host");
+    faulty.assert("upload", "failed", "client_max_body_size");
+    faulty.assert("upload", "warning", "8 MiB");
     faulty.assert("peers", "skipped", "--credential-file");
 
     for peer in process::with_argument(utf8(&path("cluster/node-3/node.toml"))) {

@@ -10,9 +10,11 @@ mod cluster;
 mod host;
 mod node;
 mod process;
+mod public_url;
 mod report;
 mod services;
 mod sign_in;
+mod upload;
 mod websocket;
 
 use super::credential::CredentialArgs;
@@ -22,6 +24,7 @@ use futures_util::future::join_all;
 use messenger_base::config::Overrides;
 use messenger_client::ServerUrl;
 use node::LocalNode;
+use public_url::PublicUrl;
 use report::{Finding, Report};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -29,7 +32,6 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::runtime::Handle;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
-use websocket::PublicUrl;
 
 const INSTALLED_CONFIG: &str = "/etc/messenger/node.toml";
 const DAY_SECONDS: u64 = 86_400;
@@ -40,8 +42,8 @@ const EXAMPLES: &str = "Examples:
   docker compose exec node-1 messenger doctor
 
 Checks the configuration, readiness, open-file limit, clock, disk sync time, free space, certificates, peers, storage,
-mail server, LDAP directory, emergency admins, WebSocket connections and the age of the last backup. Run it on the
-node's host or in its container. The node can be running or stopped.
+mail server, LDAP directory, emergency admins, WebSocket connections, uploads and the age of the last backup. Run it on
+the node's host or in its container. The node can be running or stopped.
 
 Reads node.env, cluster/operator.secret and cluster/ca/ca.pem from the directory of the configuration file, if they
 exist. When run as root, it then switches to the node's user.
@@ -86,7 +88,7 @@ pub struct DoctorArgs {
 type Check = fn(&LocalNode) -> Vec<Finding>;
 
 /// Each check runs on a separate thread, so a hung file system blocks neither the other checks nor the deadline.
-const CHECKS: [(&str, Check); 14] = [
+const CHECKS: &[(&str, Check)] = &[
     ("configuration", services::configuration),
     ("node", |node| wait_for(cluster::readiness(node))),
     ("open-files", host::open_files),
@@ -100,6 +102,7 @@ const CHECKS: [(&str, Check); 14] = [
     ("ldap", |node| wait_for(services::ldap(node))),
     ("sign-in", |node| wait_for(sign_in::check(node))),
     ("websocket", |node| wait_for(websocket::check(node))),
+    ("upload", |node| wait_for(upload::check(node))),
     ("backup", |node| wait_for(services::backup(node))),
 ];
 
@@ -123,7 +126,7 @@ pub async fn run(args: DoctorArgs) -> Result<(), CliError> {
             return Err(CliError::Config("the configuration could not be loaded, so no other check was run".into()));
         }
     };
-    let running = CHECKS.into_iter().map(|(name, check)| {
+    let running = CHECKS.iter().map(|&(name, check)| {
         let node = Arc::clone(&node);
         async move { (name, bounded(limit, move || check(&node)).await) }
     });

@@ -1,76 +1,27 @@
 //! Check of WebSocket connections through the public URL.
 //!
-//! Owns: choosing the URLs, sending a browser's handshake, and diagnosing the response.
+//! Owns: sending a browser's handshake, and diagnosing the response.
 //! Must not know: the realtime protocol.
 //! Invariants: the handshake carries no credential.
 
-use super::node::{LocalNode, url_of};
+use super::node::LocalNode;
+use super::public_url::{PublicUrl, public_urls};
 use super::report::Finding;
-use crate::cli::CliError;
 use futures_util::future::join_all;
-use http::{HeaderValue, Method, Uri, header};
-use messenger_client::{Call, ServerUrl};
-use std::str::FromStr;
+use http::{HeaderValue, Method, header};
+use messenger_client::Call;
 
 /// The example key of RFC 6455, and the response that it requires.
 const KEY: &str = "dGhlIHNhbXBsZSBub25jZQ==";
 const ACCEPT: &str = "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=";
 
-/// A URL that users open, which can have a path prefix.
-#[derive(Debug, Clone)]
-pub(super) struct PublicUrl {
-    text: String,
-    server: ServerUrl,
-    host: HeaderValue,
-    origin: HeaderValue,
-    path: String,
-}
-
-impl FromStr for PublicUrl {
-    type Err = CliError;
-
-    fn from_str(text: &str) -> Result<Self, CliError> {
-        let invalid = || CliError::Usage(format!("{text:?} is not a URL such as https://chat.example.org"));
-        let uri: Uri = text.parse().map_err(|_| invalid())?;
-        let (scheme, authority) = uri.scheme_str().zip(uri.authority()).ok_or_else(invalid)?;
-        // Browsers omit the default port, and the node compares Origin with Host.
-        let default_port = if scheme == "https" { ":443" } else { ":80" };
-        let host = authority.as_str().trim_end_matches(default_port).to_ascii_lowercase();
-        let origin = format!("{scheme}://{host}");
-        Ok(Self {
-            text: text.to_owned(),
-            server: origin.parse::<ServerUrl>()?,
-            host: HeaderValue::from_str(&host).map_err(|_| invalid())?,
-            origin: HeaderValue::from_str(&origin).map_err(|_| invalid())?,
-            path: format!("{}/v1/realtime", uri.path().trim_end_matches('/')),
-        })
-    }
-}
-
 pub(super) async fn check(node: &LocalNode) -> Vec<Finding> {
-    const PASS_URL: &str = "Pass the URL that users open with --url.";
-    let (config, mut urls, mut findings) = (&node.config, node.args.url.clone(), Vec::new());
-    if urls.is_empty() {
-        let mut derived = config.web.servers.clone();
-        if derived.is_empty() {
-            derived.extend(config.tls.acme.iter().flat_map(|acme| &acme.names).map(|name| format!("https://{name}")));
-        }
-        if derived.is_empty() {
-            derived.push(url_of(&node.addresses.client_addr, config.tls.client.is_some()));
-            findings.push(Finding::skipped("the public URL is unknown, so no proxy was tested", PASS_URL));
-        }
-        for text in derived {
-            match text.parse::<PublicUrl>() {
-                Ok(url) => urls.push(url),
-                Err(error) => findings.push(Finding::skipped(error.to_string(), PASS_URL)),
-            }
-        }
-    }
+    let (urls, findings) = public_urls(node);
     join_all(urls.iter().map(|url| handshake(node, url))).await.into_iter().chain(findings).collect()
 }
 
 async fn handshake(node: &LocalNode, url: &PublicUrl) -> Finding {
-    let call = Call::new(Method::GET, url.path.as_str())
+    let call = Call::new(Method::GET, format!("{}/v1/realtime", url.prefix))
         .header(header::HOST, url.host.clone())
         .header(header::ORIGIN, url.origin.clone())
         .header(header::CONNECTION, HeaderValue::from_static("Upgrade"))
@@ -125,18 +76,6 @@ fn verdict(url: &str, status: u16, has_upgrade_headers: bool) -> Finding {
 mod tests {
     use super::super::report::Status;
     use super::*;
-
-    #[test]
-    fn a_url_produces_the_headers_of_a_browser() {
-        let url: PublicUrl = "https://Example.org:443/chat/".parse().unwrap();
-        assert_eq!(url.host, "example.org");
-        assert_eq!(url.origin, "https://example.org");
-        assert_eq!(url.path, "/chat/v1/realtime");
-        assert_eq!("http://[::1]:8080".parse::<PublicUrl>().unwrap().host, "[::1]:8080");
-        for text in ["", "example.org", "ftp://example.org", "https://ann@example.org"] {
-            assert!(text.parse::<PublicUrl>().is_err(), "{text}");
-        }
-    }
 
     #[test]
     fn each_proxy_fault_has_a_specific_fix() {
