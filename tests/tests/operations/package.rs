@@ -79,6 +79,13 @@ fn the_debian_package_has_all_that_a_node_needs_and_keeps_its_data() {
     let said = installed("sh", &["-c", &purge, "postrm", "purge"]).expect("there is a shell");
     assert!(said.contains(&path("data")) && Path::new(&path("data/messages")).exists(), "{said}");
     assert!(!Path::new(&path("etc")).exists(), "what is empty goes");
+    fs::create_dir(path("etc")).expect("it is writable");
+    fs::write(path("etc/node.toml"), "").expect("it is writable");
+    installed("sh", &["-c", &purge, "postrm", "purge"]);
+    assert!(Path::new(&path("etc/node.toml")).exists(), "the data needs its configuration");
+    fs::remove_file(path("data/messages")).expect("it is writable");
+    installed("sh", &["-c", &purge, "postrm", "purge"]);
+    assert!(!Path::new(&path("etc")).exists());
 
     // The template lacks only the cluster id and the keys, and the check reports both.
     let config = format!("{root}/etc/messenger/node.toml");

@@ -106,6 +106,12 @@ async fn setup_resumes_after_a_failure_and_its_node_grows_to_three() {
     let health = messenger(&operator, &["health", "--url", server]);
     assert!(health.status.success(), "{health:?}");
 
+    // Purging an earlier package deleted the configuration and kept the data.
+    process::kill_all(&dir);
+    fs::remove_file(dir.join("node.toml")).expect("it is writable");
+    let output = setup(&dir, &ca, port, &[NAME, "--agree-tos"], 0);
+    assert!(output.contains("Keeping the data") && output.contains("An admin can already sign in"), "{output}");
+
     let bucket = S3::start().await;
     process::kill_all(&dir);
     move_files(&dir, &bucket);
@@ -127,4 +133,6 @@ async fn setup_resumes_after_a_failure_and_its_node_grows_to_three() {
             |shard: &Value| shard["replicas"].as_array().is_some_and(|all| all.len() == 3 && all.iter().all(votes));
         status["shards"].as_array()?.iter().all(has_three).then_some(())
     });
+    fs::remove_file(dir.join("node.toml")).expect("it is writable");
+    assert!(setup(&dir, &ca, port, &[NAME], 3).contains("whose configuration is missing"));
 }

@@ -118,7 +118,7 @@ impl Layout {
     }
 
     /// Whether `node.toml` exists and is not the package's template, which has an empty cluster id.
-    fn is_configured(&self) -> bool {
+    pub(super) fn is_configured(&self) -> bool {
         let table = files::text(&self.config()).ok().and_then(|text| text.parse::<toml::Table>().ok());
         let id = table.as_ref().and_then(|table| table.get("cluster")?.get("id")?.as_str());
         self.config().symlink_metadata().is_ok() && id != Some("")
@@ -138,6 +138,21 @@ impl Layout {
             .collect()
     }
 
+    /// The error for files whose configuration is lost.
+    fn orphaned(&self, path: &Path) -> String {
+        let mut directories = self.etc.display().to_string();
+        if self.is_system {
+            directories = format!("{directories}, {} and {}", self.data.display(), self.media.display());
+        }
+        format!(
+            "nothing was changed, because {} belongs to an existing installation whose configuration is missing, as after \
+             `apt purge`. To keep its messages, restore {} and start the service: see \"Reinstall\" in \
+             docs/operating/install.md. To start with an empty cluster, move {directories} elsewhere and run setup again",
+            path.display(),
+            self.config().display()
+        )
+    }
+
     /// The configuration from an earlier run, or `None` on a new server. Any other installation is an error.
     pub(super) fn earlier_setup(&self) -> Result<Option<Config>, CliError> {
         let foreign = |path: &Path| {
@@ -150,8 +165,12 @@ impl Layout {
         if self.cluster().join(SETUP_MARKER).exists() {
             let generated = read(&self.cluster().join("node-1").join(CONFIG))?;
             // The generated file would bootstrap a second cluster on a server that was wiped after other nodes joined.
-            if !self.is_configured() && !self.has_grown() {
-                return Ok(Some(generated));
+            if !self.is_configured() {
+                return if self.has_grown() {
+                    Err(CliError::Config(self.orphaned(&self.cluster())))
+                } else {
+                    Ok(Some(generated))
+                };
             }
             let config = read(&self.config())?;
             if config.cluster.id == generated.cluster.id {
@@ -162,7 +181,7 @@ impl Layout {
             return Err(CliError::Config(foreign(&self.config())));
         }
         if let Some(path) = GENERATED.iter().map(|name| self.etc.join(name)).find(|path| path.exists()) {
-            return Err(CliError::Config(foreign(&path)));
+            return Err(CliError::Config(self.orphaned(&path)));
         }
         if self
             .environment()
@@ -172,7 +191,7 @@ impl Layout {
             return Err(CliError::Config(foreign(&self.etc.join("node.env"))));
         }
         match [&self.data, &self.media].into_iter().find(|directory| has_data(directory)) {
-            Some(directory) => Err(CliError::WrongData(foreign(directory))),
+            Some(directory) => Err(CliError::WrongData(self.orphaned(directory))),
             None => Ok(None),
         }
     }
@@ -201,6 +220,13 @@ impl Layout {
             return Ok(());
         }
         let generated = self.cluster().join("node-1");
+        if has_data(&self.data) {
+            outln!(
+                "Keeping the data in {}, and restoring its original configuration. Repeat any later changes to node.toml and \
+                 node.env, such as the file store.",
+                self.data.display()
+            );
+        }
         copy_missing(&generated, &self.etc, group)?;
         if self.config().exists() {
             copy(&self.config(), &self.etc.join("node.toml.template"), group)?;

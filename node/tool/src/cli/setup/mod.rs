@@ -167,7 +167,8 @@ fn resume(args: &SetupArgs, layout: &Layout, config: &Config) -> Result<(File, A
     let before = settings(config)?;
     let mut acme = args.acme.apply(before.clone())?;
     if !before.names.contains(&args.name) {
-        if layout.is_complete() && !args.rename {
+        // The original configuration, which replaces a lost one, can have a name that was corrected later.
+        if layout.is_complete() && layout.is_configured() && !args.rename {
             return Err(CliError::Usage(format!(
                 "this server is already set up as {}. To change the name, which invalidates passkeys and links, add --rename",
                 before.names.join(", ")
