@@ -144,6 +144,8 @@ features! {
         SecretRotation: "Operators can rotate the signing secret with `messenger cluster rotate-secret`.",
         AssetRepair: "A restored cluster repairs the references to files that its restore lost.",
         AccountRepair: "Admins and operators can rename accounts, and detach or relink their external identities.",
+        SafeGrowth: "In a cluster of two nodes, all shards move to the first node, and the second keeps a copy of each.",
+        ReplicaCount: "Operators can change the number of replicas with `messenger cluster replicas`.",
         BundledCommands: "Nodes forward the commands that wait for one shard in a single call.",
         WebhookCursors: "An event is stored once for all webhooks, which reduces the writes of each message.",
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",

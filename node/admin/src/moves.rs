@@ -6,6 +6,8 @@
 //! Invariants: a change is made to the record as it was read, or computed anew from what it is then; what is shown is what the
 //! planner would do, computed by its own rule.
 
+mod replicas;
+
 use super::AdminContext;
 use super::answer::{Asked, Problem, json};
 use super::auth::Named;
@@ -36,6 +38,7 @@ pub(super) const ROUTES: &[Route] = &[
     Route { path: "/admin/moves/pause", methods: || post(pause), role: Role::Full, recorded: true },
     Route { path: "/admin/moves/resume", methods: || post(resume), role: Role::Full, recorded: true },
     Route { path: "/admin/moves/rebalance", methods: || post(rebalance), role: Role::Full, recorded: true },
+    Route { path: "/admin/replicas", methods: || post(replicas::set), role: Role::Full, recorded: true },
     Route { path: "/admin/shards/{shard_id}/cancel", methods: || post(cancel), role: Role::Full, recorded: true },
     Route { path: "/admin/shards/{shard_id}/transfer", methods: || post(transfer), role: Role::Full, recorded: true },
 ];
@@ -64,7 +67,7 @@ fn moves(record: &ClusterState, target: &plan::Plan, seen: &BTreeMap<ShardId, Ob
         let group = seen.get(&placed.shard);
         let meant: BTreeSet<NodeId> = placed.replicas.iter().copied().collect();
         let from = group.map_or_else(|| meant.clone(), |group| group.voters.clone());
-        let (state, to) = if plan::in_flight(placed, group) {
+        let (state, to) = if plan::in_flight(record, placed, group) {
             (MoveState::UnderWay, meant)
         } else {
             let state = if plan::is_held(record, placed) { MoveState::Cancelled } else { MoveState::Waiting };

@@ -7,7 +7,7 @@
 
 use messenger_base::operator_api::{MoveRow, MoveStep};
 use messenger_proto::ids::{NodeId, ShardId};
-use messenger_proto::meta::ClusterState;
+use messenger_proto::meta::{ClusterState, ShardPlacement};
 use messenger_proto::rpc::{NodeStatus, ReplicaStatus, SendingSnapshot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,15 +22,17 @@ fn leader(answers: &BTreeMap<NodeId, NodeStatus>, shard: ShardId) -> Option<(Nod
 
 /// The shards on the move whose leaders answered.
 pub(super) fn moves(record: &ClusterState, answers: &BTreeMap<NodeId, NodeStatus>) -> Vec<MoveRow> {
-    let row = |shard: ShardId, wanted: &BTreeSet<NodeId>| {
+    let row = |placed: &ShardPlacement| {
+        let (shard, standbys) = (placed.shard, record.learners_of(placed));
+        let wanted: BTreeSet<NodeId> = placed.replicas.iter().copied().collect();
         let (node, replica) = leader(answers, shard)?;
         let members = replica.members.as_ref()?;
         let voters: BTreeSet<NodeId> = members.voters.iter().copied().collect();
-        if voters == *wanted && !members.joint && members.learners.is_empty() {
+        if voters == wanted && !members.joint && members.learners.iter().all(|node| standbys.contains(node)) {
             return None;
         }
         let comes: Vec<NodeId> = wanted.difference(&voters).copied().collect();
-        let from: Vec<u64> = voters.difference(wanted).map(|node| node.0).collect();
+        let from: Vec<u64> = voters.difference(&wanted).map(|node| node.0).collect();
         let lags = replica.learners.iter().filter(|learner| comes.contains(&learner.node));
         let entries_left = lags.map(|learner| learner.entries).max();
         let sending = answers.get(&node).and_then(|status| status.sending.as_ref()).filter(|it| it.shard == shard);
@@ -46,9 +48,7 @@ pub(super) fn moves(record: &ClusterState, answers: &BTreeMap<NodeId, NodeStatus
         let estimate_s = sending.and_then(estimate);
         Some(MoveRow { shard: shard.0, from, to, step, entries_left, bytes_left, estimate_s })
     };
-    let of =
-        |placed: &messenger_proto::meta::ShardPlacement| row(placed.shard, &placed.replicas.iter().copied().collect());
-    record.shards.iter().filter_map(of).collect()
+    record.shards.iter().filter_map(row).collect()
 }
 
 /// Seconds until a snapshot has gone, if it goes on as it did.
@@ -128,7 +128,7 @@ mod tests {
 
     fn members(voters: &[u64], learners: &[u64], joint: bool) -> GroupMembers {
         let ids = |of: &[u64]| of.iter().copied().map(NodeId).collect();
-        GroupMembers { voters: ids(voters), learners: ids(learners), joint }
+        GroupMembers { voters: ids(voters), learners: ids(learners), joint, halves: Vec::new() }
     }
 
     #[test]

@@ -4,6 +4,8 @@
 //! Must not know: how it is shown.
 //! Invariants: a node that doesn't answer within the bound is listed as unreachable, and delays nobody longer.
 
+pub(crate) mod redundancy;
+
 use super::progress::{self, Pace};
 use super::splits;
 use futures_util::future::join_all;
@@ -125,12 +127,13 @@ fn assemble(
     };
     let shards = record.shards.iter().map(|placed| {
         let of = |node: &NodeId| replica_of(answers, *node, Some(placed.shard));
+        let learners = record.learners_of(placed);
         ShardRow {
             id: placed.shard.0,
             slots: slots.get(placed.shard.0 as usize).copied().unwrap_or_default(),
             bytes: placed.replicas.iter().filter_map(|node| Some(of(node)?.load?.bytes)).max(),
             leader: leader(answers, Some(placed.shard)),
-            replicas: placed.replicas.iter().map(|node| replica_row(*node, of(node))).collect(),
+            replicas: placed.replicas.iter().chain(&learners).map(|node| replica_row(*node, of(node))).collect(),
         }
     });
     let Progress { in_flight, unknown, to_move, waits_for } = progress;
@@ -144,6 +147,7 @@ fn assemble(
         version: record.version.0,
         nodes,
         meta,
+        redundancy: Some(redundancy::summary(record, answers)),
         moves,
         splits: splits::summary(record, answers),
         differing,

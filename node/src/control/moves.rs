@@ -107,6 +107,10 @@ impl Moves {
     async fn has_no_part(&self, record: &ClusterState, shard: ShardId) -> bool {
         let this = self.host.node();
         let Some(placed) = record.shards.get(shard.0 as usize) else { return false };
+        // A running node is about to become active again, and a learner then needs the copy that it has.
+        if record.state_of(this) == Some(NodeState::Absent) {
+            return false;
+        }
         let ask = |node: NodeId| async move { self.ask(node, NodeCall::Members(MembersQuery { shard })).await };
         let answers: Vec<Option<GroupMembers>> = join_all(placed.replicas.iter().copied().map(ask)).await;
         let mut answers = answers.into_iter().flatten().peekable();
@@ -181,7 +185,7 @@ impl Moves {
             }
         };
         let observed = self.observe(record).await;
-        let moves = |placed: &ShardPlacement| plan::in_flight(placed, observed.get(&placed.shard));
+        let moves = |placed: &ShardPlacement| plan::in_flight(record, placed, observed.get(&placed.shard));
         // Also the last ones are watched until they have arrived.
         if plan::is_reached(record, &target) && !record.shards.iter().any(moves) {
             return true;
@@ -202,5 +206,7 @@ impl Moves {
 
 /// The shards that should have a replica on a node.
 fn placed_on(record: &ClusterState, node: NodeId) -> BTreeSet<ShardId> {
-    record.shards.iter().filter(|placed| placed.replicas.contains(&node)).map(|placed| placed.shard).collect()
+    let is_member =
+        |placed: &&ShardPlacement| placed.replicas.contains(&node) || record.learners_of(placed).contains(&node);
+    record.shards.iter().filter(is_member).map(|placed| placed.shard).collect()
 }

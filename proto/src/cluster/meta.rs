@@ -223,6 +223,8 @@ crate::wire_enum! {
         204 => Place(PlaceShards),
         /// Replaces the ACME state, if this is its next revision. Requires version 9.
         205 => StoreAcme(AcmeRevision),
+        /// Changes the number of replicas that each shard should have.
+        206 [ReplicaCount] => SetReplicas(SetReplicas),
         /// Adds a signing secret, and limits how long the earlier ones are accepted.
         920 [SecretRotation] => RotateSigningSecret(RotateSigningSecret),
         /// Deletes the signing secrets whose grace period has ended.
@@ -238,6 +240,14 @@ crate::wire_struct! {
         2 => shards: Vec<ShardPlacement>,
         /// The new number of replicas per shard, or 0 to keep it.
         3 => replication: u32,
+    }
+}
+
+crate::wire_struct! {
+    /// See [`MetaCommand::SetReplicas`].
+    pub struct SetReplicas {
+        /// One of [`crate::redundancy::REPLICA_COUNTS`].
+        1 => count: u32,
     }
 }
 

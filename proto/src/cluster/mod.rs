@@ -6,6 +6,7 @@
 pub mod meta;
 pub mod node_settings;
 pub mod node_stats;
+pub mod redundancy;
 pub mod restore;
 #[cfg(feature = "rpc")]
 pub mod rpc;

@@ -376,7 +376,14 @@ crate::wire_struct! {
         2 => learners: Vec<NodeId>,
         /// The group is between two configurations.
         3 => joint: bool,
+        /// Both configurations while `joint` is set. Earlier releases report none.
+        4 [Compatible] => halves: Vec<VoterSet>,
     }
+}
+
+crate::wire_struct! {
+    /// One half of a joint configuration, which needs its own majority.
+    pub struct VoterSet { 1 => voters: Vec<NodeId> }
 }
 
 crate::wire_struct! {

@@ -12,7 +12,7 @@ use messenger_proto::ids::NodeId;
 use std::collections::BTreeSet;
 
 /// A learner that lacks more entries than this does not become a voter yet.
-const LAG_MAX: u64 = 256;
+pub const LAG_MAX: u64 = 256;
 /// Nor does one that was silent longer.
 const SILENCE_MAX_MS: u64 = 1_500;
 
@@ -73,10 +73,11 @@ pub fn next(
     if !surplus.is_empty() && !now.joint {
         return Some(Step::Forget(surplus));
     }
-    if now.voters == *voters && !now.joint {
-        return None;
-    }
     let is_level = |node: &NodeId| known.iter().any(|follower| follower.node == *node && level(this, follower));
+    if now.voters == *voters && !now.joint {
+        // A leader that became a learner does not step down by itself.
+        return voters.iter().find(|node| now.learners.contains(&this) && is_level(node)).copied().map(Step::HandOver);
+    }
     let most_are = voters.iter().filter(|node| is_level(node)).count() * 2 > voters.len();
     if !most_are || !voters.difference(&now.voters).all(is_level) {
         return None;
@@ -148,6 +149,7 @@ mod tests {
         assert_eq!(step(&[2], &[], &members(&[1, 2], &[], false), &all), Some(Step::HandOver(NodeId(2))));
         let vote = Some(Step::Vote { voters: set(&[2]), retain: false });
         assert_eq!(step(&[2], &[], &members(&[1], &[2], false), &all), vote, "nobody who stays may lead yet");
+        assert_eq!(step(&[2], &[1], &members(&[2], &[1], false), &all), Some(Step::HandOver(NodeId(2))));
     }
 
     #[test]

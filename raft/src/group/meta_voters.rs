@@ -4,7 +4,7 @@
 //! Must not know: how they become so (see [`super::members`]).
 //! Invariants: their number is odd and at most five; they stand in as many zones as there are; who decides already goes on
 //! unless that costs a zone, or its node drains; nodes that can't be reached change nothing, so there are not fewer
-//! voters for it either.
+//! voters for it either. The group grows beyond the shards' number of replicas only if it then survives as many zone failures.
 
 use messenger_proto::ids::NodeId;
 use messenger_proto::meta::{ClusterState, NodeInfo, NodeState};
@@ -25,21 +25,27 @@ pub fn choose(
     let active = || present.iter().filter(|node| node.state == NodeState::Active);
     let fit: Vec<&NodeInfo> =
         active().copied().filter(|node| voters.contains(&node.id) || level.contains(&node.id)).collect();
-    let size = odd(fit.len().min(VOTERS_MAX));
-    let least = odd(active().count().min(VOTERS_MAX)).min(odd(voters.len()));
+    let wanted = record.safest_voter_count(record.replication as usize, VOTERS_MAX);
+    let (size, least) = (odd(fit.len().min(wanted)), wanted.min(odd(voters.len())));
+    let sole_voter = record.sole_voter().map(|node| node.id).filter(|id| level.contains(id));
     let mut chosen = BTreeSet::new();
     let mut zones: BTreeMap<&str, usize> = BTreeMap::new();
     while size >= least && chosen.len() < size {
         let left = fit.iter().filter(|node| !chosen.contains(&node.id));
         let best = left.min_by_key(|node| {
             let crowd = zones.get(node.zone.as_str()).copied().unwrap_or(0);
-            (crowd, !voters.contains(&node.id), !level.contains(&node.id), node.id)
+            (crowd, sole_voter != Some(node.id), !voters.contains(&node.id), !level.contains(&node.id), node.id)
         });
         let Some(best) = best else { break };
         *zones.entry(best.zone.as_str()).or_default() += 1;
         chosen.insert(best.id);
     }
-    if chosen.is_empty() {
+    // While no voter has to leave, a change can wait for the nodes that make it safe.
+    let can_wait = voters.iter().all(|id| record.state_of(*id) == Some(NodeState::Active));
+    let lacks_zone =
+        fit.len() < active().count() && record.tolerance_of(&chosen).zones < record.tolerance_of(voters).zones;
+    let shrinks_to_lagging = chosen.len() < odd(voters.len()) && !chosen.is_subset(level);
+    if chosen.is_empty() || (can_wait && (lacks_zone || shrinks_to_lagging)) {
         // Whoever decides now must do until somebody else can.
         chosen.clone_from(voters);
     }
@@ -139,7 +145,51 @@ mod tests {
         assert_eq!(choose(&two, &set(&[1, 2, 3]), &set(&[2, 3])).0, set(&[2]), "not the one that is away");
     }
 
+    fn current(nodes: &[(u64, &str, NodeState)], replication: u32) -> ClusterState {
+        ClusterState { version: Versions::SPOKEN.newest, wished: 3, replication, ..record(nodes) }
+    }
+
+    #[test]
+    fn the_first_of_two_nodes_becomes_the_voter_once_it_has_caught_up() {
+        let two = current(&[(1, "a", A), (2, "b", A)], 1);
+        assert_eq!(choose(&two, &set(&[2]), &set(&[2])), (set(&[2]), set(&[1])));
+        assert_eq!(choose(&two, &set(&[2]), &set(&[1, 2])), (set(&[1]), set(&[2])));
+    }
+
+    #[test]
+    fn a_majority_in_one_zone_is_reduced_unless_shards_have_five_replicas() {
+        let (nodes, all) = ([(1, "a", A), (2, "a", A), (3, "a", A), (4, "b", A), (5, "c", A)], set(&[1, 2, 3, 4, 5]));
+        assert_eq!(choose(&current(&nodes, 3), &all, &all).0, set(&[1, 4, 5]));
+        assert_eq!(choose(&current(&nodes, 3), &all, &set(&[1, 2, 3, 4])).0, all, "node 5 is down");
+        assert_eq!(choose(&current(&nodes, 5), &all, &all).0, all);
+    }
+
     proptest! {
+        /// Nodes catch up in any order. The group's tolerance matters only up to that of the shards.
+        #[test]
+        fn no_join_lowers_the_tolerance(
+            requested in prop::sample::select(vec![3_usize, 5]),
+            events in prop::collection::vec((any::<bool>(), 0_usize..60), 1..30),
+        ) {
+            let (mut nodes, mut voters, mut level, mut replicas) = (vec![(1, "a", A)], set(&[1]), set(&[1]), 1);
+            for (joins, pick) in events {
+                if joins {
+                    nodes.push((nodes.len() as u64 + 1, ["a", "a", "a", "b", "c", "d"][pick % 6], A));
+                } else {
+                    level.insert(NodeId(nodes[pick % nodes.len()].0));
+                }
+                let of_shards = replicas / 2;
+                replicas = current(&nodes, 1).safest_voter_count(replicas, requested);
+                let record = current(&nodes, replicas as u32);
+                let before = record.tolerance_of(&voters);
+                voters = choose(&record, &voters, &level).0;
+                let after = record.tolerance_of(&voters);
+                let shards_survive_no_zone = replicas == 5 && record.safest_voter_count(3, 5) == 3;
+                prop_assert!(after.nodes >= before.nodes.min(of_shards), "{:?}", nodes);
+                prop_assert!(after.zones >= before.zones || shards_survive_no_zone, "{:?}", nodes);
+            }
+        }
+
         #[test]
         fn any_cluster_has_a_council_and_keeps_it(
             nodes in proptest::collection::vec((0_usize..4, 0_usize..3), 1..12),

@@ -36,7 +36,7 @@ use crate::types::{GroupId, META_GROUP, TypeConfig};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{LogIndex, NodeId, Term};
 use messenger_proto::meta::ClusterState;
-use messenger_proto::rpc::{GroupMembers, ReplicaRole, ReplicaStatus};
+use messenger_proto::rpc::{GroupMembers, ReplicaRole, ReplicaStatus, VoterSet};
 use messenger_proto::split::Extent;
 use openraft::{RaftMetrics, ServerState, async_runtime::watch::WatchReceiver};
 use std::sync::Arc;
@@ -306,7 +306,14 @@ impl Replica {
     fn applied_members(&self) -> Option<GroupMembers> {
         let membership = self.0.store.membership(self.0.group)?;
         let Members { voters, learners, joint } = members_of(membership.membership());
-        Some(GroupMembers { voters: voters.into_iter().collect(), learners: learners.into_iter().collect(), joint })
+        let halves = membership.membership().get_joint_config().iter().filter(|_| joint);
+        let halves = halves.map(|half| VoterSet { voters: half.iter().copied().map(NodeId).collect() }).collect();
+        Some(GroupMembers {
+            voters: voters.into_iter().collect(),
+            learners: learners.into_iter().collect(),
+            joint,
+            halves,
+        })
     }
 
     /// Whether anybody ever told this replica of its group.

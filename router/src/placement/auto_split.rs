@@ -109,7 +109,11 @@ pub fn has_too_few_shards(record: &ClusterState) -> bool {
 }
 
 /// The load that a shard's leader reports, if the shard is on its intended nodes and all of them can copy it.
-fn load_if_settled(placed: &ShardPlacement, statuses: &BTreeMap<NodeId, NodeStatus>) -> Option<ReplicaLoad> {
+fn load_if_settled(
+    record: &ClusterState,
+    placed: &ShardPlacement,
+    statuses: &BTreeMap<NodeId, NodeStatus>,
+) -> Option<ReplicaLoad> {
     let (_, leader) = leader_of(statuses, placed.shard, &placed.replicas)?;
     let members = leader.members.as_ref()?;
     let is_healthy = |node: &NodeId| {
@@ -117,7 +121,8 @@ fn load_if_settled(placed: &ShardPlacement, statuses: &BTreeMap<NodeId, NodeStat
         let runs = replica_on(statuses, *node, placed.shard).is_some_and(|it| it.role != ReplicaRole::Stopped);
         has_disk && runs && members.voters.contains(node)
     };
-    let is_moving = members.joint || !members.learners.is_empty() || members.voters.len() != placed.replicas.len();
+    let has_new_member = members.learners.iter().any(|node| !record.learners_of(placed).contains(node));
+    let is_moving = members.joint || has_new_member || members.voters.len() != placed.replicas.len();
     (!is_moving && placed.replicas.iter().all(is_healthy)).then(|| leader.load.unwrap_or_default())
 }
 
@@ -137,7 +142,7 @@ impl AutoSplit {
         let widest = table.shards().map(|shard| table.slots_of(shard).len()).max()?;
         let candidate = |placed: &ShardPlacement| {
             let slots = table.slots_of(placed.shard);
-            let (at, load) = (middle(&slots)?, load_if_settled(placed, statuses)?);
+            let (at, load) = (middle(&slots)?, load_if_settled(record, placed, statuses)?);
             let sample = self.samples.get(&placed.shard);
             let is_busy = sample.and_then(|it| it.busy_for).is_some_and(|time| time >= thresholds.busy_for);
             let is_size_current = sample.is_some_and(|it| now >= it.since + SIZE_CURRENT_AFTER);

@@ -22,6 +22,7 @@ pub mod splits;
 use crate::ring::Ring;
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::{NodeInfo, NodeState, ShardPlacement};
+use messenger_proto::redundancy::sole_voter;
 use messenger_proto::slot::SLOT_COUNT;
 use std::collections::BTreeMap;
 
@@ -86,9 +87,19 @@ pub fn place(
     replication: u32,
     previous: &[ShardPlacement],
 ) -> Result<Vec<ShardPlacement>, PlacementError> {
+    place_with(replicas::assign, nodes, shards, replication, previous)
+}
+
+fn place_with(
+    assign: fn(&Scene<'_>) -> Option<Vec<Vec<usize>>>,
+    nodes: &[NodeInfo],
+    shards: u32,
+    replication: u32,
+    previous: &[ShardPlacement],
+) -> Result<Vec<ShardPlacement>, PlacementError> {
     let scene = survey(nodes, shards, replication, previous)?;
     let too_few = PlacementError::TooFewNodes { active: scene.nodes.len(), replication };
-    let replicas = replicas::assign(&scene).ok_or_else(|| too_few.clone())?;
+    let replicas = assign(&scene).ok_or_else(|| too_few.clone())?;
     let leaders = leaders::assign(&scene, &replicas).ok_or(too_few)?;
     let placed = replicas.into_iter().zip(leaders).enumerate().map(|(index, (mut replicas, leader))| {
         replicas.sort_by_key(|&node| node != leader);
@@ -112,6 +123,7 @@ pub fn first(nodes: &[NodeInfo], shards: u32, wished: u32) -> Result<(Vec<ShardP
     let active = nodes.iter().filter(|node| node.state == NodeState::Active).count();
     let possible = wished.min(u32::try_from(active).unwrap_or(u32::MAX));
     let replication = possible - u32::from(possible > 0 && possible.is_multiple_of(2));
+    let nodes = sole_voter(nodes, wished).map_or(nodes, std::slice::from_ref);
     Ok((place(nodes, shards, replication, &[])?, replication))
 }
 

@@ -10,7 +10,7 @@
 //! shard is on, and the same applies to a shard that is splitting; nothing is remembered between two steps, and one that was taken
 //! twice changes nothing.
 
-use super::{PlacementError, place};
+use super::{PlacementError, place, place_with, replicas};
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::{ClusterState, NodeState, ShardPlacement};
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,13 +53,11 @@ pub struct Plan {
     pub replication: u32,
 }
 
-/// Replicas a shard can have: as many as are wished, as far as there are active nodes, and an odd number. 0 without nodes.
+/// The number of voters that a shard can have: odd, and up to the requested number and the number of active nodes. It does not grow
+/// while that would put a majority in fewer zones. 0 without nodes.
 #[must_use]
 pub fn replication(record: &ClusterState) -> u32 {
-    let wished = if record.wished == 0 { record.replication } else { record.wished };
-    let active = record.nodes.iter().filter(|node| node.state == NodeState::Active).count();
-    let possible = wished.min(u32::try_from(active).unwrap_or(u32::MAX));
-    possible - u32::from(possible > 0 && possible.is_multiple_of(2))
+    record.safest_voter_count(record.replication as usize, record.requested_replicas() as usize) as u32
 }
 
 /// Where all shards should be in the end; `None` while there is no active node.
@@ -72,7 +70,17 @@ pub fn target(record: &ClusterState) -> Result<Option<Plan>, PlacementError> {
         return Ok(None);
     }
     let shards = u32::try_from(record.shards.len()).unwrap_or(u32::MAX);
-    Ok(Some(Plan { shards: place(&record.nodes, shards, replication, &record.shards)?, replication }))
+    let nodes = record.sole_voter().map_or(&record.nodes[..], std::slice::from_ref);
+    let mut placed = place(nodes, shards, replication, &record.shards)?;
+    let loses_zone = |(old, new): (&ShardPlacement, &ShardPlacement)| {
+        old.replicas != new.replicas
+            && record.tolerance_of(&new.replicas).zones < record.tolerance_of(&old.replicas).zones
+    };
+    if record.shards.iter().zip(&placed).any(loses_zone) {
+        // Saving moves must not make a shard less safe, even until the next plan.
+        placed = place_with(replicas::spread_all, nodes, shards, replication, &record.shards)?;
+    }
+    Ok(Some(Plan { shards: placed, replication }))
 }
 
 /// The next step from the record to `target`; `None` when there is none to take now.
@@ -101,7 +109,7 @@ pub fn next(
         let touched = difference(&set(&shard.replicas), &set(&wanted.replicas));
         // Another preferred leader moves no data.
         if !touched.is_empty() {
-            let moves_already = in_flight(shard, seen);
+            let moves_already = in_flight(record, shard, seen);
             let mut comes = wanted.replicas.iter().filter(|node| !shard.replicas.contains(node));
             if (moves_already && !is_stranded(record, shard, seen))
                 || is_held(record, shard)
@@ -165,10 +173,12 @@ pub fn is_reached(record: &ClusterState, target: &Plan) -> bool {
     record.replication == target.replication && record.shards.iter().zip(&target.shards).all(there)
 }
 
-/// Whether a shard's group is not, or not known to be, what the record says.
+/// Whether a shard's group is not, or not known to be, what the record says. A permanent learner is not a move.
 #[must_use]
-pub fn in_flight(placed: &ShardPlacement, observed: Option<&Observed>) -> bool {
-    observed.is_none_or(|seen| seen.joint || !seen.learners.is_empty() || seen.voters != set(&placed.replicas))
+pub fn in_flight(record: &ClusterState, placed: &ShardPlacement, observed: Option<&Observed>) -> bool {
+    observed.is_none_or(|seen| {
+        seen.joint || !seen.learners.is_subset(&record.learners_of(placed)) || seen.voters != set(&placed.replicas)
+    })
 }
 
 /// How far a cluster is from where it should be.
@@ -197,7 +207,9 @@ pub fn progress(
     };
     let missing = |(placed, wanted): (&ShardPlacement, &ShardPlacement)| {
         let there = there(placed);
-        wanted.replicas.iter().filter(|node| !there.contains(node)).count()
+        let lacks = |node: &&NodeId| observed.get(&placed.shard).is_some_and(|seen| !seen.learners.contains(node));
+        let learners = record.learners_of(wanted);
+        wanted.replicas.iter().chain(learners.iter().filter(lacks)).filter(|node| !there.contains(node)).count()
     };
     let missed = |(placed, wanted): (&ShardPlacement, &ShardPlacement)| {
         let there = there(placed);
@@ -207,7 +219,7 @@ pub fn progress(
         needed.copied().filter(|id| silent.contains(id)).collect::<Vec<_>>()
     };
     Progress {
-        in_flight: record.shards.iter().filter(|placed| in_flight(placed, observed.get(&placed.shard))).count(),
+        in_flight: record.shards.iter().filter(|placed| in_flight(record, placed, observed.get(&placed.shard))).count(),
         unknown: record.shards.iter().filter(|placed| !observed.contains_key(&placed.shard)).count(),
         to_move: record.shards.iter().zip(&target.shards).map(missing).sum(),
         waits_for: record.shards.iter().zip(&target.shards).flat_map(missed).collect(),
@@ -264,7 +276,7 @@ impl Busy {
             // So may a group that has lost its majority: it has no leader to tell of it. Where fewer nodes are lost, it is only not
             // heard of just now.
             let is_dead = seen.is_none() && silent.long.len() * 2 > placed.replicas.len();
-            if in_flight(placed, seen) && !is_dead && !seen.is_some_and(waits) {
+            if in_flight(record, placed, seen) && !is_dead && !seen.is_some_and(waits) {
                 let wanted = set(&placed.replicas);
                 // Of one that can't be asked any replica may be on its way.
                 busy.add(&seen.map_or_else(|| wanted.clone(), |seen| difference(&seen.voters, &wanted)));
@@ -556,15 +568,18 @@ mod tests {
         for (old, new) in record.shards.iter().zip(&plan.shards) {
             let moves = set(&old.replicas) != set(&new.replicas);
             let seen = observed.get(&old.shard);
-            assert!(!moves || !in_flight(old, seen) || is_stranded(record, old, seen), "two moves of {}", old.shard);
+            assert!(
+                !moves || !in_flight(record, old, seen) || is_stranded(record, old, seen),
+                "two moves of {}",
+                old.shard
+            );
             assert!(new.replicas.len() >= old.replicas.len().min(plan.replication as usize));
             assert_eq!(old.first_members, new.first_members);
         }
         let before = Busy::of(record, observed, &Silent::default());
-        let begun =
-            record.shards.iter().zip(&plan.shards).filter(|(old, new)| {
-                set(&old.replicas) != set(&new.replicas) && !in_flight(old, observed.get(&old.shard))
-            });
+        let begun = record.shards.iter().zip(&plan.shards).filter(|(old, new)| {
+            set(&old.replicas) != set(&new.replicas) && !in_flight(record, old, observed.get(&old.shard))
+        });
         let mut after = Busy { shards: before.shards, nodes: before.nodes.clone() };
         begun.for_each(|(old, new)| after.add(&difference(&set(&old.replicas), &set(&new.replicas))));
         assert!(after.shards <= CAPS.total.max(before.shards));

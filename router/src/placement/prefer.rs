@@ -28,6 +28,9 @@ pub enum PreferError {
         /// Those that have one.
         replicas: Vec<NodeId>,
     },
+    /// The node's replica does not vote.
+    #[error("node {0} is a learner, which cannot lead until the cluster has three nodes")]
+    Learner(NodeId),
     /// The node is on its way out, or gone.
     #[error("node {0} is not active, so its replicas and leaders are moving to other nodes")]
     NotActive(NodeId),
@@ -54,6 +57,9 @@ fn lead(placed: &mut ShardPlacement, node: NodeId) {
 /// [`PreferError`].
 pub fn prefer(record: &ClusterState, shard: ShardId, node: NodeId) -> Result<Vec<ShardPlacement>, PreferError> {
     let placed = record.shards.iter().find(|placed| placed.shard == shard).ok_or(PreferError::NoShard(shard))?;
+    if record.learners_of(placed).contains(&node) {
+        return Err(PreferError::Learner(node));
+    }
     if !placed.replicas.contains(&node) {
         return Err(PreferError::NoReplica { shard, node, replicas: placed.replicas.clone() });
     }

@@ -35,6 +35,11 @@ pub(super) fn assign(scene: &Scene<'_>) -> Option<Vec<Vec<usize>>> {
     Some(best)
 }
 
+/// Like [`assign`], but spreads every shard over the zones, however many moves that takes.
+pub(super) fn spread_all(scene: &Scene<'_>) -> Option<Vec<Vec<usize>>> {
+    solve(scene, scene.previous.len())
+}
+
 fn shares_of(scene: &Scene<'_>) -> Vec<Share> {
     let zones: Vec<&str> = scene.nodes.iter().map(|node| node.zone.as_str()).collect();
     shares::of_nodes(&zones, scene.previous.len(), scene.replication as usize)

@@ -45,6 +45,7 @@ fn statuses(record: &ClusterState, load: impl Fn(ShardId) -> ReplicaLoad) -> Sta
                     voters: placed.replicas.clone(),
                     learners: vec![],
                     joint: false,
+                    halves: Vec::new(),
                 }),
                 learners: vec![],
                 load: Some(load(placed.shard)),

@@ -2,6 +2,7 @@
 
 mod auto_split;
 mod forward;
+mod growth;
 mod scatter;
 mod splits;
 mod subscribe;

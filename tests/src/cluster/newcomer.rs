@@ -7,16 +7,15 @@ use super::{Cluster, Endpoints, Size};
 use std::sync::atomic::Ordering;
 
 impl Cluster {
-    /// Starts a cluster of one node that wishes for more replicas than it can have yet.
+    /// Starts a cluster of one node with this value of `cluster.replication`.
     ///
     /// # Panics
     /// When it does not come up.
     #[must_use]
     pub fn start_alone(shards: u32, replication: u32) -> Self {
         Self::start_alone_with(shards, |config| {
-            let wishing = config.replace("replication = 1", &format!("replication = {replication}"));
-            assert_ne!(wishing, config, "the configuration names no replication");
-            wishing
+            assert!(config.contains("replication = 3"), "the configuration names no replication");
+            config.replace("replication = 3", &format!("replication = {replication}"))
         })
     }
 

@@ -102,6 +102,25 @@ impl Cluster {
         self.status_when(asked, &what, |status| is_even(status, nodes, replicas));
     }
 
+    /// Waits until one node leads every group, including the meta group, and the other is an up-to-date learner of each.
+    ///
+    /// # Panics
+    /// When that takes too long.
+    pub fn wait_pair(&self, voter: u16, learner: u16) {
+        let has_roles = |group: &Value| {
+            let rows = &group["replicas"];
+            [(voter, "leader"), (learner, "learner")].into_iter().all(|(node, role)| {
+                rows.as_array().is_some_and(|rows| rows.iter().any(|row| row["node"] == node && row["role"] == role))
+            })
+        };
+        self.status_when(voter, &format!("node {voter} is the voter and node {learner} the learner"), |status| {
+            is_settled(status)
+                && status["redundancy"]["learner"]["shards_behind"] == 0
+                && has_roles(&status["meta"])
+                && status["shards"].as_array().is_some_and(|shards| shards.iter().all(has_roles))
+        });
+    }
+
     /// Removes a node as soon as that may be.
     ///
     /// # Panics

@@ -123,8 +123,7 @@ async fn a_cluster_grows_shrinks_heals_restarts_and_begins_anew_and_loses_nothin
 
     // From one node to five.
     let second = cluster.join("b", 1);
-    // Two replicas would survive no more than one.
-    cluster.wait_even(1, 2, 1);
+    cluster.wait_pair(1, second);
     let third = cluster.join("c", second);
     cluster.wait_even(1, 3, 3);
     write_through(&writers, &cluster, &[1, second, third]);

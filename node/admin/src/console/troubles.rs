@@ -40,6 +40,7 @@ pub(super) fn troubles(cluster: &ClusterStatus, now: &Sample, live: &Live, at: M
         .chain(clocks(cluster))
         .chain(certificates(now, at.0 / 1_000))
         .chain(replicas(cluster))
+        .chain(redundancy(cluster))
         .chain(failures(live))
         .chain(files(live))
         .chain(moves(cluster))
@@ -202,6 +203,13 @@ fn replicas(cluster: &ClusterStatus) -> Vec<Trouble> {
     found
 }
 
+/// Reports missing replicas, except on a single server, which is not expected to have any.
+fn redundancy(cluster: &ClusterStatus) -> Option<Trouble> {
+    let advice = cluster.redundancy.as_ref()?.replicas.advice.as_ref()?.replace('`', "");
+    let nodes = cluster.nodes.iter().filter(|node| node.state != NodeStanding::Removed).count();
+    (nodes > 1).then(|| trouble(Level::Warn, "Shards have too few voting replicas", advice))
+}
+
 fn files(live: &Live) -> Option<Trouble> {
     let advice = "Photos and files cannot be uploaded or downloaded. For the cause, search the node logs for \"file \
                   storage request failed\" (docs/operating/files.md).";
@@ -283,6 +291,7 @@ mod tests {
             version: 6,
             nodes: (1..=3).map(node).collect(),
             meta: MetaRow { leader: Some(1), replicas: vec![] },
+            redundancy: None,
             moves: MovesRow {
                 paused: false,
                 in_flight: 0,

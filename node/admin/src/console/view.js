@@ -6,6 +6,18 @@ import { behind, bytes, count, list, milliseconds, number, seconds } from "./wor
 const SHOWN = 256; // Rows of the table of shards.
 const MARKS = { bad: "✕", warn: "!", note: "i" };
 
+const tolerance = ({ survives }) => {
+  if (!survives) return "Part of the cluster has no leader or no reachable majority.";
+  if (survives.nodes === 0) return "Survives no node or zone failure.";
+  const zones = survives.zones === 0 ? ", but no zone failure" : ` or ${count(survives.zones, "zone failure")}`;
+  return `Survives ${count(survives.nodes, "node failure")}${zones}.`;
+};
+
+const learner = ({ node, shards_behind: behind }) =>
+  behind === 0 ? ` Node ${node} is a learner with a copy of every shard.` : ` Node ${node} is not an up-to-date learner of ${count(behind, "shard")}.`;
+
+const redundancy = (row) => (row ? `. ${tolerance(row)}${row.learner ? learner(row.learner) : ""}` : "");
+
 export const verdict = ({ troubles, cluster }) => {
   const serious = troubles.filter((trouble) => trouble.level !== "note");
   const nodes = cluster.nodes.filter((node) => node.state !== "removed").length;
@@ -13,7 +25,7 @@ export const verdict = ({ troubles, cluster }) => {
   const title = serious.length ? `${count(serious.length, "problem needs", "problems need")} attention` : "Cluster is healthy";
   return [
     html("h2", { class: serious.length ? "wrong" : "well" }, html("i", { "aria-hidden": "true" }, serious.length ? "!" : "✓"), title),
-    html("p", { class: "quiet" }, size),
+    html("p", { class: "quiet" }, size + redundancy(cluster.redundancy)),
     html("ul", {}, troubles.map(({ level, what, advice }) =>
       html("li", { class: level }, html("i", { "aria-hidden": "true" }, MARKS[level]), html("div", {}, html("strong", {}, what), html("p", {}, advice))))),
   ];
@@ -151,7 +163,7 @@ export const shards = ({ cluster }) => {
           html("td", {}, `${shard.slots[0]}–${shard.slots[1]}`),
           html("td", {}, shard.bytes === null ? "–" : bytes(shard.bytes)),
           html("td", {}, shard.leader === null ? "none" : `node ${shard.leader}`),
-          html("td", {}, shard.replicas.map(({ node, applied }) => (applied === null ? `${node} (unreachable)` : node)).join(", ")),
+          html("td", {}, shard.replicas.map(({ node, role, applied }) => (applied === null ? `${node} (unreachable)` : role === "learner" ? `${node} (learner)` : node)).join(", ")),
           html("td", {}, lag(shard) > 0 ? count(lag(shard), "entry", "entries") : "–"))))),
     left > 0 ? html("p", { class: "quiet" }, `and ${count(left, "more", "more")}: messenger cluster status`) : [],
   ].flat();

@@ -17,6 +17,7 @@ mod moves;
 mod nodes;
 mod overview;
 mod people;
+mod redundancy;
 mod regions;
 mod reports;
 mod senders;
@@ -45,6 +46,7 @@ pub use moves::{MoveRow, MoveState, MoveStep, MovesChanged, MovesPlan, MovesRow,
 pub use nodes::{Finalized, JoinAnswer, JoinPeer, JoinRequest, NodeChanged, NodeHoldings};
 pub use overview::{Level, Live, NodeLive, Overview, ThreadRow, Trouble};
 pub use people::{People, PersonRow};
+pub use redundancy::{LearnerRow, RedundancyRow, ReplicaCount, SurvivedFailures};
 pub use regions::RegionsRow;
 pub use reports::{ReportRow, Reports};
 pub use senders::{FanOut, SenderRow, Senders};

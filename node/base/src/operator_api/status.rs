@@ -3,7 +3,7 @@
 //! Owns: the JSON of `GET /v1/cluster/status`, which `cluster status --output json` prints.
 //! Must not know: where it comes from, how it is shown to people.
 
-use super::{MovesRow, RegionsRow, SettingsRow, SplitsRow};
+use super::{MovesRow, RedundancyRow, RegionsRow, SettingsRow, SplitsRow};
 use serde::{Deserialize, Serialize};
 
 /// The cluster.
@@ -15,6 +15,9 @@ pub struct ClusterStatus {
     pub nodes: Vec<NodeRow>,
     /// The group that keeps the cluster's record.
     pub meta: MetaRow,
+    /// How many failures the cluster survives now. Earlier releases omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub redundancy: Option<RedundancyRow>,
     /// What is to be moved.
     pub moves: MovesRow,
     /// Whether shards split automatically, and the split in progress.
@@ -104,7 +107,7 @@ pub struct ShardRow {
     pub bytes: Option<u64>,
     /// The node that leads it, by the highest term anyone knows.
     pub leader: Option<u64>,
-    /// In order of preference.
+    /// The voters in order of preference, followed by the learner in a cluster of two nodes.
     pub replicas: Vec<ReplicaRow>,
 }
 

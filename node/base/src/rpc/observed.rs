@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 pub fn observed(answers: impl Iterator<Item = NodeStatus>) -> BTreeMap<ShardId, Observed> {
     let mut newest: BTreeMap<ShardId, (Leadership, Observed)> = BTreeMap::new();
     for replica in answers.flat_map(|status| status.replicas) {
-        let (Some(leadership), Some(shard), Some(GroupMembers { voters, learners, joint })) =
+        let (Some(leadership), Some(shard), Some(GroupMembers { voters, learners, joint, .. })) =
             (replica.leadership(), replica.shard, replica.members)
         else {
             continue;
@@ -50,6 +50,7 @@ mod tests {
                     voters: voters.iter().copied().map(NodeId).collect(),
                     learners: Vec::new(),
                     joint: false,
+                    halves: Vec::new(),
                 }),
                 learners: Vec::new(),
             }],

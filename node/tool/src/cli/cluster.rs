@@ -8,6 +8,7 @@ mod copies;
 mod drain;
 pub mod moves;
 mod regions;
+mod replicas;
 mod rotate_secret;
 mod split;
 mod status;
@@ -41,8 +42,8 @@ const DRAIN_EXAMPLES: &str = "Examples:
   messenger cluster drain 3 --fewer-replicas
 
 Moves the node's replicas and leaderships to other nodes and assigns it no new ones. The node can then be removed.
-With --fewer-replicas, draining one of three nodes leaves ONE copy of each shard, so a disk failure loses messages
-permanently.
+With --fewer-replicas, draining one of three nodes leaves ONE voter and a learner, so the cluster no longer survives
+a node failure.
 
 --wait returns when the node can be removed. Progress goes to standard error or, with --output json, to standard
 output as one object per line. Neither Ctrl-C (status 130) nor --timeout (status 13) cancels the drain; run the same
@@ -93,6 +94,9 @@ enum ClusterCommand {
     /// Remove a drained node
     #[command(after_help = REMOVE_EXAMPLES)]
     Remove(RemoveArgs),
+    /// Change the number of replicas per shard
+    #[command(after_help = replicas::EXAMPLES)]
+    Replicas(replicas::ReplicasArgs),
     /// Activate the next version once every node supports it
     #[command(after_help = format!("{FINALIZE_EXAMPLES}{}", Versions::SPOKEN.newest_first().map(features).collect::<String>()))]
     Finalize(ChangeArgs),
@@ -135,8 +139,7 @@ pub(super) struct ChangeArgs {
 struct DrainArgs {
     /// Node id
     node: u64,
-    /// Drain even if shards end up with fewer replicas; with fewer than three nodes, each shard has one replica on one
-    /// disk
+    /// Drain even if shards end up with fewer replicas; with fewer than three nodes, each shard has one voter
     #[arg(long, conflicts_with = "undo")]
     fewer_replicas: bool,
     /// Cancel the drain and keep the node
@@ -192,6 +195,7 @@ pub async fn run(args: ClusterArgs) -> Result<(), CliError> {
             let with = Query::default().with("with", args.with);
             have_go(&args.change, args.node, &with.of("replace"), &args.wait).await
         }
+        ClusterCommand::Replicas(args) => replicas::run(&args).await,
         ClusterCommand::Finalize(args) => args.ask(Method::POST, "/admin/finalize", finalized_text).await,
         ClusterCommand::Rebalance(args) => moves::rebalance(&args).await,
         ClusterCommand::Cancel(args) => moves::cancel(&args).await,

@@ -7,6 +7,7 @@
 
 mod acme;
 mod nodes;
+mod replicas;
 mod restore;
 mod signing;
 mod splits;
@@ -45,6 +46,7 @@ pub fn apply(tables: &mut Overlay<'_>, index: LogIndex, batch: &CommandBatch) ->
             Op::Meta(MetaCommand::Join(join)) => nodes::join(step, join),
             Op::Meta(MetaCommand::Change(change)) => nodes::change(step, change),
             Op::Meta(MetaCommand::Moves(moves)) => nodes::moves(step, moves),
+            Op::Meta(MetaCommand::SetReplicas(set)) => replicas::set(step, set),
             Op::Meta(MetaCommand::Finalize(finalize)) => version::finalize(step, finalize),
             Op::Meta(MetaCommand::BeginRestore(begin)) => restore::begin(step, begin),
             Op::Meta(MetaCommand::EndRestore(end)) => restore::end(step, end),

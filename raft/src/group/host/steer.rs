@@ -57,12 +57,17 @@ impl Host {
 fn next(this: NodeId, record: &ClusterState, replica: &Replica) -> Option<Step> {
     if let Some(shard) = replica.group().shard() {
         let placed = record.shards.get(shard.0 as usize)?;
+        let mut learners = record.learners_of(placed);
         // Nearly always the group is where it should be, and this tells so without a copy.
-        if replica.consists_of(&placed.replicas) {
+        if learners.is_empty() && replica.consists_of(&placed.replicas) {
             return None;
         }
         let (now, known) = replica.members();
-        return members::next(this, &placed.replicas.iter().copied().collect(), &BTreeSet::new(), &now, &known);
+        if record.moves_paused {
+            // Adding a learner copies the shard, as a move does.
+            learners.retain(|node| now.learners.contains(node) || now.voters.contains(node));
+        }
+        return members::next(this, &placed.replicas.iter().copied().collect(), &learners, &now, &known);
     }
     let (now, known) = replica.members();
     let level = known.iter().filter(|follower| members::level(this, follower)).map(|follower| follower.node);

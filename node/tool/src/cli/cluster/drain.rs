@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep};
 /// Between two questions.
 const ASK_EVERY: Duration = Duration::from_secs(2);
 /// How long no node may answer before the wait ends: a cluster that is restarted whole is back sooner.
-const SILENT_MAX: Duration = Duration::from_mins(2);
+pub(super) const SILENT_MAX: Duration = Duration::from_mins(2);
 /// Between two lines while no shard has left, where there is no terminal.
 const LINE_EVERY: Duration = Duration::from_secs(30);
 

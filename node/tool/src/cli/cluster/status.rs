@@ -128,6 +128,9 @@ pub fn render(status: &ClusterStatus) -> String {
     }
     let _ = writeln!(text, "\n{}", version_text(status));
     let _ = writeln!(text, "{}", meta_text(&status.meta));
+    if let Some(redundancy) = &status.redundancy {
+        let _ = writeln!(text, "{}", super::replicas::status_text(redundancy));
+    }
     text.push_str(&super::regions::text(status));
     text.push_str(&moves::text(&status.moves));
     let _ = writeln!(text, "{}", super::split::status_text(&status.splits));
@@ -278,6 +281,7 @@ mod tests {
                 leader: Some(1),
                 replicas: vec![replica(1, Role::Leader, Some(3)), replica(2, Role::Learner, Some(3))],
             },
+            redundancy: None,
             moves: MovesRow {
                 paused: false,
                 in_flight: 0,

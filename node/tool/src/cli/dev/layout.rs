@@ -69,7 +69,6 @@ impl Layout {
         let (id, operators) = (cluster_id(&root)?, auth::dev_operator_paths(&root).0);
         let shards = shards.into().or_else(|| configured_shards(&root));
         let peers = peers(nodes, base_port);
-        let replication = if nodes >= 3 { 3 } else { 1 };
         let web = WebConfig { servers: peers.iter().map(|peer| format!("http://{}", peer.client_addr)).collect() };
         let mail = MailConfig::put_into(mail_dir(&root), DEV_SENDER);
         // A push server to try things out with runs on this machine, too.
@@ -92,7 +91,7 @@ impl Layout {
                 bootstrap: node == 1,
                 restore: restore && node == 1,
                 shards,
-                replication,
+                replication: 3,
                 replace_after_seconds: ClusterConfig::REPLACE_AFTER_SECONDS,
                 round_trip_ms: 0,
                 leader_zones: Vec::new(),
@@ -331,9 +330,9 @@ fn program() -> String {
 fn fits(existing: &str, config: &Config) -> bool {
     let Ok(known) = toml::from_str::<Config>(existing) else { return false };
     let Config { node, cluster, auth, tls, .. } = known;
-    let ClusterConfig { restore, replace_after_seconds, round_trip_ms, .. } = config.cluster;
+    let ClusterConfig { restore, replication, replace_after_seconds, round_trip_ms, .. } = config.cluster;
     let leader_zones = config.cluster.leader_zones.clone();
-    let cluster = ClusterConfig { restore, replace_after_seconds, round_trip_ms, leader_zones, ..cluster };
+    let cluster = ClusterConfig { restore, replication, replace_after_seconds, round_trip_ms, leader_zones, ..cluster };
     (node, cluster, auth.keys, tls)
         == (config.node.clone(), config.cluster.clone(), config.auth.keys.clone(), config.tls.clone())
 }

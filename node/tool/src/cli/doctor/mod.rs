@@ -11,6 +11,7 @@ mod host;
 mod node;
 mod process;
 mod public_url;
+mod redundancy;
 mod report;
 mod services;
 mod sign_in;
@@ -97,6 +98,7 @@ const CHECKS: &[(&str, Check)] = &[
     ("disk-space", host::disk_space),
     ("certificates", |node| wait_for(certificates::check(node))),
     ("peers", |node| wait_for(cluster::peers(node))),
+    ("redundancy", |node| wait_for(redundancy::check(node))),
     ("storage", |node| wait_for(services::storage(node))),
     ("mail", |node| wait_for(services::mail(node))),
     ("ldap", |node| wait_for(services::ldap(node))),

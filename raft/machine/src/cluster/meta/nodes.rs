@@ -110,6 +110,9 @@ fn may_drain(state: &ClusterState, op: &ChangeNode) -> Result<(), Stop> {
     if left < replicas && !op.fewer_replicas {
         // An even number survives no more.
         let kept = match left - usize::from(left.is_multiple_of(2)) {
+            1 if left == 2 && state.version.has(Feature::SafeGrowth) => {
+                "ONE voter and a learner, so the failure of that voter would stop the cluster".to_owned()
+            }
             1 => "ONE copy, so a disk failure would lose messages permanently".to_owned(),
             kept => format!("{kept} copies"),
         };
