@@ -12,6 +12,7 @@ mod power;
 mod proof;
 mod regions;
 mod scale;
+mod second_node;
 mod sim;
 mod split;
 #[cfg(feature = "idle-machine")]

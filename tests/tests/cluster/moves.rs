@@ -66,6 +66,7 @@ async fn shards_on_their_way_to_a_node_that_dies_are_heard_and_go_on_when_it_is_
     }
     // One replica each is left, some of them at a node of which nobody knows yet that it is no more.
     cluster.does(stays, &["pause"]);
+    cluster.does(stays, &["replicas", "1", "--single-copy"]);
     cluster.does(stays, &["drain", &goes.to_string(), "--fewer-replicas"]);
     cluster.strike(dies);
     cluster.does(stays, &["resume"]);

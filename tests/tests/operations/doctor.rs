@@ -116,6 +116,7 @@ async fn doctor_passes_a_healthy_node_and_names_the_fix_for_each_fault() {
     for check in ["configuration", "node", "certificates", "peers", "storage", "websocket", "upload", "backup"] {
         healthy.assert(check, "ok", "");
     }
+    healthy.assert("redundancy", "ok", "survives 1 node failure");
 
     let pid = process::with_argument(utf8(&config))[0].to_string();
     assert!(Command::new("prlimit").args(["--pid", &pid, "--nofile=900"]).status().expect("prlimit runs").success());
@@ -137,7 +138,9 @@ async fn doctor_passes_a_healthy_node_and_names_the_fix_for_each_fault() {
         process::signal(peer, nix::sys::signal::Signal::SIGKILL);
     }
     wait::until("the stopped peer is reported", wait::PATIENCE, || {
-        Diagnosis::of(&config, &[]).has("peers", "failed", "node 3").then_some(())
+        let degraded = Diagnosis::of(&config, &[]);
+        (degraded.has("peers", "failed", "node 3") && degraded.has("redundancy", "warning", "survives no node"))
+            .then_some(())
     });
 }
 
