@@ -143,6 +143,7 @@ features! {
         AtomicGroupEdits: "A request that changes a user group takes effect completely or not at all.",
         SecretRotation: "Operators can rotate the signing secret with `messenger cluster rotate-secret`.",
         AssetRepair: "A restored cluster repairs the references to files that its restore lost.",
+        RetentionDelay: "Admins can preview a maximum age of messages, and `threads.retention_delay_seconds` can delay a shorter one.",
         AccountRepair: "Admins and operators can rename accounts, and detach or relink their external identities.",
         SafeGrowth: "In a cluster of two nodes, all shards move to the first node, and the second keeps a copy of each.",
         ReplicaCount: "Operators can change the number of replicas with `messenger cluster replicas`.",

@@ -155,6 +155,16 @@ impl Reach for api_key::ApiKeysQuery {
     }
 }
 
+impl Reach for crate::retention::ErasableQuery {
+    fn slots(&self) -> impl Iterator<Item = Slot> {
+        self.thread.into_iter().map(Slot::of_thread)
+    }
+
+    fn is_shard_wide(&self) -> bool {
+        self.thread.is_none()
+    }
+}
+
 macro_rules! define_reach {
     ($request:ident: $($variant:ident)*) => {
         impl $request {

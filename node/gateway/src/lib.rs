@@ -218,6 +218,11 @@ impl GatewayState {
         self.0.parts.allowed_threads
     }
 
+    /// The seconds before a shorter maximum age of messages takes effect, or `None` if it does so immediately.
+    pub(crate) fn retention_delay_s(&self) -> Option<u32> {
+        self.0.parts.allowed_threads.retention_delay_seconds.filter(|seconds| *seconds > 0)
+    }
+
     fn asks_consent(&self) -> AsksConsent {
         self.0.parts.asks_consent
     }

@@ -2,12 +2,12 @@
 //!
 //! Owns: their commands, queries, jobs and limits.
 //! Must not know: how a message is erased, or who is a server admin.
-//! Invariants: everything here requires version 8. The cluster's maximum age is a row in the shard that owns
+//! Invariants: everything here requires version 8 or later. The cluster's maximum age is a row in the shard that owns
 //! [`crate::webhook::registry_slot`], not a node setting. Other shards receive it inside [`EraseOldMessages`], so all replicas
 //! erase the same messages.
 
-use crate::ids::{Millis, ThreadId, UserId};
-use crate::job::JobKind;
+use crate::ids::{Millis, Seq, ThreadId, UserId};
+use crate::job::{JobId, JobKind};
 use crate::thread_policy::MaxAge;
 
 /// The highest maximum age: 50 years.
@@ -44,12 +44,86 @@ crate::wire_struct! {
         3 => max_age: MaxAge,
         /// The actor is a server admin, and need not be a member.
         4 => as_server_admin: bool,
+        /// The seconds for which the change is pending, if it shortens the age.
+        5 [RetentionDelay] => delay_s: Option<u32>,
     }
 }
 
 crate::wire_struct! {
     /// Sets or removes the cluster's maximum age.
-    pub struct SetClusterMaxAge { 1 => max_age: MaxAge }
+    pub struct SetClusterMaxAge {
+        1 => max_age: MaxAge,
+        /// The seconds for which the change is pending, if it shortens the age.
+        2 [RetentionDelay] => delay_s: Option<u32>,
+    }
+}
+
+crate::wire_struct! {
+    /// A shorter maximum age that has not taken effect yet.
+    pub struct PendingMaxAge {
+        1 => seconds: u32,
+        2 => effective_at: Millis,
+        /// The job that activates it.
+        3 => job: JobId,
+        /// The user whom the thread's event will name. `None` for the cluster.
+        4 => by: Option<UserId>,
+    }
+}
+
+crate::wire_struct! {
+    /// The active and the pending maximum age of a thread or of the cluster.
+    pub struct MaxAgeSetting { 1 => seconds: Option<u32>, 2 => pending: Option<PendingMaxAge> }
+}
+
+impl MaxAgeSetting {
+    /// When a change to `seconds` that is requested at `now` takes effect, or `None` if it does so immediately. Repeating the
+    /// pending change does not postpone it.
+    #[must_use]
+    pub fn delayed_until(&self, seconds: u32, delay_s: u32, now: Millis) -> Option<Millis> {
+        if delay_s == 0 || self.seconds.is_some_and(|active| active <= seconds) {
+            return None;
+        }
+        let until = Millis(now.0.saturating_add(u64::from(delay_s) * 1_000));
+        let repeated = self.pending.as_ref().filter(|pending| pending.seconds == seconds);
+        Some(repeated.map_or(until, |pending| pending.effective_at.min(until)))
+    }
+}
+
+crate::wire_struct! {
+    /// Reads the cluster's [`MaxAgeSetting`].
+    pub struct ClusterRetentionQuery {}
+}
+
+crate::wire_struct! {
+    /// Reads a thread's [`MaxAgeSetting`].
+    pub struct ThreadRetentionQuery {
+        1 => thread: ThreadId,
+        /// A user who must be an admin of the thread. `None` if the caller has checked access.
+        2 => admin: Option<UserId>,
+    }
+}
+
+crate::wire_struct! {
+    /// Counts, in a bounded number of rows, the messages that were sent up to a time.
+    pub struct ErasableQuery {
+        /// `None` for all threads of the shard.
+        1 => thread: Option<ThreadId>,
+        2 => sent_until: Millis,
+        3 => from: Option<CountCursor>,
+        /// Also count held threads, so that the result does not reveal a legal hold.
+        4 => includes_held: bool,
+    }
+}
+
+crate::wire_struct! {
+    /// Where a count continues.
+    #[derive(Copy)]
+    pub struct CountCursor { 1 => thread: ThreadId, 2 => after: Seq }
+}
+
+crate::wire_struct! {
+    /// A page of a count.
+    pub struct Erasable { 1 => messages: u64, 2 => next: Option<CountCursor> }
 }
 
 crate::wire_struct! {

@@ -116,6 +116,9 @@ macro_rules! query_table {
             343 => InvitePreview($crate::thread_invite::InvitePreviewQuery) -> InvitePreview($crate::thread_invite::InvitePreview), GroupAdministration, thread;
             344 => ClusterMaxAge($crate::retention::ClusterMaxAgeQuery) -> ClusterMaxAge($crate::thread_policy::MaxAge), Retention, webhooks;
             345 => OverdueThreads($crate::retention::OverdueThreadsQuery) -> OverdueThreads($crate::retention::OverdueThreads), Retention, for_shard;
+            982 => ClusterRetention($crate::retention::ClusterRetentionQuery) -> ClusterRetention($crate::retention::MaxAgeSetting), RetentionDelay, webhooks;
+            983 => ThreadRetention($crate::retention::ThreadRetentionQuery) -> ThreadRetention($crate::retention::MaxAgeSetting), RetentionDelay, thread;
+            984 => Erasable($crate::retention::ErasableQuery) -> Erasable($crate::retention::Erasable), RetentionDelay, for_shard;
             346 => LegalHolds($crate::retention::LegalHoldsQuery) -> LegalHolds($crate::retention::LegalHolds), Retention, for_shard;
             580 => PreservedVersions($crate::preserved::PreservedVersionsQuery) -> PreservedVersions($crate::preserved::PreservedVersions), PreservedMessages, thread;
             581 => PreservedFile($crate::preserved::PreservedFileQuery) -> PreservedFile($crate::preserved::PreservedFile), PreservedMessages, thread;

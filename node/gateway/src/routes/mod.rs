@@ -120,6 +120,7 @@ const FEATURES: &[&[Operation]] = &[
     moderation::reports::OPERATIONS,
     moderation::OPERATIONS,
     moderation::retention::OPERATIONS,
+    moderation::retention_preview::OPERATIONS,
     moderation::preserved::OPERATIONS,
     moderation::admin::OPERATIONS,
     moderation::admin::users::OPERATIONS,

@@ -8,3 +8,4 @@ pub mod audit;
 pub mod compliance;
 pub mod reports;
 pub mod retention;
+pub mod retention_preview;

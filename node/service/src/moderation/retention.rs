@@ -14,8 +14,9 @@ use messenger_proto::ids::{ShardId, ThreadId};
 use messenger_proto::preserved::{ErasePreserved, PreservedVersions, PreservedVersionsQuery};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::retention::{
-    ClusterMaxAgeQuery, ContinueRetention, EraseOldMessages, HeldThread, LegalHoldsQuery, OverdueThreadsQuery,
-    RetentionRun, SetClusterMaxAge, SetLegalHold, SetThreadMaxAge, SweepCursor,
+    ClusterMaxAgeQuery, ClusterRetentionQuery, ContinueRetention, EraseOldMessages, HeldThread, LegalHoldsQuery,
+    MaxAgeSetting, OverdueThreadsQuery, RetentionRun, SetClusterMaxAge, SetLegalHold, SetThreadMaxAge, SweepCursor,
+    ThreadRetentionQuery,
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::thread_policy::MaxAge;
@@ -39,30 +40,45 @@ fn deadline() -> Instant {
 ///
 /// # Errors
 /// `unavailable` before version 8; the shard's refusal.
-pub async fn of_cluster(actor: Actor<'_>) -> Result<MaxAge, Refusal> {
+pub async fn of_cluster(actor: Actor<'_>) -> Result<MaxAgeSetting, Refusal> {
     actor.require(Feature::Retention)?;
-    actor.ask(ClusterMaxAgeQuery {}).await
+    if actor.router.has(Feature::RetentionDelay) {
+        return actor.ask(ClusterRetentionQuery {}).await;
+    }
+    Ok(MaxAgeSetting { seconds: actor.ask(ClusterMaxAgeQuery {}).await?.seconds, pending: None })
 }
 
 /// Returns the maximum ages of a thread that the actor is in, and of the cluster.
 ///
 /// # Errors
 /// `unavailable` before version 8; a shard's refusal.
-pub async fn of_thread(actor: Actor<'_>, thread: ThreadId) -> Result<(MaxAge, MaxAge), Refusal> {
-    let (cluster, thread) = tokio::try_join!(of_cluster(actor), threads::one(actor, thread))?;
-    Ok((MaxAge { seconds: thread.policy.and_then(|policy| policy.max_age_s) }, cluster))
+pub async fn of_thread(actor: Actor<'_>, thread: ThreadId) -> Result<(MaxAgeSetting, MaxAgeSetting), Refusal> {
+    let (cluster, seen) = tokio::try_join!(of_cluster(actor), threads::one(actor, thread))?;
+    if actor.router.has(Feature::RetentionDelay) {
+        return Ok((actor.ask(ThreadRetentionQuery { thread, admin: None }).await?, cluster));
+    }
+    Ok((MaxAgeSetting { seconds: seen.policy.and_then(|policy| policy.max_age_s), pending: None }, cluster))
 }
 
-/// Sets or removes the cluster's maximum age.
+/// [`of_thread`] for a server admin, who need not be in the thread.
+///
+/// # Errors
+/// `unavailable` before version 10; a shard's refusal.
+pub async fn of_any_thread(actor: Actor<'_>, thread: ThreadId) -> Result<(MaxAgeSetting, MaxAgeSetting), Refusal> {
+    actor.require(Feature::RetentionDelay)?;
+    tokio::try_join!(actor.ask(ThreadRetentionQuery { thread, admin: None }), of_cluster(actor))
+}
+
+/// Sets or removes the cluster's maximum age. A shorter age is pending for `delay_s` seconds.
 ///
 /// # Errors
 /// `unavailable` before version 8; the shard's refusal.
-pub async fn set_for_cluster(actor: Actor<'_>, max_age: MaxAge) -> Result<(), Refusal> {
+pub async fn set_for_cluster(actor: Actor<'_>, max_age: MaxAge, delay_s: Option<u32>) -> Result<(), Refusal> {
     actor.require(Feature::Retention)?;
-    actor.do_once(SetClusterMaxAge { max_age }).await.map(drop)
+    actor.do_once(SetClusterMaxAge { max_age, delay_s: max_age.seconds.and(delay_s) }).await.map(drop)
 }
 
-/// Sets or removes a thread's maximum age.
+/// Sets or removes a thread's maximum age. A shorter age is pending for `delay_s` seconds.
 ///
 /// # Errors
 /// `unavailable` before version 8; the shard's refusal.
@@ -70,11 +86,13 @@ pub async fn set_for_thread(
     actor: Actor<'_>,
     thread: ThreadId,
     max_age: MaxAge,
+    delay_s: Option<u32>,
     as_server_admin: bool,
 ) -> Result<(), Refusal> {
     actor.refuse_guest().await?;
     actor.require(Feature::Retention)?;
-    let op = SetThreadMaxAge { thread, actor: actor.identity.user.clone(), max_age, as_server_admin };
+    let delay_s = max_age.seconds.and(delay_s);
+    let op = SetThreadMaxAge { thread, actor: actor.identity.user.clone(), max_age, as_server_admin, delay_s };
     actor.do_once(op).await.map(drop)
 }
 
@@ -138,7 +156,8 @@ pub async fn enforce_in_cluster(router: &Router, run: &RetentionRun) -> Result<(
     let until = Instant::now() + RUN_FOR;
     let mut from = Some(run.from);
     while let Some(cursor) = from.filter(|_| Instant::now() < until) {
-        let Some(max_age_s) = router.ask(ClusterMaxAgeQuery {}, deadline()).await?.seconds else { return Ok(()) };
+        // Without an active age, the run still ends with its command, which activates a pending one.
+        let Some(max_age_s) = router.ask(ClusterMaxAgeQuery {}, deadline()).await?.seconds else { break };
         // The count is read for each page, so that the pass also visits shards that a split creates meanwhile.
         if cursor.shard >= router.shard_count() {
             from = None;

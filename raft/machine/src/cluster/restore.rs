@@ -28,6 +28,9 @@ use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{TableError, Tables};
 use crate::messages::rows::client_seq::ClientSeqKey;
+use crate::moderation::retention_delay;
+use crate::moderation::rows::cluster_retention::ClusterRetentionKey;
+use crate::moderation::rows::thread_retention::ThreadRetentionKey;
 use crate::threads::rows::begun_thread::BegunThreadKey;
 use crate::threads::rows::departure::DepartureKey;
 use crate::threads::rows::former_thread::FormerThreadKey;
@@ -165,6 +168,7 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
             crate::imports::restore_author(step, &ClientSeqKey::decode(&key)?)?;
             step.put_raw(key.to_vec(), value);
         }
+        Some(ClusterRetentionKey::TAG | ThreadRetentionKey::TAG) => retention_delay::restore_row(step, &key, value)?,
         Some(UserKey::TAG) => {
             let user = rows::decode::<UserKey>(value)?;
             step.put(&UserKey::decode(&key)?, &known_anew(&user, skip));

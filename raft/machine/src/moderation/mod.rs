@@ -8,6 +8,8 @@ pub(crate) mod compliance;
 pub(crate) mod preserved;
 pub(crate) mod reports;
 pub(crate) mod retention;
+pub(crate) mod retention_delay;
+pub(crate) mod retention_preview;
 pub(crate) mod rows;
 pub(crate) mod suspension;
 #[cfg(test)]

@@ -4,12 +4,12 @@
 //! Must not know: who runs the jobs, or what erasing a message involves; see [`changes::take_away`].
 //! Invariants: the result depends only on the rows, the command and the log's time. The hold is checked when a batch is applied,
 //! so nothing is erased by age after a hold is acknowledged. A maximum age has exactly one current job, whose due time is in the
-//! row; earlier jobs run once more and add no successor. Without a maximum age, no job runs.
+//! row; earlier jobs run once more and add no successor. Without an active or pending maximum age, no job runs.
 
-use super::preserved;
 use super::rows::cluster_retention::{ClusterRetentionKey, ClusterRetentionRow};
 use super::rows::legal_hold::LegalHoldKey;
 use super::rows::thread_retention::ThreadRetentionKey;
+use super::{preserved, retention_delay};
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
 use crate::engine::rows;
@@ -25,7 +25,7 @@ use crate::threads::rows::thread::ThreadKey;
 use crate::threads::{group_admin, thread_policy};
 use messenger_proto::command::{Command, Reply, ReplyBody};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{CommandId, Millis, Seq, ThreadId};
+use messenger_proto::ids::{CommandId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::job::{JobSubject, NewJob, WebhooksSubject};
 use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::model::DeletionReason;
@@ -112,7 +112,7 @@ fn schedule_cluster(
     command: CommandId,
 ) -> Result<(), Stop> {
     let due = next_run(row.run, due);
-    step.put(&ClusterRetentionKey, &ClusterRetentionRow { max_age_s: row.max_age_s, run: due });
+    step.put(&ClusterRetentionKey, &ClusterRetentionRow { run: due, ..row.clone() });
     if row.max_age_s.is_none() {
         return Ok(());
     }
@@ -124,16 +124,29 @@ fn own_max_age(step: &Step<'_>, thread: ThreadId) -> Result<Option<u32>, Stop> {
     Ok(thread_policy::of(&step.rows, thread, &step.head(thread)?)?.and_then(|policy| policy.max_age_s))
 }
 
+fn set_own_max_age(
+    step: &mut Step<'_>,
+    thread: ThreadId,
+    by: &UserId,
+    max_age: MaxAge,
+    command: CommandId,
+) -> Result<(), Stop> {
+    if thread_policy::change(step, thread, by, PolicyUpdate::MaxAge(max_age))? && max_age.seconds.is_some() {
+        schedule_thread(step, thread, step.now, command)?;
+    }
+    Ok(())
+}
+
 impl Rule for SetThreadMaxAge {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
-        let Self { thread, ref actor, max_age, as_server_admin } = *self;
+        let Self { thread, ref actor, max_age, as_server_admin, .. } = *self;
         step.require(Feature::Retention)?;
         check_max_age(max_age)?;
         if !as_server_admin {
             group_admin::require_admin(step, thread, actor)?;
         }
-        if thread_policy::change(step, thread, actor, PolicyUpdate::MaxAge(max_age))? && max_age.seconds.is_some() {
-            schedule_thread(step, thread, step.now, command.id)?;
+        if !retention_delay::defer_in_thread(step, self, command.id)? {
+            set_own_max_age(step, thread, actor, max_age, command.id)?;
         }
         Ok(Outcome::done(None))
     }
@@ -143,6 +156,9 @@ impl Rule for EraseOldMessages {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         step.require(Feature::Retention)?;
         let (thread, now) = (self.thread, step.now);
+        if let Some((by, max_age)) = retention_delay::take_due_in_thread(step, thread, self.run)? {
+            set_own_max_age(step, thread, &by, max_age, command.id)?;
+        }
         let own = own_max_age(step, thread)?;
         let mut more = false;
         let max_age_s = own.into_iter().chain(self.cluster_max_age_s).min();
@@ -182,6 +198,9 @@ impl Rule for SetClusterMaxAge {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         step.require(Feature::Retention)?;
         check_max_age(self.max_age)?;
+        if retention_delay::defer_in_cluster(step, self, command.id)? {
+            return Ok(Outcome::done(None));
+        }
         let mut row = step.get(&ClusterRetentionKey)?.unwrap_or_default();
         row.max_age_s = self.max_age.seconds;
         schedule_cluster(step, &row, (step.now, SweepCursor::default()), command.id)?;
@@ -191,8 +210,12 @@ impl Rule for SetClusterMaxAge {
 
 impl Rule for ContinueRetention {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
-        let row = step.get(&ClusterRetentionKey)?.unwrap_or_default();
-        if let Some(max_age_s) = row.max_age_s.filter(|_| row.run == self.run) {
+        let mut row = step.get(&ClusterRetentionKey)?.unwrap_or_default();
+        if let Some(pending) = row.pending.take_if(|pending| retention_delay::is_due(pending, step.now, Some(self.run)))
+        {
+            row.max_age_s = Some(pending.seconds);
+            schedule_cluster(step, &row, (step.now, SweepCursor::default()), command.id)?;
+        } else if let Some(max_age_s) = row.max_age_s.filter(|_| row.run == self.run) {
             let wait = if self.from.is_some() { 0 } else { interval_ms(max_age_s) };
             schedule_cluster(step, &row, (after(step.now, wait), self.from.unwrap_or_default()), command.id)?;
         }

@@ -8,6 +8,7 @@ pub(crate) mod admin;
 pub(crate) mod preserved;
 pub(crate) mod reports;
 pub(crate) mod retention;
+pub(crate) mod retention_preview;
 
 use super::operation::{CURSOR, DONE, Operation, PAGE_SIZE, Parameter, READ, Shape, Verb, WRITE, success};
 use super::respond::{json, no_content};

@@ -25,7 +25,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::time::Rfc3339;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{ThreadId, UserId};
-use messenger_proto::retention::{HOLD_REASON_MAX, HeldThread, MAX_AGE_MAX_S};
+use messenger_proto::retention::{HOLD_REASON_MAX, HeldThread, MAX_AGE_MAX_S, MaxAgeSetting};
 use messenger_proto::thread_policy::MaxAge;
 use messenger_service::moderation::retention;
 use schemars::JsonSchema;
@@ -34,6 +34,7 @@ use serde_json::json;
 
 const THREAD_PATH: &str = "/v1/threads/{thread_id}/retention";
 const CLUSTER_PATH: &str = "/v1/admin/retention";
+const ANY_THREAD_PATH: &str = "/v1/admin/retention/threads/{thread_id}";
 const HOLD_PATH: &str = "/v1/admin/legal-holds/{thread_id}";
 const OF_SERVER_ADMINS: &[E] = &[E::Forbidden, E::NotFound];
 
@@ -65,7 +66,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         tag: "threads",
         summary: "Set a thread's retention",
         about: "Only admins of a group or channel can set its maximum age. Older messages, including existing ones, are \
-            erased permanently with their files. A lower maximum age of the cluster takes precedence.",
+            erased permanently with their files. A lower maximum age of the cluster takes precedence. If the cluster has a \
+            retention delay, a shorter age is pending first. To cancel it, set the active age again.",
         errors: OF_ADMINS,
         ..SET
     },
@@ -85,12 +87,23 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "setClusterRetention",
         summary: "Set the cluster's retention",
         about: "Older messages, including existing ones, are erased permanently with their files in every thread that \
-            is not under a legal hold.",
+            is not under a legal hold. If the cluster has a retention delay, a shorter age is pending first. To cancel \
+            it, set the active age again.",
         errors: &[E::Forbidden],
         ..SET
     },
     Operation {
-        path: "/v1/admin/retention/threads/{thread_id}",
+        path: ANY_THREAD_PATH,
+        handler: |method| on(method, of_any_thread),
+        id: "getAnyThreadRetention",
+        tag: "admin",
+        summary: "Retrieve the retention of any thread",
+        successes: &[success::<ThreadRetention>(200, "The maximum ages that apply to the thread.")],
+        errors: OF_SERVER_ADMINS,
+        ..READ
+    },
+    Operation {
+        path: ANY_THREAD_PATH,
         handler: |method| on(method, set_for_any_thread),
         id: "setAnyThreadRetention",
         summary: "Set the retention of any thread",
@@ -149,16 +162,47 @@ request! {
 #[derive(Serialize, JsonSchema)]
 struct ClusterRetention {
     max_age_seconds: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pending: Option<PendingRetention>,
+}
+
+/// A shorter maximum age that has not taken effect yet. To cancel it, set the active age again.
+#[derive(Serialize, JsonSchema)]
+struct PendingRetention {
+    max_age_seconds: u32,
+    effective_at: Rfc3339,
+}
+
+impl PendingRetention {
+    fn of(setting: &MaxAgeSetting) -> Option<Self> {
+        let pending = setting.pending.as_ref()?;
+        Some(Self { max_age_seconds: pending.seconds, effective_at: Rfc3339(pending.effective_at) })
+    }
 }
 
 /// The maximum ages that apply to a thread's messages. Each is null if there is none.
 #[derive(Serialize, JsonSchema)]
-#[allow(clippy::struct_field_names, reason = "the names are those of the API")]
 struct ThreadRetention {
     max_age_seconds: Option<u32>,
     cluster_max_age_seconds: Option<u32>,
     /// The lower of the two.
     effective_max_age_seconds: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pending: Option<PendingRetention>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cluster_pending: Option<PendingRetention>,
+}
+
+impl ThreadRetention {
+    fn of(own: &MaxAgeSetting, cluster: &MaxAgeSetting) -> Self {
+        Self {
+            max_age_seconds: own.seconds,
+            cluster_max_age_seconds: cluster.seconds,
+            effective_max_age_seconds: own.seconds.into_iter().chain(cluster.seconds).min(),
+            pending: PendingRetention::of(own),
+            cluster_pending: PendingRetention::of(cluster),
+        }
+    }
 }
 
 /// A thread that is exempt from retention.
@@ -195,12 +239,17 @@ async fn of_thread(
     path: ThreadPath,
 ) -> Result<Response, ApiError> {
     let (own, cluster) = retention::of_thread(state.actor(&who), path.id()?).await?;
-    let view = ThreadRetention {
-        max_age_seconds: own.seconds,
-        cluster_max_age_seconds: cluster.seconds,
-        effective_max_age_seconds: own.seconds.into_iter().chain(cluster.seconds).min(),
-    };
-    json(&state, StatusCode::OK, &view, 128)
+    json(&state, StatusCode::OK, &ThreadRetention::of(&own, &cluster), 320)
+}
+
+/// `GET /v1/admin/retention/threads/{id}`
+async fn of_any_thread(
+    State(state): State<GatewayState>,
+    Admin(staff): Admin,
+    path: ThreadPath,
+) -> Result<Response, ApiError> {
+    let (own, cluster) = retention::of_any_thread(state.actor(&staff.who), path.id()?).await?;
+    json(&state, StatusCode::OK, &ThreadRetention::of(&own, &cluster), 320)
 }
 
 /// `PUT /v1/threads/{id}/retention`
@@ -211,14 +260,15 @@ async fn set_for_thread(
     request: Request,
 ) -> Result<Response, ApiError> {
     let max_age = max_age_of(&state, request).await?;
-    retention::set_for_thread(state.actor(&who), path.id()?, max_age, false).await?;
+    retention::set_for_thread(state.actor(&who), path.id()?, max_age, state.retention_delay_s(), false).await?;
     Ok(no_content())
 }
 
 /// `GET /v1/admin/retention`
 async fn of_cluster(State(state): State<GatewayState>, Admin(staff): Admin) -> Result<Response, ApiError> {
-    let max_age_seconds = retention::of_cluster(state.actor(&staff.who)).await?.seconds;
-    json(&state, StatusCode::OK, &ClusterRetention { max_age_seconds }, 32)
+    let setting = retention::of_cluster(state.actor(&staff.who)).await?;
+    let view = ClusterRetention { max_age_seconds: setting.seconds, pending: PendingRetention::of(&setting) };
+    json(&state, StatusCode::OK, &view, 128)
 }
 
 /// `PUT /v1/admin/retention`
@@ -229,7 +279,7 @@ async fn set_for_cluster(
 ) -> Result<Response, ApiError> {
     let max_age = max_age_of(&state, request).await?;
     staff.note(audit_detail(max_age));
-    retention::set_for_cluster(state.actor(&staff.who), max_age).await?;
+    retention::set_for_cluster(state.actor(&staff.who), max_age, state.retention_delay_s()).await?;
     Ok(no_content())
 }
 
@@ -242,7 +292,7 @@ async fn set_for_any_thread(
 ) -> Result<Response, ApiError> {
     let max_age = max_age_of(&state, request).await?;
     staff.note(audit_detail(max_age));
-    retention::set_for_thread(state.actor(&staff.who), path.id()?, max_age, true).await?;
+    retention::set_for_thread(state.actor(&staff.who), path.id()?, max_age, state.retention_delay_s(), true).await?;
     Ok(no_content())
 }
 

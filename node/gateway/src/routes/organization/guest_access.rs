@@ -95,6 +95,7 @@ const SCOPED: &[&str] = &[
 const REFUSED: &[&str] = &[
     "listChannels", "joinChannel", "updateChannel",
     "addParticipants", "updateThread", "updateThreadRules", "updateThreadLimits", "setThreadRetention", "listBans",
+    "previewThreadRetention",
     "banUser", "unbanUser", "exportThread",
     "createThreadInvite", "listThreadInvites", "revokeThreadInvite", "previewThreadInvite", "acceptThreadInvite",
     "listJoinRequests", "approveJoinRequest", "deleteJoinRequest",

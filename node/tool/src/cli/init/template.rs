@@ -116,6 +116,8 @@ pub(super) fn shared(options: &ClusterOptions, media: &str) -> String {
         "{shards}\n[tls.client]\n{client}\n[tls.admin]\n{own}\n[tls.peer]\nca = \"{CA}\"\n{own}\n\
          # The following sections must be the same on every node.\n\n\
          [auth]\nkeys = \"keys.json\"\noperators = \"operators.json\"\n\n\
+         [threads]\n# A shorter maximum age of messages can be cancelled for this long. See docs/apps/retention.md.\n\
+         retention_delay_seconds = 86400\n\n\
          [accounts]\n{registration}\n[media]\n{place}{mail}",
         shards = line("shards", options.shards),
         client = public.as_ref().unwrap_or(&own),

@@ -7,6 +7,7 @@
 
 use crate::engine::rows::key::row_key;
 use messenger_proto::ids::Millis;
+use messenger_proto::retention::PendingMaxAge;
 
 row_key! {
     #[derive(Copy)]
@@ -20,6 +21,7 @@ messenger_proto::wire_struct! {
         1 => max_age_s: Option<u32>,
         /// When the latest job is or was due.
         2 => run: Millis,
+        3 [RetentionDelay] => pending: Option<PendingMaxAge>,
     }
 }
 

@@ -1,12 +1,13 @@
 //! Row of the progress of retention in a thread.
 //!
 //! Layout: `dc | thread`.
-//! Owns: how far messages are erased, and which job continues.
+//! Owns: how far messages are erased, which job continues, and a pending maximum age.
 //! Must not know: when the row is written or read.
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
 use crate::engine::rows::key::row_key;
 use messenger_proto::ids::{Millis, Seq, ThreadId};
+use messenger_proto::retention::PendingMaxAge;
 
 row_key! {
     #[derive(Copy)]
@@ -21,5 +22,6 @@ messenger_proto::wire_struct! {
         1 => erased_to: Seq,
         /// When the thread's latest job is or was due.
         2 => run: Millis,
+        3 [RetentionDelay] => pending: Option<PendingMaxAge>,
     }
 }

@@ -5,18 +5,28 @@ use crate::cluster::tests::split;
 use crate::engine::tests::*;
 use crate::first_jobs;
 use crate::moderation::retention::BATCH_MAX;
+use crate::moderation::retention_preview::{ROWS_MAX, THREADS_MAX};
 use crate::threads::tests::group_admin::{ask, group};
+use messenger_proto::ids::{Millis, ThreadId};
 use messenger_proto::job::{JobDone, JobKind, JobOutcome, SettleJob};
 use messenger_proto::retention::{
-    CLUSTER_RETENTION, ContinueRetention, EraseOldMessages, LegalHoldsQuery, OverdueThreadsQuery, RetentionRun,
-    SetClusterMaxAge, SetLegalHold, SetThreadMaxAge, SweepCursor, THREAD_RETENTION,
+    CLUSTER_RETENTION, ClusterRetentionQuery, ContinueRetention, ErasableQuery, EraseOldMessages, LegalHoldsQuery,
+    OverdueThreadsQuery, RetentionRun, SetClusterMaxAge, SetLegalHold, SetThreadMaxAge, SweepCursor, THREAD_RETENTION,
+    ThreadRetentionQuery,
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::thread_policy::MaxAge;
+use messenger_proto::version::Version;
 use messenger_proto::wire::Wire;
 
 fn max_age(actor: &str, seconds: Option<u32>) -> SetThreadMaxAge {
-    SetThreadMaxAge { thread: GROUP, actor: user(actor), max_age: MaxAge { seconds }, as_server_admin: false }
+    SetThreadMaxAge {
+        thread: GROUP,
+        actor: user(actor),
+        max_age: MaxAge { seconds },
+        as_server_admin: false,
+        delay_s: None,
+    }
 }
 
 pub(crate) fn hold(held: bool) -> Op {
@@ -149,7 +159,7 @@ fn a_hold_is_silent_and_survives_a_restore_and_a_split() {
 #[test]
 fn the_clusters_job_has_one_successor_while_there_is_a_maximum_age() {
     let mut shard = Shard::eighth();
-    let set = |seconds| -> Op { SetClusterMaxAge { max_age: MaxAge { seconds } }.into() };
+    let set = |seconds| -> Op { SetClusterMaxAge { max_age: MaxAge { seconds }, delay_s: None }.into() };
     let cursor = SweepCursor { shard: 3, after: Some(GROUP) };
     shard.run(set(Some(600))).unwrap();
     shard.run(set(Some(6_000))).unwrap();
@@ -168,4 +178,107 @@ fn the_clusters_job_has_one_successor_while_there_is_a_maximum_age() {
     shard.run(set(None)).unwrap();
     shard.now += 100_000;
     assert_eq!((run_due(&mut shard, &CLUSTER_RETENTION, finish), jobs(&shard, &CLUSTER_RETENTION)), (1, 0));
+}
+
+/// A group with one message that is 100 seconds old.
+fn aged_group() -> Shard {
+    let mut shard = Shard { version: Version::TEN, ..group() };
+    shard.send(GROUP, "ann", 1);
+    shard.now += 100_000;
+    shard
+}
+
+fn delayed(seconds: Option<u32>) -> Op {
+    SetThreadMaxAge { delay_s: Some(600), ..max_age("ann", seconds) }.into()
+}
+
+/// The group's active and pending age.
+fn ages(shard: &Shard) -> (Option<u32>, Option<u32>) {
+    let setting = ask(shard, ThreadRetentionQuery { thread: GROUP, admin: None }).unwrap();
+    (setting.seconds, setting.pending.map(|pending| pending.seconds))
+}
+
+#[test]
+fn a_shorter_age_waits_for_the_delay_and_a_longer_one_does_not() {
+    let mut shard = aged_group();
+    shard.run(delayed(Some(90))).unwrap();
+    pass(&mut shard, 5_000);
+    assert_eq!((ages(&shard), kept(&shard)), ((None, Some(90)), 1));
+    shard.run(delayed(None)).unwrap();
+    assert_eq!((ages(&shard), jobs(&shard, &THREAD_RETENTION)), ((None, None), 0));
+
+    // Another value starts the delay again, and the same value does not.
+    for (seconds, wait) in [(90, 500_000), (80, 500_000), (80, 99_000)] {
+        shard.run(delayed(Some(seconds))).unwrap();
+        pass(&mut shard, wait);
+        assert_eq!((ages(&shard), kept(&shard), jobs(&shard, &THREAD_RETENTION)), ((None, Some(seconds)), 1, 1));
+    }
+    pass(&mut shard, 1_000);
+    assert_eq!((ages(&shard), kept(&shard), jobs(&shard, &THREAD_RETENTION)), ((Some(80), None), 0, 1));
+
+    shard.send(GROUP, "ann", 2);
+    shard.run(delayed(Some(10))).unwrap();
+    pass(&mut shard, 90_000);
+    assert_eq!((ages(&shard), kept(&shard)), ((Some(80), Some(10)), 0), "the active age applies meanwhile");
+    shard.run(delayed(Some(81))).unwrap();
+    assert_eq!(ages(&shard), (Some(81), None));
+}
+
+#[test]
+fn a_pending_age_survives_a_split_and_a_hold_but_not_a_restore() {
+    let mut shard = aged_group();
+    shard.run(delayed(Some(90))).unwrap();
+    let [_, upper] = split::divide(&shard, Slot::of_thread(GROUP).get().into());
+    let restored = restore::restored(&shard.tables, shard.now);
+    shard.run(hold(true)).unwrap();
+    for (mut shard, active, messages) in [(upper, Some(90), 0), (shard, Some(90), 1), (restored, None, 1)] {
+        pass(&mut shard, 601_000);
+        assert_eq!((ages(&shard), kept(&shard)), ((active, None), messages));
+    }
+}
+
+#[test]
+fn the_clusters_pending_age_takes_effect_unless_it_is_cancelled_or_restored() {
+    let set = |seconds| -> Op { SetClusterMaxAge { max_age: MaxAge { seconds }, delay_s: Some(600) }.into() };
+    let after = |shard: &mut Shard, ms: u64| {
+        shard.now += ms;
+        run_due(shard, &CLUSTER_RETENTION, |run| ContinueRetention { run: run.due, from: None }.into());
+        let setting = ask(shard, ClusterRetentionQuery {}).unwrap();
+        (setting.seconds, setting.pending.is_some(), jobs(shard, &CLUSTER_RETENTION))
+    };
+    let mut shard = aged_group();
+    shard.run(set(Some(90))).unwrap();
+    assert_eq!(after(&mut shard, 599_000), (None, true, 1));
+    assert_eq!(after(&mut restore::restored(&shard.tables, shard.now), 2_000), (None, false, 0));
+    assert_eq!(after(&mut shard, 2_000), (Some(90), false, 1));
+    shard.run(set(Some(9))).unwrap();
+    assert_eq!(after(&mut shard, 5_000), (Some(90), true, 2));
+    shard.run(set(Some(90))).unwrap();
+    assert_eq!(after(&mut shard, 601_000), (Some(90), false, 1));
+}
+
+#[test]
+fn the_pages_of_a_preview_count_each_old_message_once() {
+    let mut shard = aged_group();
+    let sent: Vec<_> = (0..ROWS_MAX as u64 + 5).map(|number| shard.send(GROUP, "bob", number)).collect();
+    shard.run(delete("bob", sent[7].id)).unwrap();
+    let (in_group, others) = (sent.len() as u64, THREADS_MAX as u64 + 3);
+    for number in 0..others {
+        let thread = ThreadId(u128::from(number + 1_000).to_be_bytes());
+        shard.run(create(thread, ThreadKind::Group, "ann", &["bob"])).unwrap();
+        shard.send(thread, "ann", 1);
+    }
+    let sent_until = Millis(shard.now + 5_000);
+    shard.now += 10_000;
+    shard.send(GROUP, "ann", 2);
+    let count = |shard: &Shard, thread, includes_held| {
+        let page = |from| ask(shard, ErasableQuery { thread, sent_until, from, includes_held }).unwrap();
+        let pages: Vec<_> =
+            std::iter::successors(Some(page(None)), |last| last.next.map(|next| page(Some(next)))).collect();
+        assert!(pages.iter().all(|page| page.messages <= ROWS_MAX as u64));
+        pages.iter().map(|page| page.messages).sum::<u64>()
+    };
+    assert_eq!([count(&shard, None, false), count(&shard, Some(GROUP), false)], [in_group + others, in_group]);
+    shard.run(hold(true)).unwrap();
+    assert_eq!([count(&shard, None, false), count(&shard, Some(GROUP), true)], [others, in_group]);
 }
