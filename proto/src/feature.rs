@@ -140,6 +140,7 @@ features! {
         OrderedSchedules: "A user's scheduled messages in a thread are sent in order.",
         CompactReceipts: "A delivery receipt, its time and the device's position are stored in one write.",
         ExpiryBuckets: "Idempotency keys expire in groups, which saves a write per request.",
+        NodeRelocation: "The cluster records a node's changed addresses and zone.",
         AtomicGroupEdits: "A request that changes a user group takes effect completely or not at all.",
         SecretRotation: "Operators can rotate the signing secret with `messenger cluster rotate-secret`.",
         AssetRepair: "A restored cluster repairs the references to files that its restore lost.",

@@ -1,7 +1,7 @@
 //! Joining of new nodes, and finalizing of a version.
 //!
 //! Owns: `POST /admin/nodes`, by which a new node asks to be taken in; `POST /admin/finalize`, which puts the next version in
-//! force.
+//! force; `GET /admin/node`, which returns the recorded settings of this node.
 //! Must not know: by which rules either is done.
 //! Invariants: any node takes the question, and the meta group's leader decides; asking again, through whichever node, is
 //! answered as before. The cluster's secret is not in the answer: the new node has it from the meta group.
@@ -16,9 +16,9 @@ use axum::response::Response;
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::auth::Role;
 use messenger_base::config::Address;
-use messenger_base::operator_api::{Finalized, JoinAnswer, JoinPeer, JoinRequest};
+use messenger_base::operator_api::{Finalized, JoinAnswer, JoinPeer, JoinRequest, RecordedSettings};
 use messenger_erased::Opaque;
-use messenger_gateway::routing::post;
+use messenger_gateway::routing::{get, post};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::StoreId;
 use messenger_proto::meta::{ClusterState, Finalize, JoinNode, MetaCommand, NodeInfo};
@@ -29,6 +29,7 @@ use std::str::FromStr;
 const BODY_MAX: usize = 16 << 10;
 
 pub(super) const ROUTES: &[Route] = &[
+    Route { path: "/admin/node", methods: || get(recorded_settings), role: Role::Watch, recorded: false },
     Route {
         path: "/admin/nodes",
         methods: || post(join).layer(DefaultBodyLimit::max(BODY_MAX)),
@@ -83,6 +84,12 @@ fn view(state: &ClusterState, store: StoreId) -> Result<Response, Problem> {
         store_id: node.store.map(|store| store.to_string()),
     };
     json(&JoinAnswer { node_id: this.id.0, nodes: state.present().map(peer).collect() })
+}
+
+/// `GET /admin/node`
+async fn recorded_settings(State(context): State<Opaque<AdminContext>>) -> Result<Response, Problem> {
+    let recorded = RecordedSettings::of(&context.record.borrow(), context.host.node());
+    json(&recorded.ok_or_else(|| ApiError::new(ErrorCode::Unavailable, "The cluster metadata is not available yet."))?)
 }
 
 /// `POST /admin/nodes`

@@ -17,6 +17,7 @@ mod identity;
 mod join;
 mod limits;
 mod listeners;
+mod location;
 mod log_targets;
 mod logging;
 mod node;

@@ -12,7 +12,7 @@ use super::limits::Limits;
 use super::listeners::{Listeners, bind};
 use super::reload::{Believed, Reload, Reloads, compared_settings};
 use super::secured::{self, Secured};
-use super::{BootError, acme, serving, systemd};
+use super::{BootError, acme, location, serving, systemd};
 use crate::control::backups::{Backups, MakeBackup};
 use crate::control::leaders::Leaders;
 use crate::control::moves::Moves;
@@ -21,7 +21,7 @@ use crate::control::settings::{OwnSettings, SettingsCheck};
 use crate::control::splits::Splits;
 use crate::control::{file_claim, gauges, led};
 use crate::jobs::ldap::LdapParts;
-use messenger_base::config::{ClusterConfig, Config};
+use messenger_base::config::Config;
 use messenger_base::readiness::Readiness;
 use messenger_base::rpc::cross::RouterCross;
 use messenger_base::rpc::handler::NodeHandler;
@@ -192,9 +192,7 @@ async fn live(
 ) -> Result<(), BootError> {
     let secured = checked.secured.with_peers(&config.tls, data.identity)?;
     acme::load(config, &data.store, secured.client.as_ref());
-    let tls = secured.peer.clone();
-    let wire = TransportConfig::for_round_trip(config.cluster.round_trip());
-    let wire = TransportConfig { tls, versions: data.store.format().spoken(), ..wire };
+    let wire = location::transport(config, secured.peer.clone(), data.store.format().spoken())?;
     let node =
         assemble(config, checked.limits, (checked.senders, checked.media), &raft, data, wire.clone(), &readiness)?;
     let Listeners { client, peer, admin, redirect } = listeners;
@@ -214,7 +212,7 @@ async fn live(
         AbortOnDropHandle::new(messenger_erased::spawn(Backups { config, make, host, clock, readiness }.follow()))
     });
     let ended = tokio::select! {
-        lived = node.live(checked.first, &config.cluster) => match lived {
+        lived = node.live(checked.first, config) => match lived {
             // One that is removed still has clients.
             Ok(()) | Err(BootError::Refused(_)) => lived,
             Err(error) => return Err(error),
@@ -372,14 +370,14 @@ impl Drop for Node {
 
 impl Node {
     /// Starts and then lives until it is removed.
-    async fn live(&self, first: Option<ClusterState>, configured: &ClusterConfig) -> Result<(), BootError> {
+    async fn live(&self, first: Option<ClusterState>, config: &Config) -> Result<(), BootError> {
         let leaders = Leaders::new(self.host.clone(), self.transport.clone());
         let (host, transport) = (self.host.clone(), self.transport.clone());
         let (meta, caps, replace_after) = (self.meta.clone(), self.limits.moves.clone(), self.replace_after);
         let moves = Moves { host, transport, meta, caps, replace_after };
         let splits = Splits::beside(&moves, self.router.clone(), self.limits.splits.clone());
         let life = async {
-            self.start(first, configured).await?;
+            let version = self.start(first, config).await?;
             let mut check =
                 SettingsCheck::new(Arc::clone(&self.settings), self.transport.clone(), self.readiness.clone());
             check.compare().await;
@@ -389,6 +387,7 @@ impl Node {
             }
             tokio::select! {
                 () = check.follow() => Ok(()),
+                failed = self.announce_after_upgrade(config, version) => failed,
                 () = self.removed() => Err(BootError::Refused("it was removed from the cluster".into())),
                 // Its replicas are started by now: what has none yet begins with nothing.
                 settled = moves.settle() => settled.map_err(BootError::from),

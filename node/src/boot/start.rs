@@ -5,14 +5,14 @@
 //! Invariants: a group that has data here runs here, whatever the placement says by now; none begins anew that has moved. A
 //! shard that has lost its majority keeps the node from serving the others for a while, and not for good.
 
-use super::bootstrap::differs;
 use super::check_in::check_in;
 use super::drain::PARENT_ENV;
 use super::node::Node;
 use super::{BootError, behind};
-use messenger_base::config::ClusterConfig;
+use messenger_base::config::Config;
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::{CheckIn, ClusterState};
+use messenger_proto::version::Version;
 use messenger_raft::blocking;
 use messenger_raft::group::fitness::Fitness;
 use messenger_raft::types::{GroupId, META_GROUP};
@@ -32,8 +32,8 @@ const SETTLE_POLL: Duration = Duration::from_millis(25);
 const LED_WITHIN: Duration = Duration::from_secs(15);
 
 impl Node {
-    /// Brings the node to where it can take requests.
-    pub(super) async fn start(&self, first: Option<ClusterState>, configured: &ClusterConfig) -> Result<(), BootError> {
+    /// Brings the node to where it can take requests. Returns the cluster version at which it announced its location.
+    pub(super) async fn start(&self, first: Option<ClusterState>, config: &Config) -> Result<Version, BootError> {
         // Before it votes, or answers for anything: its data may be an old copy.
         self.readiness.waiting("other nodes have not confirmed this node's identity yet");
         self.links.settled(HEARD_WITHIN).await;
@@ -52,13 +52,8 @@ impl Node {
         }
         let mut record = self.host.record();
         self.readiness.waiting("the cluster metadata is not available yet");
-        let differs = match record.wait_for(|state| state.epoch > 0).await {
-            Ok(state) => differs(configured, &state).filter(|_| configured.bootstrap),
-            Err(_) => return Err(BootError::Runtime("the meta group stopped".into())),
-        };
-        // Elsewhere nobody has to say what the cluster began with.
-        if let Some(differs) = differs {
-            tracing::warn!("{differs}");
+        if record.wait_for(|state| state.epoch > 0).await.is_err() {
+            return Err(BootError::Runtime("the meta group stopped".into()));
         }
         self.readiness.waiting("the node has not checked in with the meta group yet");
         let this = self.host.node();
@@ -74,6 +69,7 @@ impl Node {
             |found| self.meta.check_in(CheckIn { node: this, store, versions, run, found, files }),
         )
         .await?;
+        let version = self.announce(config).await?;
         // There are no shards before.
         self.restored("no backup has been restored yet; run `messenger restore`", |state| !state.shards.is_empty())
             .await;
@@ -83,7 +79,7 @@ impl Node {
         self.readiness.waiting("a replica is behind its leader");
         behind::catch_up(&self.host, &self.transport, &led).await;
         self.restored("a backup is being restored", |state| state.restore.is_none()).await;
-        Ok(())
+        Ok(version)
     }
 
     /// Waits until the expected shards have leaders; those that do, if others seem to have lost their majority.

@@ -199,6 +199,8 @@ crate::wire_enum! {
         3 => Replace(ReplacePlacement),
         /// A new node asks for an id; one that asked before, by its data directory, has the id it was given then.
         90 => Join(JoinNode),
+        /// Changes the addresses and the zone of the node that sends it.
+        925 [NodeRelocation] => Relocate(RelocateNode),
         /// A node is to go, or to stay after all, or is gone.
         91 => Change(ChangeNode),
         /// Shards may move, or not.
@@ -350,6 +352,23 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
+    /// See [`MetaCommand::Relocate`].
+    pub struct RelocateNode {
+        1 => node: NodeId,
+        2 => store: StoreId,
+        /// The run in which the node checked in. The command is rejected once another run has checked in.
+        3 => run: RunId,
+        4 => zone: String,
+        /// `host:port` for clients.
+        5 => client_addr: String,
+        /// `host:port` for other nodes.
+        6 => peer_addr: String,
+        /// `host:port` for operators.
+        7 => admin_addr: String,
+    }
+}
+
+crate::wire_struct! {
     /// See [`MetaCommand::Change`].
     pub struct ChangeNode {
         1 => node: NodeId,
@@ -369,6 +388,20 @@ impl JoinNode {
     #[must_use]
     pub fn addresses(&self) -> [&str; 3] {
         [&self.client_addr, &self.peer_addr, &self.admin_addr]
+    }
+}
+
+impl RelocateNode {
+    /// The client, peer and admin addresses.
+    #[must_use]
+    pub fn addresses(&self) -> [&str; 3] {
+        [&self.client_addr, &self.peer_addr, &self.admin_addr]
+    }
+
+    /// Whether the node's record already has these values.
+    #[must_use]
+    pub fn matches(&self, node: &NodeInfo) -> bool {
+        self.addresses() == node.addresses() && self.zone == node.zone
     }
 }
 

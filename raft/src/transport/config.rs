@@ -3,6 +3,7 @@
 //! Owns: every time, count and size bound of links, and why each is what it is.
 //! Must not know: where the values are configured.
 
+use super::discovery::DiscoveryConfig;
 use super::tls::PeerTls;
 use messenger_proto::limits::NODES_MAX;
 use messenger_proto::version::Versions;
@@ -74,6 +75,8 @@ pub struct TransportConfig {
     pub versions: Versions,
     /// Mutual TLS; without it the wire is readable, and whoever reaches the port and knows the cluster is believed.
     pub tls: Option<PeerTls>,
+    /// Where to look for peers that are not at their listed addresses.
+    pub discovery: DiscoveryConfig,
     /// Connections accepted at a time.
     pub connections: usize,
     /// A connection that has not agreed on TLS and said the HTTP/2 preface by then is closed.
@@ -110,6 +113,7 @@ impl Default for TransportConfig {
             connection_window: 32 * 1024 * 1024,
             versions: Versions::SPOKEN,
             tls: None,
+            discovery: DiscoveryConfig::default(),
             // Each peer opens two, and can replace them before the old ones have closed.
             connections: 4 * NODES_MAX,
             preface_timeout: Duration::from_secs(5),

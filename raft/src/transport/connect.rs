@@ -10,6 +10,7 @@ mod silence;
 use super::batch::{BatchLimits, batches};
 use super::config::{MESSAGE_MAX, TransportConfig};
 use super::demand::{Demand, Link, Slot};
+use super::discovery::Directory;
 use super::identity::{Mismatch, Peer, Peers, stamp};
 use super::lane::{LaneSender, Outgoing, Pending, lane};
 use super::method::Lane;
@@ -101,6 +102,7 @@ pub(crate) struct Shared {
     pub(crate) clock: HybridClock,
     pub(crate) config: TransportConfig,
     pub(crate) peers: watch::Receiver<Arc<Peers>>,
+    pub(super) directory: Directory,
     /// Why the cluster knows another data directory under this node's id, once some peer says so.
     pub(crate) supplanted: watch::Sender<Option<String>>,
 }
@@ -319,7 +321,8 @@ impl Keeper {
     async fn handshake(&self, client: &mut PeerClient<Channel>) -> Result<Agreed, ConnectError> {
         let (shared, spoken) = (&self.shared, self.shared.config.versions);
         let known = self.peer.borrow().store.map(|store| Bytes::copy_from_slice(&store.0)).unwrap_or_default();
-        let hello = pb::Hello { known_store_id: known, ..shared.hello(self.node) };
+        let peer_addr = shared.config.discovery.own_addr.clone();
+        let hello = pb::Hello { known_store_id: known, peer_addr, ..shared.hello(self.node) };
         // It answers only if it has them.
         let told: Vec<Bytes> = hello.known_runs.iter().map(|run| run.id.clone()).collect();
         let theirs = client.handshake(hello).await.map_err(|status| refusal(&status))?.into_inner();
@@ -378,7 +381,8 @@ impl Shared {
     /// What this node says of itself to a peer.
     pub(crate) fn hello(&self, to: NodeId) -> pb::Hello {
         let recorded = self.peers.borrow().get(&to).and_then(|peer| peer.run);
-        self.runs.introduce(to, recorded, self.identity.hello(&self.clock, self.config.versions))
+        let hello = pb::Hello { to_node_id: to.0, ..self.identity.hello(&self.clock, self.config.versions) };
+        self.runs.introduce(to, recorded, hello)
     }
 }
 
@@ -406,7 +410,7 @@ async fn moved(mut listed: watch::Receiver<Peer>, then: &Peer, connected: Option
 }
 
 /// The wait before the attempt after `failures`: doubling up to a bound, and less by up to half, at random.
-fn backoff(failures: u32, min: Duration, max: Duration) -> Duration {
+pub(super) fn backoff(failures: u32, min: Duration, max: Duration) -> Duration {
     let longest = min.saturating_mul(1 << failures.saturating_sub(1).min(16)).min(max);
     longest.mul_f64(rand::random_range(0.5..=1.0))
 }
@@ -417,7 +421,7 @@ fn of_tls(cause: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// A peer that says no is told from one that left before it had said anything.
-fn refusal(status: &Status) -> ConnectError {
+pub(super) fn refusal(status: &Status) -> ConnectError {
     let why = status.message().to_owned();
     match status.code() {
         Code::AlreadyExists => ConnectError::Supplanted(why),
@@ -428,7 +432,7 @@ fn refusal(status: &Status) -> ConnectError {
 }
 
 /// A peer that is not there is told from one that is not believed, or does not believe.
-fn dial_error(error: &tonic::transport::Error) -> ConnectError {
+pub(super) fn dial_error(error: &tonic::transport::Error) -> ConnectError {
     let mut causes = std::iter::successors(Some(error as &(dyn std::error::Error + 'static)), |error| error.source());
     if causes.any(of_tls) { ConnectError::Tls(lasting(chain(error))) } else { ConnectError::Dial(chain(error)) }
 }

@@ -177,6 +177,18 @@ impl Identity {
         }
     }
 
+    /// Checks that a request is for this node. Otherwise its store and runs describe the node that had this address before, and
+    /// would make this node's data directory look outdated.
+    fn check_recipient(&self, theirs: &pb::Hello, peers: &Peers) -> Result<(), Mismatch> {
+        // Older releases identify the recipient only by its store.
+        let is_named = |peer: &Peer| peer.store.is_some_and(|store| theirs.known_store_id[..] == store.0);
+        let recipient = match theirs.to_node_id {
+            0 => peers.iter().find(|(_, peer)| is_named(peer)).map_or(self.node, |(node, _)| *node),
+            id => NodeId(id),
+        };
+        if recipient == self.node { Ok(()) } else { Err(Mismatch::Node { expected: recipient, theirs: self.node }) }
+    }
+
     /// Checks by which data directory a caller knows this node: whose is lost may have begun anew under its old id.
     pub(crate) fn is_known(&self, theirs: &pb::Hello) -> Result<(), Mismatch> {
         match <[u8; 16]>::try_from(&theirs.known_store_id[..]) {
@@ -210,6 +222,7 @@ impl Identity {
         if let Some(expected) = expected.filter(|expected| *expected != node) {
             return Err(Mismatch::Node { expected, theirs: node });
         }
+        self.check_recipient(theirs, peers)?;
         if node == self.node {
             return Err(Mismatch::Myself(node));
         }
@@ -299,6 +312,17 @@ mod tests {
         };
         assert_eq!((knows(b""), knows(&[1; 16])), (Ok(()), Ok(())));
         assert!(matches!(knows(&[7; 16]), Err(Mismatch::Supplanted { theirs: StoreId([7, ..]), .. })));
+    }
+
+    #[test]
+    fn a_hello_for_the_previous_node_at_this_address_is_rejected() {
+        let previous = Peer { addr: String::new(), store: Some(StoreId([3; 16])), run: None, on_demand: false };
+        let (peers, hello) = (Peers::from([(NodeId(3), previous)]), hello_of(&identity(1, 2, 2)));
+        let of_older_release = pb::Hello { known_store_id: Bytes::from_static(&[3; 16]), ..hello.clone() };
+        for theirs in [pb::Hello { to_node_id: 3, ..hello }, of_older_release] {
+            let checked = identity(1, 1, 1).check(&theirs, Versions::FIRST, &peers, None);
+            assert_eq!(checked, Err(Mismatch::Node { expected: NodeId(3), theirs: NodeId(1) }));
+        }
     }
 
     #[test]

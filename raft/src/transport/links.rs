@@ -7,6 +7,7 @@
 use super::config::TransportConfig;
 use super::connect::{Connection, Keeper, Shared, Tried};
 use super::demand::{Demand, InUse, Link, Slot};
+use super::discovery::{self, Directory};
 use super::identity::{Peer, Peers, stamp};
 use super::lane::{self, Answer, Call, LinkError, NotQueued};
 use super::method::{Lane, Method};
@@ -74,7 +75,9 @@ impl Links {
     ) -> Self {
         let supplanted = watch::Sender::default();
         let noting = runs.clone().keep_noting();
-        let shared = Arc::new(Shared { identity, runs, clock, config, peers, supplanted });
+        let directory = Directory::new(&config.discovery);
+        let mut located = directory.watch_located();
+        let shared = Arc::new(Shared { identity, runs, clock, config, peers, directory, supplanted });
         let links = Self(Arc::new(Inner {
             shared,
             linked: ArcSwap::default(),
@@ -87,11 +90,17 @@ impl Links {
         messenger_erased::spawn(links.0.stop.clone().run_until_cancelled_owned(noting));
         let (following, stop) = (links.clone(), links.0.stop.clone());
         messenger_erased::spawn(stop.run_until_cancelled_owned(async move {
-            while peers.changed().await.is_ok() {
+            loop {
+                tokio::select! {
+                    biased;
+                    changed = peers.changed() => if changed.is_err() { return },
+                    _ = located.changed() => {}
+                }
                 let listed = peers.borrow_and_update().clone();
-                following.follow(&listed);
+                following.follow(&following.0.shared.directory.resolve(&listed));
             }
         }));
+        messenger_erased::spawn(links.0.stop.clone().run_until_cancelled_owned(discovery::run(links.clone())));
         links
     }
 
@@ -230,10 +239,15 @@ impl Links {
     }
 
     /// Waits until each listed peer that can be reached `within` this time has said what it knows of this node, and hears it
-    /// from no other process.
+    /// from no other process. A node that has moved first searches for peers that have moved too.
     pub async fn settled(&self, within: Duration) {
+        discovery::first_search(self.shared()).await;
         let linked = self.0.linked.load_full();
-        let settled = linked.values().map(|linked| async move {
+        let settled = linked.iter().map(|(node, linked)| async move {
+            if self.shared().directory.is_located(*node) {
+                // The attempt that has already failed was at the peer's old address.
+                let _ = timeout(within, linked.slot.subscribe().wait_for(Link::is_open)).await;
+            }
             let mut tried = linked.tried.subscribe();
             // The sender is the link's. One that is not listed any more has nothing to say.
             let _ = timeout(within, tried.wait_for(|tried| *tried != Tried::NotYet)).await;
@@ -257,6 +271,17 @@ impl Links {
             // The sender is this very struct's.
             None => std::future::pending().await,
         }
+    }
+
+    pub(super) fn shared(&self) -> &Shared {
+        &self.0.shared
+    }
+
+    /// The peers whose links are not down, with the addresses that the links use.
+    pub(super) fn reachable(&self) -> BTreeMap<NodeId, String> {
+        let linked = self.0.linked.load();
+        let reachable = linked.iter().filter(|(_, linked)| !matches!(*linked.slot.borrow(), Link::Down));
+        reachable.map(|(node, linked)| (*node, linked.peer.borrow().addr.clone())).collect()
     }
 
     /// Where it is said why.

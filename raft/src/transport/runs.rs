@@ -156,12 +156,26 @@ impl Runs {
     /// Whether this node's directory has all that a peer knows of it; the ids of the runs that it has.
     ///
     /// # Errors
-    /// [`Mismatch::Outdated`] when it has not, which is noted for good.
+    /// [`Mismatch::Outdated`] when it has not, which is recorded permanently. [`Mismatch::Rival`] instead if the peer is suspect:
+    /// copies of several nodes can find each other, and their runs must not invalidate the originals.
     pub(crate) fn find(&self, this: NodeId, theirs: &pb::Hello) -> Result<Vec<Bytes>, Mismatch> {
         for told in &theirs.known_runs {
-            self.look_up(this, &decode(told)?)?;
+            let known = decode(told)?;
+            if !self.0.log.has(&known) && self.is_suspect(theirs) {
+                return Err(Mismatch::Rival(NodeId(theirs.node_id)));
+            }
+            self.look_up(this, &known)?;
         }
         Ok(theirs.known_runs.iter().map(|told| told.id.clone()).collect())
+    }
+
+    /// Whether a hello may be from a copy: its node is connected in another run, or has been seen in a run that it cannot follow.
+    pub(crate) fn is_suspect(&self, theirs: &pb::Hello) -> bool {
+        let Some(Ok(RunProgress { run, .. })) = theirs.run.as_ref().map(decode) else { return false };
+        self.known().get(&NodeId(theirs.node_id)).is_some_and(|last| {
+            let is_other_run = theirs.store_id[..] == last.store.0 && last.heard.run != run;
+            is_other_run && (Arc::strong_count(&last.heard) > 1 || run.number <= last.heard.run.number)
+        })
     }
 
     fn look_up(&self, this: NodeId, known: &RunProgress) -> Result<(), Mismatch> {

@@ -6,6 +6,7 @@
 //! per reason; everything ends when the server does.
 
 use super::config::{MESSAGE_MAX, TransportConfig};
+use super::discovery;
 use super::identity::{Met, Mismatch, Peers};
 use super::inbound::{Answers, Inbound};
 use super::links::Links;
@@ -58,6 +59,7 @@ pub struct PeerServer<G: Groups, H: LinkHandler> {
     snapshots: Semaphore,
     refused: Arc<Refusals>,
     supplanted: watch::Sender<Option<String>>,
+    links: Option<Links>,
     stop: CancellationToken,
 }
 
@@ -90,14 +92,15 @@ impl<G: Groups, H: LinkHandler> PeerServer<G, H> {
             snapshots: Semaphore::new(1),
             refused: Arc::new(Refusals::new("peer")),
             supplanted: watch::Sender::default(),
+            links: None,
             stop: CancellationToken::new(),
         }
     }
 
-    /// The same, which has these links tell if some caller knows another data directory under this node's id.
+    /// Notifies these links of callers' addresses, and of a caller that knows another data directory under this node's id.
     #[must_use]
     pub fn beside(self, links: &Links) -> Self {
-        Self { supplanted: links.supplanted_by(), ..self }
+        Self { supplanted: links.supplanted_by(), links: Some(links.clone()), ..self }
     }
 
     /// Serves until `stop` is set, then winds down within two seconds.
@@ -129,6 +132,17 @@ impl<G: Groups, H: LinkHandler> PeerServer<G, H> {
             served = serving => served.map_err(|error| ServeError(error.to_string())),
             () = overdue => Ok(()),
         }
+    }
+
+    /// Checks the caller of a request whose body is its hello, and records the address that it announces.
+    fn identify(&self, request: &Request<pb::Hello>, peers: &Peers) -> Result<NodeId, Status> {
+        let checked = self.identity.check(request.get_ref(), self.config.versions, peers, None);
+        let node = checked.and_then(|met| self.certified(request, met.node));
+        let node = node.map_err(|mismatch| self.refuse(&mismatch))?;
+        if let Some(links) = &self.links {
+            discovery::note_caller(links.shared(), request.get_ref());
+        }
+        Ok(node)
     }
 
     /// Who opens a stream.
@@ -177,9 +191,7 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
 
     async fn handshake(&self, request: Request<pb::Hello>) -> Result<Response<pb::Hello>, Status> {
         let peers = self.peers.borrow().clone();
-        let checked = self.identity.check(request.get_ref(), self.config.versions, &peers, None);
-        let node = checked.and_then(|met| self.certified(&request, met.node));
-        let node = node.map_err(|mismatch| self.refuse(&mismatch))?;
+        let node = self.identify(&request, &peers)?;
         let hello = request.into_inner();
         let known = self.identity.is_known(&hello).and_then(|()| self.runs.find(self.identity.node, &hello));
         if let Err(mismatch) = known {
@@ -192,6 +204,15 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
         let ours = self.identity.hello(&self.clock, self.config.versions);
         let recorded = peers.get(&node).and_then(|peer| peer.run);
         Ok(Response::new(self.runs.introduce(node, recorded, ours)))
+    }
+
+    async fn locate(&self, request: Request<pb::Hello>) -> Result<Response<pb::Located>, Status> {
+        let listed = self.peers.borrow().clone();
+        let node = self.identify(&request, &listed)?;
+        let hello = self.runs.introduce(node, None, self.identity.hello(&self.clock, self.config.versions));
+        let reachable = self.links.iter().flat_map(Links::reachable);
+        let peers = reachable.map(|(node, addr)| pb::PeerAddress { node_id: node.0, addr }).collect();
+        Ok(Response::new(pb::Located { hello: Some(hello), peers }))
     }
 
     async fn link(&self, request: Request<Streaming<pb::Frames>>) -> Result<Response<Self::LinkStream>, Status> {

@@ -6,7 +6,10 @@
 //! speaks for the one node of the one cluster that its name says, and for no other; what is replaced counts for every
 //! connection made from then on.
 
+mod any_node;
+
 use super::refusals::{NOISE, Refusals};
+use any_node::AnyNodeVerifier;
 use arc_swap::ArcSwap;
 use messenger_proto::ids::{ClusterId, NodeId};
 use rustls::client::verify_server_name;
@@ -79,6 +82,8 @@ pub struct Credentials {
 struct Configs {
     accepting: Arc<ServerConfig>,
     connecting: Arc<ClientConfig>,
+    /// For an address whose node is not known yet.
+    probing: Arc<ClientConfig>,
 }
 
 /// Mutual TLS of a node; clones share what is replaced.
@@ -155,6 +160,8 @@ fn configs(cluster: ClusterId, node: NodeId, credentials: Credentials) -> Result
         .with_safe_default_protocol_versions()?
         .with_client_cert_verifier(verifier)
         .with_single_cert(chain.clone(), key.clone_key())?;
+    let any_node =
+        AnyNodeVerifier { roots: Arc::clone(&roots), algorithms: provider.signature_verification_algorithms };
     let mut connecting = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()?
         .with_root_certificates(roots)
@@ -164,7 +171,9 @@ fn configs(cluster: ClusterId, node: NodeId, credentials: Credentials) -> Result
     // A ticket would outlive the certificates that are replaced.
     accepting.send_tls13_tickets = 0;
     connecting.resumption = rustls::client::Resumption::disabled();
-    Ok(Configs { accepting: Arc::new(accepting), connecting: Arc::new(connecting) })
+    let mut probing = connecting.clone();
+    probing.dangerous().set_certificate_verifier(Arc::new(any_node));
+    Ok(Configs { accepting: Arc::new(accepting), connecting: Arc::new(connecting), probing: Arc::new(probing) })
 }
 
 /// A node with a certificate that has expired starts, and takes another one when it is there.
@@ -225,6 +234,22 @@ impl Wire {
             Some(tls) => tls.connect(node, stream).await,
             None => Ok(Self::Plain(stream)),
         }
+    }
+
+    /// Connects to any holder of a certificate from a trusted CA, and returns that certificate. The caller must check it with
+    /// [`speaks_for`] before it uses a response.
+    pub(super) async fn dial_any(
+        addr: &str,
+        tls: Option<&PeerTls>,
+    ) -> io::Result<(Self, Option<CertificateDer<'static>>)> {
+        let stream = TcpStream::connect(addr).await?;
+        stream.set_nodelay(true)?;
+        let Some(tls) = tls else { return Ok((Self::Plain(stream), None)) };
+        let name = ServerName::try_from("messenger.internal").map_err(io::Error::other)?;
+        let connector = TlsConnector::from(Arc::clone(&tls.configs.load().probing));
+        let stream = connector.connect(name, stream).await?;
+        let certificate = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first()).cloned();
+        Ok((Self::Secure(Box::new(stream.into())), certificate))
     }
 
     /// Ready once the other end has been agreed with.

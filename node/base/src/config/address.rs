@@ -46,6 +46,15 @@ impl Address {
         if address.to_string().len() <= ADDRESS_MAX { Ok(address) } else { Err(NotAnAddress) }
     }
 
+    /// The name or IP address, without brackets.
+    #[must_use]
+    pub fn host(&self) -> String {
+        match &self.host {
+            Host::Ip(ip) => ip.to_string(),
+            Host::Name(name) => name.clone(),
+        }
+    }
+
     /// The port.
     #[must_use]
     pub fn port(&self) -> u16 {
@@ -65,6 +74,12 @@ impl Address {
             Host::Ip(ip) => Some(ip),
             Host::Name(_) => None,
         }
+    }
+
+    /// Whether other hosts can connect to it, unlike `0.0.0.0` or port 0.
+    #[must_use]
+    pub fn is_connectable(&self) -> bool {
+        self.port != 0 && !self.ip().is_some_and(|ip| ip.is_unspecified())
     }
 
     /// Whether it is this host's, an IP address or a name.

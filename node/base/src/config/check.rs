@@ -40,7 +40,7 @@ pub(super) fn origin(field: &str, origin: &str) -> Result<(), ConfigError> {
 
 /// An address by which others call a node is no place to listen at.
 fn reachable(field: impl Into<String>, address: &Address) -> Result<(), ConfigError> {
-    if address.port() != 0 && !address.ip().is_some_and(|ip| ip.is_unspecified()) {
+    if address.is_connectable() {
         return Ok(());
     }
     let advice =
@@ -96,6 +96,10 @@ impl Config {
         let replace_after = self.cluster.replace_after_seconds.into();
         found.add(within("cluster.replace_after_seconds", replace_after, 0..=30 * 86_400));
         self.cluster.check_regions(&mut found);
+        found.add(within("cluster.contacts, in addresses,", self.cluster.contacts.len() as u64, 0..=16));
+        for contact in &self.cluster.contacts {
+            found.add(reachable("cluster.contacts", contact));
+        }
         self.check_limits(&mut found);
         self.rate_limits.check(&mut found);
         self.accounts.iter().for_each(|accounts| accounts.check(&mut found));
@@ -126,16 +130,17 @@ impl Config {
         self.check_nodes(found);
         let this = found.add(self.this_node());
         let node = &self.node;
-        if !node.zone.is_empty() || [&node.client_addr, &node.peer_addr, &node.admin_addr].iter().any(|at| at.is_some())
-        {
+        // In a shared file, `node.zone` may be meant for the nodes that join.
+        let sets_zone = !node.zone.is_empty() && node.host.is_none();
+        if sets_zone || [&node.client_addr, &node.peer_addr, &node.admin_addr].iter().any(|at| at.is_some()) {
             let problem = "sets a zone or addresses that cluster.nodes also sets: remove one or the other";
             found.add::<()>(Err(ConfigError::invalid("node", problem)));
         }
         if let Some(this) = this {
             self.check_ports(found, &this);
         }
-        found.add(within("cluster.replication", self.cluster.replication.into(), 1..=9));
-        if self.cluster.replication.is_multiple_of(2) {
+        found.add(within("cluster.replication", self.cluster.first_replication().into(), 1..=9));
+        if self.cluster.first_replication().is_multiple_of(2) {
             let problem = "must be odd: an even number tolerates no additional failures";
             found.add::<()>(Err(ConfigError::invalid("cluster.replication", problem)));
         }
@@ -179,7 +184,7 @@ impl Config {
     fn check_nodes(&self, found: &mut Problems) {
         found.add(within("cluster.nodes", self.cluster.nodes.len() as u64, 1..=9));
         let (mut ids, mut addresses) = (BTreeSet::new(), BTreeSet::new());
-        // A cluster whose only node was made so goes on: its record has the address for good.
+        // A single node that was created with such an address must still start.
         let is_made = self.cluster.nodes.len() == 1 && is_used(&self.node.data_dir);
         for peer in &self.cluster.nodes {
             found.add(within("cluster.nodes.id", peer.id, 1..=u64::from(u32::MAX)));

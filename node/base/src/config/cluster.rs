@@ -31,9 +31,9 @@ pub struct ClusterConfig {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shards: Option<u32>,
     /// Replicas that each shard should have: odd, 1-9; with fewer nodes as many as there can be, and more as nodes join.
-    /// Set at bootstrap.
-    #[serde(default = "default_replication")]
-    pub replication: u32,
+    /// Used only at bootstrap. The default is 3.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replication: Option<u32>,
     /// What a node held that was silent for so long is made anew on others, if enough are left, when this node leads the
     /// meta group: 1 to 2,592,000, or 0 for never.
     #[serde(default = "default_replace_after", skip_serializing_if = "is_default_replace_after")]
@@ -44,6 +44,9 @@ pub struct ClusterConfig {
     /// The zones in which leaders should be. If it is empty, leaders are spread over all nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub leader_zones: Vec<String>,
+    /// Current peer addresses of up to 16 nodes, through which this node finds peers that have moved.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub contacts: Vec<Address>,
     /// The nodes the cluster starts with: 1-9. Left out at a node that joins one that runs.
     #[serde(default)]
     pub nodes: Vec<PeerConfig>,
@@ -76,10 +79,6 @@ fn is_zero(value: &u32) -> bool {
     *value == 0
 }
 
-fn default_replication() -> u32 {
-    3
-}
-
 fn default_replace_after() -> u32 {
     ClusterConfig::REPLACE_AFTER_SECONDS
 }
@@ -92,6 +91,12 @@ fn is_default_replace_after(seconds: &u32) -> bool {
 impl ClusterConfig {
     /// How long a node may be silent that says nothing about it.
     pub const REPLACE_AFTER_SECONDS: u32 = 600;
+
+    /// The number of replicas that a new cluster is created with.
+    #[must_use]
+    pub fn first_replication(&self) -> u32 {
+        self.replication.unwrap_or(3)
+    }
 
     /// The longest round trip between any two nodes.
     #[must_use]

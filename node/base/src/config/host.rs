@@ -37,8 +37,10 @@ impl Config {
         }
         self.node.id = id;
         self.cluster.bootstrap &= index == 0;
-        // The list says where it fails, and the shared file or the environment what the others do.
-        self.node.zone.clear();
+        let listed = &mut self.cluster.nodes[index];
+        if listed.zone.is_empty() {
+            listed.zone.clone_from(&self.node.zone);
+        }
         Ok(())
     }
 }
@@ -84,6 +86,13 @@ keys = "/keys.json"
             let written = toml::to_string(&config).unwrap();
             assert_eq!(load(&written, config.node.host.as_deref().unwrap()), Ok(config), "{written}");
         }
+    }
+
+    #[test]
+    fn only_an_entry_without_a_zone_takes_the_zone_of_the_node() {
+        let text = SHARED.replace("zone = \"b\", ", "");
+        let zones = ["m-0.m", "m-1.m"].map(|host| load(&text, host).unwrap().this_node().unwrap().zone);
+        assert_eq!(zones, ["a", "z"]);
     }
 
     #[test]

@@ -240,9 +240,12 @@ pub struct Overrides {
     /// The IP address to listen on, if it differs from the advertised address.
     #[arg(long, env = "MESSENGER_LISTEN_IP", value_name = "IP")]
     pub listen_ip: Option<IpAddr>,
-    /// The zone (failure domain) of a joining node.
+    /// The zone (failure domain) of this node, unless its entry in cluster.nodes has one.
     #[arg(long, env = "MESSENGER_ZONE", value_name = "ZONE")]
     pub zone: Option<String>,
+    /// The current peer address of any node, to find the cluster after all nodes have moved; repeatable or comma-separated.
+    #[arg(long = "contact", env = "MESSENGER_CONTACT", value_name = "HOST:PORT", value_delimiter = ',')]
+    pub contacts: Vec<Address>,
     /// The number of cores to size the node for. The default is all that the process may use.
     #[arg(long, env = "MESSENGER_CORES", value_name = "N")]
     pub cores: Option<u32>,
@@ -329,8 +332,11 @@ impl Config {
     }
 
     fn lay_over(&mut self, overrides: &Overrides) {
-        let Overrides { data_dir, keys, operators, host, listen_ip, zone, cores, traces, log, log_format } =
+        let Overrides { data_dir, keys, operators, host, listen_ip, zone, contacts, cores, traces, log, log_format } =
             overrides.clone();
+        if !contacts.is_empty() {
+            self.cluster.contacts = contacts;
+        }
         self.limits.cores = cores.unwrap_or(self.limits.cores);
         let [host, zone, traces, log] = [host, zone, traces, log].map(|text| text.filter(|text| !text.is_empty()));
         let node = &mut self.node;

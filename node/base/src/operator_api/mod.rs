@@ -43,7 +43,7 @@ pub use files::{
 };
 pub use jobs::{DeadJobRow, DeadJobs, JobChanged, JobKindRow, Jobs, JobsAdded};
 pub use moves::{MoveRow, MoveState, MoveStep, MovesChanged, MovesPlan, MovesRow, PlannedMove, ShardChanged};
-pub use nodes::{Finalized, JoinAnswer, JoinPeer, JoinRequest, NodeChanged, NodeHoldings};
+pub use nodes::{Finalized, JoinAnswer, JoinPeer, JoinRequest, NodeChanged, NodeHoldings, RecordedSettings};
 pub use overview::{Level, Live, NodeLive, Overview, ThreadRow, Trouble};
 pub use people::{People, PersonRow};
 pub use redundancy::{LearnerRow, RedundancyRow, ReplicaCount, SurvivedFailures};

@@ -5,6 +5,8 @@
 //! Must not know: who may come, or when one may go.
 
 use super::{MoveRow, NodeStanding};
+use messenger_proto::ids::NodeId;
+use messenger_proto::meta::ClusterState;
 use serde::{Deserialize, Serialize};
 
 /// The body of `POST /admin/nodes`.
@@ -45,6 +47,49 @@ pub struct JoinPeer {
     pub peer_addr: String,
     /// The data directory it runs on, if it has checked in.
     pub store_id: Option<String>,
+}
+
+/// The response of `GET /admin/node`: the values in the cluster metadata that a node's configuration also sets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordedSettings {
+    /// The responding node.
+    pub node_id: u64,
+    /// The active cluster version.
+    pub version: u32,
+    /// The node's zone.
+    pub zone: String,
+    /// For clients.
+    pub client_addr: String,
+    /// For other nodes.
+    pub peer_addr: String,
+    /// For operators.
+    pub admin_addr: String,
+    /// The number of replicas that each shard should have.
+    pub replication: u32,
+    /// The number of shards before any split; null until a restore has begun.
+    pub first_shards: Option<u32>,
+    /// Whether the cluster was created to restore a backup.
+    pub restore: bool,
+}
+
+impl RecordedSettings {
+    /// The values for a node, if the record lists it.
+    #[must_use]
+    pub fn of(record: &ClusterState, node: NodeId) -> Option<Self> {
+        let node = record.node(node)?;
+        let first_shards = record.shards.len().saturating_sub(record.splits.len()) as u32;
+        Some(Self {
+            node_id: node.id.0,
+            version: record.version.0,
+            zone: node.zone.clone(),
+            client_addr: node.client_addr.clone(),
+            peer_addr: node.peer_addr.clone(),
+            admin_addr: node.admin_addr.clone(),
+            replication: record.requested_replicas(),
+            first_shards: (first_shards > 0).then_some(first_shards),
+            restore: record.restore.is_some() || record.restored.is_some(),
+        })
+    }
 }
 
 /// What `POST /admin/finalize` is answered with.

@@ -8,7 +8,7 @@
 use messenger_proto::command::{Command, Op, Retention};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{CommandId, NodeId, ShardId};
-use messenger_proto::meta::{CheckIn, ClusterState, MetaCommand};
+use messenger_proto::meta::{CheckIn, ClusterState, MetaCommand, RelocateNode};
 use messenger_proto::query::{Answer, ClusterStateQuery, Query};
 use messenger_proto::rpc::{Redirect, ShardCall, ShardOutcome, ShardRequest};
 use messenger_proto::wire::Wire;
@@ -65,6 +65,14 @@ impl MetaClient {
     /// version in force is not among those.
     pub async fn check_in(&self, check_in: CheckIn) -> Result<(), Refusal> {
         self.until_decided(MetaCommand::CheckIn(check_in)).await
+    }
+
+    /// Records this node's new addresses and zone. Waits until the meta group has a quorum.
+    ///
+    /// # Errors
+    /// A refusal when a value is invalid, or another process has checked in as this node.
+    pub async fn relocate(&self, change: RelocateNode) -> Result<(), Refusal> {
+        self.until_decided(MetaCommand::Relocate(change)).await
     }
 
     /// Has the meta group decide by `deadline`.

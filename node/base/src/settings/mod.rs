@@ -6,9 +6,11 @@
 //! so a report cannot be used to test guesses. Paths are not compared, because they may differ between hosts.
 
 mod differences;
+mod ignored;
 mod usage;
 
 pub use differences::differences;
+pub use ignored::{IgnoredSetting, ignored};
 pub use usage::{Peer, Usage};
 
 use crate::auth::{self, BelievedKeys, KeyFileError};

@@ -13,7 +13,7 @@ mod pem;
 pub use issue::{Authority, IssueError, Issued, NodeNames, Validity};
 pub use listener::{Fresh, ListenerTls};
 pub use managed::{ManagedCertificates, ManagedError};
-pub use pem::{TlsFileError, credentials, good_until};
+pub use pem::{TlsFileError, admin_name_problem, credentials, good_until};
 
 #[cfg(test)]
 mod tests;

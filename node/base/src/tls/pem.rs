@@ -4,11 +4,13 @@
 //! Must not know: what they are used for.
 //! Invariants: an error names the file, and nothing that is in it.
 
-use crate::config::{CertifiedFiles, PeerTlsFiles};
+use crate::config::{CertifiedFiles, Config, PeerTlsFiles};
 use crate::files::{self, FileError};
 use messenger_raft::transport::{Credentials, TlsError};
+use rustls::client::verify_server_name;
 use rustls::pki_types::pem::{self, PemObject};
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::server::ParsedCertificate;
 use std::path::{Path, PathBuf};
 
 /// Why certificates can't be used.
@@ -88,6 +90,16 @@ pub fn credentials(files: &PeerTlsFiles) -> Result<Credentials, TlsFileError> {
 /// [`TlsFileError`].
 pub fn good_until(path: &Path) -> Result<i64, TlsFileError> {
     expiry(&certificates(path)?).ok_or_else(|| TlsFileError::malformed(path, "contains no valid certificate"))
+}
+
+/// Describes the problem if the admin certificate is readable but lacks the host of `admin_addr`, as after a move.
+#[must_use]
+pub fn admin_name_problem(config: &Config) -> Option<String> {
+    let (path, host) = (&config.tls.admin.as_ref()?.cert, config.this_node().ok()?.admin_addr.host());
+    let chain = certificates(path).ok()?;
+    let parsed = ParsedCertificate::try_from(chain.first()?).ok()?;
+    verify_server_name(&parsed, &ServerName::try_from(host.as_str()).ok()?).err()?;
+    Some(format!("tls.admin.cert ({}) is not valid for {host}, so backups cannot read from this node", path.display()))
 }
 
 pub(super) fn expiry(chain: &[CertificateDer<'_>]) -> Option<i64> {

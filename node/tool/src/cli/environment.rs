@@ -9,7 +9,7 @@ use clap::builder::{EnumValueParser, PathBufValueParser, StringValueParser, Type
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, Command};
-use messenger_base::config::LogFormat;
+use messenger_base::config::{Address, LogFormat};
 use messenger_base::files;
 use messenger_base::variables;
 use messenger_base::variables::{UnknownVariable, unquoted};
@@ -80,6 +80,8 @@ fn argument(arg: Arg) -> Arg {
         arg.value_parser(Unquoted(ServerUrl::from_str))
     } else if kind == TypeId::of::<IpAddr>() {
         arg.value_parser(Unquoted(IpAddr::from_str))
+    } else if kind == TypeId::of::<Address>() {
+        arg.value_parser(Unquoted(Address::from_str))
     } else if kind == TypeId::of::<u32>() {
         arg.value_parser(Unquoted(u32::from_str))
     } else if kind == TypeId::of::<LogFormat>() {

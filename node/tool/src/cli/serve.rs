@@ -35,6 +35,9 @@ node that is not listed joins with ports 7401, 7501 and 7601 on that host. The f
 cluster. `messenger config check` reports all problems in a configuration, and `config print` prints the effective
 configuration.
 
+To change a node's addresses or zone, edit its configuration and restart it. If all nodes move at once, pass the new
+peer_addr of one node to every node with --contact.
+
 Flags override MESSENGER_* variables, which override the file. An empty variable is treated as unset.
 
 SIGTERM or Ctrl-C drains the node, which then exits with status 0; a second signal stops it immediately, with status

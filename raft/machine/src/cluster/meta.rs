@@ -44,6 +44,7 @@ pub fn apply(tables: &mut Overlay<'_>, index: LogIndex, batch: &CommandBatch) ->
             Op::Meta(MetaCommand::Replace(replace)) => self::replace(step, replace),
             Op::Meta(MetaCommand::Place(place)) => self::place(step, place),
             Op::Meta(MetaCommand::Join(join)) => nodes::join(step, join),
+            Op::Meta(MetaCommand::Relocate(relocate)) => nodes::relocate(step, relocate),
             Op::Meta(MetaCommand::Change(change)) => nodes::change(step, change),
             Op::Meta(MetaCommand::Moves(moves)) => nodes::moves(step, moves),
             Op::Meta(MetaCommand::SetReplicas(set)) => replicas::set(step, set),

@@ -9,7 +9,7 @@ use super::{DAY_SECONDS, now_seconds};
 use crate::cli::setup::likely_fix;
 use messenger_base::metric_names::{CERTIFICATE_EXPIRES, LISTENER};
 use messenger_base::operator_api::certificate::{CERTIFICATE_PATH, CertificateStatus};
-use messenger_base::tls::good_until;
+use messenger_base::tls::{admin_name_problem, good_until};
 use std::path::Path;
 
 /// Shorter than the 30 days at which external tools usually renew a certificate.
@@ -38,6 +38,7 @@ pub(super) async fn check(node: &LocalNode) -> Vec<Finding> {
         findings.push(file(&format!("tls.{listener}.cert"), path, loaded_expiry(&metrics, listener), RENEW));
     }
     findings.extend(tls.peer.as_ref().map(|files| file("tls.peer.ca", &files.ca, None, REPLACE_CA)));
+    findings.extend(admin_name_problem(&node.config).map(|problem| Finding::warning(problem, RENEW)));
     findings.extend(scraped.err());
     if let Some(acme) = &tls.acme {
         findings.push(match node.get_json::<CertificateStatus>(CERTIFICATE_PATH, "the ACME status").await {

@@ -14,6 +14,7 @@ mod public_url;
 mod redundancy;
 mod report;
 mod services;
+mod settings;
 mod sign_in;
 mod upload;
 mod websocket;
@@ -92,6 +93,7 @@ type Check = fn(&LocalNode) -> Vec<Finding>;
 const CHECKS: &[(&str, Check)] = &[
     ("configuration", services::configuration),
     ("node", |node| wait_for(cluster::readiness(node))),
+    ("settings", |node| wait_for(settings::check(node))),
     ("open-files", host::open_files),
     ("clock", |node| wait_for(cluster::clock(node))),
     ("disk-sync", host::disk_sync),

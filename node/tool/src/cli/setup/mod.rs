@@ -160,8 +160,8 @@ fn resume(args: &SetupArgs, layout: &Layout, config: &Config) -> Result<(File, A
         || args.listen_ip.is_some_and(|ip| Some(ip) != config.node.listen_ip)
     {
         return Err(CliError::Usage(format!(
-            "the node was created at {client}, and setup cannot change --address, --port or --listen-ip: omit them, or \
-             see \"Start over\" in docs/operating/install.md"
+            "the node is configured at {client}, and setup cannot change --address, --port or --listen-ip: omit them, or \
+             see docs/operating/move.md"
         )));
     }
     let before = settings(config)?;

@@ -1,10 +1,10 @@
-//! Nodes in the cluster record: joining, draining and removal.
+//! Nodes in the cluster record: joining, relocation, draining and removal.
 //!
 //! Owns: which of them are taken in, under which id; when one may drain, and when it may be removed.
 //! Must not know: how they ask, or what they are given to hold.
-//! Invariants: an id is given to one data directory and never to another, also after its node was removed; no two nodes
-//! that were not removed have an address in common, and none gets another one: whoever may let nodes in could cut those off
-//! that are there; only a node that drains, or was given up, and holds nothing by the
+//! Invariants: an id is given to one data directory and never to another, also after its node was removed; a join
+//! neither takes nor changes the address of an existing node, so the `join` role cannot disconnect one; only the run that checked
+//! in last changes a node's addresses; only a node that drains, or was given up, and holds nothing by the
 //! placement is removed, and never comes back; none is given up whose replicas have nowhere to go; asking again changes nothing.
 
 use super::{done, record, save, version};
@@ -15,7 +15,9 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::NodeId;
 use messenger_proto::limits::{ADDRESS_MAX, NODES_MAX, ZONE_MAX};
-use messenger_proto::meta::{ChangeMoves, ChangeNode, ClusterState, JoinNode, NodeInfo, NodeState, REMOVED_MAX};
+use messenger_proto::meta::{
+    ChangeMoves, ChangeNode, ClusterState, JoinNode, NodeInfo, NodeState, REMOVED_MAX, RelocateNode,
+};
 
 /// Takes a node in, or finds it there.
 pub(super) fn join(step: &mut Step<'_>, op: &JoinNode) -> Result<Reply, Stop> {
@@ -23,7 +25,7 @@ pub(super) fn join(step: &mut Step<'_>, op: &JoinNode) -> Result<Reply, Stop> {
     if state.cluster != op.cluster {
         return refuse(ErrorCode::Conflict, "the node is configured for a different cluster");
     }
-    check(op)?;
+    check(op.addresses(), &op.zone)?;
     version::speaks(&state, op.versions)?;
     if let Some(known) = state.node_on(op.store) {
         if known.state == NodeState::Removed {
@@ -60,6 +62,31 @@ pub(super) fn join(step: &mut Step<'_>, op: &JoinNode) -> Result<Reply, Stop> {
         files: None,
     });
     state.nodes.sort_by_key(|node| node.id);
+    save(step, state)
+}
+
+/// Changes a node's addresses and zone. Another node may still be recorded at these addresses, because nodes that swap theirs
+/// report the change one at a time.
+pub(super) fn relocate(step: &mut Step<'_>, op: &RelocateNode) -> Result<Reply, Stop> {
+    let mut state = record(step)?;
+    if !state.version.has(Feature::NodeRelocation) {
+        return refuse(ErrorCode::Conflict, "changing a node's addresses or zone requires a newer cluster version");
+    }
+    let Some(node) = state.nodes.iter_mut().find(|node| node.id == op.node && node.state != NodeState::Removed) else {
+        return refuse(ErrorCode::NotFound, "the node does not belong to this cluster");
+    };
+    if node.store != Some(op.store) || node.run.is_some_and(|run| run.id != op.run) {
+        return refuse(ErrorCode::Conflict, "the node has checked in from another process");
+    }
+    if op.matches(node) {
+        return Ok(Reply { replayed: true, ..done() });
+    }
+    // The zones of a cluster's first nodes were never validated, and must not prevent a change of address.
+    check(op.addresses(), if op.zone == node.zone { "" } else { &op.zone })?;
+    node.zone.clone_from(&op.zone);
+    node.client_addr.clone_from(&op.client_addr);
+    node.peer_addr.clone_from(&op.peer_addr);
+    node.admin_addr.clone_from(&op.admin_addr);
     save(step, state)
 }
 
@@ -145,13 +172,13 @@ pub(super) fn moves(step: &mut Step<'_>, op: &ChangeMoves) -> Result<Reply, Stop
     save(step, state)
 }
 
-fn check(op: &JoinNode) -> Result<(), Stop> {
-    let [client, peer, admin] = op.addresses();
-    let lengths = op.addresses().iter().all(|address| (1..=ADDRESS_MAX).contains(&address.len()));
-    if !lengths || op.zone.len() > ZONE_MAX {
+fn check(addresses: [&str; 3], zone: &str) -> Result<(), Stop> {
+    let [client, peer, admin] = addresses;
+    let lengths = addresses.iter().all(|address| (1..=ADDRESS_MAX).contains(&address.len()));
+    if !lengths || zone.len() > ZONE_MAX {
         return refuse(ErrorCode::InvalidRequest, "a node requires three addresses and a zone of at most 64 bytes");
     }
-    if op.zone.chars().any(char::is_control) {
+    if zone.chars().any(char::is_control) {
         return refuse(ErrorCode::InvalidRequest, "a zone must not contain control characters");
     }
     if client == peer || peer == admin || admin == client {

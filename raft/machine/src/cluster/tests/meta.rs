@@ -1,6 +1,7 @@
 //! Tests of the cluster record.
 
 mod acme;
+mod relocation;
 mod scale;
 mod signing;
 mod splits;
