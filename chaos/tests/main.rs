@@ -1,5 +1,6 @@
 //! Tests of the oracle, and of clusters under injected faults.
 
+mod addresses;
 mod budgets;
 mod cut;
 mod day;

@@ -18,6 +18,7 @@ pub mod ports;
 pub mod preload;
 pub mod process;
 mod reload;
+mod relocation;
 mod shared;
 mod splits;
 pub mod trouble;

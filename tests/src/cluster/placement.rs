@@ -7,6 +7,7 @@ use super::Cluster;
 use crate::wait::PAUSE;
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 /// How long it may take until all is where it should be, on a busy machine.
@@ -43,6 +44,16 @@ pub fn is_even(status: &Value, nodes: usize, replicas: usize) -> bool {
     }
     let share = (shards.len() * replicas).div_ceil(nodes);
     held.len() == nodes && held.values().all(|count| *count <= share)
+}
+
+/// Whether a node is active at these client, peer and admin addresses, and in this zone.
+#[must_use]
+pub fn is_located(status: &Value, node: u16, addresses: [SocketAddr; 3], zone: &str) -> bool {
+    let row = &status["nodes"][usize::from(node - 1)];
+    let mut recorded = ["client_addr", "peer_addr", "admin_addr"].into_iter().zip(addresses);
+    row["state"] == "active"
+        && row["zone"] == zone
+        && recorded.all(|(key, address)| row[key].as_str().and_then(|text| text.parse().ok()) == Some(address))
 }
 
 impl Cluster {

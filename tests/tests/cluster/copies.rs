@@ -134,6 +134,7 @@ async fn a_copy_that_runs_beside_the_original_is_refused_and_the_original_goes_o
         sent.extend(send(&alice, &thread, 3).await);
     }
     assert_eq!(cluster.pid(2), Some(original), "the original runs");
+    assert_eq!(cluster.status(1)["nodes"][1]["peer_addr"], cluster.peer_addr(2).to_string());
     cluster.kill(2);
     cluster.restart(2);
     assert_eq!(ids(&alice.history(&thread).await), sent);

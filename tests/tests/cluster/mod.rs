@@ -1,6 +1,7 @@
 //! Tests of the cluster: its record, splits, backups and restores.
 
 pub(crate) mod acme;
+mod addresses;
 pub(crate) mod backup;
 pub(crate) mod backup_files;
 pub(crate) mod copies;

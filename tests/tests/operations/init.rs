@@ -39,7 +39,7 @@ pub(super) fn install(nodes: &mut Nodes, dir: &Path, id: u16) {
 }
 
 #[tokio::test]
-async fn init_leads_from_host_names_to_a_tls_cluster_with_accounts_and_files_that_can_grow() {
+async fn init_leads_from_host_names_to_a_tls_cluster_with_accounts_and_files_that_can_grow_and_move() {
     let root = tempfile::tempdir().expect("a temporary directory");
     let (dir, media) = (root.path().join("ann's cluster"), root.path().join("files"));
     let base = ports::free_base(4);
@@ -82,6 +82,50 @@ async fn init_leads_from_host_names_to_a_tls_cluster_with_accounts_and_files_tha
     let status = messenger(&operator, &["cluster", "status", "--output", "json"]);
     let status: Value = serde_json::from_slice(&status.stdout).expect("it is JSON");
     assert_eq!((&status["nodes"][3]["state"], &status["settings"]["differences"]), (&json!("active"), &json!([])));
+
+    drop(nodes);
+    let _nodes = restart_at_other_peer_ports(root.path(), base + ports::PEER_OFFSET);
+    sign_up_and_send_photo(&urls[0], &urls[3], Some(&invitation(&operator))).await;
+}
+
+/// Gives each of four stopped nodes a new peer port, and the port of the node that joined as its contact.
+fn restart_at_other_peer_ports(root: &Path, first: u16) -> Nodes {
+    let mut nodes = Nodes::new(root);
+    for (id, port) in (1..=4).zip(first..) {
+        let path = root.join(format!("host-{id}/node.toml"));
+        let config = fs::read_to_string(&path).expect("it exists");
+        fs::write(&path, config.replace(&format!(":{port}\""), &format!(":{}\"", port + 40))).expect("it is writable");
+        nodes.start(&path, &[("MESSENGER_CONTACT".into(), format!("127.0.0.1:{}", first + 43))]);
+    }
+    nodes.wait_ready();
+    nodes
+}
+
+#[test]
+fn a_node_is_added_only_with_the_current_ca() {
+    let root = tempfile::tempdir().expect("a temporary directory");
+    let dir = root.path().join("cluster");
+    let path = |name: &str| dir.join(name).to_str().expect("UTF-8").to_owned();
+    let copy = |from: &str, to: &str| fs::copy(path(from), path(to)).map(drop).expect("it is writable");
+    let fails = |output: Output, cause: &str| {
+        assert!(output.status.code() == Some(3) && printed(&output).contains(cause), "{output:?}");
+    };
+    assert!(init(&dir, &["127.0.0.1"]).status.success() && init(&dir, &["--add", "127.0.0.2"]).status.success());
+    assert!(messenger(&[], &["cert", "ca", "--dir", &path("new")]).status.success());
+    let both = ["ca/ca.pem", "new/ca.pem"].map(|name| fs::read(path(name)).expect("it exists")).concat();
+
+    copy("new/ca.pem", "node-2/tls/ca.pem");
+    fails(messenger(&[], &["config", "check", "--config", &path("node-2/node.toml")]), "not signed by a trusted CA");
+    let add = || init(&dir, &["--add", "127.0.0.3"]);
+    copy("new/ca.pem", "node-1/tls/ca.pem");
+    fails(add(), "If you replaced the CA");
+    copy("new/ca.pem", "ca/ca.pem");
+    fails(add(), "ca.key does not belong");
+    assert!(!dir.join("node-3").exists());
+    fs::write(path("ca/ca.pem"), both).expect("it is writable");
+    copy("new/ca.key", "ca/ca.key");
+    let added = add();
+    assert!(added.status.success(), "{added:?}");
 }
 
 #[test]

@@ -4,6 +4,7 @@ mod appends;
 mod consensus;
 mod copies;
 mod demand;
+mod discovery;
 pub(super) mod fixture;
 mod links;
 mod memory;
