@@ -33,6 +33,8 @@ pub(super) fn check(config: &Config) -> Result<(), BootError> {
     if !config.joins() {
         let identity = Identity { cluster: config.cluster_id()?, node: config.node_id(), store: StoreId([0; 16]) };
         secured.with_peers(&config.tls, identity)?;
+    } else if let Some(files) = &config.tls.peer {
+        credentials(files)?.verify().map_err(|error| TlsFileError::refused(files, &error))?;
     }
     Ok(())
 }

@@ -79,6 +79,16 @@ pub struct Credentials {
     pub key: PrivateKeyDer<'static>,
 }
 
+impl Credentials {
+    /// Checks everything except the node's name, which a joining node does not know yet.
+    ///
+    /// # Errors
+    /// [`TlsError`] when no trusted CA signed the certificate, or the key does not match it.
+    pub fn verify(self) -> Result<(), TlsError> {
+        configs_of_any_node(self).map(drop)
+    }
+}
+
 struct Configs {
     accepting: Arc<ServerConfig>,
     connecting: Arc<ClientConfig>,
@@ -137,11 +147,15 @@ impl PeerTls {
 }
 
 fn configs(cluster: ClusterId, node: NodeId, credentials: Credentials) -> Result<Configs, TlsError> {
-    let Credentials { authorities, chain, key } = credentials;
-    let Some(own) = chain.first() else { return Err(TlsError::NoCertificate) };
-    if !speaks_for(own, cluster, node) {
+    if credentials.chain.first().is_some_and(|own| !speaks_for(own, cluster, node)) {
         return Err(TlsError::NotMine(node_name(cluster, node)));
     }
+    configs_of_any_node(credentials)
+}
+
+fn configs_of_any_node(credentials: Credentials) -> Result<Configs, TlsError> {
+    let Credentials { authorities, chain, key } = credentials;
+    let Some(own) = chain.first() else { return Err(TlsError::NoCertificate) };
     if authorities.is_empty() {
         return Err(TlsError::NoAuthority);
     }

@@ -11,7 +11,8 @@ use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose,
 };
-use rustls::pki_types::ServerName;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName};
 use std::time::{Duration, SystemTime};
 
 /// Clocks of nodes may be so far behind the one of who makes a certificate.
@@ -83,12 +84,19 @@ impl Authority {
         Ok(Issued { certificate: params.self_signed(&key)?.pem(), key: key.serialize_pem() })
     }
 
-    /// One that was made before.
+    /// Loads the CA that a key belongs to. While a CA is being replaced, `certificates` contains several.
     ///
     /// # Errors
-    /// [`IssueError`] when this is no authority's certificate and key.
-    pub fn from_pem(certificate: &str, key: &str) -> Result<Self, IssueError> {
-        Ok(Self { issuer: Issuer::from_ca_cert_pem(certificate, KeyPair::from_pem(key)?)? })
+    /// [`IssueError`] when the key is invalid or belongs to none of the certificates.
+    pub fn from_pem(certificates: &str, key: &str) -> Result<Self, IssueError> {
+        let key = KeyPair::from_pem(key)?;
+        let has_key = |der: &CertificateDer<'_>| {
+            x509_parser::parse_x509_certificate(der)
+                .is_ok_and(|(_, parsed)| parsed.public_key().subject_public_key.data[..] == *key.public_key_raw())
+        };
+        let own = CertificateDer::pem_slice_iter(certificates.as_bytes()).map_while(Result::ok).find(has_key);
+        let own = own.ok_or_else(|| IssueError("ca.key does not belong to any certificate in ca.pem".into()))?;
+        Ok(Self { issuer: Issuer::from_ca_cert_der(&own, key)? })
     }
 
     /// A certificate for a node.

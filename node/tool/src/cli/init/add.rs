@@ -5,14 +5,14 @@
 //! Invariants: the new node has every section of the existing one, and never its private key.
 
 use super::create::{CA_CERT, CA_KEY, JOIN_SECRET, SETUP_MARKER, require_own_address};
-use super::host::{Host, name_of};
+use super::host::Host;
 use super::staging::Staging;
 use super::template::{self, Node};
 use super::{INSTALL_DIR, NodeOptions};
 use crate::cli::CliError;
 use crate::cli::local::node_directories;
-use messenger_base::config::{Config, Overrides, PeerConfig};
-use messenger_base::tls::Authority;
+use messenger_base::config::{Config, Overrides, PeerConfig, PeerTlsFiles};
+use messenger_base::tls::{Authority, credentials};
 use messenger_base::{auth, files};
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -71,16 +71,19 @@ pub(super) fn add(dir: &Path, host: &Host, id: Option<u64>, options: &NodeOption
     }
     let (host, options) = (&host, &options);
     let members = members(&existing, host)?;
-    let shares_host = members.iter().any(|member| name_of(&member.peer_addr) == host.name());
+    let shares_host = members.iter().any(|member| member.peer_addr.host() == host.name());
     let zone = options.zones.first().cloned().unwrap_or_else(|| format!("zone-{id}"));
     let node = Node { id, host, zone, shares_host, uses_acme: config.tls.acme.is_some() };
 
     let staging = Staging::begin(&dir.join(format!("node-{id}")))?;
     let [ca, ca_key] = [CA_CERT, CA_KEY].map(|name| files::text(&dir.join(name)).map_err(invalid));
-    let authority = Authority::from_pem(&ca?, &ca_key?).map_err(invalid)?;
+    let authority = Authority::from_pem(&ca?, &ca_key?).map_err(|error| outdated_ca(&dir, error))?;
     let issued = node.certificate(&authority, config.cluster_id().map_err(invalid)?, &options.names)?;
     staging.write(template::CERT, issued.certificate)?;
     staging.write(template::KEY, issued.key)?;
+    if let Some(peer) = config.tls.peer.as_ref().filter(|peer| peer.ca.starts_with(source)) {
+        require_trusted(&staging, &dir, &peer.ca)?;
+    }
     staging.write("node.toml", joining_config(source, &node, options)?)?;
     staging.write("node.env", environment(source, &members))?;
     staging.copy(&dir.join(JOIN_SECRET), Path::new(JOIN_SECRET))?;
@@ -92,6 +95,32 @@ pub(super) fn add(dir: &Path, host: &Host, id: Option<u64>, options: &NodeOption
     staging.publish()?;
     let shared_directory = config.media.map(|media| media.place).filter(|place| !shares_host && !place.contains("://"));
     Ok(Added { id, not_copied, shared_directory })
+}
+
+fn outdated_ca(dir: &Path, problem: impl Display) -> CliError {
+    invalid(format!(
+        "nothing was written: {problem}. If you replaced the CA, put its current certificate in {} and in the tls.peer.ca \
+         file of each node's directory, and its key in {}",
+        dir.join(CA_CERT).display(),
+        dir.join(CA_KEY).display()
+    ))
+}
+
+/// Checks the new certificate against the CAs that the existing node trusts.
+fn require_trusted(staging: &Staging, dir: &Path, trusted: &Path) -> Result<(), CliError> {
+    let files =
+        PeerTlsFiles { ca: trusted.to_owned(), cert: staging.path(template::CERT), key: staging.path(template::KEY) };
+    let issued = credentials(&files).map_err(invalid)?;
+    let (trusted, count) = (trusted.display(), issued.authorities.len());
+    issued.verify().map_err(|error| outdated_ca(dir, format!("according to {trusted}, {error}")))?;
+    if count > 1 {
+        let key = dir.join(CA_KEY);
+        eprintln!(
+            "warning: {trusted} contains {count} CAs; make sure that {} belongs to the current one",
+            key.display()
+        );
+    }
+    Ok(())
 }
 
 /// The nodes that have a directory, none of which may have the new node's address.

@@ -38,15 +38,9 @@ impl FromStr for Host {
         if !(1..=u16::MAX - 2 * PORT_STEP).contains(&client.port()) {
             return Err("the port must be 1 to 65335, because the admin port is 200 higher");
         }
-        let above = |steps: u16| Address::of(&name_of(&client), client.port() + steps * PORT_STEP).map_err(|_| FORM);
+        let above = |steps: u16| Address::of(&client.host(), client.port() + steps * PORT_STEP).map_err(|_| FORM);
         Ok(Self { peer: above(1)?, admin: above(2)?, client, has_port: Address::of(bare, DEFAULT_PORT).is_err() })
     }
-}
-
-/// The host of an address, without the brackets of an IPv6 address.
-pub(super) fn name_of(address: &Address) -> String {
-    let text = address.to_string();
-    text.rsplit_once(':').map_or(text.as_str(), |(host, _)| host).trim_matches(['[', ']']).to_owned()
 }
 
 impl Host {
@@ -57,7 +51,7 @@ impl Host {
     }
 
     pub(super) fn name(&self) -> String {
-        name_of(&self.client)
+        self.client.host()
     }
 
     pub(super) fn client_url(&self) -> String {
