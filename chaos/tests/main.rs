@@ -9,6 +9,7 @@ mod failover;
 mod kill;
 mod links;
 mod oracle;
+mod point_in_time;
 mod power;
 mod proof;
 mod regions;

@@ -29,6 +29,12 @@ impl LocalTime {
         Self { zone: zone.unwrap_or(TimeZone::UTC) }
     }
 
+    /// The time zone.
+    #[must_use]
+    pub fn into_zone(self) -> TimeZone {
+        self.zone
+    }
+
     /// UTC.
     #[cfg(test)]
     pub(super) fn utc() -> Self {

@@ -9,6 +9,7 @@ use super::BootError;
 use super::node::Node;
 use super::serving::Serving;
 use crate::control::leaders::Leaders;
+use crate::control::log_shipping::LogShipping;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::AsyncReadExt;
@@ -65,7 +66,7 @@ async fn end_of_stdin() {
 }
 
 /// Takes a node from serving to nothing.
-pub async fn drain(node: &Node, serving: Serving) {
+pub(super) async fn drain(node: &Node, serving: Serving, shipping: Option<LogShipping>) {
     tracing::info!("draining");
     let rest = async {
         // Whoever asks meanwhile is told to go elsewhere, and whoever watches sees it coming.
@@ -73,5 +74,9 @@ pub async fn drain(node: &Node, serving: Serving) {
         serving.stop().await;
     };
     Leaders::new(node.host.clone(), node.transport.clone()).hand_over(&node.readiness, rest).await;
+    let shipping = shipping.map(|shipping| (shipping, node.host.replicas()));
     node.stop().await;
+    if let Some((shipping, replicas)) = shipping {
+        shipping.finish(&replicas).await;
+    }
 }

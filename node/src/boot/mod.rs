@@ -8,6 +8,7 @@
 //! with its own status and nothing is written after it.
 
 mod acme;
+mod backups;
 mod behind;
 mod bootstrap;
 mod bug_injection;

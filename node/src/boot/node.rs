@@ -12,8 +12,8 @@ use super::limits::Limits;
 use super::listeners::{Listeners, bind};
 use super::reload::{Believed, Reload, Reloads, compared_settings};
 use super::secured::{self, Secured};
-use super::{BootError, acme, location, serving, systemd};
-use crate::control::backups::{Backups, MakeBackup};
+use super::{BootError, acme, backups, location, serving, systemd};
+use crate::control::backups::MakeBackup;
 use crate::control::leaders::Leaders;
 use crate::control::moves::Moves;
 use crate::control::sessions::NodeSessions;
@@ -94,7 +94,8 @@ pub async fn run(
         },
     };
     let limits = Limits::new(&config.limits);
-    let options = StoreOptions { versions, ..limits.store_options(sizing.store_options()) };
+    let unshipped_bytes = backups::unshipped_bytes(&config);
+    let options = StoreOptions { unshipped_bytes, versions, ..limits.store_options(sizing.store_options()) };
     let path = config.node.data_dir.clone();
     let store = tokio::select! {
         // On a thread for blocking work: there may be much to replay, and the disk may not answer.
@@ -207,10 +208,7 @@ async fn live(
         AbortOnDropHandle::new(raft.spawn(boxed(measure_round_trips(node.links.clone(), node.clock.clone()))));
     let _claimed =
         AbortOnDropHandle::new(messenger_erased::spawn(file_claim::follow(node.media.clone(), node.host.clone())));
-    let _backed_up = config.backup.clone().zip(checked.backup).map(|(config, make)| {
-        let (host, clock, readiness) = (node.host.clone(), node.clock.clone(), node.readiness.clone());
-        AbortOnDropHandle::new(messenger_erased::spawn(Backups { config, make, host, clock, readiness }.follow()))
-    });
+    let (_scheduled, shipping) = backups::start(config, checked.backup, &node);
     let ended = tokio::select! {
         lived = node.live(checked.first, config) => match lived {
             // One that is removed still has clients.
@@ -222,7 +220,7 @@ async fn live(
         () = signals.next() => Ok(()),
     };
     tokio::select! {
-        () = drain(&node, serving) => ended,
+        () = drain(&node, serving, shipping) => ended,
         () = signals.next() => {
             let led = node.host.leads();
             tracing::warn!(led, "stopping immediately");

@@ -8,16 +8,17 @@
 
 use futures_util::future::BoxFuture;
 use messenger_base::config::BackupConfig;
-use messenger_base::metric_names::{BACKUP_EVERY, BACKUP_FAILURES, BACKUP_LAST};
+use messenger_base::metric_names::{BACKUP_EVERY, BACKUP_FAILURES, BACKUP_LAST, BACKUP_LOG_GAP};
 use messenger_base::readiness::Readiness;
 use messenger_proto::ids::{BackupId, Millis};
 use messenger_raft::blocking;
 use messenger_raft::clock::HybridClock;
 use messenger_raft::group::host::Host;
 use messenger_raft::types::META_GROUP;
-use messenger_service::cluster::backup::manifest::Origin;
-use messenger_service::cluster::backup::{BackupStore, BackupStoreError, begun_at, fresh_id, prune};
+use messenger_service::cluster::backup::manifest::{Manifest, Origin};
+use messenger_service::cluster::backup::{BackupStore, BackupStoreError, begun_at, fresh_id, log, prune};
 use metrics::{counter, gauge};
+use std::fmt::Display;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -29,6 +30,8 @@ const LEADS_EVERY: Duration = Duration::from_millis(500);
 const PAUSE: Duration = Duration::from_mins(1);
 /// At most.
 const PAUSE_MAX: Duration = Duration::from_hours(1);
+/// The number of shipments between two checks for a gap in a continuous backup.
+const GAP_CHECK_SHIPMENTS: u32 = 3;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Makes a backup of the cluster in a place, through nodes' listeners for operators at these addresses, unless the last argument
@@ -45,11 +48,13 @@ struct Rule {
     every: Duration,
     /// Looks that failed one after the other.
     failures: u32,
+    /// Whether the last check found that the shipped log does not continue from the newest backup.
+    has_gap: bool,
 }
 
 impl Rule {
     fn new(every: Duration) -> Self {
-        Self { every, failures: 0 }
+        Self { every, failures: 0, has_gap: false }
     }
 
     fn is_due(&self, newest: Option<Millis>, now: Millis) -> bool {
@@ -71,11 +76,17 @@ impl Rule {
 
 /// How many of these backups are kept; `None` for all.
 fn kept(config: &BackupConfig, backups: &[BackupId], now: Millis) -> Option<usize> {
-    if config.keep == 0 {
+    // Without a schedule, the command that makes the regular backups also prunes them.
+    if config.keep == 0 || config.every_seconds == 0 {
         return None;
     }
-    let since = now.0.saturating_sub(u64::from(config.keep_days).saturating_mul(DAY_MS));
-    let lately = backups.iter().filter(|backup| config.keep_days > 0 && begun_at(**backup).0 >= since).count();
+    let mut period = u64::from(config.keep_days).saturating_mul(DAY_MS);
+    if config.continuous {
+        // The extra backups that close gaps must not shorten the restorable period.
+        period = period.max(u64::from(config.keep) * u64::from(config.every_seconds) * 1_000);
+    }
+    let since = now.0.saturating_sub(period);
+    let lately = backups.iter().filter(|backup| period > 0 && begun_at(**backup).0 >= since).count();
     Some(lately.max(config.keep as usize))
 }
 
@@ -99,8 +110,13 @@ impl Backups {
             while !(self.readiness.is_serving() || self.readiness.is_misconfigured()) {
                 sleep(LEADS_EVERY).await;
             }
-            let looked = self.look(&rule).await;
-            let pause = rule.pause(looked.is_ok());
+            let looked = self.look(&mut rule).await;
+            let mut pause = rule.pause(looked.is_ok());
+            if self.config.continuous {
+                // No later time can be restored until a gap is closed, so checks and retries are frequent.
+                let shipments = GAP_CHECK_SHIPMENTS << rule.failures.min(2);
+                pause = pause.min(Duration::from_secs(self.config.continuous_seconds.into()) * shipments);
+            }
             match looked {
                 Ok(()) => {}
                 Err(why) if self.leads() => {
@@ -117,26 +133,32 @@ impl Backups {
         self.host.group(META_GROUP).is_some_and(|replica| replica.leads())
     }
 
-    async fn look(&self, rule: &Rule) -> Result<(), String> {
-        let failed = |error: BackupStoreError| error.to_string().replace('\n', " ");
-        let place = self.config.place.clone();
-        // A directory may be on a disk that does not answer.
-        let made = blocking::run(move || BackupStore::make(&place)).await.map_err(|error| error.to_string())?;
-        let store = made.map_err(failed)?;
-        let cluster = {
-            let record = self.host.record();
-            let record = record.borrow();
-            Origin { cluster: record.cluster, incarnation: record.incarnation }
-        };
-        let newest = async || Ok::<_, String>(store.newest_of(cluster).await.map_err(failed)?.map(|it| it.made_at.0));
-        let known = show_newest(newest().await?);
-        if !self.leads() || !rule.is_due(known, self.clock.agreed()) {
+    async fn look(&self, rule: &mut Rule) -> Result<(), String> {
+        let had_gap = std::mem::take(&mut rule.has_gap);
+        let store = open_store(&self.config).await?;
+        let cluster = Origin::of(&self.host.record().borrow());
+        let newest = store.newest_of(cluster).await.map_err(one_line)?;
+        let known = show_newest(newest.as_ref());
+        if self.config.continuous {
+            rule.has_gap = match &newest {
+                Some(newest) => log::has_gap(&store, newest).await.map_err(one_line)?,
+                None => true,
+            };
+            gauge!(BACKUP_LOG_GAP).set(u8::from(rule.has_gap));
+        }
+        // A new gap gets time to close, because another replica may have the missing entries.
+        let needs_base = rule.has_gap && (had_gap || known.is_none());
+        if !self.leads() || !(needs_base || rule.is_due(known, self.clock.agreed())) {
             return Ok(());
+        }
+        if needs_base && known.is_some() {
+            tracing::warn!("the shipped log does not continue from the newest backup; making a new one");
         }
         tracing::info!(place = self.config.place, "starting scheduled backup");
         let made = (self.make)(store.clone(), self.listeners(), Box::pin(superseded(self.host.clone()))).await?;
         tracing::info!(made, "scheduled backup completed");
-        show_newest(newest().await?);
+        rule.has_gap = false;
+        show_newest(store.newest_of(cluster).await.map_err(one_line)?.as_ref());
         if let Err(error) = self.let_go(&store).await {
             tracing::warn!(%error, "failed to delete old backups; retrying after the next backup");
         }
@@ -153,13 +175,19 @@ impl Backups {
     /// Deletes what is not to be kept.
     async fn let_go(&self, store: &BackupStore) -> Result<(), BackupStoreError> {
         let now = self.clock.agreed();
-        let Some(keep) = kept(&self.config, &store.backups().await?, now) else { return Ok(()) };
+        let mut backups = Vec::new();
+        for backup in store.backups().await? {
+            if !(self.config.continuous && store.manifest(backup).await?.replayed) {
+                backups.push(backup);
+            }
+        }
+        let Some(keep) = kept(&self.config, &backups, now) else { return Ok(()) };
         match prune(store, keep, fresh_id(now)).await {
             Ok(pruned) if pruned.backups.is_empty() => Ok(()),
             Ok(pruned) => {
                 tracing::info!(
                     backups = pruned.backups.len(),
-                    bytes = pruned.bytes + pruned.file_bytes,
+                    bytes = pruned.bytes + pruned.file_bytes + pruned.log_bytes,
                     "deleted old backups"
                 );
                 Ok(())
@@ -174,10 +202,27 @@ impl Backups {
     }
 }
 
-/// Has the metrics say how old the newest backup is.
-fn show_newest(newest: Option<Millis>) -> Option<Millis> {
-    gauge!(BACKUP_LAST).set(newest.map_or(0, |at| u32::try_from(at.0 / 1_000).unwrap_or(u32::MAX)));
-    newest
+/// Opens the backup location.
+pub(super) async fn open_store(config: &BackupConfig) -> Result<BackupStore, String> {
+    let config = config.clone();
+    // A directory may be on a disk that does not respond.
+    blocking::run(move || BackupStore::configured(&config)).await.map_err(one_line)?.map_err(one_line)
+}
+
+fn one_line(error: impl Display) -> String {
+    format!("{error}").replace('\n', " ")
+}
+
+/// A time as the value of a gauge.
+pub(super) fn seconds(time: Millis) -> u32 {
+    u32::try_from(time.0 / 1_000).unwrap_or(u32::MAX)
+}
+
+/// Publishes and returns the time of the newest backup.
+fn show_newest(newest: Option<&Manifest>) -> Option<Millis> {
+    let time = newest.map(|newest| newest.made_at.0);
+    gauge!(BACKUP_LAST).set(time.map_or(0, seconds));
+    time
 }
 
 /// Resolves once another node is to make backups.

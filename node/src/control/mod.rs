@@ -15,6 +15,7 @@ pub(crate) mod gossip;
 pub(crate) mod ldap_schedule;
 pub(crate) mod leaders;
 pub(crate) mod led;
+pub(crate) mod log_shipping;
 pub(crate) mod moves;
 pub(crate) mod name_upgrade;
 pub(crate) mod node_stats;

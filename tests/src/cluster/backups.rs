@@ -4,6 +4,8 @@
 //! Must not know: what is in a backup.
 
 use super::{Cluster, Environment, Size, binary, ports};
+use crate::wait;
+use jiff::Timestamp;
 use serde_json::Value;
 use std::process::{Command, Output, Stdio};
 
@@ -48,6 +50,39 @@ impl Cluster {
             .expect("the binary starts")
     }
 
+    /// Restarts all nodes with a continuous backup and further `[backup]` settings, and waits for its first restorable time.
+    ///
+    /// # Panics
+    /// If the backup does not start.
+    pub fn back_up_continuously(&self, place: &str, settings: &str) {
+        let section = "[backup]\ncontinuous = true\ncontinuous_seconds = 1\noperator = '../keys/dana'";
+        for node in self.nodes() {
+            self.kill(node);
+            let config = std::fs::read_to_string(self.config(node)).expect("the configuration is readable");
+            let config = format!("{config}\n{section}\nplace = '{place}'\n{settings}\n");
+            std::fs::write(self.config(node), config).expect("the configuration is writable");
+        }
+        self.nodes().for_each(|node| self.start_node(node));
+        self.wait_ready();
+        self.wait_shipped(place);
+    }
+
+    /// The periods that a location can restore, oldest first.
+    #[must_use]
+    pub fn restorable(&self, place: &str) -> Vec<(Timestamp, Timestamp)> {
+        let output = self.backup(&["list", place], &Environment::new());
+        let listed: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        let time = |value: &Value| value.as_str()?.parse::<Timestamp>().ok();
+        let windows = listed["windows"].as_array().into_iter().flatten();
+        windows.filter_map(|window| time(&window["from"]).zip(time(&window["to"]))).collect()
+    }
+
+    /// Waits until everything that has been acknowledged can be restored.
+    pub fn wait_shipped(&self, place: &str) {
+        let now = Timestamp::now();
+        wait::until("the log is shipped", wait::PATIENCE, || self.restorable(place).pop().filter(|(_, to)| *to > now));
+    }
+
     /// Starts a new cluster, of any size, with the newest backup of a place, and waits until every node is ready.
     ///
     /// # Panics
@@ -55,6 +90,15 @@ impl Cluster {
     #[must_use]
     pub fn restored(size: Size, place: &str) -> Self {
         Self::launch(size, ports::free_base(size.nodes), &["--restore", place], |_, _| Environment::new())
+    }
+
+    /// The same for a point in time.
+    ///
+    /// # Panics
+    /// If the cluster does not start.
+    #[must_use]
+    pub fn restored_at(size: Size, place: &str, time: &str) -> Self {
+        Self::launch(size, ports::free_base(size.nodes), &["--restore", place, "--at", time], |_, _| Environment::new())
     }
 
     /// The same with the contents of the original cluster's key file, whose encryption keys are not in a backup.

@@ -115,7 +115,10 @@ async fn what_was_acknowledged_before_a_backup_is_there_in_a_new_cluster_of_anot
     let cluster = Cluster::restored(Size { nodes: 2, shards: 8 }, place);
     // Whoever did not hear that it was done may ask again.
     let admin = format!("http://{}", cluster.admin_addr(1));
-    assert!(cluster.messenger_as("dana", &["restore", place, "--admin", &admin]).status.success());
+    let repeated = cluster.messenger_as("dana", &["restore", place, "--admin", &admin, "--output", "json"]);
+    assert_eq!(succeeded(&repeated)["already_restored"], true);
+    let warning = String::from_utf8_lossy(&repeated.stderr);
+    assert!(warning.contains("nothing was changed") && !warning.contains("undid"), "{warning}");
     are_there(&cluster, &dialogues).await;
     let device = cluster.device(2, &dialogues[0].user, "phone");
     let next =
@@ -208,7 +211,7 @@ fn listed(cluster: &Cluster, place: &Path) -> Vec<String> {
     listed["backups"].as_array().into_iter().flatten().map(text_of_id).collect()
 }
 
-fn metric(cluster: &Cluster, node: u16, name: &str) -> f64 {
+pub(super) fn metric(cluster: &Cluster, node: u16, name: &str) -> f64 {
     let told = cluster.told(node, "/metrics");
     let value = told.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
     value.and_then(|value| value.parse().ok()).unwrap_or(0.0)

@@ -16,7 +16,7 @@ use std::time::{Duration, SystemTime};
 
 const SMALL: Size = Size { nodes: 1, shards: 2 };
 
-fn run(cluster: &Cluster, arguments: &[&str]) -> Output {
+pub(super) fn run(cluster: &Cluster, arguments: &[&str]) -> Output {
     cluster.messenger(&[arguments, &["--admin", &format!("http://{}", cluster.admin_addr(1))]].concat())
 }
 
@@ -33,12 +33,12 @@ fn content(seed: u32, size: u32) -> Vec<u8> {
     (0..size).map(|n| (n.wrapping_mul(n).wrapping_add(seed) >> 7) as u8).collect()
 }
 
-async fn upload(device: &Device, content: &[u8]) -> String {
+pub(super) async fn upload(device: &Device, content: &[u8]) -> String {
     let response = device.try_call(Method::POST, "/v1/assets", &[], content.to_vec()).await.expect("a response");
     text(&response.expect(201), "id")
 }
 
-async fn download(device: &Device, id: &str) -> Option<Bytes> {
+pub(super) async fn download(device: &Device, id: &str) -> Option<Bytes> {
     let response = device.get(&format!("/v1/assets/{id}")).await;
     (response.status == 200).then_some(response.body)
 }

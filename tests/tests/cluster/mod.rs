@@ -4,6 +4,7 @@ pub(crate) mod acme;
 mod addresses;
 pub(crate) mod backup;
 pub(crate) mod backup_files;
+mod continuous_backup;
 pub(crate) mod copies;
 pub(crate) mod disk;
 pub(crate) mod drain;

@@ -7,6 +7,8 @@
 
 mod create;
 mod fetch;
+mod moment;
+mod point_in_time;
 pub mod restore;
 mod storage;
 mod verify;
@@ -18,6 +20,7 @@ use super::{CliError, Output, terminal};
 use clap::{Args, Subcommand};
 use messenger_base::api::time::Rfc3339;
 use messenger_proto::ids::{BackupId, Millis};
+use messenger_service::cluster::backup::log::History;
 use messenger_service::cluster::backup::manifest::Manifest;
 use messenger_service::cluster::backup::{
     BackupStore, BackupStoreError, RestoredFiles, fresh_id, prune, restore_files,
@@ -47,13 +50,13 @@ const VERIFY_EXAMPLES: &str = "Examples:
   messenger backup verify s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
   messenger backup verify /var/backups/messenger --media s3://chat-files/prod
 
-Reads the entire backup (the newest by default), with the files that it includes, and lists damaged or missing data.";
+Reads the entire backup (the newest by default), with its files and later log, and lists damaged or missing data.";
 
 const PRUNE_EXAMPLES: &str = "Examples:
   messenger backup prune /var/backups/messenger --keep 14
 
-Also deletes files that only the deleted backups included, and data left by incomplete backups. Fails while a backup
-is in progress.";
+Also deletes files that only the deleted backups included, the log before the oldest remaining backup, and data left
+by incomplete backups. Fails while a backup is in progress.";
 
 /// Create, list, verify and prune backups
 #[derive(Debug, Args)]
@@ -67,7 +70,7 @@ enum BackupCommand {
     /// Back up a running cluster
     #[command(after_help = CREATE_EXAMPLES)]
     Create(CreateArgs),
-    /// List backups
+    /// List backups, and the times that a continuous backup can restore
     #[command(after_help = LIST_EXAMPLES)]
     List(ListArgs),
     /// Verify the integrity of a backup
@@ -235,8 +238,18 @@ async fn list(args: &ListArgs) -> Result<(), CliError> {
             Err(error) => eprintln!("messenger: {error}"),
         }
     }
+    let mut windows = Vec::new();
+    for history in History::read_all(&store).await? {
+        let cluster = history.origin().cluster.to_string();
+        for window in history.windows() {
+            if args.place.output == Output::Text {
+                outln!("restorable with --at: {}  cluster {cluster}", point_in_time::period(window));
+            }
+            windows.push(json!({ "cluster_id": cluster, "from": Rfc3339(window.from), "to": Rfc3339(window.to) }));
+        }
+    }
     if args.place.output == Output::Json {
-        outln!("{}", json!({ "backups": rows }));
+        outln!("{}", json!({ "backups": rows, "windows": windows }));
     }
     Ok(())
 }
@@ -251,11 +264,14 @@ async fn let_go(args: &PruneArgs) -> Result<(), CliError> {
             "{}",
             json!({
                 "backups": backups, "chunks": pruned.chunks, "bytes": pruned.bytes,
-                "file_parts": pruned.file_parts, "file_bytes": pruned.file_bytes,
+                "file_parts": pruned.file_parts, "file_bytes": pruned.file_bytes, "log_bytes": pruned.log_bytes,
             })
         ),
         Output::Text => {
             outln!("deleted {} backups and {} chunks, {}", backups.len(), pruned.chunks, size(pruned.bytes));
+            if pruned.log_bytes > 0 {
+                outln!("deleted {} of log", size(pruned.log_bytes));
+            }
             if pruned.file_parts > 0 {
                 outln!("deleted {} parts of files, {}", pruned.file_parts, size(pruned.file_bytes));
             }
@@ -283,6 +299,7 @@ pub(super) fn row(manifest: &Manifest) -> serde_json::Value {
         "rows": rows,
         "bytes": bytes,
         "included_files": files,
+        "replayed": manifest.replayed,
     })
 }
 
@@ -293,7 +310,8 @@ pub(super) fn line(manifest: &Manifest) -> String {
     let made_at = Rfc3339(Millis(ms - ms % 1_000));
     let files = manifest.files().map(|files| format!("  {} files  {}", files.count, size(files.bytes)));
     let (shards, bytes, files) = (shards.len(), size(bytes), files.unwrap_or_default());
-    format!("{backup_id}  {made_at}  cluster {cluster_id}  {shards} shards  {rows} rows  {bytes}{files}")
+    let kind = if manifest.replayed { "  (point in time)" } else { "" };
+    format!("{backup_id}  {made_at}  cluster {cluster_id}  {shards} shards  {rows} rows  {bytes}{files}{kind}")
 }
 
 pub(super) fn size(bytes: u64) -> String {

@@ -7,7 +7,7 @@
 //! old backups are pruned.
 
 use super::chunks::ChunkName;
-use super::files::{self, CopiedFiles, FileStorage};
+use super::files::{self, CopiedFiles, FileSource};
 use super::frames::{BadFrame, ShardEnd, ShardFrame};
 use super::lease::{Job, Lease};
 use super::manifest::{ChunkEntry, Manifest, ShardEntry};
@@ -104,7 +104,7 @@ impl Making {
     ///
     /// # Errors
     /// The error of either store; the next attempt reuses what was copied.
-    pub async fn files<S: FileStorage>(&self, entry: &ShardEntry, storage: &S) -> Result<CopiedFiles, S::Error> {
+    pub async fn files<S: FileSource>(&self, entry: &ShardEntry, storage: &S) -> Result<CopiedFiles, S::Error> {
         files::copy(&self.store, entry, storage).await
     }
 

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::operator_api::{BackupSplit, Hidden};
 use messenger_proto::ids::{BackupId, ClusterId, IncarnationId};
+use messenger_proto::meta::ClusterState;
 use messenger_proto::restore::Whole;
 use messenger_proto::split::SlotTable;
 use serde::{Deserialize, Serialize};
@@ -128,6 +129,14 @@ pub struct Origin {
     pub cluster: ClusterId,
     /// What was drawn when it was made; `None` of clusters of the first release.
     pub incarnation: Option<IncarnationId>,
+}
+
+impl Origin {
+    /// The cluster that has this record.
+    #[must_use]
+    pub fn of(record: &ClusterState) -> Self {
+        Self { cluster: record.cluster, incarnation: record.incarnation }
+    }
 }
 
 impl Manifest {

@@ -15,6 +15,7 @@ pub mod coverage;
 mod files;
 pub mod frames;
 mod lease;
+pub mod log;
 mod make;
 pub mod manifest;
 pub mod offline;
@@ -25,7 +26,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 
-pub use files::{BackupFile, CopiedFiles, FileStorage, RestoredFiles, restore_files};
+pub use files::{BackupFile, CopiedFiles, FileSource, FileStorage, RestoredFiles, restore_files};
 pub use make::{MadeShard, MakeError, Making};
 pub use prune::{Pruned, prune};
 pub use read::{Part, Verified, parts, verify};

@@ -64,6 +64,11 @@ impl BackupRows {
         })
     }
 
+    /// Changes the number of chunks that are cached.
+    pub(super) fn with_cache(self, chunks: NonZeroUsize) -> Self {
+        Self { cache: Mutex::new(LruCache::new(chunks)), ..self }
+    }
+
     /// The chunk that would contain a key.
     fn chunk_of(&self, key: &[u8]) -> Option<usize> {
         self.chunks.partition_point(|chunk| chunk.first[..] <= *key).checked_sub(1)

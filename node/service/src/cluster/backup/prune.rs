@@ -8,6 +8,7 @@
 use super::chunks::ChunkName;
 use super::files;
 use super::lease::{Job, Lease};
+use super::log;
 use super::make::names;
 use super::manifest::ShardEntry;
 use super::store::{BackupStore, BackupStoreError, CHUNKS, FILES};
@@ -27,9 +28,11 @@ pub struct Pruned {
     pub file_parts: u64,
     /// Their bytes.
     pub file_bytes: u64,
+    /// Bytes of shipped log, with its files.
+    pub log_bytes: u64,
 }
 
-/// Keeps the newest `keep` backups of each cluster, at least one, and lets the others go.
+/// Keeps the newest `keep` backups of each cluster, at least one, and the log that follows them. Deletes the rest.
 ///
 /// # Errors
 /// [`BackupStoreError`]; doing it again goes on.
@@ -42,7 +45,7 @@ pub async fn prune(store: &BackupStore, keep: usize, id: BackupId) -> Result<Pru
 
 async fn work(store: &BackupStore, keep: usize, lease: &Lease) -> Result<Pruned, BackupStoreError> {
     store.only_backups().await?;
-    let (mut backups, mut kept) = (Vec::new(), BTreeMap::new());
+    let (mut backups, mut kept, mut oldest) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
     let mut needed: BTreeMap<u32, BTreeSet<ChunkName>> = BTreeMap::new();
     let mut with_files: BTreeMap<u32, Vec<ShardEntry>> = BTreeMap::new();
     // The newest first.
@@ -53,7 +56,11 @@ async fn work(store: &BackupStore, keep: usize, lease: &Lease) -> Result<Pruned,
             backups.push(backup);
             continue;
         }
-        *of_cluster += 1;
+        // Trial restores must not displace the backups that the log starts from.
+        if !manifest.replayed {
+            *of_cluster += 1;
+            oldest.insert(manifest.origin(), manifest.made_at.0);
+        }
         for entry in manifest.shards {
             needed.entry(entry.shard).or_default().extend(names(store, &entry).await?);
             if entry.files.is_some() {
@@ -84,5 +91,6 @@ async fn work(store: &BackupStore, keep: usize, lease: &Lease) -> Result<Pruned,
         pruned.file_parts += parts;
         pruned.file_bytes += bytes;
     }
+    pruned.log_bytes = log::prune(store, &oldest, lease).await?;
     Ok(pruned)
 }

@@ -252,14 +252,14 @@ impl BackupStore {
         manifest::open(&file).map_err(|why| BackupStoreError::Damaged(format!("backup {backup} in {self}: {why}")))
     }
 
-    /// The newest backup of a cluster that can be read.
+    /// The newest readable backup of a cluster, except for those that a restore built from the log.
     ///
     /// # Errors
     /// [`BackupStoreError`] when it is not known which there are.
     pub async fn newest_of(&self, cluster: Origin) -> Result<Option<Manifest>, BackupStoreError> {
         for backup in self.backups().await?.into_iter().rev() {
             match self.manifest(backup).await {
-                Ok(manifest) if manifest.origin() == cluster => return Ok(Some(manifest)),
+                Ok(manifest) if manifest.origin() == cluster && !manifest.replayed => return Ok(Some(manifest)),
                 Ok(_) | Err(BackupStoreError::Damaged(_)) => {}
                 Err(error) => return Err(error),
             }

@@ -5,6 +5,8 @@
 //! Invariants: whatever is asked twice is done once, so the command may be killed and run again at any moment; what is read
 //! is checked before it is sent.
 
+use super::moment::Moment;
+use super::point_in_time;
 use crate::cli::backup::{PlaceArgs, chosen, copy_files_back, line, missing_files_warning, row, size};
 use crate::cli::operators::{AdminArgs, Query, pause_before_retry};
 use crate::cli::{CliError, Output, key, terminal};
@@ -29,6 +31,8 @@ const EXAMPLES: &str = "Examples:
   messenger restore /var/backups/messenger --admin http://10.0.0.1:7601
   messenger restore s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
   messenger restore /var/backups/messenger --revoke-api-keys
+  messenger restore s3://bucket/messenger --at latest
+  messenger restore s3://bucket/messenger --at '2026-05-30 17:42 UTC'
 
 The target must be a new cluster, of any size, whose first node has `restore = true` under [cluster]. It does not
 serve clients until the restore is complete. If the command is interrupted, run it again to resume.
@@ -52,6 +56,10 @@ pub struct RestoreArgs {
     /// Backup id [default: the newest backup]
     #[arg(long, value_name = "ID")]
     backup: Option<BackupId>,
+    /// Restore a continuous backup to `latest`, a time (local unless it has an offset or UTC), or an age such as "15 minutes ago";
+    /// --backup then only selects the cluster
+    #[arg(long, value_name = "TIME")]
+    at: Option<Moment>,
     /// Revoke all API keys before the cluster serves clients, because the backup may contain keys that were revoked later
     #[arg(long)]
     revoke_api_keys: bool,
@@ -69,20 +77,29 @@ pub struct RestoreArgs {
 pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     let store = BackupStore::open(&args.place.place)?;
     let admin = &args.admin;
-    let (manifest, is_complete) = begin(&store, args.backup, admin).await?;
+    let backup = match args.at {
+        Some(moment) => Some(match begun_with(admin).await? {
+            Some(started) => point_in_time::resume(&store, moment, started).await?,
+            None => point_in_time::build(&store, moment, args.backup, admin).await?,
+        }),
+        None => args.backup,
+    };
+    let (manifest, is_complete) = begin(&store, backup, admin).await?;
+    if is_complete {
+        report_unchanged(&manifest, args.place.output);
+        return Ok(());
+    }
+    if args.at.is_none() && args.backup.is_none() {
+        point_in_time::warn_of_later_changes(&store, &manifest).await;
+    }
     let mut files = None;
-    if !is_complete {
-        if !args.no_files && manifest.files().is_some() {
-            files = Some(copy_files_back(&store, &manifest, admin).await.map_err(suggest_no_files)?);
-        }
-        load(&store, &manifest, admin).await?;
+    if !args.no_files && manifest.files().is_some() {
+        files = Some(copy_files_back(&store, &manifest, admin).await.map_err(suggest_no_files)?);
     }
-    // After a completed restore, the cluster may have new keys that repeating the command must not revoke.
-    let revoked = if args.revoke_api_keys && !is_complete { Some(key::revoke_all(admin).await?.len()) } else { None };
-    if !is_complete {
-        let end = of(&manifest).of("/admin/restore/end");
-        let _: RestoreBegun = insist(admin, &Call::new(Method::POST, end), AGREE_WITHIN).await?;
-    }
+    load(&store, &manifest, admin).await?;
+    let revoked = if args.revoke_api_keys { Some(key::revoke_all(admin).await?.len()) } else { None };
+    let end = of(&manifest).of("/admin/restore/end");
+    let _: RestoreBegun = insist(admin, &Call::new(Method::POST, end), AGREE_WITHIN).await?;
     report(&manifest, files.as_ref(), revoked, args.place.output);
     warn_of_undone_changes(&manifest, revoked.is_some());
     Ok(())
@@ -97,12 +114,30 @@ fn suggest_no_files(error: CliError) -> CliError {
     }
 }
 
+/// Repeating a completed restore succeeds, because the first run may have been interrupted before it could report its result.
+fn report_unchanged(manifest: &Manifest, output: Output) {
+    if output == Output::Json {
+        let mut row = row(manifest);
+        row["restored_files"] = json!(null);
+        row["revoked_api_keys"] = json!(null);
+        row["already_restored"] = json!(true);
+        outln!("{row}");
+    } else {
+        outln!("{}: already restored", line(manifest));
+    }
+    eprintln!(
+        "warning: nothing was changed. This cluster restored the backup earlier, and keeps all changes made since then. \
+         To undo them, restore into a new cluster."
+    );
+}
+
 fn report(manifest: &Manifest, files: Option<&RestoredFiles>, revoked: Option<usize>, output: Output) {
     if output == Output::Json {
         let mut row = row(manifest);
         row["restored_files"] =
             json!(files.map(|it| json!({ "count": it.count, "bytes": it.bytes, "damaged": it.damaged })));
         row["revoked_api_keys"] = json!(revoked);
+        row["already_restored"] = json!(false);
         outln!("{row}");
     } else {
         outln!("{}: restored", line(manifest));

@@ -11,7 +11,7 @@ use http::{HeaderValue, Method, header};
 use messenger_base::operator_api::{FileParts, MissingFiles, MissingFilesRequest};
 use messenger_client::Call;
 use messenger_proto::asset::AssetId;
-use messenger_service::cluster::backup::{BackupFile, FileStorage};
+use messenger_service::cluster::backup::{BackupFile, FileSource, FileStorage};
 use std::collections::BTreeMap;
 
 pub(super) struct ClusterFiles(AdminPool);
@@ -26,13 +26,15 @@ fn path(file: AssetId, part: u64) -> String {
     format!("/admin/files/{file}/parts/{part:016x}")
 }
 
-impl FileStorage for ClusterFiles {
+impl FileSource for ClusterFiles {
     type Error = CliError;
 
     async fn read(&self, file: AssetId, part: u64) -> Result<Option<Bytes>, CliError> {
         self.0.send(&Call::new(Method::GET, path(file, part))).await
     }
+}
 
+impl FileStorage for ClusterFiles {
     async fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> Result<(), CliError> {
         let octets = HeaderValue::from_static("application/octet-stream");
         let call = Call::new(Method::POST, path(file, part)).body(bytes).header(header::CONTENT_TYPE, octets);

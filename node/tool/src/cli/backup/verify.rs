@@ -6,7 +6,7 @@
 use super::super::{CliError, Output, terminal};
 use super::{VerifyArgs, chosen, line, size};
 use messenger_service::cluster::backup::manifest::Manifest;
-use messenger_service::cluster::backup::{BackupStore, Verified, verify};
+use messenger_service::cluster::backup::{BackupStore, Verified, log, verify};
 use messenger_service::files::media::Media;
 use serde_json::json;
 
@@ -19,26 +19,28 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
     };
     let bar = terminal::count("shards", manifest.shards.len() as u64);
     let found = verify(&store, &manifest, media.as_ref(), || bar.inc(1)).await?;
+    let log_faults = log::verify(&store, &manifest).await?;
     bar.finish_and_clear();
     let Verified { faults, files, file_bytes, missing_files, damaged_files, omitted_files } = &found;
     let omitted: Vec<String> = omitted_files.iter().map(ToString::to_string).collect();
     if args.place.output == Output::Json {
         let result = json!({
             "backup_id": manifest.backup_id.to_string(), "faults": faults, "files": files, "file_bytes": file_bytes,
+            "log_faults": log_faults,
             "missing_files": media.is_some().then_some(missing_files),
             "damaged_files": manifest.files().map(|_| damaged_files),
             "omitted_files": manifest.files().map(|_| &omitted),
         });
         outln!("{result}");
-        return verdict(&manifest, &found);
+        return verdict(&manifest, &found, &log_faults);
     }
-    for problem in faults.iter().chain(damaged_files).chain(missing_files) {
+    for problem in faults.iter().chain(damaged_files).chain(missing_files).chain(&log_faults) {
         outln!("{problem}");
     }
     for file in omitted {
         outln!("{file} is not included: it was missing or damaged in file storage when the backup was made");
     }
-    verdict(&manifest, &found)?;
+    verdict(&manifest, &found, &log_faults)?;
     outln!("{}: intact", line(&manifest));
     if media.is_some() {
         outln!("all {files} photos and files are present, {}", size(*file_bytes));
@@ -52,7 +54,7 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
     Ok(())
 }
 
-fn verdict(manifest: &Manifest, found: &Verified) -> Result<(), CliError> {
+fn verdict(manifest: &Manifest, found: &Verified, log_faults: &[String]) -> Result<(), CliError> {
     let problem = if !found.faults.is_empty() {
         format!(
             "cannot be restored: {} chunks are damaged or missing. Delete the damaged chunks; the next backup \
@@ -72,6 +74,8 @@ fn verdict(manifest: &Manifest, found: &Verified) -> Result<(), CliError> {
             found.missing_files.len(),
             found.files
         )
+    } else if !log_faults.is_empty() {
+        "can be restored, but the log that follows it is damaged. Create a new backup".to_owned()
     } else {
         return Ok(());
     };

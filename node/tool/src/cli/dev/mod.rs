@@ -66,6 +66,9 @@ pub struct DevArgs {
     /// Restore this backup instead of the newest
     #[arg(long, value_name = "ID", requires = "restore")]
     backup: Option<BackupId>,
+    /// Restore a continuous backup to this time, as with `messenger restore --at`
+    #[arg(long, value_name = "TIME", requires = "restore")]
+    at: Option<String>,
     /// Do not copy the files that the backup includes
     #[arg(long, requires = "restore")]
     no_files: bool,
@@ -99,7 +102,7 @@ pub async fn run(args: DevArgs) -> Result<(), CliError> {
     messenger_erased::spawn(mail::show(layout.mail_dir()));
     let ready = async {
         if let Some(place) = &args.restore {
-            restore(&layout, place, args.backup, args.no_files).await?;
+            restore(&layout, place, args.backup, args.at.as_deref(), args.no_files).await?;
         }
         children.ready(&layout, READY_WITHIN).await?;
         finalize(&layout).await
@@ -148,15 +151,24 @@ fn operate(layout: &Layout, arguments: &[&str]) -> Result<tokio::process::Comman
 }
 
 /// Has the nodes take a backup in, by the command that anyone would use.
-async fn restore(layout: &Layout, place: &str, backup: Option<BackupId>, no_files: bool) -> Result<(), CliError> {
+async fn restore(
+    layout: &Layout,
+    place: &str,
+    backup: Option<BackupId>,
+    at: Option<&str>,
+    no_files: bool,
+) -> Result<(), CliError> {
     // The place may be gone by the next start.
-    let (done, asked) = (layout.root().join(RESTORED), format!("{place} {backup:?}"));
+    let (done, asked) = (layout.root().join(RESTORED), format!("{place} {backup:?}{}", at.unwrap_or_default()));
     if std::fs::read_to_string(&done).is_ok_and(|done| done == asked) {
         return Ok(());
     }
     let mut command = operate(layout, &["restore", place])?;
     if let Some(backup) = backup {
         command.args(["--backup", &backup.to_string()]);
+    }
+    if let Some(at) = at {
+        command.args(["--at", at]);
     }
     if no_files {
         command.arg("--no-files");

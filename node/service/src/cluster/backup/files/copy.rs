@@ -7,7 +7,7 @@
 
 use super::super::manifest::{FilesEntry, ShardEntry};
 use super::super::store::BackupStore;
-use super::{BackupFile, CONCURRENCY, Copies, FileStorage, READ_AHEAD, copies, file_chunks, files_in, place};
+use super::{BackupFile, CONCURRENCY, Copies, FileSource, READ_AHEAD, copies, file_chunks, files_in, place};
 use crate::files::media::Hashing;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_proto::asset::AssetId;
@@ -25,7 +25,7 @@ pub struct CopiedFiles {
 }
 
 /// Copies the files that a shard's rows reference and the backup location lacks.
-pub(in super::super) async fn copy<S: FileStorage>(
+pub(in super::super) async fn copy<S: FileSource>(
     store: &BackupStore,
     entry: &ShardEntry,
     storage: &S,
@@ -60,7 +60,7 @@ pub(in super::super) async fn copy<S: FileStorage>(
 }
 
 /// Returns the bytes that were written, or `None` if the file is missing or damaged in file storage.
-async fn copy_file<S: FileStorage>(
+async fn copy_file<S: FileSource>(
     store: &BackupStore,
     shard: u32,
     file: &BackupFile,

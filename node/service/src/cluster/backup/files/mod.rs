@@ -33,14 +33,17 @@ const CONCURRENCY: usize = 8;
 /// Parts of one file that are read concurrently.
 const READ_AHEAD: usize = 2;
 
-/// A cluster's file storage.
-pub trait FileStorage: Sync {
+/// The files that a backup copies.
+pub trait FileSource: Sync {
     /// The error of a request.
     type Error: From<BackupStoreError> + Send;
 
     /// Reads a part; `None` if it does not exist.
     fn read(&self, file: AssetId, part: u64) -> impl Future<Output = Result<Option<Bytes>, Self::Error>> + Send;
+}
 
+/// A cluster's file storage.
+pub trait FileStorage: FileSource {
     /// Writes a part.
     fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> impl Future<Output = Result<(), Self::Error>> + Send;
 
@@ -91,7 +94,7 @@ impl BackupFile {
 /// The sizes of the copies of a shard's parts, by file and part.
 type Copies = BTreeMap<(AssetId, u64), u64>;
 
-fn place(shard: u32, file: AssetId, part: u64) -> Place {
+pub(super) fn place(shard: u32, file: AssetId, part: u64) -> Place {
     Place::from(format!("{FILES}/{shard:04}/{file}.{part:016x}"))
 }
 

@@ -40,14 +40,16 @@ impl Storage {
     }
 }
 
-impl FileStorage for Storage {
+impl FileSource for Storage {
     type Error = BackupStoreError;
 
     async fn read(&self, file: AssetId, part: u64) -> Result<Option<Bytes>, Self::Error> {
         self.reads.fetch_add(1, Ordering::Relaxed);
         Ok(self.parts.lock().unwrap().get(&(file, part)).cloned())
     }
+}
 
+impl FileStorage for Storage {
     async fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> Result<(), Self::Error> {
         self.parts.lock().unwrap().insert((file, part), bytes);
         Ok(())

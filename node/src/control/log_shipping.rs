@@ -1,0 +1,130 @@
+//! The schedule of a continuous backup.
+//!
+//! Owns: when this node ships its log and copies new files, and the metrics of both.
+//! Must not know: which entries are shipped, or in what format.
+//! Invariants: no request waits for a shipment, and a shutdown waits up to [`FINISH_WITHIN`].
+
+use super::backups::{open_store, seconds};
+use messenger_base::config::BackupConfig;
+use messenger_base::metric_names::{BACKUP_LOG_BYTES, BACKUP_LOG_FAILURES, BACKUP_LOG_PENDING_PARTS, BACKUP_LOG_TIME};
+use messenger_raft::clock::HybridClock;
+use messenger_raft::group::host::Host;
+use messenger_raft::group::replica::Replica;
+use messenger_service::cluster::backup::BackupStore;
+use messenger_service::cluster::backup::log::Shipper;
+use messenger_service::cluster::backup::manifest::Origin;
+use messenger_service::files::media::Media;
+use metrics::{counter, gauge};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Notify, OnceCell};
+use tokio::time::{Instant, sleep_until, timeout};
+use tokio_util::task::AbortOnDropHandle;
+
+/// The time limit of one shipment.
+const SHIP_WITHIN: Duration = Duration::from_mins(2);
+/// The time limit of the last shipment, when the node stops.
+const FINISH_WITHIN: Duration = Duration::from_secs(5);
+/// The number of intervals after which followers ship the entries that their leader has not.
+const LEADER_INTERVALS: u32 = 2;
+
+/// The continuous backup of one node. Dropping it stops the shipments.
+pub(crate) struct LogShipping {
+    worker: Arc<Worker>,
+    task: AbortOnDropHandle<()>,
+}
+
+struct Worker {
+    config: BackupConfig,
+    host: Host,
+    shipper: Shipper,
+    store: OnceCell<BackupStore>,
+    shipped: Notify,
+}
+
+impl LogShipping {
+    pub(crate) fn start(config: BackupConfig, host: Host, clock: HybridClock, media: Option<Media>) -> Self {
+        gauge!(BACKUP_LOG_TIME).set(0);
+        gauge!(BACKUP_LOG_PENDING_PARTS).set(0);
+        counter!(BACKUP_LOG_BYTES).increment(0);
+        counter!(BACKUP_LOG_FAILURES).increment(0);
+        let shipper = Shipper::new(host.node(), clock, media.filter(|_| config.files));
+        let worker = Arc::new(Worker { config, host, shipper, store: OnceCell::new(), shipped: Notify::new() });
+        let running = Arc::clone(&worker);
+        let task = AbortOnDropHandle::new(messenger_erased::spawn(async move {
+            tokio::join!(running.follow_log(), running.follow_files());
+        }));
+        Self { worker, task }
+    }
+
+    /// Ships the remaining entries of replicas that have stopped.
+    pub(crate) async fn finish(self, replicas: &[Replica]) {
+        let Self { worker, task } = self;
+        drop(task);
+        let rest = async {
+            while worker.ship(replicas, Duration::ZERO).await? {}
+            worker.copy_files().await
+        };
+        if let Err(why) = within(FINISH_WITHIN, rest).await {
+            tracing::warn!(why, "stopping before the latest changes are backed up");
+        }
+    }
+}
+
+async fn within<T>(limit: Duration, work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+    timeout(limit, work).await.map_err(|_| "the backup location did not respond in time".to_owned())?
+}
+
+impl Worker {
+    async fn follow_log(&self) {
+        let every = Duration::from_secs(self.config.continuous_seconds.into());
+        loop {
+            let next = Instant::now() + every;
+            match within(SHIP_WITHIN, self.ship(&self.host.replicas(), every * LEADER_INTERVALS)).await {
+                Ok(true) => continue,
+                Ok(false) => {}
+                Err(why) => self.report(&why),
+            }
+            sleep_until(next).await;
+        }
+    }
+
+    async fn follow_files(&self) {
+        loop {
+            self.shipped.notified().await;
+            if let Err(why) = self.copy_files().await {
+                self.report(&why);
+            }
+            // Measured after a pass, so that it is 0 whenever the copies keep up.
+            gauge!(BACKUP_LOG_PENDING_PARTS).set(self.shipper.pending_parts() as u32);
+        }
+    }
+
+    fn report(&self, why: &str) {
+        counter!(BACKUP_LOG_FAILURES).increment(1);
+        tracing::error!(why = why.replace('\n', " "), place = self.config.place, "continuous backup failed");
+    }
+
+    /// Returns whether more entries are waiting.
+    async fn ship(&self, replicas: &[Replica], patience: Duration) -> Result<bool, String> {
+        let record = self.host.record().borrow().clone();
+        if record.shards.is_empty() || record.restore.is_some() {
+            return Ok(false);
+        }
+        let store = self.store.get_or_try_init(|| open_store(&self.config)).await?;
+        let shipment =
+            self.shipper.ship(store, &record, replicas, patience).await.map_err(|error| error.to_string())?;
+        counter!(BACKUP_LOG_BYTES).increment(shipment.bytes);
+        if let Some(through) = shipment.through {
+            gauge!(BACKUP_LOG_TIME).set(seconds(through));
+        }
+        self.shipped.notify_one();
+        Ok(shipment.is_full)
+    }
+
+    async fn copy_files(&self) -> Result<(), String> {
+        let Some(store) = self.store.get() else { return Ok(()) };
+        let origin = Origin::of(&self.host.record().borrow());
+        self.shipper.copy_files(store, origin).await.map_err(|error| error.to_string())
+    }
+}
