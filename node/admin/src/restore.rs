@@ -69,7 +69,9 @@ async fn record(context: &AdminContext) -> Result<ClusterState, Problem> {
 pub(super) async fn known(State(context): State<Opaque<AdminContext>>) -> Result<Response, Problem> {
     let record = record(&context).await?;
     let backup = record.restore.and_then(|restore| restore.backup).or(record.restored);
+    let encryption_key_ids = context.accounts.as_ref().map(|accounts| accounts.totp_keys().ids());
     json(&RestoreKnown {
+        encryption_key_ids,
         backup_id: backup.map(|backup| backup.to_string()),
         cluster_id: Some(record.cluster.to_string()),
     })

@@ -131,7 +131,7 @@ async fn secrets_leave_the_disks_when_they_are_encrypted_and_survive_a_rotation_
     use_encryption_keys(&cluster, &[NEW]);
     let attempt = with_code(&challenge(&cluster, &ann.name).await, &totp_code(&ann.secret, 1));
     for _ in 0..6 {
-        messenger_tests::accounts::auth(&cluster, 2, "two-factor", &attempt).await.expect_problem(503, "unavailable");
+        messenger_tests::accounts::auth(&cluster, 2, "two-factor", &attempt).await.expect_problem(403, "forbidden");
     }
 
     use_encryption_keys(&cluster, &[NEW, OLD]);

@@ -14,18 +14,18 @@ use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::time::{Duration, SystemTime};
 
-const SMALL: Size = Size { nodes: 1, shards: 2 };
+pub(super) const SMALL: Size = Size { nodes: 1, shards: 2 };
 
 pub(super) fn run(cluster: &Cluster, arguments: &[&str]) -> Output {
     cluster.messenger(&[arguments, &["--admin", &format!("http://{}", cluster.admin_addr(1))]].concat())
 }
 
-fn stdout(output: &Output) -> String {
+pub(super) fn stdout(output: &Output) -> String {
     assert!(output.status.success(), "{output:?}");
     String::from_utf8_lossy(&output.stdout).trim().to_owned()
 }
 
-fn parsed(output: &Output) -> Value {
+pub(super) fn parsed(output: &Output) -> Value {
     serde_json::from_str(&stdout(output)).expect("the output is JSON")
 }
 

@@ -3,6 +3,7 @@
 pub(crate) mod acme;
 mod addresses;
 pub(crate) mod backup;
+mod backup_encryption;
 pub(crate) mod backup_files;
 mod continuous_backup;
 pub(crate) mod copies;

@@ -15,6 +15,9 @@ pub struct BackupConfig {
     /// Where they are kept: a directory that all nodes share, or `s3://BUCKET/PREFIX` with credentials from `AWS_*` in the
     /// environment.
     pub place: String,
+    /// The file with the age secret key that encrypts them. Without it, they are not encrypted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_file: Option<PathBuf>,
     /// Seconds from one backup to the next: up to 31 days. With 0 nodes make none, and only watch how old the newest is.
     #[serde(default = "daily")]
     pub every_seconds: u32,
@@ -58,6 +61,12 @@ fn one_gibibyte() -> u64 {
 }
 
 impl BackupConfig {
+    /// The referenced files, each with its key.
+    pub(super) fn paths(&mut self) -> impl Iterator<Item = (&'static str, &mut PathBuf)> {
+        let operator = self.operator.iter_mut().map(|path| ("backup.operator", path));
+        operator.chain(self.key_file.iter_mut().map(|path| ("backup.key_file", path)))
+    }
+
     /// A directory is meant from that of the file that names it.
     pub(super) fn lie_in(&mut self, base: &Path) {
         if !self.place.is_empty() && !self.place.contains("://") {

@@ -322,11 +322,10 @@ impl Config {
     fn paths(&mut self) -> impl Iterator<Item = (&'static str, &mut PathBuf)> {
         let own = [("node.data_dir", &mut self.node.data_dir), ("auth.keys", &mut self.auth.keys)];
         let operators = self.auth.operators.iter_mut().map(|path| ("auth.operators", path));
-        let backups = self.backup.iter_mut().filter_map(|backup| backup.operator.as_mut());
+        let backups = self.backup.iter_mut().flat_map(BackupConfig::paths);
         let mail = self.mail.iter_mut().flat_map(MailConfig::paths);
         let push = self.push.iter_mut().flat_map(PushConfig::paths).chain(self.webhooks.paths());
         let accounts = self.accounts.iter_mut().flat_map(AccountsConfig::paths);
-        let backups = backups.map(|path| ("backup.operator", path));
         let own = own.into_iter().chain(self.send_hook.iter_mut().map(|hook| ("send_hook.secret", &mut hook.secret)));
         own.chain(operators).chain(backups).chain(mail).chain(push).chain(accounts).chain(self.tls.paths())
     }

@@ -107,6 +107,9 @@ pub struct RestoreBegun {
 pub struct RestoreKnown {
     /// The ULID of the backup that the cluster began with, or is to go on with; `None` where there is none.
     pub backup_id: Option<String>,
+    /// The ids of this node's keys for authenticator secrets. `None` without accounts, and from earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub encryption_key_ids: Option<Vec<u64>>,
     /// The cluster's own id. Releases up to 0.3.0 omit it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<String>,

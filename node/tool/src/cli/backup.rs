@@ -7,13 +7,16 @@
 
 mod create;
 mod fetch;
+mod key;
 mod moment;
 mod point_in_time;
 pub mod restore;
 mod storage;
+mod totp_keys;
 mod verify;
 
 pub use create::{CreateOptions, Made, create};
+pub(super) use key::KeyArgs;
 
 use super::operators::AdminArgs;
 use super::{CliError, Output, terminal};
@@ -27,6 +30,7 @@ use messenger_service::cluster::backup::{
 };
 use nix::sys::stat::{Mode, umask};
 use serde_json::json;
+use std::path::PathBuf;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 use storage::ClusterFiles;
 
@@ -38,7 +42,7 @@ const CREATE_EXAMPLES: &str = "Examples:
 
 The cluster keeps serving requests during the backup. Only data that changed since earlier backups is read and
 written. Run the command on a host that can reach the admin_addr of every node. A backup contains the cluster's
-secret and message metadata (who writes to whom), so protect it like the nodes' disks.";
+secret and message metadata (who writes to whom), so encrypt it with --key-file or protect it like the nodes' disks.";
 
 const LIST_EXAMPLES: &str = "\
 Examples:
@@ -79,6 +83,12 @@ enum BackupCommand {
     /// Delete all but the newest backups
     #[command(after_help = PRUNE_EXAMPLES)]
     Prune(PruneArgs),
+    /// Generate a key for encrypted backups
+    #[command(after_help = key::KEYGEN_EXAMPLES)]
+    Keygen {
+        /// File to create
+        file: PathBuf,
+    },
 }
 
 const PLACE_HELP: &str =
@@ -93,6 +103,20 @@ pub(super) struct PlaceArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     pub(super) output: Output,
+    #[command(flatten)]
+    key: KeyArgs,
+}
+
+impl PlaceArgs {
+    /// See [`KeyArgs::open`].
+    pub(super) async fn open(&self) -> Result<BackupStore, CliError> {
+        self.key.open(&self.place).await
+    }
+
+    /// See [`KeyArgs::make`].
+    pub(super) async fn make(&self) -> Result<BackupStore, CliError> {
+        self.key.make(&self.place).await
+    }
 }
 
 #[derive(Debug, Args)]
@@ -160,6 +184,7 @@ pub async fn run(args: BackupArgs) -> Result<(), CliError> {
         BackupCommand::List(args) => list(&args).await,
         BackupCommand::Verify(args) => verify::run(&args).await,
         BackupCommand::Prune(args) => let_go(&args).await,
+        BackupCommand::Keygen { file } => key::generate(&file),
     }
 }
 
@@ -171,7 +196,7 @@ async fn interrupted() -> CliError {
 }
 
 async fn make(args: &CreateArgs) -> Result<(), CliError> {
-    let (store, begun) = (BackupStore::make(&args.place.place)?, Instant::now());
+    let (store, begun) = (args.place.make().await?, Instant::now());
     let bar = |shards| terminal::count("shards", shards);
     let options = CreateOptions { full: args.full, files: args.files };
     let Made { manifest, written, read, files_written } =
@@ -228,7 +253,7 @@ pub(super) async fn chosen(store: &BackupStore, backup: Option<BackupId>) -> Res
 }
 
 async fn list(args: &ListArgs) -> Result<(), CliError> {
-    let store = BackupStore::open(&args.place.place)?;
+    let store = args.place.open().await?;
     let mut rows = Vec::new();
     for backup in store.backups().await? {
         match store.manifest(backup).await {
@@ -255,7 +280,7 @@ async fn list(args: &ListArgs) -> Result<(), CliError> {
 }
 
 async fn let_go(args: &PruneArgs) -> Result<(), CliError> {
-    let store = BackupStore::open(&args.place.place)?;
+    let store = args.place.open().await?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
     let pruned = prune(&store, args.keep as usize, fresh_id(Millis(now as u64))).await?;
     let backups: Vec<String> = pruned.backups.iter().map(ToString::to_string).collect();

@@ -12,6 +12,7 @@ use messenger_node::boot::{first_record, tls_problem};
 use messenger_proto::version::Versions;
 use messenger_service::accounts::ldap::Directory;
 use messenger_service::accounts::{Providers, Saml};
+use messenger_service::cluster::backup::BackupKey;
 use messenger_service::files::media::Forbidden;
 use messenger_service::files::store_check;
 use messenger_service::integrations::send_hook::HookEndpoint;
@@ -96,6 +97,7 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
         found.push(format!("auth.operators: {error}"));
     }
     found.extend(tls_problem(config));
+    found.extend(backup_key_problem(config));
     found.extend(config.media.as_ref().and_then(|media| Forbidden::configured(media).err()));
     found.extend(Post::configured(config.mail.as_ref()).err());
     found.extend(Services::configured(config.push.as_ref()).err());
@@ -109,6 +111,12 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
         found.extend(made.ok().and_then(Result::err).map(|error| format!("cluster: {error}")));
     }
     found.iter().map(|line| line.replace('\n', " ")).collect()
+}
+
+/// Why the backup key cannot be used, if one is configured.
+fn backup_key_problem(config: &Config) -> Option<String> {
+    let error = BackupKey::read(config.backup.as_ref()?.key_file.as_deref()?).err()?;
+    Some(format!("backup.key_file: {error}"))
 }
 
 /// The configured storage locations, each with its configuration key.

@@ -12,7 +12,7 @@ use http::Method;
 use messenger_base::operator_api::{FILES_PER_REQUEST, OrphanDeletion, OrphanPage, OrphanRow, OrphansDeleted};
 use messenger_client::Call;
 use messenger_proto::ids::BackupId;
-use messenger_service::cluster::backup::{BackupStore, RestoredFiles};
+use messenger_service::cluster::backup::RestoredFiles;
 use serde_json::json;
 use std::time::Duration;
 
@@ -157,7 +157,7 @@ async fn orphans(args: &OrphansArgs) -> Result<(), CliError> {
 }
 
 async fn restore(args: &RestoreArgs) -> Result<(), CliError> {
-    let store = BackupStore::open(&args.place.place)?;
+    let store = args.place.open().await?;
     let manifest = chosen(&store, args.backup).await?;
     let backup_id = manifest.backup_id.to_string();
     if manifest.files().is_none() {

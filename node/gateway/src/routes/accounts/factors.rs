@@ -53,7 +53,14 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             request fails with `two_factor_required`: repeat it with that `challenge` and a `code` or a `passkey`.",
         body: body::<IdentityProof>(|| json!({ "password": "correct horse battery" })),
         successes: &[success::<Confirmation>(200, "The confirmation. It is valid only on this device.")],
-        errors: &[E::NotFound, E::WrongCredentials, E::TwoFactorRequired, E::InvalidChallenge, E::InvalidCode],
+        errors: &[
+            E::NotFound,
+            E::WrongCredentials,
+            E::TwoFactorRequired,
+            E::InvalidChallenge,
+            E::InvalidCode,
+            E::Forbidden,
+        ],
         ..CHANGE
     },
     Operation {

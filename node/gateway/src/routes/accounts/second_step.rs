@@ -51,7 +51,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             increasing time.",
         body: body::<SecondFactor>(|| json!({ "challenge": "mtf_CAESIQ", "code": "287082" })),
         successes: &[success::<TwoFactorSignedIn>(200, "The device is signed in.")],
-        errors: &[E::InvalidChallenge, E::InvalidCode, E::Suspended],
+        errors: &[E::InvalidChallenge, E::InvalidCode, E::Forbidden, E::Suspended],
         ..SIGN_IN
     },
     Operation {

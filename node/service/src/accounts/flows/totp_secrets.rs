@@ -43,7 +43,7 @@ impl AccountContext<'_> {
             tracing::error!(%user, "cannot decrypt a TOTP secret: its key is missing from encryption_keys in auth.keys");
             let detail = "The server lacks the key to check codes from your authenticator app. Use a recovery code or a \
                           passkey, or contact the administrator.";
-            return refused(ErrorCode::Unavailable, detail);
+            return refused(ErrorCode::Forbidden, detail);
         };
         let step = codes::totp_step(&secret, code, self.accounts.now());
         Ok(step.map(|counter| FactorMatch { id: Some(factor.id), counter }).unwrap_or_default())

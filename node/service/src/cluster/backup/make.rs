@@ -156,7 +156,7 @@ impl Making {
             let named = self.store.listed(entry).await?;
             let bad: BTreeSet<ChunkName> = named
                 .iter()
-                .filter(|chunk| there.get(&chunk.name) != Some(&chunk.bytes))
+                .filter(|chunk| !self.store.has_size(there.get(&chunk.name), chunk.bytes))
                 .map(|chunk| chunk.name)
                 .collect();
             lacking += bad.len();

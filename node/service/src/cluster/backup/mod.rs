@@ -12,8 +12,10 @@
 
 pub mod chunks;
 pub mod coverage;
+mod encryption;
 mod files;
 pub mod frames;
+mod key;
 mod lease;
 pub mod log;
 mod make;
@@ -25,12 +27,15 @@ mod read;
 mod store;
 #[cfg(test)]
 mod tests;
+mod totp_keys;
 
 pub use files::{BackupFile, CopiedFiles, FileSource, FileStorage, RestoredFiles, restore_files};
+pub use key::BackupKey;
 pub use make::{MadeShard, MakeError, Making};
 pub use prune::{Pruned, prune};
 pub use read::{Part, Verified, parts, verify};
 pub use store::{BackupStore, BackupStoreError};
+pub use totp_keys::count_unreadable_totp;
 
 use messenger_proto::ids::{BackupId, Millis};
 

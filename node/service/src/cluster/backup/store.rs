@@ -9,13 +9,17 @@
 //! | `backups/ID.json` | a backup; written last, so that all it names is there |
 //! | `chunks/SHARD/NAME` | rows of a shard, or the list of its chunks; shared by all backups that have them |
 //! | `files/SHARD/FILE.PART` | a part of a file; shared by all backups that include the file |
+//! | `encryption.age` | present if all objects are encrypted: see [`super::encryption`] |
 //! | `running/WHAT-ID` | a backup that is being made, or a pruning: see [`super::lease`] |
 
 use super::chunks::ChunkName;
+use super::encryption::Encryption;
+use super::key::BackupKey;
 use super::manifest::{self, ChunkEntry, Manifest, Origin, ShardEntry};
 use crate::files::objects::{self, Kept, Unusable};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt};
+use messenger_base::config::BackupConfig;
 use messenger_proto::ids::BackupId;
 use object_store::path::Path as Place;
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
@@ -25,7 +29,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-const BACKUPS: &str = "backups";
+pub(super) const BACKUPS: &str = "backups";
 pub(super) const CHUNKS: &str = "chunks";
 pub(super) const FILES: &str = "files";
 
@@ -56,6 +60,7 @@ pub enum BackupStoreError {
 pub struct BackupStore {
     store: Arc<dyn ObjectStore>,
     name: Arc<str>,
+    encryption: Arc<Encryption>,
 }
 
 impl fmt::Display for BackupStore {
@@ -73,13 +78,17 @@ impl From<Unusable> for BackupStoreError {
 }
 
 impl BackupStore {
+    fn new(store: Arc<dyn ObjectStore>, name: Arc<str>, key: Option<BackupKey>) -> Self {
+        let encryption = Arc::new(Encryption::new(Arc::clone(&store), Arc::clone(&name), key));
+        Self { store, name, encryption }
+    }
+
     /// The place of a name: `s3://BUCKET/PREFIX`, or a directory that is there.
     ///
     /// # Errors
     /// [`BackupStoreError::Unusable`].
     pub fn open(place: &str) -> Result<Self, BackupStoreError> {
-        let store = objects::open(place, KEPT)?;
-        Ok(Self { store, name: place.into() })
+        Ok(Self::new(objects::open(place, KEPT)?, place.into(), None))
     }
 
     /// The same, and the directory is made if need be.
@@ -87,7 +96,37 @@ impl BackupStore {
     /// # Errors
     /// [`BackupStoreError::Unusable`].
     pub fn make(place: &str) -> Result<Self, BackupStoreError> {
-        Ok(Self { store: objects::make(place, KEPT)?, name: place.into() })
+        Ok(Self::new(objects::make(place, KEPT)?, place.into(), None))
+    }
+
+    /// [`Self::make`] with a node's location and key.
+    ///
+    /// # Errors
+    /// [`BackupStoreError::Unusable`].
+    pub fn configured(config: &BackupConfig) -> Result<Self, BackupStoreError> {
+        Self::make(&config.place)?.with_key_file(config.key_file.as_deref())
+    }
+
+    /// Encrypts and decrypts all objects with the key in a file, if one is given.
+    ///
+    /// # Errors
+    /// [`BackupStoreError::Unusable`] if the file is invalid.
+    pub fn with_key_file(self, file: Option<&Path>) -> Result<Self, BackupStoreError> {
+        Ok(Self::new(self.store, self.name, file.map(BackupKey::read).transpose()?))
+    }
+
+    /// Checks that the key, or its absence, matches the location. Reads, writes and deletions do so implicitly.
+    ///
+    /// # Errors
+    /// [`BackupStoreError::Unusable`] if it does not; [`BackupStoreError::Failed`] if the location cannot be read.
+    pub async fn check_key(&self) -> Result<(), BackupStoreError> {
+        self.encryption.check().await
+    }
+
+    /// Whether the listed size of an object matches content of `bytes`. An encrypted object is larger than its content.
+    #[must_use]
+    pub fn has_size(&self, listed: Option<&u64>, bytes: u64) -> bool {
+        listed.is_some_and(|listed| self.encryption.key().map_or(*listed == bytes, |key| key.fits(*listed, bytes)))
     }
 
     fn failed(&self, what: &Place) -> impl FnOnce(object_store::Error) -> BackupStoreError {
@@ -100,6 +139,7 @@ impl BackupStore {
 
     /// Writes an object, whole or not at all.
     pub(super) async fn put(&self, place: &Place, content: Bytes) -> Result<(), BackupStoreError> {
+        let content = self.encryption.encode(content).await?;
         let written = self.store.put(place, content.into()).await;
         written.map(drop).map_err(|error| match error {
             // Of a bucket: whoever writes into one that is there misses nothing.
@@ -109,12 +149,15 @@ impl BackupStore {
     }
 
     pub(super) async fn get(&self, place: &Place) -> Result<Bytes, BackupStoreError> {
+        self.check_key().await?;
         let read = async { self.store.get(place).await?.bytes().await };
-        read.await.map_err(self.failed(place))
+        let object = read.await.map_err(self.failed(place))?;
+        self.encryption.decode(place, object).await
     }
 
     /// Deletes an object; one that is gone is fine.
     pub(super) async fn delete(&self, place: &Place) -> Result<(), BackupStoreError> {
+        self.check_key().await?;
         match self.store.delete(place).await {
             Ok(()) | Err(object_store::Error::NotFound { .. }) => Ok(()),
             Err(error) => Err(self.failed(place)(error)),
@@ -128,17 +171,19 @@ impl BackupStore {
         found.map_err(self.failed(&place))
     }
 
-    fn chunk_place(shard: u32, name: ChunkName) -> Place {
+    fn chunk_place(&self, shard: u32, name: ChunkName) -> Place {
+        let name = self.encryption.key().map_or_else(|| name.to_string(), |key| key.object_name(name));
         Place::from(format!("{CHUNKS}/{shard:04}/{name}"))
     }
 
-    /// The chunks of a shard, each with its bytes, whichever backup they are of.
+    /// The chunks of a shard, each with its stored size, whichever backup they are of.
     ///
     /// # Errors
     /// [`BackupStoreError`].
     pub async fn chunks(&self, shard: u32) -> Result<BTreeMap<ChunkName, u64>, BackupStoreError> {
         let found = self.list(&format!("{CHUNKS}/{shard:04}")).await?;
-        let chunk = |meta: ObjectMeta| Some((meta.location.filename()?.parse().ok()?, meta.size));
+        let name = |text: &str| self.encryption.key().map_or_else(|| text.parse().ok(), |key| key.chunk_name(text));
+        let chunk = |meta: ObjectMeta| Some((name(meta.location.filename()?)?, meta.size));
         Ok(found.into_iter().filter_map(chunk).collect())
     }
 
@@ -148,7 +193,7 @@ impl BackupStore {
     /// [`BackupStoreError`].
     pub async fn put_chunk(&self, shard: u32, content: Bytes) -> Result<ChunkName, BackupStoreError> {
         let name = ChunkName::of(&content);
-        self.put(&Self::chunk_place(shard, name), content).await?;
+        self.put(&self.chunk_place(shard, name), content).await?;
         Ok(name)
     }
 
@@ -157,7 +202,7 @@ impl BackupStore {
     /// # Errors
     /// [`BackupStoreError::Damaged`] when it is missing, or something else by now.
     pub async fn chunk(&self, shard: u32, name: ChunkName) -> Result<Bytes, BackupStoreError> {
-        let place = Self::chunk_place(shard, name);
+        let place = self.chunk_place(shard, name);
         let content = self.get(&place).await?;
         if ChunkName::of(&content) == name {
             return Ok(content);
@@ -167,7 +212,8 @@ impl BackupStore {
 
     /// Deletes chunks of a shard.
     pub(super) async fn delete_chunks(&self, shard: u32, names: Vec<ChunkName>) -> Result<(), BackupStoreError> {
-        let places = futures_util::stream::iter(names).map(move |name| Ok(Self::chunk_place(shard, name))).boxed();
+        let store = self.clone();
+        let places = futures_util::stream::iter(names).map(move |name| Ok(store.chunk_place(shard, name))).boxed();
         let mut deleted = self.store.delete_stream(places);
         while let Some(one) = deleted.next().await {
             match one {

@@ -74,6 +74,41 @@ fn store(directory: &Path) -> BackupStore {
 }
 
 #[tokio::test]
+async fn a_location_accepts_only_its_key_even_without_an_intact_marker() {
+    let root = tempfile::tempdir().unwrap();
+    let path = |name: &str| root.path().join(name);
+    let open = |place: &str, key: Option<&str>| store(&path(place)).with_key_file(key.map(path).as_deref()).unwrap();
+    let error = async |place: &str, key: Option<&str>| {
+        Making::begin(&open(place, key), BackupId(9)).await.err().unwrap().to_string()
+    };
+    for key in ["right", "wrong"] {
+        std::fs::write(path(key), BackupKey::generate()).unwrap();
+    }
+    back_up(&open("plain", None), 1, &rows(3)).await;
+    assert!(error("plain", Some("right")).await.contains("contains unencrypted backups"));
+    assert!(!path("plain/encryption.age").exists());
+
+    Making::begin(&open("b", Some("right")), BackupId(1)).await.unwrap().give_up().await;
+    assert!(error("b", Some("wrong")).await.contains("a different key"), "before the first backup is complete");
+    assert!(back_up(&open("b", Some("right")), 1, &rows(3)).await > 0);
+    let marker = path("b/encryption.age");
+    for (backup, replacement) in [(2, None), (3, Some("damaged"))] {
+        replacement.map_or_else(|| std::fs::remove_file(&marker), |text| std::fs::write(&marker, text)).unwrap();
+        assert!(error("b", Some("wrong")).await.contains("a different key"));
+        assert!(error("b", None).await.contains("--key-file"));
+        assert_eq!(back_up(&open("b", Some("right")), backup, &rows(3)).await, 0);
+        assert!(marker.exists());
+    }
+
+    let store = open("b", Some("right"));
+    back_up(&store, 4, &rows(4)).await;
+    assert_eq!(prune(&store, 1, BackupId(5)).await.unwrap().chunks, 2);
+    assert_eq!(read_back(&store, 4, 0).await, rows(4));
+    std::fs::write(&files(&path("b"))[0], "damaged").unwrap();
+    assert!(faults(&store, 4).await[0].contains("is damaged"));
+}
+
+#[tokio::test]
 async fn a_second_backup_writes_what_changed_and_old_ones_go_with_what_only_they_have() {
     let directory = tempfile::tempdir().unwrap();
     let store = store(directory.path());

@@ -55,7 +55,7 @@ impl Earlier {
             .into_iter()
             .map(|chunk| {
                 // One that is damaged or gone is named no more, and so comes anew.
-                let is_there = there.get(&chunk.name) == Some(&chunk.bytes);
+                let is_there = store.has_size(there.get(&chunk.name), chunk.bytes);
                 let name = if is_there { Bytes::copy_from_slice(&chunk.name.0) } else { Bytes::new() };
                 KnownChunk { name, bytes: chunk.bytes, rows: chunk.rows, first: chunk.first }
             })

@@ -7,6 +7,7 @@
 
 use super::moment::Moment;
 use super::point_in_time;
+use super::totp_keys::TotpKeyArgs;
 use crate::cli::backup::{PlaceArgs, chosen, copy_files_back, line, missing_files_warning, row, size};
 use crate::cli::operators::{AdminArgs, Query, pause_before_retry};
 use crate::cli::{CliError, Output, key, terminal};
@@ -67,6 +68,8 @@ pub struct RestoreArgs {
     #[arg(long)]
     no_files: bool,
     #[command(flatten)]
+    totp_keys: TotpKeyArgs,
+    #[command(flatten)]
     admin: AdminArgs,
 }
 
@@ -75,7 +78,7 @@ pub struct RestoreArgs {
 /// # Errors
 /// [`CliError`].
 pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
-    let store = BackupStore::open(&args.place.place)?;
+    let store = args.place.open().await?;
     let admin = &args.admin;
     let backup = match args.at {
         Some(moment) => Some(match begun_with(admin).await? {
@@ -84,7 +87,7 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
         }),
         None => args.backup,
     };
-    let (manifest, is_complete) = begin(&store, backup, admin).await?;
+    let (manifest, is_complete) = begin(&store, backup, args.totp_keys, admin).await?;
     if is_complete {
         report_unchanged(&manifest, args.place.output);
         return Ok(());
@@ -170,7 +173,12 @@ fn warn_of_undone_changes(manifest: &Manifest, has_revoked_keys: bool) {
 
 /// Starts or resumes a restore, and returns the backup and whether its restore is already complete. The default backup is the
 /// one that the cluster has started to restore, or else the newest.
-async fn begin(store: &BackupStore, backup: Option<BackupId>, admin: &AdminArgs) -> Result<(Manifest, bool), CliError> {
+async fn begin(
+    store: &BackupStore,
+    backup: Option<BackupId>,
+    totp_keys: TotpKeyArgs,
+    admin: &AdminArgs,
+) -> Result<(Manifest, bool), CliError> {
     let backup = match backup {
         Some(backup) => Some(backup),
         None => begun_with(admin).await?,
@@ -179,6 +187,9 @@ async fn begin(store: &BackupStore, backup: Option<BackupId>, admin: &AdminArgs)
         of_one_cluster(store).await?;
     }
     let manifest = chosen(store, backup).await?;
+    totp_keys
+        .check(store, &manifest, &insist(admin, &Call::new(Method::GET, "/admin/restore"), PATIENCE).await?)
+        .await?;
     let request = RestoreRequest {
         backup_id: manifest.backup_id.to_string(),
         made_at: manifest.made_at,

@@ -6,12 +6,12 @@
 use super::super::{CliError, Output, terminal};
 use super::{VerifyArgs, chosen, line, size};
 use messenger_service::cluster::backup::manifest::Manifest;
-use messenger_service::cluster::backup::{BackupStore, Verified, log, verify};
+use messenger_service::cluster::backup::{Verified, log, verify};
 use messenger_service::files::media::Media;
 use serde_json::json;
 
 pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
-    let store = BackupStore::open(&args.place.place)?;
+    let store = args.place.open().await?;
     let manifest = chosen(&store, args.backup).await?;
     let media = match &args.media {
         Some(place) => Some(Media::at(place).await.map_err(|error| CliError::Usage(error.to_string()))?),

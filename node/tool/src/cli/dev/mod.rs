@@ -72,6 +72,8 @@ pub struct DevArgs {
     /// Do not copy the files that the backup includes
     #[arg(long, requires = "restore")]
     no_files: bool,
+    #[command(flatten)]
+    key: super::backup::KeyArgs,
 }
 
 /// An origin as browsers send it; people copy addresses with a slash behind them.
@@ -102,7 +104,7 @@ pub async fn run(args: DevArgs) -> Result<(), CliError> {
     messenger_erased::spawn(mail::show(layout.mail_dir()));
     let ready = async {
         if let Some(place) = &args.restore {
-            restore(&layout, place, args.backup, args.at.as_deref(), args.no_files).await?;
+            restore(&layout, place, &args).await?;
         }
         children.ready(&layout, READY_WITHIN).await?;
         finalize(&layout).await
@@ -151,19 +153,18 @@ fn operate(layout: &Layout, arguments: &[&str]) -> Result<tokio::process::Comman
 }
 
 /// Has the nodes take a backup in, by the command that anyone would use.
-async fn restore(
-    layout: &Layout,
-    place: &str,
-    backup: Option<BackupId>,
-    at: Option<&str>,
-    no_files: bool,
-) -> Result<(), CliError> {
+async fn restore(layout: &Layout, place: &str, args: &DevArgs) -> Result<(), CliError> {
+    let (backup, at, no_files) = (args.backup, args.at.as_deref(), args.no_files);
     // The place may be gone by the next start.
     let (done, asked) = (layout.root().join(RESTORED), format!("{place} {backup:?}{}", at.unwrap_or_default()));
     if std::fs::read_to_string(&done).is_ok_and(|done| done == asked) {
         return Ok(());
     }
-    let mut command = operate(layout, &["restore", place])?;
+    // A local cluster has its own encryption key.
+    let mut command = operate(layout, &["restore", place, "--ignore-missing-totp-keys"])?;
+    if let Some(file) = &args.key.key_file {
+        command.arg("--key-file").arg(file);
+    }
     if let Some(backup) = backup {
         command.args(["--backup", &backup.to_string()]);
     }

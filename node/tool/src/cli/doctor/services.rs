@@ -84,6 +84,12 @@ pub(super) async fn backup(node: &LocalNode) -> Vec<Finding> {
         )];
     };
     let every_seconds = configured.map_or(0, |backup| u64::from(backup.every_seconds));
+    if let Some(backup) = configured.filter(|backup| backup.place == *place)
+        && let Ok(store) = BackupStore::open(place).and_then(|store| store.with_key_file(backup.key_file.as_deref()))
+        && let Err(BackupStoreError::Unusable(why)) = store.check_key().await
+    {
+        return vec![Finding::failed(why, "Correct backup.key_file. See docs/operating/backup-encryption.md.")];
+    }
     vec![match backup_age_seconds(place).await {
         Ok(age) => backup_verdict(place, age, every_seconds),
         Err(error) => Finding::skipped(format!("cannot list the backups: {error}"), storage_fix(place)),

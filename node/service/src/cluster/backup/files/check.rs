@@ -23,7 +23,7 @@ pub(in super::super) async fn count_absent(store: &BackupStore, entry: &ShardEnt
     for chunk in file_chunks(store, entry).await? {
         let files = files_in(store, entry.shard, &chunk).await?;
         let included = files.iter().filter(|file| file.sha256.is_some() && !omitted.contains(&file.id));
-        absent += included.filter(|file| !file.is_in(&copies)).count();
+        absent += included.filter(|file| !file.is_in(store, &copies)).count();
     }
     Ok(absent)
 }

@@ -67,7 +67,7 @@ async fn copy_file<S: FileSource>(
     existing: &Copies,
     storage: &S,
 ) -> Result<Option<u64>, S::Error> {
-    if file.is_in(existing) {
+    if file.is_in(store, existing) {
         return Ok(Some(0));
     }
     let id = file.id;
@@ -78,7 +78,7 @@ async fn copy_file<S: FileSource>(
         // The parts written so far stay: a concurrent backup may have copied the whole file before it was deleted.
         let Some(bytes) = bytes.filter(|bytes| bytes.len() as u64 == size) else { return Ok(None) };
         hashing.update(&bytes);
-        if existing.get(&(id, part)) == Some(&size) {
+        if store.has_size(existing.get(&(id, part)), size) {
             continue;
         }
         written += size;

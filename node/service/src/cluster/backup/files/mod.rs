@@ -82,8 +82,8 @@ impl BackupFile {
         sized_parts(&self.parts, self.size).collect()
     }
 
-    fn is_in(&self, copies: &Copies) -> bool {
-        sized_parts(&self.parts, self.size).all(|(part, size)| copies.get(&(self.id, part)) == Some(&size))
+    fn is_in(&self, store: &BackupStore, copies: &Copies) -> bool {
+        sized_parts(&self.parts, self.size).all(|(part, size)| store.has_size(copies.get(&(self.id, part)), size))
     }
 
     fn has_hash(&self, hash: &[u8]) -> bool {
@@ -114,19 +114,32 @@ async fn copies(store: &BackupStore, shard: u32) -> Result<Copies, BackupStoreEr
 
 /// The chunks of a shard that can contain rows of files.
 async fn file_chunks(store: &BackupStore, entry: &ShardEntry) -> Result<Vec<ChunkEntry>, BackupStoreError> {
+    chunks_of_family(store, entry, AssetKey::TAG).await
+}
+
+/// The chunks of a shard that can contain rows with the tag `wanted`.
+pub(super) async fn chunks_of_family(
+    store: &BackupStore,
+    entry: &ShardEntry,
+    wanted: u8,
+) -> Result<Vec<ChunkEntry>, BackupStoreError> {
     let chunks = store.listed(entry).await?;
     // The first release did not record the first key of a chunk.
     let family = |index: usize| chunks.get(index).and_then(|chunk| chunk.first.first().copied());
     let overlaps = |index: usize| {
-        family(index).is_none_or(|tag| tag <= AssetKey::TAG) && family(index + 1).is_none_or(|tag| tag >= AssetKey::TAG)
+        family(index).is_none_or(|tag| tag <= wanted) && family(index + 1).is_none_or(|tag| tag >= wanted)
     };
     Ok((0..chunks.len()).filter(|index| overlaps(*index)).map(|index| chunks[index].clone()).collect())
 }
 
 async fn files_in(store: &BackupStore, shard: u32, chunk: &ChunkEntry) -> Result<Vec<BackupFile>, BackupStoreError> {
+    Ok(rows_in(store, shard, chunk).await?.into_iter().filter_map(BackupFile::in_row).collect())
+}
+
+pub(super) async fn rows_in(store: &BackupStore, shard: u32, chunk: &ChunkEntry) -> Result<Vec<Row>, BackupStoreError> {
     let unreadable = |error| BackupStoreError::Damaged(format!("shard {shard}: cannot decode its rows: {error}"));
     let Rows { rows } = Rows::decode_from(store.chunk(shard, chunk.name).await?).map_err(unreadable)?;
-    Ok(rows.into_iter().filter_map(BackupFile::in_row).collect())
+    Ok(rows)
 }
 
 /// The files that a backup does not include, because file storage had lost them when the backup was made.

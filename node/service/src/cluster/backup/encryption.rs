@@ -1,0 +1,138 @@
+//! The encryption of a backup location.
+//!
+//! Owns: checking that the key matches the location, and the marker object that binds a new location to its key.
+//! Must not know: the age format, or what an object contains.
+//! Invariants: a location is either unencrypted or encrypted with one key, because backups share objects without reading them.
+//! The marker is written before any other object. It holds no key material, so losing it loses no backup.
+
+use super::key::{BackupKey, is_encrypted};
+use super::store::{BACKUPS, BackupStoreError, CHUNKS};
+use bytes::Bytes;
+use futures_util::{StreamExt, TryStreamExt};
+use messenger_raft::blocking;
+use object_store::path::Path as Place;
+use object_store::{ObjectStore, ObjectStoreExt, PutMode};
+use std::sync::Arc;
+use tokio::sync::OnceCell;
+
+const MARKER: &str = "encryption.age";
+const MARKER_TEXT: &[u8] = b"The Messenger backups in this location are encrypted with this key.\n";
+/// The number of objects that are tried if the marker does not match, so that one damaged object does not reject the key.
+const SAMPLES: usize = 3;
+
+/// A location's key, if any, and whether it has been checked.
+pub(super) struct Encryption {
+    store: Arc<dyn ObjectStore>,
+    location: Arc<str>,
+    key: Option<Arc<BackupKey>>,
+    readable: OnceCell<()>,
+    writable: OnceCell<()>,
+}
+
+impl Encryption {
+    pub(super) fn new(store: Arc<dyn ObjectStore>, location: Arc<str>, key: Option<BackupKey>) -> Self {
+        Self { store, location, key: key.map(Arc::new), readable: OnceCell::new(), writable: OnceCell::new() }
+    }
+
+    pub(super) fn key(&self) -> Option<&BackupKey> {
+        self.key.as_deref()
+    }
+
+    /// Checks the key once, without writing.
+    pub(super) async fn check(&self) -> Result<(), BackupStoreError> {
+        self.readable.get_or_try_init(|| Box::pin(async { self.needs_marker().await.map(drop) })).await.copied()
+    }
+
+    /// Returns the object to store for `content`. The first call binds an empty location to the key.
+    pub(super) async fn encode(&self, content: Bytes) -> Result<Bytes, BackupStoreError> {
+        self.writable.get_or_try_init(|| Box::pin(self.claim())).await?;
+        self.encrypt(content).await
+    }
+
+    /// Returns the content of a stored object.
+    pub(super) async fn decode(&self, place: &Place, object: Bytes) -> Result<Bytes, BackupStoreError> {
+        let Some(key) = self.key.clone() else { return Ok(object) };
+        let content = blocking::run(move || key.decrypt(&object)).await;
+        let content = content.map_err(|error| self.unusable(&format!("cannot be decrypted: {error}")))?;
+        let damaged = || format!("{place} in {} is damaged, or is not encrypted with this key", self.location);
+        content.map(Bytes::from).ok_or_else(|| BackupStoreError::Damaged(damaged()))
+    }
+
+    async fn encrypt(&self, content: Bytes) -> Result<Bytes, BackupStoreError> {
+        let Some(key) = self.key.clone() else { return Ok(content) };
+        let object = blocking::run(move || key.encrypt(&content).map_err(|error| error.to_string())).await;
+        let object = object.unwrap_or_else(|error| Err(error.to_string()));
+        object.map(Bytes::from).map_err(|why| self.unusable(&format!("cannot be encrypted: {why}")))
+    }
+
+    async fn claim(&self) -> Result<(), BackupStoreError> {
+        if !self.needs_marker().await? {
+            return Ok(());
+        }
+        let (place, marker) = (Place::from(MARKER), self.encrypt(Bytes::from_static(MARKER_TEXT)).await?);
+        match self.store.put_opts(&place, marker.clone().into(), PutMode::Create.into()).await {
+            Ok(_) | Err(object_store::Error::AlreadyExists { .. }) => {}
+            // Some services and file systems have no conditional write.
+            Err(_) => drop(self.store.put(&place, marker.into()).await.map_err(|error| self.failed(error))?),
+        }
+        // A writer with another key may have been first.
+        self.needs_marker().await.map(drop)
+    }
+
+    /// Fails unless the key matches the location. Returns whether a writer must add the marker.
+    async fn needs_marker(&self) -> Result<bool, BackupStoreError> {
+        let marker = self.read(&Place::from(MARKER)).await?;
+        let Some(key) = self.key() else {
+            // If the location cannot be listed, the caller's next request reports that.
+            if marker.is_some() || self.samples(1).await.unwrap_or_default().iter().any(|it| is_encrypted(it)) {
+                return Err(
+                    self.unusable("is encrypted: specify its key with --key-file, or backup.key_file on a node")
+                );
+            }
+            return Ok(false);
+        };
+        if marker.as_ref().is_some_and(|marker| key.decrypt(marker).is_some()) {
+            return Ok(false);
+        }
+        let samples = self.samples(SAMPLES).await?;
+        if (marker.is_none() && samples.is_empty()) || samples.iter().any(|it| key.decrypt(it).is_some()) {
+            Ok(marker.is_none())
+        } else if marker.is_some() || samples.iter().any(|it| is_encrypted(it)) {
+            Err(self.unusable("is encrypted with a different key: use that key, or a new location for this one"))
+        } else {
+            Err(self.unusable("contains unencrypted backups: omit the key, or use a new location for encrypted ones"))
+        }
+    }
+
+    /// Up to `count` manifests, or chunks if no backup is complete.
+    async fn samples(&self, count: usize) -> Result<Vec<Bytes>, BackupStoreError> {
+        let mut samples = Vec::new();
+        for folder in [BACKUPS, CHUNKS] {
+            let mut listing = self.store.list(Some(&Place::from(folder))).take(count);
+            while let Some(object) = listing.try_next().await.map_err(|error| self.failed(error))? {
+                samples.extend(self.read(&object.location).await?);
+            }
+            if !samples.is_empty() {
+                break;
+            }
+        }
+        Ok(samples)
+    }
+
+    async fn read(&self, place: &Place) -> Result<Option<Bytes>, BackupStoreError> {
+        let read = async { self.store.get(place).await?.bytes().await };
+        match read.await {
+            Ok(object) => Ok(Some(object)),
+            Err(object_store::Error::NotFound { .. }) => Ok(None),
+            Err(error) => Err(self.failed(error)),
+        }
+    }
+
+    fn failed(&self, source: object_store::Error) -> BackupStoreError {
+        BackupStoreError::Failed { what: self.location.to_string(), source }
+    }
+
+    fn unusable(&self, why: &str) -> BackupStoreError {
+        BackupStoreError::Unusable(format!("{} {why}", self.location))
+    }
+}

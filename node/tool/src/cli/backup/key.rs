@@ -1,0 +1,61 @@
+//! The key of encrypted backups on the command line.
+//!
+//! Owns: `--key-file`, opening a backup location with it, and `messenger backup keygen`.
+//! Must not know: how objects are encrypted.
+//! Invariants: the key is checked before a command does anything else. An existing key file is never overwritten.
+
+use crate::cli::CliError;
+use clap::Args;
+use messenger_service::cluster::backup::{BackupKey, BackupStore};
+use std::fs::File;
+use std::io::{ErrorKind, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+
+pub(super) const KEYGEN_EXAMPLES: &str = "Examples:
+  messenger backup keygen backup.key
+  messenger backup create s3://bucket/messenger --key-file backup.key
+
+The key is an age identity. See docs/operating/backup-encryption.md.";
+
+/// The key of a backup location.
+#[derive(Debug, Clone, Args)]
+#[group(id = "backup_key")]
+pub(in crate::cli) struct KeyArgs {
+    /// File with the key that encrypts the backups, from `messenger backup keygen`
+    #[arg(long, value_name = "FILE", env = "MESSENGER_BACKUP_KEY_FILE")]
+    pub(in crate::cli) key_file: Option<PathBuf>,
+}
+
+impl KeyArgs {
+    /// Opens an existing location.
+    pub(in crate::cli) async fn open(&self, place: &str) -> Result<BackupStore, CliError> {
+        self.unlock(BackupStore::open(place)?).await
+    }
+
+    /// Opens a location, and creates its directory if necessary.
+    pub(in crate::cli) async fn make(&self, place: &str) -> Result<BackupStore, CliError> {
+        self.unlock(BackupStore::make(place)?).await
+    }
+
+    async fn unlock(&self, store: BackupStore) -> Result<BackupStore, CliError> {
+        let store = store.with_key_file(self.key_file.as_deref())?;
+        store.check_key().await?;
+        Ok(store)
+    }
+}
+
+/// Writes a new key file.
+pub(super) fn generate(path: &Path) -> Result<(), CliError> {
+    let written = File::options().write(true).create_new(true).mode(0o600).open(path).and_then(|mut file| {
+        file.write_all(BackupKey::generate().as_bytes())?;
+        file.sync_all()
+    });
+    let path = path.display();
+    written.map_err(|error| match error.kind() {
+        ErrorKind::AlreadyExists => CliError::Usage(format!("{path} already exists, and backups may depend on it")),
+        _ => CliError::Failed(format!("cannot write {path}: {error}")),
+    })?;
+    outln!("Created {path}. Keep a copy outside the cluster: backups cannot be restored without it.");
+    Ok(())
+}
