@@ -23,6 +23,46 @@ async fn erased(device: &Device, thread: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_shorter_age_is_previewed_and_can_be_cancelled_during_the_delay() {
+    let cluster = Cluster::start(Size { nodes: 1, shards: 2 });
+    let config = std::fs::read_to_string(cluster.config(1)).expect("the file is readable");
+    let restart_with_delay = |seconds: u32| {
+        cluster.kill(1);
+        let config = format!("{config}\n[threads]\nretention_delay_seconds = {seconds}\n");
+        std::fs::write(cluster.config(1), config).expect("the file is writable");
+        cluster.restart(1);
+    };
+    let set = async |device: &Device, path: &str, seconds: Option<u32>| {
+        let _ = call(device, &Method::PUT, path, &json!({"max_age_seconds": seconds})).await.expect(204);
+        device.get(path).await.expect(200)
+    };
+    restart_with_delay(3_600);
+    let (admin, ann) = (with_role(&cluster, "admin").await, cluster.device(1, "ann", "phone"));
+    let (first, second) = (ann.readable_group_in(0, 2, &["bob"]).await, ann.readable_group_in(1, 2, &["bob"]).await);
+    for thread in [&first, &second, &second] {
+        ann.send_text(thread, "old").await;
+    }
+    let (own, any) = (format!("/v1/threads/{first}/retention"), format!("/v1/admin/retention/threads/{second}"));
+    for (device, path, count) in [(&ann, own.as_str(), 1), (&admin, &any, 2), (&admin, "/v1/admin/retention", 3)] {
+        let preview = device.get(&format!("{path}/preview?max_age_seconds=90")).await.expect(200);
+        assert!(preview["message_count"] == count && preview["complete"] == true, "{preview}");
+        let changed = set(device, path, Some(1)).await;
+        assert!(changed["max_age_seconds"].is_null() && changed["pending"]["max_age_seconds"] == 1, "{changed}");
+        assert!(text(&changed["pending"], "effective_at") >= text(&preview, "effective_at"));
+        assert_eq!(set(device, path, None).await.get("pending"), None);
+    }
+
+    restart_with_delay(1);
+    let (admin, ann) = (with_role(&cluster, "admin").await, cluster.device(1, "ann", "phone"));
+    assert_eq!(kept(&ann, &first).await, 1);
+    set(&ann, &own, Some(1)).await;
+    erased(&ann, &first).await;
+    assert_eq!(kept(&ann, &second).await, 2);
+    set(&admin, "/v1/admin/retention", Some(1)).await;
+    erased(&ann, &second).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_threads_maximum_age_erases_existing_messages_and_their_files() {
     let cluster = Cluster::shared();
     let [ann, bob] = ["ann", "bob"].map(|name| cluster.device(2, &unique(name), "phone"));

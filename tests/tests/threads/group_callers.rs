@@ -162,6 +162,7 @@ async fn each_route_of_a_group_or_channel_admits_only_its_callers() {
             at(Method::POST, &format!("/join-requests/{}/approve", applicant.user), Value::Null),
             at(Method::DELETE, &format!("/join-requests/{other}"), Value::Null),
             at(Method::DELETE, &format!("/invites/{}", text(&invite, "id")), Value::Null),
+            at(Method::GET, "/retention/preview?max_age_seconds=60", Value::Null),
             at(Method::PUT, "/retention", json!({"max_age_seconds": 86_400})),
             at(Method::PATCH, "/limits", json!({"max_pins": 5})),
         ] {

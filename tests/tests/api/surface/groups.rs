@@ -47,6 +47,7 @@ async fn not_for_members_or_pairs(scene: &Scene, admin: &Device, member: &Device
         for answer in [
             device.patch(&format!("{thread}/participants/{user}"), &json!({"role": "member"})).await,
             device.patch(&format!("{thread}/rules"), &json!({"post": "admins"})).await,
+            device.get(&format!("{thread}/retention/preview?max_age_seconds=60")).await,
             device.put(&format!("{thread}/retention"), &json!({"max_age_seconds": 60})).await,
             post(device, &format!("{thread}/invites"), &json!({})).await,
             device.delete(&format!("{thread}/invites/{invite}")).await,
@@ -163,6 +164,15 @@ async fn retention(scene: &Scene, ann: &Device, thread: &str, socket: &mut Socke
     let expected =
         json!({"max_age_seconds": 90_000, "cluster_max_age_seconds": 80_000, "effective_max_age_seconds": 80_000});
     assert_eq!(ann.get(&path).await.expect(200), expected);
+    let any = format!("/v1/admin/retention/threads/{thread}");
+    assert_eq!(admin.get(&any).await.expect(200), expected);
+    for (device, path) in [(ann, path.as_str()), (&admin, &any), (&admin, "/v1/admin/retention")] {
+        let preview = device.get(&format!("{path}/preview?max_age_seconds=1500000000")).await.expect(200);
+        assert_eq!((&preview["message_count"], &preview["effective_at"]), (&json!(0), &Value::Null));
+        for query in ["", "?max_age_seconds=0", "?max_age_seconds=90d"] {
+            device.get(&format!("{path}/preview{query}")).await.expect_problem(400, "invalid_request");
+        }
+    }
     let _ = admin.put("/v1/admin/retention", &age(Value::Null)).await.expect(204);
     let _ = admin.put(&format!("/v1/admin/retention/threads/{thread}"), &age(Value::Null)).await.expect(204);
     assert_eq!(changed(socket, "max_age_seconds").await, Value::Null);
@@ -186,14 +196,18 @@ async fn retention(scene: &Scene, ann: &Device, thread: &str, socket: &mut Socke
     let nowhere = scene.no_such_thread();
     let (any, hold) = (format!("/v1/admin/retention/threads/{nowhere}"), format!("/v1/admin/legal-holds/{nowhere}"));
     for (device, status, code) in [(&admin, 404, "not_found"), (ann, 403, "forbidden")] {
-        for answer in
-            [device.put(&any, &json!({})).await, device.put(&hold, &json!({})).await, device.delete(&hold).await]
-        {
+        for answer in [
+            device.get(&any).await,
+            device.get(&format!("{any}/preview?max_age_seconds=60")).await,
+            device.put(&any, &json!({})).await,
+            device.put(&hold, &json!({})).await,
+            device.delete(&hold).await,
+        ] {
             answer.expect_problem(status, code);
         }
     }
     ann.put("/v1/admin/retention", &json!({})).await.expect_problem(403, "forbidden");
-    for path in ["/v1/admin/retention", "/v1/admin/legal-holds"] {
+    for path in ["/v1/admin/retention", "/v1/admin/retention/preview?max_age_seconds=60", "/v1/admin/legal-holds"] {
         ann.get(path).await.expect_problem(403, "forbidden");
     }
 }

@@ -163,6 +163,7 @@ request! {
 struct ClusterRetention {
     max_age_seconds: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "PendingRetention")]
     pending: Option<PendingRetention>,
 }
 
@@ -188,8 +189,10 @@ struct ThreadRetention {
     /// The lower of the two.
     effective_max_age_seconds: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "PendingRetention")]
     pending: Option<PendingRetention>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "PendingRetention")]
     cluster_pending: Option<PendingRetention>,
 }
 
