@@ -12,6 +12,7 @@ mod oracle;
 mod point_in_time;
 mod power;
 mod proof;
+mod recover;
 mod regions;
 mod scale;
 mod second_node;

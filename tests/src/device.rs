@@ -254,6 +254,17 @@ impl Device {
         }
     }
 
+    /// Uploads a file, sends it as an attachment, and returns the path that downloads it.
+    pub async fn send_file(&self, thread: &str, content: &str) -> String {
+        let uploaded = self.try_call(Method::POST, "/v1/assets?encrypted=true", &[], content.to_owned()).await;
+        let id = text(&uploaded.expect("the node responds").expect(201), "id");
+        let message =
+            json!({"client_seq": self.next_client_seq(), "ciphertext": base64("file"), "attachments": [{"id": id}]});
+        let (path, key) = (format!("/v1/threads/{thread}/messages"), unique("key"));
+        let _sent = self.post(&path, &[("idempotency-key", &key)], &message).await.expect(202);
+        format!("/v1/assets/{id}")
+    }
+
     /// A thread's whole history, oldest first, page by page.
     pub async fn history(&self, thread: &str) -> Vec<Value> {
         let mut newest_first = Vec::new();

@@ -83,6 +83,17 @@ impl Cluster {
         wait::until("the log is shipped", wait::PATIENCE, || self.restorable(place).pop().filter(|(_, to)| *to > now));
     }
 
+    /// Deletes the data of a single-node cluster, and starts the node again to wait for a restore. File storage is kept.
+    pub fn reset_for_restore(&self) {
+        self.kill(1);
+        std::fs::remove_dir_all(self.node_directory(1).join("data")).expect("the node has data");
+        let config = std::fs::read_to_string(self.config(1)).expect("the file is readable");
+        let lines: Vec<&str> = config.lines().filter(|line| !line.starts_with("restore =")).collect();
+        let config = lines.join("\n").replace("[cluster]\n", "[cluster]\nrestore = true\n");
+        std::fs::write(self.config(1), config).expect("the file is writable");
+        self.start_node(1);
+    }
+
     /// Starts a new cluster, of any size, with the newest backup of a place, and waits until every node is ready.
     ///
     /// # Panics
@@ -99,6 +110,16 @@ impl Cluster {
     #[must_use]
     pub fn restored_at(size: Size, place: &str, time: &str) -> Self {
         Self::launch(size, ports::free_base(size.nodes), &["--restore", place, "--at", time], |_, _| Environment::new())
+    }
+
+    /// The same with existing file storage.
+    ///
+    /// # Panics
+    /// If the cluster does not start.
+    #[must_use]
+    pub fn restored_with_media(size: Size, place: &str, media: &str) -> Self {
+        let arguments = ["--restore", place, "--media", media];
+        Self::launch(size, ports::free_base(size.nodes), &arguments, |_, _| Environment::new())
     }
 
     /// The same with the contents of the original cluster's key file, whose encryption keys are not in a backup.

@@ -36,7 +36,7 @@ fn differences(path: &str, recorded: &Value, now: &Value, found: &mut Vec<String
     }
 }
 
-async fn sign_in(cluster: &Cluster, username: &str) -> Device {
+pub async fn sign_in(cluster: &Cluster, username: &str) -> Device {
     let credentials = json!({"username": username, "password": "correct horse battery", "device_id": "test"});
     let session = cluster.device(1, "ann", "phone").post("/v1/auth/login", &[], &credentials).await.expect(200);
     Device::new(cluster.client_addr(1), &text(&session["user"], "user_id"), "test", text(&session, "access_token"))

@@ -10,6 +10,7 @@ mod fetch;
 mod key;
 mod moment;
 mod point_in_time;
+pub mod recover;
 pub mod restore;
 mod storage;
 mod totp_keys;

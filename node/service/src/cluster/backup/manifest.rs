@@ -102,6 +102,9 @@ pub struct Manifest {
     /// Whether a restore to a point in time built this backup from another one and the shipped log.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub replayed: bool,
+    /// Whether a recovery built this backup from data directories.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub recovered: bool,
     /// The version that made it.
     pub version: String,
     /// The cluster it is of.
@@ -282,6 +285,7 @@ pub(super) mod tests {
             made_at: Rfc3339(Millis(1_780_162_931_000)),
             finished_at: None,
             replayed: false,
+            recovered: false,
             version: "1.2.3".into(),
             cluster_id: ClusterId([7; 16]),
             incarnation: None,

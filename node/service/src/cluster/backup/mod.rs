@@ -24,6 +24,7 @@ pub mod offline;
 pub mod prior;
 mod prune;
 mod read;
+pub mod recovery;
 mod store;
 #[cfg(test)]
 mod tests;

@@ -135,6 +135,7 @@ impl Media {
     /// # Errors
     /// [`ErrorCode::StorageUnavailable`].
     pub async fn delete_object(&self, object: &StoredObject) -> Result<(), Refusal> {
+        self.check_fence().await?;
         if let Some(part) = object.part {
             return match self.0.store.delete(&Self::place(object.file, part)).await {
                 Ok(()) | Err(object_store::Error::NotFound { .. }) => Ok(()),

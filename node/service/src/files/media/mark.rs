@@ -24,7 +24,7 @@ pub(super) async fn is_there(store: &dyn ObjectStore) -> Result<bool, Error> {
     Ok(read(store, &Place::from(FILES_MARK)).await?.is_some())
 }
 
-async fn read(store: &dyn ObjectStore, place: &Place) -> Result<Option<StoreId>, Error> {
+pub(super) async fn read(store: &dyn ObjectStore, place: &Place) -> Result<Option<StoreId>, Error> {
     match store.get(place).await {
         Ok(found) => Ok(std::str::from_utf8(&found.bytes().await?).ok().and_then(|text| text.trim().parse().ok())),
         Err(Error::NotFound { .. }) => Ok(None),

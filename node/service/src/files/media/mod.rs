@@ -8,9 +8,11 @@
 //! |---|---|
 //! | `store-id` | tells this store from others |
 //! | `clusters/NAME` | records that a cluster uses this store |
+//! | `fenced/CLUSTER` | records that a recovery replaced a cluster |
 //! | `assets/XX/ID/PART` | up to [`ASSET_PART`] bytes; `XX` are the last characters of the id |
 
 mod claims;
+mod fence;
 pub mod file_type;
 mod forbidden;
 mod hashing;
@@ -38,14 +40,14 @@ use messenger_base::metric_names::{MEDIA_DELETED, MEDIA_ERRORS, MEDIA_READ, MEDI
 use messenger_erased::{Opaque, boxed};
 use messenger_proto::asset::{ASSET_PART, Asset, AssetId, KeptAsset};
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{StoreId, UserId};
+use messenger_proto::ids::{ClusterId, StoreId, UserId};
 use object_store::path::Path as Place;
 use object_store::{GetOptions, GetRange, ObjectStore, ObjectStoreExt};
 use std::collections::BTreeSet;
 use std::error::Error;
 use std::io;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -77,6 +79,8 @@ struct Inner {
     threads: Handle,
     pictures: Sandbox,
     forbidden: ArcSwap<Forbidden>,
+    /// See [`Media::use_for`].
+    cluster: OnceLock<ClusterId>,
 }
 
 /// Whether a failure is that of a full disk, or of a bucket that takes no more.
@@ -141,7 +145,17 @@ impl Media {
         let [uploads, downloads] = [UPLOADS, DOWNLOADS].map(|(all, of_one)| Transfers::new(all, of_one));
         let turns = Arc::new(Semaphore::new(STORED_AT_ONCE));
         let forbidden = ArcSwap::default();
-        Self(Opaque::new(Inner { store, config, uploads, downloads, turns, threads, pictures, forbidden }))
+        Self(Opaque::new(Inner {
+            store,
+            config,
+            uploads,
+            downloads,
+            turns,
+            threads,
+            pictures,
+            cluster: OnceLock::new(),
+            forbidden,
+        }))
     }
 
     /// Has the counters be there from now on, so that a rate is known of the first ones; after the metrics recorder is installed.
@@ -278,7 +292,9 @@ impl Media {
 
     /// Drops a part that another one has replaced. If that fails, it goes with the asset.
     pub async fn drop_part(&self, asset: AssetId, part: u64) {
-        if let Err(error) = self.0.store.delete(&Self::place(asset, part)).await {
+        if self.check_fence().await.is_ok()
+            && let Err(error) = self.0.store.delete(&Self::place(asset, part)).await
+        {
             tracing::debug!(%error, "failed to delete a replaced part; it remains until its file is deleted");
         }
     }
@@ -288,6 +304,7 @@ impl Media {
     /// # Errors
     /// [`ErrorCode::StorageUnavailable`]; what is left can be dropped again.
     pub async fn drop_all(&self, asset: AssetId) -> Result<(), Refusal> {
+        self.check_fence().await?;
         let folder = Place::from(Self::folder(asset));
         let all: Vec<_> = self.0.store.list(Some(&folder)).try_collect().await.map_err(|error| refused(&error))?;
         for object in all {

@@ -56,3 +56,16 @@ fn a_full_store_is_told_from_one_that_does_not_answer() {
     assert!(is_full(&error(io::ErrorKind::StorageFull.into())));
     assert!(!is_full(&error(io::ErrorKind::ConnectionRefused.into())));
 }
+
+#[tokio::test]
+async fn a_fenced_cluster_deletes_nothing_and_a_repeated_fence_keeps_the_new_store_id() {
+    let (media, id, cluster) = (media(), AssetId(7), ClusterId([1; 16]));
+    media.use_for(cluster);
+    let (old, part) = (media.mark().await.unwrap(), media.keep(id, Bytes::from_static(b"kept")).await.unwrap());
+    media.fence(cluster, &[old]).await.unwrap();
+    let new = media.mark().await.unwrap();
+    media.fence(cluster, &[old]).await.unwrap();
+    assert!(new != old && media.mark().await == Some(new));
+    media.drop_part(id, part).await;
+    assert!(media.drop_all(id).await.is_err() && media.part(id, part).await.is_ok());
+}

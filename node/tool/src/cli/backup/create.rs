@@ -101,6 +101,7 @@ pub async fn create(
         made_at: source.now,
         finished_at: Some(end.now),
         replayed: false,
+        recovered: false,
         version: env!("CARGO_PKG_VERSION").into(),
         cluster_id: cluster,
         incarnation,

@@ -160,7 +160,11 @@ fn report(manifest: &Manifest, files: Option<&RestoredFiles>, revoked: Option<us
 }
 
 fn warn_of_undone_changes(manifest: &Manifest, has_revoked_keys: bool) {
-    eprintln!("warning: the restore undid every change made after {}:", manifest.made_at);
+    if manifest.recovered {
+        eprintln!("warning: the recovery may have lost changes made after {}. If it did:", manifest.made_at);
+    } else {
+        eprintln!("warning: the restore undid every change made after {}:", manifest.made_at);
+    }
     if !has_revoked_keys {
         eprintln!("  - Revoked API keys are valid again. To revoke all keys, run `messenger key revoke --all`.");
     }
@@ -190,6 +194,9 @@ async fn begin(
     totp_keys
         .check(store, &manifest, &insist(admin, &Call::new(Method::GET, "/admin/restore"), PATIENCE).await?)
         .await?;
+    if manifest.recovered {
+        require_new_id(&manifest, admin).await?;
+    }
     let request = RestoreRequest {
         backup_id: manifest.backup_id.to_string(),
         made_at: manifest.made_at,
@@ -202,6 +209,17 @@ async fn begin(
     let call = Call::new(Method::POST, "/admin/restore").body(request);
     let answer: RestoreBegun = insist(admin, &call, PATIENCE).await?;
     Ok((manifest, answer.restored))
+}
+
+/// The cluster id is what keeps the old nodes out. With the same id, they could make the new nodes exit as stale copies.
+async fn require_new_id(manifest: &Manifest, admin: &AdminArgs) -> Result<(), CliError> {
+    let known: RestoreKnown = insist(admin, &Call::new(Method::GET, "/admin/restore"), PATIENCE).await?;
+    if known.cluster_id != Some(manifest.cluster_id.to_string()) {
+        return Ok(());
+    }
+    let why =
+        "this cluster has the id of the recovered one: create it with a new cluster.id, so that it rejects old nodes";
+    Err(CliError::Refused(why.into()))
 }
 
 /// Sends every shard the rows that it does not have yet.

@@ -8,6 +8,7 @@
 mod check;
 mod copy;
 mod restore;
+mod surviving;
 #[cfg(test)]
 mod tests;
 
@@ -15,6 +16,7 @@ pub(super) use check::{count_absent, prune, verify};
 pub use copy::CopiedFiles;
 pub(super) use copy::copy;
 pub use restore::{RestoredFiles, restore_files};
+pub use surviving::SurvivingFiles;
 
 use super::manifest::{ChunkEntry, ShardEntry};
 use super::store::{BackupStore, BackupStoreError, FILES};

@@ -106,7 +106,7 @@ impl History {
         let mut all: Vec<Self> = Vec::new();
         for backup in store.backups().await? {
             let manifest = match store.manifest(backup).await {
-                Ok(manifest) if !manifest.replayed => manifest,
+                Ok(manifest) if !manifest.replayed && !manifest.recovered => manifest,
                 Ok(_) | Err(BackupStoreError::Damaged(_)) => continue,
                 Err(error) => return Err(error),
             };
