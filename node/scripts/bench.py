@@ -6,6 +6,7 @@ The parts run one after another. If one fails or exceeds its time, the others st
 
 import argparse
 import contextlib
+import datetime
 import json
 import math
 import os
@@ -19,9 +20,11 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import bench_counts
+import bench_s3
 import bench_tables
 from bench_servers import (
     BenchError,
@@ -177,6 +180,47 @@ def ratio(run: Run) -> None:
                     times[name][build].append(run.report("chat", *started.target(), *pids(started.pids), *common, *load)["server_cpu_us"])
         builds.reverse()
     run.results["ratio"] = times
+
+
+def backup(run: Run) -> None:
+    """Saturates a cluster with a continuous backup and one without at the same time, because consecutive runs differ by more than its cost."""
+    binary, key = run.options.binary, run.directory / "backup.key"
+    subprocess.run([binary, "backup", "keygen", key], capture_output=True, check=True)
+    # The servers stop before the pool is joined, which ends the load generators after a timeout.
+    with ThreadPoolExecutor() as pool, contextlib.ExitStack() as servers:
+        bucket = servers.enter_context(bench_s3.bucket(run.directory / "s3", run.options.port + 300))
+
+        def start(name: str, port: int, settings: str) -> Cluster:
+            directory = run.directory / name
+            servers.callback(shutil.rmtree, directory, ignore_errors=True)
+            with cluster(binary, directory, port, 3, "--shards", "6"):
+                for path in directory.glob("node-*/node.toml"):
+                    path.write_text(path.read_text() + settings)
+            return servers.enter_context(cluster(binary, directory, port, 3, environment=bucket.environment))
+
+        def wait_until_restorable() -> None:
+            now = datetime.datetime.now(datetime.timezone.utc)
+            command = [binary, "backup", "list", bucket.place, "--key-file", key, "--output", "json"]
+
+            def is_restorable() -> bool:
+                listed = subprocess.run(command, env=bucket.environment, capture_output=True, check=False)
+                windows = json.loads(listed.stdout)["windows"] if listed.returncode == 0 else []
+                return any(datetime.datetime.fromisoformat(window["to"]) >= now for window in windows)
+
+            wait("shipping the log", is_restorable, 90)
+
+        def measure(started: Cluster, others: list[int]) -> list[Any]:
+            load = [*PAIRS_ONLY, "--pairs", run.size(250, 20), "--senders", run.size(64, 4)]
+            window = ["--warmup", run.seconds(3), "--seconds", run.seconds(10), "--rounds", run.size(10, 3)]
+            # One cluster can run alone for part of the first and the last round.
+            return list(run.reports("chat", *started.target(), *pids(started.pids + others), *load, *window))[1:-1]
+
+        settings = f'\n[backup]\nplace = "{bucket.place}"\ncontinuous = true\nkey_file = "{key}"\noperator = "../keys/operator"\n'
+        clusters = [start("backed-up", run.options.port, settings), start("plain", run.options.port + 10, "")]
+        wait_until_restorable()
+        on, off = pool.map(measure, clusters, [[bucket.pid], []])
+        wait_until_restorable()
+        run.results["backup"] = {"on": on, "off": off}
 
 
 def cores(started: Cluster, seconds: int) -> float:
@@ -375,6 +419,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "over-socket": (over_socket, 120),
     "mixed": (mixed, 240),
     "ratio": (ratio, 1500),
+    "backup": (backup, 900),
     "cost": (cost, 180),
     "channel": (channel, 300),
     "inbox": (inbox, 180),

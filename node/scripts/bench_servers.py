@@ -116,13 +116,15 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def cluster(binary: str, directory: pathlib.Path, port: int, nodes: int, *arguments: str) -> Iterator[Cluster]:
-    directory.mkdir()
+def cluster(
+    binary: str, directory: pathlib.Path, port: int, nodes: int, *arguments: str, environment: dict[str, str] | None = None
+) -> Iterator[Cluster]:
+    directory.mkdir(exist_ok=True)
     log = directory / "dev.log"
     command = [binary, "dev", "--nodes", str(nodes), "--data", str(directory), "--base-port", str(port), *arguments]
     pids: list[int] = []
     try:
-        with log.open("w") as output, running(command, stdout=output, stderr=output) as dev:
+        with log.open("w") as output, running(command, stdout=output, stderr=output, env=environment) as dev:
             wait("starting the cluster", lambda: dev.poll() is not None or "Ctrl-C" in log.read_text(), 90)
             if dev.poll() is not None:
                 raise BenchError(f"the cluster did not start: {log.read_text()[-500:]}")

@@ -87,6 +87,15 @@ def ratio(results: Any) -> str:
     return table(["Server CPU per message", "Current", "Baseline", "Ratio", "Range"], (row(*of) for of in results["ratio"].items()))
 
 
+def backup(results: Any) -> str:
+    def row(name: str, key: str) -> list[object]:
+        ratios = [on[key] / off[key] for on, off in zip(results["backup"]["on"], results["backup"]["off"], strict=True)]
+        return [name, f"{statistics.median(ratios):.2f}", f"{min(ratios):.2f} to {max(ratios):.2f}"]
+
+    rows = [row("Delivered per second", "delivered_per_s"), row("CPU per message, including the S3 server", "server_cpu_us")]
+    return table(["With a continuous backup, against none", "Median ratio", "Range"], rows)
+
+
 def p99(windows: Sequence[Any], of: str, summary: Callable[[list[float]], float]) -> float:
     return summary([window[of]["p99_ms"] for window in windows])
 
@@ -257,7 +266,7 @@ def sizing(results: Any) -> str:
 def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
-    chat = (ratio, closed_loop, open_loop, light_load, counts, scale_ratio)
+    chat = (ratio, backup, closed_loop, open_loop, light_load, counts, scale_ratio)
     for make in (*chat, channel, inbox, streams, split, scale, sockets, stored, planner, logs, features, search, sizing):
         name = make.__name__.replace("_", " ")
         try:
