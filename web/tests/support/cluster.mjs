@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -29,12 +29,12 @@ async function freePorts() {
 }
 
 /** Runs a cluster until all of its nodes are ready. */
-async function runCluster(nodes, base, data, store) {
+async function runCluster(nodes, base, data, store, options = []) {
   const binary = process.env.MESSENGER_BIN;
   assert.ok(binary, "MESSENGER_BIN has to name the server's binary");
   // Idle shards use processor time that the browsers need. Two per node still give every node leaders.
   const args = ["dev", "--nodes", String(nodes), "--shards", String(2 * nodes), "--base-port", String(base), "--data", data, ...store.args];
-  const { child, adopt, stop } = start(binary, args, { env: { ...process.env, ...store.env }, stdio: ["ignore", "pipe", "pipe"] });
+  const { child, adopt, stop } = start(binary, [...args, ...options], { env: { ...process.env, ...store.env }, stdio: ["ignore", "pipe", "pipe"] });
   let said = "";
   await new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(new Error(`the cluster did not start:\n${said}`)), START_MS).unref();
@@ -74,11 +74,12 @@ async function runCluster(nodes, base, data, store) {
  */
 export async function startCluster({ nodes = 1, store = FOLDER } = {}) {
   const data = await mkdtemp(join(tmpdir(), "cluster-"));
-  const base = await freePorts();
+  let base = await freePorts();
   let running = await runCluster(nodes, base, data, store);
+  const ports = Array.from({ length: nodes }, (_, index) => base + index);
   return {
     data,
-    ports: Array.from({ length: nodes }, (_, index) => base + index),
+    ports,
     objects: () => store.objects(),
     /** What a command of the program prints. */
     async tell(...words) {
@@ -102,6 +103,19 @@ export async function startCluster({ nodes = 1, store = FOLDER } = {}) {
         await writeFile(path, change(await readFile(path, "utf8")));
       }
       running = await runCluster(nodes, base, data, store);
+    },
+    /** Restarts all nodes at new addresses, and updates `ports` in place. */
+    async move() {
+      const distance = (await freePorts()) - base;
+      base += distance;
+      ports.forEach((port, index) => (ports[index] = port + distance));
+      await this.configure((text) => text.replace(/(?<=127\.0\.0\.1:)\d+/g, (port) => String(Number(port) + distance)));
+    },
+    /** Deletes the cluster, and restores a backup into a new one at the same addresses. */
+    async restore(place, ...options) {
+      await running.stop("SIGINT");
+      await rm(data, { recursive: true });
+      running = await runCluster(nodes, base, data, store, ["--restore", place, ...options]);
     },
     stop: () => running.stop("SIGINT"),
   };
