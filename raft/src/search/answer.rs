@@ -196,12 +196,16 @@ impl Page<'_> {
             return Ok(false);
         }
         let Some(message) = self.access.message(thread, seq)? else { return Ok(false) };
-        let (text, criteria) = (message.content().unwrap_or_default(), self.request.criteria);
+        let (content, criteria) = (message.content().unwrap_or_default(), self.request.criteria);
+        let text = &*rows::searched_text(content, message.poll());
         let has_attachments = !message.attachments.is_empty();
         let document = Document { thread, seq, id: message.id, sender: &message.sender, has_attachments, text };
         let passes = criteria.sender.as_ref().is_none_or(|sender| *sender == message.sender)
             && criteria.has.is_none_or(|has| document.has(has));
-        let Some(found) = self.request.query.find_in(text).filter(|_| passes) else { return Ok(false) };
+        let Some(mut found) = self.request.query.find_in(text).filter(|_| passes) else { return Ok(false) };
+        // Clients apply highlights to the content, which does not include a poll's options.
+        let length = content.encode_utf16().count();
+        found.highlights.retain(|highlight| highlight.end as usize <= length);
         let hit = Hit { message, score: found.score, highlights: found.highlights };
         if !self.request.includes(hit.rank()) {
             return Ok(false);

@@ -5,6 +5,7 @@ use messenger_tests::cluster::Cluster;
 use messenger_tests::cluster::operators::bearer;
 use messenger_tests::device::{text, unique};
 use messenger_tests::http::Http;
+use messenger_tests::readable::results;
 use messenger_tests::wait::eventually;
 use serde_json::json;
 
@@ -41,4 +42,14 @@ async fn an_anonymous_vote_is_replayed_and_queried_without_its_voter_and_is_not_
     })
     .await;
     assert!(!records.contains("/poll"), "{records}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn search_finds_the_options_of_a_poll_and_highlights_only_its_question() {
+    let cluster = Cluster::shared();
+    let alice = cluster.device(1, &unique("alice"), "phone");
+    let thread = alice.readable_group("Team", &[&unique("bob")]).await;
+    let poll = alice.send_body(&thread, json!({"content": "Lunch?", "poll": {"options": ["Ramen", "Tacos"]}})).await;
+    let page = alice.finds(&[("q", "tacos lunch")], &[&poll]).await;
+    assert_eq!(results(&page)[0]["highlights"], json!([{"start": 0, "end": 5}]));
 }

@@ -29,7 +29,9 @@ use messenger_proto::event::ThreadEventBody;
 use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::message_search::{ReadableThreads, ReadableThreadsQuery, SearchMessages, SearchMessagesAnswer};
 use messenger_proto::model::Message;
+use messenger_proto::polls::Poll;
 use messenger_proto::slot::Slot;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::ops::{ControlFlow, Range};
@@ -233,8 +235,20 @@ fn change(tables: &dyn Tables, key: MessageKey, row: MessageRow, replaces: bool)
             texts.extend(earlier.into_iter().map(|(_, text)| text.ciphertext));
         }
     }
+    if let Some(poll) = row.extras.as_ref().and_then(|extras| extras.poll.as_deref()) {
+        for text in &mut texts {
+            *text = searched_text(&String::from_utf8_lossy(text), Some(poll)).into_owned().into();
+        }
+    }
     let has_attachments = !row.attachments.is_empty();
     Ok(Change { id: row.meta.id, sender: row.meta.sender, has_attachments, texts, replaces })
+}
+
+/// The text that a search matches: the message's content, followed by one line for each option of its poll.
+#[must_use]
+pub fn searched_text<'a>(content: &'a str, poll: Option<&Poll>) -> Cow<'a, str> {
+    let Some(poll) = poll else { return content.into() };
+    poll.options.iter().fold(content.to_owned(), |text, option| text + "\n" + &option.text).into()
 }
 
 /// What the viewer of a search can read. A thread's rows are read when the thread is first needed.
