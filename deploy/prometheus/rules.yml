@@ -308,6 +308,33 @@ groups:
           summary: "The latest backup started {{ $value | humanizeDuration }} ago"
           description: "The node that runs backups logs the cause: `scheduled backup failed`. If no backup exists, the age is measured from 1970."
           runbook: docs/operating/restore.md
+      - alert: MessengerBackupLogBehind
+        expr: time() - max(messenger_backup_log_timestamp_seconds{job="messenger"}) > 60
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The continuous backup is {{ $value | humanizeDuration }} behind"
+          description: "Losing the cluster would lose the later changes. Either a shard has no leader, or the nodes log the cause: `continuous backup failed`."
+          runbook: docs/operating/restore.md
+      - alert: MessengerBackupLogGap
+        expr: max(messenger_backup_log_gap{job="messenger"}) > 0
+        for: 30m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The continuous backup has a gap"
+          description: "No later time can be restored until a new backup completes. The meta group leader starts one, and logs a failure as `scheduled backup failed`."
+          runbook: docs/operating/restore.md
+      - alert: MessengerBackupFilesBehind
+        expr: messenger_backup_log_pending_file_parts{job="messenger"} > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} parts of new files that are not backed up"
+          description: "Either uploads are faster than the backup location, or the node logs the cause: `continuous backup failed`."
+          runbook: docs/operating/restore.md
       - alert: MessengerFilesFail
         expr: sum(rate(messenger_media_errors_total{job="messenger"}[5m])) > 0
         for: 5m

@@ -307,6 +307,26 @@ tests:
         exp_samples:
           - { labels: '{alertname="MessengerScimKeyRejected"}', value: 1 }
 
+  - name: the continuous backup stops, and then has a gap
+    interval: 1m
+    input_series:
+      - series: 'messenger_backup_log_timestamp_seconds{job="messenger", instance="a"}'
+        values: 0+60x10 600x8 1200+60x40
+      - series: 'messenger_backup_log_gap{job="messenger", instance="a"}'
+        values: 0x19 1x40
+    promql_expr_test:
+      - eval_time: 10m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*BackupLog.*"})
+        exp_samples: []
+      - eval_time: 18m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*BackupLog.*"})
+        exp_samples:
+          - { labels: '{alertname="MessengerBackupLogBehind"}', value: 1 }
+      - eval_time: 55m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*BackupLog.*"})
+        exp_samples:
+          - { labels: '{alertname="MessengerBackupLogGap"}', value: 1 }
+
   - name: a node cannot report usage to one of its peers
     interval: 1m
     input_series:

@@ -13,4 +13,5 @@ mod store_snapshot;
 mod store_split;
 mod store_suite;
 mod store_support;
+mod store_unshipped;
 mod store_wal_cut;

@@ -319,8 +319,9 @@ fn complete(cluster: &Cluster) {
     let file = |name: &str| cluster.directory().join("tls").join(name).display().to_string();
     let (ca, cert, key) = (file("ca.pem"), file("node-1.pem"), file("node-1.key"));
     let text = fs::read_to_string(cluster.config(1)).expect("it is there");
-    let text =
-        format!("{text}\n[tls.peer]\nca = '{ca}'\ncert = '{cert}'\nkey = '{key}'\n[backup]\nplace = 'backups'\n");
+    let text = format!(
+        "{text}\n[tls.peer]\nca = '{ca}'\ncert = '{cert}'\nkey = '{key}'\n[backup]\nplace = 'backups'\ncontinuous = true\n"
+    );
     fs::write(cluster.config(1), text).expect("it is writable");
     cluster.kill(1);
     cluster.restart(1);
