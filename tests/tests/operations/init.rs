@@ -58,6 +58,8 @@ async fn init_leads_from_host_names_to_a_tls_cluster_with_accounts_and_files_tha
         let is_on_a_node = path.strip_prefix(&dir).is_ok_and(|name| name.to_string_lossy().starts_with("node-"));
         assert!(!(is_on_a_node && secrets.contains(&content)), "{}", path.display());
     }
+    let config = String::from_utf8_lossy(&before[&dir.join("node-2/node.toml")]);
+    assert!(config.contains("\nretention_delay_seconds = 86400\n"), "{config}");
     let again = init(&dir, &arguments);
     assert!(again.status.code() == Some(2) && printed(&again).contains("--add"), "{again:?}");
 
