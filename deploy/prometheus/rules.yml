@@ -309,7 +309,7 @@ groups:
           description: "The node that runs backups logs the cause: `scheduled backup failed`. If no backup exists, the age is measured from 1970."
           runbook: docs/operating/restore.md
       - alert: MessengerBackupLogBehind
-        expr: time() - max(messenger_backup_log_timestamp_seconds{job="messenger"}) > 60
+        expr: time() - min(messenger_backup_log_timestamp_seconds{job="messenger"}) > 60
         for: 3m
         labels:
           severity: critical

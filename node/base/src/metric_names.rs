@@ -182,7 +182,7 @@ pub const BACKUP_LAST: &str = "messenger_backup_last_timestamp_seconds";
 pub const BACKUP_EVERY: &str = "messenger_backup_every_seconds";
 /// Scheduled backups that failed.
 pub const BACKUP_FAILURES: &str = "messenger_backup_failures_total";
-/// The time through which the logs of all shards are in the backup location, in seconds since 1970.
+/// The time through which the logs of this node's shards are in the backup location, in seconds since 1970.
 pub const BACKUP_LOG_TIME: &str = "messenger_backup_log_timestamp_seconds";
 /// Bytes of log that this node shipped.
 pub const BACKUP_LOG_BYTES: &str = "messenger_backup_log_bytes_total";
@@ -293,7 +293,7 @@ fn describe_background_work() {
     describe_gauge!(BACKUP_LAST, Unit::Seconds, "Start of the newest backup as a Unix timestamp; 0 if there is none");
     describe_gauge!(BACKUP_EVERY, Unit::Seconds, "Seconds between scheduled backups");
     describe_counter!(BACKUP_FAILURES, Unit::Count, "Scheduled backups that failed");
-    describe_gauge!(BACKUP_LOG_TIME, Unit::Seconds, "Unix time through which the logs of all shards are backed up");
+    describe_gauge!(BACKUP_LOG_TIME, Unit::Seconds, "Unix time through which this node's shards are backed up");
     describe_counter!(BACKUP_LOG_BYTES, Unit::Bytes, "Log shipped to the backup location");
     describe_counter!(BACKUP_LOG_FAILURES, Unit::Count, "Failed shipments of log or files");
     describe_gauge!(BACKUP_LOG_GAP, Unit::Count, "1 if the shipped log does not continue from a backup");

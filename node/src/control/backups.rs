@@ -141,7 +141,8 @@ impl Backups {
         let known = show_newest(newest.as_ref());
         if self.config.continuous {
             rule.has_gap = match &newest {
-                Some(newest) => log::has_gap(&store, newest).await.map_err(one_line)?,
+                // The check reads every node's progress, so only one node runs it.
+                Some(newest) => self.leads() && log::has_gap(&store, newest).await.map_err(one_line)?,
                 None => true,
             };
             gauge!(BACKUP_LOG_GAP).set(u8::from(rule.has_gap));

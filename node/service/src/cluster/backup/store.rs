@@ -10,11 +10,13 @@
 //! | `chunks/SHARD/NAME` | rows of a shard, or the list of its chunks; shared by all backups that have them |
 //! | `files/SHARD/FILE.PART` | a part of a file; shared by all backups that include the file |
 //! | `encryption.age` | present if all objects are encrypted: see [`super::encryption`] |
+//! | `log/CLUSTER/…` | a continuous backup: see [`super::log`] |
 //! | `running/WHAT-ID` | a backup that is being made, or a pruning: see [`super::lease`] |
 
 use super::chunks::ChunkName;
 use super::encryption::Encryption;
 use super::key::BackupKey;
+use super::log::LOG;
 use super::manifest::{self, ChunkEntry, Manifest, Origin, ShardEntry};
 use crate::files::objects::{self, Kept, Unusable};
 use bytes::Bytes;
@@ -75,6 +77,20 @@ impl From<Unusable> for BackupStoreError {
     fn from(Unusable(why): Unusable) -> Self {
         Self::Unusable(why)
     }
+}
+
+/// Deletes the interrupted writes of a continuous backup. Nodes write without a lease, so recent ones may still be in progress.
+fn sweep_log(directory: &Path) -> std::io::Result<()> {
+    for entry in std::fs::read_dir(directory).into_iter().flatten() {
+        let entry = entry?;
+        let age = || entry.metadata().ok()?.modified().ok()?.elapsed().ok();
+        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            sweep_log(&entry.path())?;
+        } else if entry.file_name().to_string_lossy().contains('#') && age() > Some(Duration::from_hours(1)) {
+            std::fs::remove_file(entry.path())?;
+        }
+    }
+    Ok(())
 }
 
 impl BackupStore {
@@ -239,7 +255,7 @@ impl BackupStore {
                 }
             }
         }
-        Ok(())
+        sweep_log(&Path::new(&*self.name).join(LOG))
     }
 
     /// The shards that have objects under [`CHUNKS`] or [`FILES`].

@@ -113,7 +113,7 @@ impl History {
             if let Some(known) = all.iter().position(|history| history.origin() == manifest.origin()) {
                 all[known].backups.push(manifest);
             } else {
-                let progress = Progress::union(&Progress::by_node(store, manifest.origin()).await?);
+                let progress = Progress::of_cluster(store, manifest.origin()).await?;
                 all.push(Self { backups: vec![manifest], progress });
             }
         }
@@ -173,6 +173,6 @@ impl History {
 /// # Errors
 /// [`BackupStoreError`] if the location cannot be read.
 pub async fn has_gap(store: &BackupStore, newest: &Manifest) -> Result<bool, BackupStoreError> {
-    let progress = Progress::union(&Progress::by_node(store, newest.origin()).await?);
+    let progress = Progress::of_cluster(store, newest.origin()).await?;
     Ok(newest.finished_at.is_none() || Plan::new(newest, &progress, None).has_gap)
 }

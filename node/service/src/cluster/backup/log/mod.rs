@@ -38,7 +38,7 @@ use object_store::ObjectMeta;
 use object_store::path::Path as Place;
 use std::collections::BTreeMap;
 
-const LOG: &str = "log";
+pub(super) const LOG: &str = "log";
 const SEGMENTS: &str = "segments";
 const PROGRESS: &str = "progress";
 const FILES: &str = "files";

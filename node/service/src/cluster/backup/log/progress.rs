@@ -50,20 +50,35 @@ pub(super) struct Progress {
     pub(super) pending_parts: Vec<(u128, u64)>,
 }
 
+fn place(origin: Origin, node: u64) -> Place {
+    Place::from(format!("{}/{node}", folder(origin, PROGRESS)))
+}
+
 impl Progress {
-    /// Reads every node's object. A damaged one counts as empty.
-    pub(super) async fn by_node(store: &BackupStore, origin: Origin) -> Result<BTreeMap<u64, Self>, BackupStoreError> {
-        let mut found = BTreeMap::new();
+    /// Reads the progress of the whole cluster, including nodes that have been removed.
+    pub(super) async fn of_cluster(store: &BackupStore, origin: Origin) -> Result<Self, BackupStoreError> {
         let objects = store.list(&folder(origin, PROGRESS)).await?;
-        for batch in objects.chunks(CONCURRENCY) {
-            let reads: Vec<_> = batch.iter().map(|object| store.get(&object.location)).collect();
-            for (content, object) in join_all(reads).await.into_iter().zip(batch) {
+        let nodes: Vec<u64> = objects.iter().filter_map(|object| object.location.filename()?.parse().ok()).collect();
+        Ok(Self::union(&Self::by_node(store, origin, &nodes).await?))
+    }
+
+    /// Reads the objects of some nodes, and omits those that are missing or damaged.
+    pub(super) async fn by_node(
+        store: &BackupStore,
+        origin: Origin,
+        nodes: &[u64],
+    ) -> Result<BTreeMap<u64, Self>, BackupStoreError> {
+        let mut found = BTreeMap::new();
+        for batch in nodes.chunks(CONCURRENCY) {
+            let places: Vec<Place> = batch.iter().map(|node| place(origin, *node)).collect();
+            let reads: Vec<_> = places.iter().map(|place| store.get(place)).collect();
+            for (content, node) in join_all(reads).await.into_iter().zip(batch) {
                 let progress: Option<Self> = match content {
                     Ok(content) => unseal(&content).and_then(|json| serde_json::from_slice(&json).ok()),
                     Err(BackupStoreError::Damaged(_)) => None,
                     Err(error) => return Err(error),
                 };
-                found.extend(object.location.filename().and_then(|name| name.parse::<u64>().ok()).zip(progress));
+                found.extend(progress.map(|progress| (*node, progress)));
             }
         }
         Ok(found)
@@ -76,7 +91,7 @@ impl Progress {
         node: NodeId,
     ) -> Result<(), BackupStoreError> {
         let json = serde_json::to_vec(self).map_err(|error| BackupStoreError::Unusable(error.to_string()))?;
-        store.put(&Place::from(format!("{}/{}", folder(origin, PROGRESS), node.0)), seal(json)).await
+        store.put(&place(origin, node.0), seal(json)).await
     }
 
     pub(super) fn union(nodes: &BTreeMap<u64, Self>) -> Self {

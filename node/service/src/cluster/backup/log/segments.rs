@@ -154,7 +154,7 @@ impl LogReader {
 /// # Errors
 /// [`BackupStoreError`] if the location cannot be read.
 pub async fn verify(store: &BackupStore, base: &Manifest) -> Result<Vec<String>, BackupStoreError> {
-    let plan = Plan::new(base, &Progress::union(&Progress::by_node(store, base.origin()).await?), None);
+    let plan = Plan::new(base, &Progress::of_cluster(store, base.origin()).await?, None);
     let (mut downloads, mut found) = (Downloads::after(store, base).await?, Progress::default());
     while let Some(runs) = downloads.next().await? {
         for run in runs {

@@ -43,7 +43,7 @@ pub struct Shipment {
     pub bytes: u64,
     /// Whether the segment was full, so that the next shipment is due at once.
     pub is_full: bool,
-    /// The time through which all shards of the cluster are shipped; `None` if a shard has shipped nothing.
+    /// The time through which all shards of this node are shipped; `None` if a shard has shipped nothing.
     pub through: Option<Millis>,
 }
 
@@ -58,7 +58,7 @@ pub struct Shipper {
 
 /// A shipment that is being assembled.
 struct Draft {
-    /// The progress of all nodes, once this shipment is stored.
+    /// The progress of this node and its peers, once this shipment is stored.
     progress: Progress,
     runs: Vec<LogRun>,
     bytes: usize,
@@ -120,6 +120,19 @@ impl Shipper {
         self.pending().len()
     }
 
+    /// This node and those that share a shard with it. Ignoring a former replica's progress can only cause duplicates.
+    fn peers(&self, record: &ClusterState, replicas: &[Replica]) -> Vec<u64> {
+        let mut nodes = BTreeSet::from([self.node]);
+        for replica in replicas {
+            let Some(shard) = replica.group().shard() else { continue };
+            nodes.extend(replica.leader());
+            if let Some(placed) = record.shards.get(shard.0 as usize) {
+                nodes.extend(placed.replicas.iter().copied());
+            }
+        }
+        nodes.into_iter().map(|node| node.0).collect()
+    }
+
     /// Ships up to one segment. A follower ships new entries if its shard has shipped nothing for `patience`.
     ///
     /// # Errors
@@ -132,7 +145,7 @@ impl Shipper {
         patience: Duration,
     ) -> Result<Shipment, BackupStoreError> {
         let origin = Origin::of(record);
-        let mut nodes = Progress::by_node(store, origin).await?;
+        let mut nodes = Progress::by_node(store, origin, &self.peers(record, replicas)).await?;
         let known = Progress::union(&nodes);
         let stored = nodes.remove(&self.node.0).unwrap_or_default();
         self.resume_pending.call_once(|| self.enqueue(stored.pending_parts.iter().map(|it| (AssetId(it.0), it.1))));
@@ -172,12 +185,12 @@ impl Shipper {
         if own != stored {
             own.write(store, origin, self.node).await?;
         }
-        for (shard, replica) in shards {
+        for &(shard, replica) in &shards {
             if let Some((shipped, _)) = progress.first_missing(shard, replica.log_start().0, u64::MAX) {
                 replica.mark_shipped(LogIndex(shipped));
             }
         }
-        let through = record.shards.iter().map(|placed| progress.through(placed.shard.0)).min().flatten();
+        let through = shards.iter().map(|(shard, _)| progress.through(*shard)).min().unwrap_or(Some(now));
         Ok(Shipment { bytes: bytes as u64, is_full: bytes >= SEGMENT_BYTES, through: through.map(Millis) })
     }
 
