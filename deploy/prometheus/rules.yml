@@ -306,7 +306,7 @@ groups:
           severity: critical
         annotations:
           summary: "The latest backup started {{ $value | humanizeDuration }} ago"
-          description: "The node that runs backups logs the cause: `scheduled backup failed`. If no backup exists, the age is measured from 1970."
+          description: "The node that runs backups logs the cause: `scheduled backup failed`. On Kubernetes, check the backup Jobs and kube-state-metrics. If no backup exists, the age is measured from 1970."
           runbook: docs/operating/restore.md
       - alert: MessengerBackupLogBehind
         expr: time() - min(messenger_backup_log_timestamp_seconds{job="messenger"}) > 60

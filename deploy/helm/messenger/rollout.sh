@@ -37,6 +37,9 @@ evict() {
 }
 
 while pods=$(outdated) && [ -n "$pods" ]; do
+    # After another upgrade, every replacement would count as outdated, and this loop would never end.
+    latest=$(of_set .status.updateRevision)
+    [ "$latest" = "$revision" ] || { revision=$latest && continue; }
     for pod in $pods; do
         if said=$(evict "$pod"); then
             echo "replacing $pod"

@@ -1,4 +1,5 @@
 # See docs/operating/kubernetes.md. Resources are named after the release, which is written as NAME below.
+# A parent chart can use `enabled` as the condition of its dependency.
 
 # Required: the host name at which users open Messenger. Passkeys stop working if it changes.
 host: ""
@@ -30,6 +31,11 @@ scaling:
 # OnDelete: run rollout.sh after an upgrade. RollingUpdate: Kubernetes replaces the pods, but it can stop a healthy pod while
 # another is down, which makes shards unavailable until one of them returns.
 updateStrategy: OnDelete
+rollout:
+  # An image with sh, awk and kubectl. If set, a hook runs rollout.sh after every upgrade, rollback or GitOps sync.
+  image: ""
+  # The time limit of that hook. Pass a matching --timeout to Helm.
+  timeoutSeconds: 3600
 
 # 32 hexadecimal digits that never change. Generated unless you provide the keys or restore a backup.
 clusterId: ""
@@ -53,6 +59,8 @@ config:
     # scim: { link: verified_email } # see docs/operating/organization/scim.md
   log:
     format: json
+  # proxies: { trusted: [10.244.0.0/16] } # or proxy_protocol; see docs/operating/rate-limits.md
+  # threads: { retention_delay_seconds: 86400 } # the default after `helm install`; set it yourself with Argo CD
 
 # The contents of keys.json. See docs/apps/tokens.md.
 tokens:
@@ -66,20 +74,27 @@ tokens:
 # Additional Secrets that `config` refers to. Each is mounted at /etc/messenger-secrets/SECRET.
 extraSecrets: []
 extraEnv: []
+# Additional volumes of the nodes, and their mounts.
+extraVolumes: []
+extraVolumeMounts: []
 # Use "::" if pods have IPv6 addresses.
 listenIp: 0.0.0.0
+
+# The Service NAME-client. It serves plain HTTP, so a load balancer must terminate TLS.
+service:
+  type: ClusterIP # or NodePort, or LoadBalancer
+  port: 80
+  annotations: {}
+  # Also accepted: nodePort, externalTrafficPolicy, loadBalancerClass and loadBalancerSourceRanges.
 
 ingress:
   enabled: true
   className: ""
   tlsSecret: "" # the certificate for `host`; default: NAME-ingress-tls
-  # Stream uploads of any size, which the nodes limit themselves, and keep WebSockets open.
-  annotations:
-    nginx.ingress.kubernetes.io/proxy-body-size: "0"
-    nginx.ingress.kubernetes.io/proxy-request-buffering: "off"
-    nginx.ingress.kubernetes.io/proxy-buffering: "off"
-    nginx.ingress.kubernetes.io/proxy-read-timeout: "3600"
-    nginx.ingress.kubernetes.io/proxy-send-timeout: "3600"
+  # With ingress-nginx, the chart adds annotations that allow large uploads and long connections. `auto` detects that controller from
+  # className, the annotations or the installed Ingress.
+  controller: auto # or ingress-nginx, or other
+  annotations: {}
 
 httpRoute:
   # The HTTPS listeners of Gateways. If set, the chart creates an HTTPRoute.
@@ -101,6 +116,11 @@ monitoring:
 backup:
   place: "" # s3://BUCKET/PREFIX; if set, the chart creates a CronJob
   schedule: "0 3 * * *"
+  intervalSeconds: 86400 # the longest gap in `schedule`; MessengerBackupOld fires after twice this time
+  # Also ship every change to `place`, for point-in-time restores. The nodes do this with the credentials of `bucket`.
+  continuous: false
+  # A Secret with backup.key, from `messenger backup keygen`. If set, backups are encrypted.
+  keySecret: ""
   keep: 0 # the number of backups to keep; 0 keeps all
   timeoutSeconds: 43200
   # A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and optionally AWS_ENDPOINT. The nodes do not receive it.
@@ -109,7 +129,7 @@ backup:
   resources:
     requests: { cpu: 250m, memory: 256Mi }
 
-# Kubernetes does not allow these to change after the installation.
+# className cannot change after the installation. To raise size, see "Enlarge the volumes" in docs/operating/kubernetes.md.
 storage:
   size: 50Gi
   className: ""
@@ -122,9 +142,14 @@ resources:
 spread:
   machines: required
   zones: preferred
+# The pod label that holds a node's zone. Kubernetes 1.35 and newer copy this one from the machine. A pod without it is a separate zone.
+zoneLabel: topology.kubernetes.io/zone
+# The affinity of the nodes, in addition to the rule of spread.machines.
+affinity: {}
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
+podLabels: {}
 podAnnotations: {}
 podSecurityContext:
   runAsNonRoot: true

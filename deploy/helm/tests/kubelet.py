@@ -26,6 +26,8 @@ class Pod:
     def __init__(self, api: ControlPlane, images: dict[str, str], resource: Any) -> None:
         self.api, self.images = api, images
         self.name, self.spec = resource["metadata"]["name"], resource["spec"]
+        self.fields = {f"metadata.labels['{key}']": value for key, value in resource["metadata"]["labels"].items()}
+        self.fields["metadata.name"] = self.name
         self.directory: Path = api.work / resource["metadata"]["uid"]
         self.containers = self.spec.get("initContainers", []) + self.spec["containers"]
         self.volumes: dict[str, Path] = {}
@@ -67,7 +69,7 @@ class Pod:
             if reference := source.get("configMapKeyRef"):
                 value = self.api.request(f"/configmaps/{reference['name']}")["data"][reference["key"]]
             elif "fieldRef" in source:
-                value = self.name
+                value = self.fields.get(source["fieldRef"]["fieldPath"], "")
             else:
                 value = variable.get("value", "").replace("$(POD_NAME)", self.name)
             variables[variable["name"]] = value
@@ -154,6 +156,10 @@ class Kubelet:
         name = resource["metadata"]["name"]
         if "nodeName" not in resource["spec"]:
             self.api.request(f"/pods/{name}/binding", "POST", {"metadata": {"name": name}, "target": {"name": name}})
+            # Kubernetes 1.35 copies this label from the machine.
+            if index := resource["metadata"]["labels"].get("apps.kubernetes.io/pod-index"):
+                labels = {"topology.kubernetes.io/zone": f"zone-{int(index) % 3}"}
+                resource = self.api.request(f"/pods/{name}", "PATCH", {"metadata": {"labels": labels}})
         if name not in self.pods or self.pods[name].directory.name != resource["metadata"]["uid"]:
             self.pods[name] = Pod(self.api, self.images, resource)
         self.pods[name].synchronize("deletionTimestamp" in resource["metadata"])

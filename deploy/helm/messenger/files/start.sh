@@ -4,6 +4,12 @@
 set -u
 shopt -s nullglob
 
+# A pod without a zone label is a separate zone. The pods in cluster.nodes use their number, as in earlier releases.
+if [ -z "${MESSENGER_ZONE:-}" ]; then
+  export MESSENGER_ZONE=$POD_NAME
+  if grep -qF "\"$MESSENGER_HOST:7501\"" "${0%/*}/node.toml"; then MESSENGER_ZONE=${POD_NAME##*-}; fi
+fi
+
 digest() { cat /etc/messenger-{tls,keys}/* /etc/messenger-secrets/*/* | sha256sum; }
 
 loaded=$(digest)

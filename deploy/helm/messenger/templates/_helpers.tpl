@@ -1,3 +1,5 @@
+{{/* `helm upgrade --reuse-values` omits the defaults of values that were added after 0.3.0, so templates must tolerate their absence. */}}
+
 {{- define "messenger.labels" -}}
 app.kubernetes.io/name: messenger
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -64,7 +66,6 @@ directly below a single label, so every possible pod is listed.
 
 {{/* Settings that all pods share. */}}
 {{- define "messenger.pod" -}}
-automountServiceAccountToken: false
 # Otherwise Kubernetes injects MESSENGER_* service variables, which are not valid settings.
 enableServiceLinks: false
 securityContext: {{ toJson .Values.podSecurityContext }}
@@ -81,15 +82,19 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
-{{/* Settings that all containers share. Ends with the environment, so that the caller can add variables. */}}
-{{- define "messenger.container" -}}
-image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- define "messenger.restricted" -}}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* Settings of the containers that run Messenger. Ends with the environment, so that the caller can add variables. */}}
+{{- define "messenger.container" -}}
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{ include "messenger.restricted" . }}
 env:
   - { name: MESSENGER_ADMIN, value: {{ include "messenger.adminUrls" . | quote }} }
   - { name: MESSENGER_CA, value: /etc/messenger-tls/ca.crt }
@@ -114,4 +119,53 @@ env:
     secretName: {{ include "messenger.tlsSecret" . }}
     optional: true
     items: [{ key: ca.crt, path: ca.crt }]
+{{- end }}
+
+{{- define "messenger.backupKeyMount" -}}
+- { name: backup-key, mountPath: /etc/messenger-backup, readOnly: true }
+{{- end }}
+
+{{- define "messenger.backupKeyVolume" -}}
+- name: backup-key
+  secret:
+    secretName: {{ quote .Values.backup.keySecret }}
+    defaultMode: 0440
+    items: [{ key: backup.key, path: backup.key }]
+{{- end }}
+
+{{/* The value `affinity`, plus the rule that keeps the nodes on separate machines. */}}
+{{- define "messenger.affinity" -}}
+{{- $affinity := deepCopy (.Values.affinity | default dict) }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (dict "app" .Release.Name)) }}
+{{- $kind := "requiredDuringSchedulingIgnoredDuringExecution" }}
+{{- if ne .Values.spread.machines "required" }}
+  {{- $kind = "preferredDuringSchedulingIgnoredDuringExecution" }}
+  {{- $term = dict "weight" 100 "podAffinityTerm" $term }}
+{{- end }}
+{{- $rules := $affinity.podAntiAffinity | default dict }}
+{{- set $affinity "podAntiAffinity" (set $rules $kind (append (get $rules $kind | default list) $term)) | toJson }}
+{{- end }}
+
+{{/* By default, ingress-nginx limits uploads to 1 MB and closes idle connections after a minute. */}}
+{{- define "messenger.ingressAnnotations" -}}
+{{- $ingress := .Values.ingress }}
+{{- $controller := $ingress.controller | default "auto" }}
+{{- $installed := lookup "networking.k8s.io/v1" "Ingress" .Release.Namespace .Release.Name | dig "metadata" "annotations" dict }}
+{{- $isDetected := list $ingress.className $ingress.annotations (keys $installed) | toJson | contains "nginx" }}
+{{- $annotations := dict }}
+{{- if or (eq $controller "ingress-nginx") (and (eq $controller "auto") $isDetected) }}
+  {{- range $key, $value := dict "body-size" "0" "request-buffering" "off" "buffering" "off" "read-timeout" "3600" "send-timeout" "3600" }}
+    {{- $_ := set $annotations (print "nginx.ingress.kubernetes.io/proxy-" $key) $value }}
+  {{- end }}
+{{- end }}
+{{- range $key, $value := $ingress.annotations }}
+  {{- if kindIs "string" $value }}{{ $_ := set $annotations $key $value }}{{ else }}{{ $_ := unset $annotations $key }}{{ end }}
+{{- end }}
+{{- toJson $annotations }}
+{{- end }}
+
+{{/* A quantity in bytes, because Kubernetes rewrites 1024Gi as 1Ti. */}}
+{{- define "messenger.bytes" -}}
+{{- $units := dict "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 0x400 "Mi" 0x100000 "Gi" 0x40000000 "Ti" 0x10000000000 "Pi" 0x4000000000000 }}
+{{- mulf (regexFind "^[0-9.]+" .) (get $units (regexFind "[A-Za-z]+$" .) | default 1) | int64 }}
 {{- end }}

@@ -1,5 +1,8 @@
 {{- define "messenger.backupContainer" -}}
 {{ include "messenger.container" . }}
+{{- if .Values.backup.keySecret }}
+  - { name: MESSENGER_BACKUP_KEY_FILE, value: /etc/messenger-backup/backup.key }
+{{- end }}
 {{- with .Values.backup.existingSecret }}
 envFrom:
   - secretRef: { name: {{ quote . }} }
@@ -7,6 +10,7 @@ envFrom:
 resources: {{ toJson .Values.backup.resources }}
 volumeMounts:
   {{- include "messenger.secretMounts" . | nindent 2 }}
+  {{- if .Values.backup.keySecret }}{{ include "messenger.backupKeyMount" . | nindent 2 }}{{ end }}
 {{- end }}
 
 {{- $backup := .Values.backup }}
@@ -29,6 +33,7 @@ spec:
           {{- with $backup.serviceAccountName }}
           serviceAccountName: {{ quote . }}
           {{- end }}
+          automountServiceAccountToken: false
           {{- include "messenger.pod" . | nindent 10 }}
           {{- /* Old backups are deleted only after the new one has succeeded. */}}
           {{ empty $backup.keep | ternary "containers" "initContainers" }}:
@@ -43,4 +48,5 @@ spec:
           {{- end }}
           volumes:
             {{- include "messenger.jobVolumes" . | nindent 12 }}
+            {{- if $backup.keySecret }}{{ include "messenger.backupKeyVolume" . | nindent 12 }}{{ end }}
 {{- end }}

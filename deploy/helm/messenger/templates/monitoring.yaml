@@ -26,5 +26,22 @@ kind: PrometheusRule
 {{ include "messenger.metadata" (list . "") }}
     {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
-  {{- .Files.Get "files/rules.yml" | nindent 2 }}
+  {{- .Files.Get "files/rules.yml" | trim | nindent 2 }}
+    {{- if and .Values.backup.place (not (.Values.config.backup).place) }}
+    # The inputs of MessengerBackupOld.
+    - name: messenger-backup-job
+      rules:
+        - record: messenger_backup_every_seconds
+          expr: vector({{ .Values.backup.intervalSeconds | default 86400 | int }})
+          labels: { job: messenger }
+        {{- if not .Values.backup.continuous }}
+        {{- $job := printf "{namespace=%q, cronjob=\"%s-backup\"}" .Release.Namespace .Release.Name }}
+        # The nodes cannot read the backups, so this uses kube-state-metrics. If that is missing, the alert fires.
+        - record: messenger_backup_last_timestamp_seconds
+          expr: >-
+            max(kube_cronjob_status_last_successful_time{{ $job }})
+            or max(kube_cronjob_created{{ $job }}) or vector(0)
+          labels: { job: messenger }
+        {{- end }}
+    {{- end }}
 {{- end }}

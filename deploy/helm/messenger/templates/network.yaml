@@ -1,4 +1,6 @@
-{{- $name := .Release.Name -}}
+{{- $name := .Release.Name }}
+{{- $service := .Values.service | default dict }}
+{{- $port := $service.port | default 80 -}}
 # Each pod has a DNS name before it is ready, because nodes need each other to become ready.
 apiVersion: v1
 kind: Service
@@ -16,11 +18,21 @@ spec:
 apiVersion: v1
 kind: Service
 {{ include "messenger.metadata" (list . "-client") }}
+  {{- with $service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  {{- /* The default is omitted, so that an upgrade keeps a type that was patched in. */}}
+  {{- if ne ($service.type | default "ClusterIP") "ClusterIP" }}
+  {{- pick $service "type" "externalTrafficPolicy" "loadBalancerClass" "loadBalancerSourceRanges" | toYaml | nindent 2 }}
+  {{- end }}
   selector: { app: {{ $name }} }
   ports:
     - name: client
-      port: 80
+      port: {{ $port }}
+      {{- with $service.nodePort }}
+      nodePort: {{ . }}
+      {{- end }}
       targetPort: client
       {{- if .Values.httpRoute.parentRefs }}
       # Some Gateways forward WebSocket upgrades only to ports that declare them.
@@ -31,7 +43,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 {{ include "messenger.metadata" (list . "") }}
-  annotations: {{ toJson .Values.ingress.annotations }}
+  annotations: {{ include "messenger.ingressAnnotations" . }}
 spec:
   {{- with .Values.ingress.className }}
   ingressClassName: {{ quote . }}
@@ -57,7 +69,7 @@ spec:
   parentRefs: {{ toJson .Values.httpRoute.parentRefs }}
   hostnames: [{{ quote .Values.host }}]
   rules:
-    - backendRefs: [{ name: {{ $name }}-client, port: 80 }]
+    - backendRefs: [{ name: {{ $name }}-client, port: {{ $port }} }]
       # A request timeout would interrupt WebSockets and large uploads.
       timeouts: { request: 0s }
 {{- end }}

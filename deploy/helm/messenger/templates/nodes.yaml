@@ -1,4 +1,5 @@
-{{- $name := .Release.Name -}}
+{{- $name := .Release.Name }}
+{{- $needsBackupKey := and .Values.backup.continuous .Values.backup.keySecret -}}
 apiVersion: v1
 kind: ServiceAccount
 {{ include "messenger.metadata" (list . "") }}
@@ -12,6 +13,9 @@ data:
   # The scaling hook of the next upgrade or rollback reads these two keys.
   replacedPods: {{ join " " .Values.replacedPods | quote }}
   replicas: {{ quote .Values.replicas }}
+  {{- with include "messenger.retentionDelay" . }}
+  retentionDelay: {{ quote . }}
+  {{- end }}
   {{- include "messenger.files" . | nindent 2 }}
 ---
 # Allows one eviction at a time: a shard with three replicas stays available with two. A pod that is not ready can be evicted only
@@ -45,26 +49,17 @@ spec:
   template:
     metadata:
       labels:
-        app: {{ $name }}
-        {{- include "messenger.labels" . | nindent 8 }}
+        {{- merge (dict "app" $name) (include "messenger.labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
         {{- merge (dict "checksum/config" (include "messenger.files" . | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}
+      automountServiceAccountToken: false
       {{- include "messenger.pod" . | nindent 6 }}
       # A drain takes up to about 20 s.
       terminationGracePeriodSeconds: 60
       {{- $selector := dict "matchLabels" (dict "app" $name) }}
-      {{- $machine := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector | toJson }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq .Values.spread.machines "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - {{ $machine }}
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - { weight: 100, podAffinityTerm: {{ $machine }} }
-          {{- end }}
+      affinity: {{ include "messenger.affinity" . }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -82,8 +77,12 @@ spec:
             - { name: MESSENGER_HEALTH, value: "https://$(POD_NAME).{{ $name }}:7601" }
             # The image sets this variable, which would override the file.
             - { name: MESSENGER_LOG_FORMAT, value: {{ (.Values.config.log).format | default "json" | quote }} }
-            # These two apply to pods that are not listed in cluster.nodes.
-            - { name: MESSENGER_ZONE, value: "$(POD_NAME)" }
+            {{- with hasKey .Values "zoneLabel" | ternary .Values.zoneLabel "topology.kubernetes.io/zone" }}
+            # If the pod lacks the label, start.sh sets the zone.
+            - name: MESSENGER_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } }
+            {{- end }}
+            # For pods that are not listed in cluster.nodes.
             - { name: MESSENGER_JOIN, value: {{ include "messenger.adminUrls" . | quote }} }
             {{- with .Values.bucket.region }}
             - { name: AWS_REGION, value: {{ quote . }} }
@@ -112,7 +111,12 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
+            {{- if (.Values.config.proxies).proxy_protocol }}
+            # The kubelet sends no PROXY header, and its address can be in a listed network.
+            httpGet: { path: /readyz, port: admin, scheme: HTTPS }
+            {{- else }}
             httpGet: { path: /readyz, port: client }
+            {{- end }}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 1
@@ -124,6 +128,8 @@ spec:
             {{- range $index, $secret := .Values.extraSecrets }}
             - { name: extra-{{ $index }}, mountPath: /etc/messenger-secrets/{{ $secret }}, readOnly: true }
             {{- end }}
+            {{- if $needsBackupKey }}{{ include "messenger.backupKeyMount" . | nindent 12 }}{{ end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: config
           configMap: { name: {{ $name }}-config }
@@ -135,12 +141,18 @@ spec:
         - name: extra-{{ $index }}
           secret: { secretName: {{ quote $secret }}, defaultMode: 0440 }
         {{- end }}
+        {{- if $needsBackupKey }}{{ include "messenger.backupKeyVolume" . | nindent 8 }}{{ end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
-    - metadata:
+    # The API server adds apiVersion, kind and volumeMode, so Argo CD would report their absence as drift.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
         labels: { app: {{ $name }} }
       spec:
         accessModes: [ReadWriteOnce]
+        volumeMode: Filesystem
         {{- with .Values.storage.className }}
         storageClassName: {{ quote . }}
         {{- end }}

@@ -17,6 +17,7 @@ spec:
       restartPolicy: Never
       # A hook that the next upgrade replaces must not continue to remove nodes.
       terminationGracePeriodSeconds: 1
+      automountServiceAccountToken: false
       {{- include "messenger.pod" . | nindent 6 }}
       containers:
         - name: scale

@@ -66,3 +66,9 @@
     {{- fail (printf "clusterId cannot change: use cluster.id from the ConfigMap %s" $config.metadata.name) }}
   {{- end }}
 {{- end }}
+{{- range lookup "apps/v1" "StatefulSet" $namespace $name | dig "spec" "volumeClaimTemplates" list }}
+  {{- $size := .spec.resources.requests.storage }}
+  {{- if ne (include "messenger.bytes" $size) (include "messenger.bytes" $.Values.storage.size) }}
+    {{- fail (printf "storage.size differs from the installed %s: follow \"Enlarge the volumes\" in docs/operating/kubernetes.md" $size) }}
+  {{- end }}
+{{- end }}
