@@ -6,6 +6,7 @@
 //! The marker is written before any other object. It holds no key material, so losing it loses no backup.
 
 use super::key::{BackupKey, is_encrypted};
+use super::log::LOG;
 use super::store::{BACKUPS, BackupStoreError, CHUNKS};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt};
@@ -104,10 +105,10 @@ impl Encryption {
         }
     }
 
-    /// Up to `count` manifests, or chunks if no backup is complete.
+    /// Up to `count` manifests, or chunks or log objects if no backup is complete.
     async fn samples(&self, count: usize) -> Result<Vec<Bytes>, BackupStoreError> {
         let mut samples = Vec::new();
-        for folder in [BACKUPS, CHUNKS] {
+        for folder in [BACKUPS, CHUNKS, LOG] {
             let mut listing = self.store.list(Some(&Place::from(folder))).take(count);
             while let Some(object) = listing.try_next().await.map_err(|error| self.failed(error))? {
                 samples.extend(self.read(&object.location).await?);
