@@ -23,6 +23,7 @@ use messenger_proto::wire::Wire;
 use messenger_raft::blocking;
 use messenger_raft::clock::HybridClock;
 use messenger_raft::group::replica::Replica;
+use rand::seq::SliceRandom;
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::{Mutex, MutexGuard, Once, PoisonError};
@@ -247,12 +248,13 @@ impl Shipper {
     /// The error of either store; the next call retries the parts that failed.
     pub async fn copy_files(&self, store: &BackupStore, origin: Origin) -> Result<(), BackupStoreError> {
         let Some(media) = &self.media else { return Ok(()) };
-        let parts: Vec<(AssetId, u64)> = self.pending().iter().copied().collect();
+        let mut parts: Vec<(AssetId, u64)> = self.pending().iter().copied().collect();
+        // In a fixed order, the parts of one unreadable file would look like an outage and end every pass.
+        parts.shuffle(&mut rand::rng());
         let mut outcome = Ok(());
         for batch in parts.chunks(CONCURRENCY) {
             let copies: Vec<_> = batch.iter().map(|part| self.copy_part(store, origin, media, *part)).collect();
             let results = join_all(copies).await;
-            // One unreadable part must not block the others.
             let is_outage = results.iter().all(Result::is_err);
             outcome = results.into_iter().fold(outcome, Result::and);
             if is_outage {
