@@ -7,9 +7,9 @@
 //! Invariants: one shard that is led is enough, and so is having none and reaching another node; an election counts for nothing,
 //! and neither does what is heard while the disk here does not answer: a replica hears nothing while it waits for that.
 
+use super::moves::placed_on;
 use messenger_base::readiness::Readiness;
 use messenger_raft::group::host::Host;
-use messenger_raft::group::replica::Replica;
 use messenger_raft::transport::Links;
 use std::time::Duration;
 use tokio::time::{Instant, interval};
@@ -39,17 +39,23 @@ pub(crate) async fn follow(host: Host, links: Links, readiness: Readiness) {
     let (mut rule, mut tick) = (Rule::default(), interval(LOOK_EVERY));
     loop {
         tick.tick().await;
-        let is_led = rule.judge(any_led(&host.replicas(), &links), Instant::now());
+        let is_led = rule.judge(any_led(&host, &links), Instant::now());
         readiness.led(is_led || host.troubles().disk_stalled);
     }
 }
 
-fn any_led(replicas: &[Replica], links: &Links) -> bool {
-    let mut shards = replicas.iter().filter(|replica| replica.group().shard().is_some()).peekable();
-    if shards.peek().is_none() {
-        return !links.is_cut_off();
+fn any_led(host: &Host, links: &Links) -> bool {
+    let placed = placed_on(&host.record().borrow(), host.node());
+    let mut expects_leader = false;
+    for replica in host.replicas() {
+        let Some(shard) = replica.group().shard() else { continue };
+        if replica.status().leader.is_some() {
+            return true;
+        }
+        // A replica that has moved away stays without a leader until a continuous backup has its log.
+        expects_leader |= placed.contains(&shard);
     }
-    shards.any(|replica| replica.status().leader.is_some())
+    !expects_leader && !links.is_cut_off()
 }
 
 #[cfg(test)]

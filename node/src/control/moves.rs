@@ -205,7 +205,7 @@ impl Moves {
 }
 
 /// The shards that should have a replica on a node.
-fn placed_on(record: &ClusterState, node: NodeId) -> BTreeSet<ShardId> {
+pub(super) fn placed_on(record: &ClusterState, node: NodeId) -> BTreeSet<ShardId> {
     let is_member =
         |placed: &&ShardPlacement| placed.replicas.contains(&node) || record.learners_of(placed).contains(&node);
     record.shards.iter().filter(is_member).map(|placed| placed.shard).collect()

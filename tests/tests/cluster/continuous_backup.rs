@@ -1,4 +1,4 @@
-//! Tests of continuous backups: files, outages of the backup location, erasure and gaps.
+//! Tests of continuous backups: files, outages of the backup location, erasure, moves and gaps.
 
 use super::backup::metric;
 use super::backup_files::{download, run, upload};
@@ -18,33 +18,78 @@ fn wait_for_failures(cluster: &Cluster, count: f64) {
     wait::until("shipments fail", wait::PATIENCE, || (failures() >= expected).then_some(()));
 }
 
-/// Points the log's folder, which is a symbolic link, at a directory or at a file that makes it unusable.
-fn link(place: &str, target: &Path) {
-    let new = format!("{place}.new");
-    std::os::unix::fs::symlink(target, &new).expect("the directory is writable");
-    fs::rename(new, place).expect("the directory is writable");
+/// A backup location whose folder for the log is a symbolic link, so that it can become unusable in one step.
+struct Location {
+    directory: tempfile::TempDir,
+    place: String,
+}
+
+impl Location {
+    fn new() -> Self {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let [root, usable, unusable] = ["backups", "usable", "unusable"].map(|name| directory.path().join(name));
+        fs::create_dir(&root).and(fs::create_dir(usable)).and(fs::write(unusable, "")).expect("it is writable");
+        let location = Self { directory, place: root.display().to_string() };
+        location.link("usable");
+        location
+    }
+
+    fn link(&self, target: &str) {
+        let [target, new] = [target, "link"].map(|name| self.directory.path().join(name));
+        std::os::unix::fs::symlink(target, &new).expect("the directory is writable");
+        fs::rename(new, Path::new(&self.place).join("log")).expect("the directory is writable");
+    }
+}
+
+/// A cluster whose erasure purges each log about a second after a restart.
+fn erasing(size: Size) -> Cluster {
+    let cluster = Cluster::start(size);
+    for node in cluster.nodes() {
+        let _reloaded = cluster.reload(node, |config| {
+            config["limits"].as_table_mut().expect("a table").insert("erase_every_seconds".into(), 1.into());
+        });
+    }
+    cluster
+}
+
+fn wait_for_erasure(cluster: &Cluster, place: &str) {
+    let start = Timestamp::now();
+    wait::until("erasure has had three rounds", wait::PATIENCE, || {
+        cluster.restorable(place).pop().filter(|(_, to)| to.duration_since(start).as_secs() >= 3)
+    });
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_that_moved_by_snapshot_ships_its_last_entries() {
+    let (location, cluster) = (Location::new(), erasing(Size { nodes: 3, shards: 1 }));
+    let place = location.place.as_str();
+    let _reduced = cluster.does(1, &["replicas", "1", "--single-copy", "--wait"]);
+    cluster.back_up_continuously(place, "");
+    wait_for_erasure(&cluster, place);
+
+    location.link("unusable");
+    let _thread = cluster.device(1, "ann", "phone").one_to_one("bob").await;
+    let source = wait::until("the shard has a leader", wait::PATIENCE, || cluster.leader_of(1, 0));
+    let _drained = cluster.does(1, &["drain", &source.to_string(), "--wait"]);
+    wait_for_failures(&cluster, 6.0);
+    assert_eq!(cluster.ready_status(source), Some(200));
+    location.link("usable");
+    cluster.wait_shipped(place);
+    assert_eq!(cluster.restorable(place).len(), 1);
+    assert!(cluster.backup(&["verify", place], &Vec::new()).status.success());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_outage_loses_nothing_and_a_gap_is_closed_by_a_new_backup() {
-    let directory = tempfile::tempdir().expect("a temporary directory");
-    let [root, usable, unusable] = ["backups", "usable", "unusable"].map(|name| directory.path().join(name));
-    fs::create_dir(&root).and(fs::create_dir(&usable)).and(fs::write(&unusable, "")).expect("it is writable");
-    let place = root.to_str().expect("a UTF-8 path");
-    let log = format!("{place}/log");
-    link(&log, &usable);
-    let cluster = Cluster::start(SINGLE);
-    let _reloaded = cluster.reload(1, |config| {
-        let limits = config.entry("limits").or_insert_with(|| toml::Table::new().into());
-        limits.as_table_mut().expect("a table").insert("erase_every_seconds".into(), 1.into());
-    });
+    let (location, cluster) = (Location::new(), erasing(SINGLE));
+    let place = location.place.as_str();
     let early = upload(&cluster.device(1, "ann", "phone"), b"in the backup").await;
     cluster.back_up_continuously(place, "files = true");
     let ann = cluster.device(1, "ann", "phone");
     let thread = ann.one_to_one("bob").await;
 
     // Sends continue during the outage. The restart makes erasure purge the log, which must wait for the shipment.
-    link(&log, &unusable);
+    location.link("unusable");
     let first = text(&ann.send(&thread, "during the outage").await, "id");
     let late = upload(&ann, b"in the log").await;
     // The new shard takes nearly all slots, and so the files.
@@ -53,7 +98,7 @@ async fn an_outage_loses_nothing_and_a_gap_is_closed_by_a_new_backup() {
     cluster.restart(1);
     cluster.wait_ready();
     wait_for_failures(&cluster, 4.0);
-    link(&log, &usable);
+    location.link("usable");
     cluster.wait_shipped(place);
     let second = text(&cluster.device(1, "ann", "tablet").send(&thread, "before a shutdown").await, "id");
     cluster.terminate(1);
@@ -74,12 +119,9 @@ async fn an_outage_loses_nothing_and_a_gap_is_closed_by_a_new_backup() {
     // The location loses the log, whose entries erasure has purged from the node.
     cluster.start_node(1);
     cluster.wait_ready();
-    let start = Timestamp::now();
-    wait::until("erasure has had three rounds", wait::PATIENCE, || {
-        cluster.restorable(place).pop().filter(|(_, to)| to.duration_since(start).as_secs() >= 3)
-    });
+    wait_for_erasure(&cluster, place);
     cluster.kill(1);
-    for path in below(&usable) {
+    for path in below(&location.directory.path().join("usable")) {
         fs::remove_file(path).expect("the file exists");
     }
     cluster.start_node(1);
