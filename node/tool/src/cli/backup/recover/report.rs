@@ -109,6 +109,7 @@ pub(super) fn result(args: &RecoverArgs, survivors: &Survivors, plan: &Plan, bac
     } else if let (Some(backup), Some(place)) = (backup, &args.to) {
         outln!("{}: written", line(backup));
         outln!("Start a new cluster with a new cluster.id and `restore = true`, and then run:");
-        outln!("  messenger restore {place} --backup {}", backup.backup_id);
+        let key = args.key.key_file.as_ref().map(|file| format!(" --key-file {}", file.display()));
+        outln!("  messenger restore {place} --backup {}{}", backup.backup_id, key.unwrap_or_default());
     }
 }
