@@ -4,6 +4,10 @@
 //! Must not know: how a placement is computed (see the router) or carried out (see the raft crate).
 //! Invariants: placement is intent, a group's own membership is truth; the epoch grows with every change.
 
+mod location;
+
+pub use location::{JoinNode, RelocateNode};
+
 use crate::feature::Feature;
 use crate::ids::{BackupId, ClusterId, IncarnationId, Millis, NodeId, RunId, ShardId, StoreId};
 use crate::secret_rotation::{RetireSigningSecrets, RotateSigningSecret};
@@ -334,41 +338,6 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// See [`MetaCommand::Join`].
-    pub struct JoinNode {
-        /// The cluster it means.
-        1 => cluster: ClusterId,
-        /// The data directory it will run on, drawn before it asked.
-        2 => store: StoreId,
-        3 => zone: String,
-        /// `host:port` for clients.
-        4 => client_addr: String,
-        /// `host:port` for other nodes.
-        5 => peer_addr: String,
-        /// `host:port` for operators.
-        6 => admin_addr: String,
-        7 => versions: Versions,
-    }
-}
-
-crate::wire_struct! {
-    /// See [`MetaCommand::Relocate`].
-    pub struct RelocateNode {
-        1 => node: NodeId,
-        2 => store: StoreId,
-        /// The run in which the node checked in. The command is rejected once another run has checked in.
-        3 => run: RunId,
-        4 => zone: String,
-        /// `host:port` for clients.
-        5 => client_addr: String,
-        /// `host:port` for other nodes.
-        6 => peer_addr: String,
-        /// `host:port` for operators.
-        7 => admin_addr: String,
-    }
-}
-
-crate::wire_struct! {
     /// See [`MetaCommand::Change`].
     pub struct ChangeNode {
         1 => node: NodeId,
@@ -381,28 +350,6 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// See [`MetaCommand::Moves`].
     pub struct ChangeMoves { 1 => paused: bool }
-}
-
-impl JoinNode {
-    /// Where it listens.
-    #[must_use]
-    pub fn addresses(&self) -> [&str; 3] {
-        [&self.client_addr, &self.peer_addr, &self.admin_addr]
-    }
-}
-
-impl RelocateNode {
-    /// The client, peer and admin addresses.
-    #[must_use]
-    pub fn addresses(&self) -> [&str; 3] {
-        [&self.client_addr, &self.peer_addr, &self.admin_addr]
-    }
-
-    /// Whether the node's record already has these values.
-    #[must_use]
-    pub fn matches(&self, node: &NodeInfo) -> bool {
-        self.addresses() == node.addresses() && self.zone == node.zone
-    }
 }
 
 impl NodeInfo {

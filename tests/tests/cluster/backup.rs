@@ -57,6 +57,15 @@ async fn reads_what_changed_alone(cluster: &Cluster, place: &str) {
     assert!(number(&last, "written_bytes") > 0 && number(&last, "read_bytes") < number(&last, "bytes"), "{last}");
 }
 
+/// An operator who missed the result may run the command again.
+fn assert_repeated_restore_changes_nothing(cluster: &Cluster, place: &str) {
+    let admin = format!("http://{}", cluster.admin_addr(1));
+    let repeated = cluster.messenger_as("dana", &["restore", place, "--admin", &admin, "--output", "json"]);
+    assert_eq!(succeeded(&repeated)["already_restored"], true);
+    let warning = String::from_utf8_lossy(&repeated.stderr);
+    assert!(warning.contains("nothing was changed") && !warning.contains("undid"), "{warning}");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_acknowledged_before_a_backup_is_there_in_a_new_cluster_of_another_size() {
     let place = tempfile::tempdir().expect("a temporary directory");
@@ -113,12 +122,7 @@ async fn what_was_acknowledged_before_a_backup_is_there_in_a_new_cluster_of_anot
     drop(cluster);
 
     let cluster = Cluster::restored(Size { nodes: 2, shards: 8 }, place);
-    // Whoever did not hear that it was done may ask again.
-    let admin = format!("http://{}", cluster.admin_addr(1));
-    let repeated = cluster.messenger_as("dana", &["restore", place, "--admin", &admin, "--output", "json"]);
-    assert_eq!(succeeded(&repeated)["already_restored"], true);
-    let warning = String::from_utf8_lossy(&repeated.stderr);
-    assert!(warning.contains("nothing was changed") && !warning.contains("undid"), "{warning}");
+    assert_repeated_restore_changes_nothing(&cluster, place);
     are_there(&cluster, &dialogues).await;
     let device = cluster.device(2, &dialogues[0].user, "phone");
     let next =

@@ -25,6 +25,26 @@ fn installed(program: &str, arguments: &[&str]) -> Option<String> {
     Some(String::from_utf8(output.stdout).expect("it is UTF-8"))
 }
 
+/// Runs the purge script on `directory` instead of the system directories.
+fn assert_purge_keeps_data(postrm: String, directory: &Path) {
+    let path = |name: &str| directory.join(name).to_str().expect("it is UTF-8").to_owned();
+    let places = [("/var/lib/messenger", "data"), ("/etc/messenger", "etc"), ("/etc/systemd", "systemd")];
+    let purge = places.iter().fold(postrm, |script, (there, here)| script.replace(there, &path(here)));
+    fs::create_dir(path("data")).expect("it is writable");
+    fs::create_dir(path("etc")).expect("it is writable");
+    fs::write(path("data/messages"), "the only copy").expect("it is writable");
+    let said = installed("sh", &["-c", &purge, "postrm", "purge"]).expect("there is a shell");
+    assert!(said.contains(&path("data")) && Path::new(&path("data/messages")).exists(), "{said}");
+    assert!(!Path::new(&path("etc")).exists(), "what is empty goes");
+    fs::create_dir(path("etc")).expect("it is writable");
+    fs::write(path("etc/node.toml"), "").expect("it is writable");
+    installed("sh", &["-c", &purge, "postrm", "purge"]);
+    assert!(Path::new(&path("etc/node.toml")).exists(), "the data needs its configuration");
+    fs::remove_file(path("data/messages")).expect("it is writable");
+    installed("sh", &["-c", &purge, "postrm", "purge"]);
+    assert!(!Path::new(&path("etc")).exists());
+}
+
 #[test]
 fn the_debian_package_has_all_that_a_node_needs_and_keeps_its_data() {
     if installed("dpkg-deb", &["--version"]).is_none() || installed("dpkg-shlibdeps", &["--version"]).is_none() {
@@ -70,22 +90,7 @@ fn the_debian_package_has_all_that_a_node_needs_and_keeps_its_data() {
     for script in ["postinst", "prerm", "postrm"] {
         installed("sh", &["-n", &format!("{root}/DEBIAN/{script}")]);
     }
-    // What it would do to a machine's data is seen here in a directory.
-    let places = [("/var/lib/messenger", "data"), ("/etc/messenger", "etc"), ("/etc/systemd", "systemd")];
-    let purge = places.iter().fold(read("DEBIAN/postrm"), |script, (there, here)| script.replace(there, &path(here)));
-    fs::create_dir(path("data")).expect("it is writable");
-    fs::create_dir(path("etc")).expect("it is writable");
-    fs::write(path("data/messages"), "the only copy").expect("it is writable");
-    let said = installed("sh", &["-c", &purge, "postrm", "purge"]).expect("there is a shell");
-    assert!(said.contains(&path("data")) && Path::new(&path("data/messages")).exists(), "{said}");
-    assert!(!Path::new(&path("etc")).exists(), "what is empty goes");
-    fs::create_dir(path("etc")).expect("it is writable");
-    fs::write(path("etc/node.toml"), "").expect("it is writable");
-    installed("sh", &["-c", &purge, "postrm", "purge"]);
-    assert!(Path::new(&path("etc/node.toml")).exists(), "the data needs its configuration");
-    fs::remove_file(path("data/messages")).expect("it is writable");
-    installed("sh", &["-c", &purge, "postrm", "purge"]);
-    assert!(!Path::new(&path("etc")).exists());
+    assert_purge_keeps_data(read("DEBIAN/postrm"), directory.path());
 
     // The template lacks only the cluster id and the keys, and the check reports both.
     let config = format!("{root}/etc/messenger/node.toml");

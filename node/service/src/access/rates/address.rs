@@ -5,12 +5,21 @@
 //! Invariants: without a trusted proxy at the other end of the connection nothing that the request says counts; behind
 //! one, the address is the rightmost that no trusted proxy has, so whatever a client writes itself lies to the left of it.
 
+use super::Rates;
 use axum::http::{HeaderMap, header};
 use messenger_base::config::{ForwardedHeader, ProxiesConfig};
 use std::net::{IpAddr, SocketAddr};
 
 /// The name of the older header.
 const X_FORWARDED_FOR: &str = "x-forwarded-for";
+
+impl Rates {
+    /// Whether connections from this address begin with a PROXY protocol header.
+    #[must_use]
+    pub fn expects_proxy_header(&self, peer: IpAddr) -> bool {
+        self.0.rules.load().proxies.proxy_protocol.iter().any(|network| network.contains(peer))
+    }
+}
 
 /// The client's address: that of the connection's other end, or the one which trusted proxies name.
 #[must_use]

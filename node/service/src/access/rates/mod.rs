@@ -255,12 +255,6 @@ impl Rates {
         peer.map(|peer| address::client_address(peer, headers, &rules.proxies))
     }
 
-    /// Whether connections from this address begin with a PROXY protocol header.
-    #[must_use]
-    pub fn expects_proxy_header(&self, peer: IpAddr) -> bool {
-        self.0.rules.load().proxies.proxy_protocol.iter().any(|network| network.contains(peer))
-    }
-
     /// Charges a request to where it comes from.
     #[must_use]
     pub fn charge_address(&self, class: Class, address: Option<IpAddr>) -> Charged {

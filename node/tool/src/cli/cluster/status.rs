@@ -145,11 +145,7 @@ pub fn render(status: &ClusterStatus) -> String {
         "shard", "slots", "size", "leader"
     );
     for shard in &status.shards {
-        let leader = shard.leader.map_or_else(|| "none".into(), |id| id.to_string());
-        let replicas: Vec<_> = shard.replicas.iter().map(|replica| replica_text(shard, replica)).collect();
-        let slots = format!("{}-{}", shard.slots[0], shard.slots[1]);
-        let size = shard.bytes.map_or_else(|| "-".into(), |bytes| indicatif::HumanBytes(bytes).to_string());
-        let _ = writeln!(text, "{:>5}  {slots:<12} {size:>10} {leader:>6}  {}", shard.id, replicas.join("  "));
+        let _ = writeln!(text, "{}", shard_line(shard));
     }
     let _ = writeln!(text, "\n{}", summary(status));
     if status.shards.iter().any(|shard| shard.leader.is_none()) {
@@ -158,6 +154,14 @@ pub fn render(status: &ClusterStatus) -> String {
         );
     }
     text
+}
+
+fn shard_line(shard: &ShardRow) -> String {
+    let leader = shard.leader.map_or_else(|| "none".into(), |id| id.to_string());
+    let replicas: Vec<_> = shard.replicas.iter().map(|replica| replica_text(shard, replica)).collect();
+    let slots = format!("{}-{}", shard.slots[0], shard.slots[1]);
+    let size = shard.bytes.map_or_else(|| "-".into(), |bytes| indicatif::HumanBytes(bytes).to_string());
+    format!("{:>5}  {slots:<12} {size:>10} {leader:>6}  {}", shard.id, replicas.join("  "))
 }
 
 fn version_text(status: &ClusterStatus) -> String {
