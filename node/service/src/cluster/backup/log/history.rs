@@ -90,6 +90,12 @@ impl Plan {
         self.shards.len()
     }
 
+    /// Whether any shard has entries to apply. That is possible even if [`Self::time`] is the time of the backup.
+    #[must_use]
+    pub fn has_entries(&self) -> bool {
+        self.shards.iter().any(|shard| shard.last > shard.after)
+    }
+
     /// Whether some shipped entries cannot be applied, because earlier ones are missing.
     #[must_use]
     pub fn has_gap(&self) -> bool {

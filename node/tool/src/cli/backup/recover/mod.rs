@@ -176,9 +176,12 @@ async fn choose_backup(
 /// Brings a backup up to date with the log of a continuous backup. The result is stored in the same location.
 async fn with_shipped_log(store: &BackupStore, backup: Manifest, is_dry_run: bool) -> Result<Manifest, CliError> {
     let history = History::read_all(store).await?.into_iter().find(|history| history.origin() == backup.origin());
-    let Some(latest) = history.map(|history| history.latest()).filter(|latest| latest.time() > backup.made_at.0) else {
+    let Some(latest) = history.map(|history| history.latest()) else { return Ok(backup) };
+    // One shard that has shipped nothing since the backup must not discard the log of the others.
+    let is_newer = latest.time() > backup.made_at.0 || (latest.has_entries() && !backup.replayed);
+    if !is_newer {
         return Ok(backup);
-    };
+    }
     let time = Rfc3339(latest.time());
     if is_dry_run {
         eprintln!("note: {store} also has the changes up to {time}, which a dry run does not read");
