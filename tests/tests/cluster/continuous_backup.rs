@@ -95,8 +95,8 @@ async fn an_outage_loses_nothing_and_a_gap_is_closed_by_a_new_backup() {
     // The new shard takes nearly all slots, and so the files.
     cluster.split_at(0, 1).await;
     let during_outage = Timestamp::now().to_string();
+    cluster.kill(1);
     cluster.restart(1);
-    cluster.wait_ready();
     wait_for_failures(&cluster, 4.0);
     location.link("usable");
     cluster.wait_shipped(place);
