@@ -300,7 +300,9 @@ fn the_backup_job_is_what_the_binary_takes() {
     assert_eq!(pod["metadata"]["labels"]["messenger-operator"], "true", "the network policy asks for it");
     for container in [&pod["spec"]["initContainers"][0], &pod["spec"]["containers"][0]] {
         takes(&strings(&container["args"]));
-        are_known(of_pod(container, "x").iter().map(|(name, _)| name.as_str()));
+        let help = messenger(&[], &[&strings(&container["args"])[..], &["--help"]].concat()).stdout;
+        let is_own = |name: &str| String::from_utf8_lossy(&help).contains(&format!("[env: {name}="));
+        are_known(of_pod(container, "x").iter().map(|(name, _)| name.as_str()).filter(|name| !is_own(name)));
     }
 }
 
