@@ -73,6 +73,7 @@ void test("metadata selects threads, and a maximum age is reported", async (cont
   assert.deepEqual((await groups.setProfileMetadata({ desk: 4 })).metadata, { desk: 4 });
 
   const retention = new Retention(ann.messenger.api);
+  assert.deepEqual(await retention.previewForThread(tagged, 86_400), { message_count: 0, complete: true, effective_at: null });
   await retention.setForThread(tagged, 86_400);
   await assert.rejects(retention.setForThread(tagged, Number.NaN), RangeError);
   assert.equal((await retention.ofThread(tagged)).effective_max_age_seconds, 86_400);

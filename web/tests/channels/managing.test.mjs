@@ -208,3 +208,34 @@ test("an admin sets a maximum age, and only a server admin sees a legal hold", a
   await button(seen, "Place hold").waitFor();
   assert.deepEqual((await asAnn("GET", "/v1/admin/legal-holds")).legal_holds, []);
 });
+
+test("a shorter maximum age shows how many messages it erases, and can be cancelled during the delay", async () => {
+  await all.cluster.configure((text) => `${text}\n[threads]\nretention_delay_seconds = 172800\n`);
+  const root = await signUp(all, "Root Admin");
+  await all.cluster.tell("user", "role", root.username, "admin");
+  const [{ page }, asRoot] = [root, await programOf(all, root)];
+  const { id } = await asRoot("POST", "/v1/threads", { type: "CHANNEL", title: "minutes" });
+  await openChat(page, "minutes");
+  await post(page, "First");
+  await post(page, "Second");
+  async function shortenAndCancel(form, path, count) {
+    await form.getByLabel("Maximum age").selectOption("86400");
+    await button(form, "Save").click();
+    await dialog(page, "Erase messages older than").getByText(count).filter({ hasText: "You can cancel the change until" }).waitFor();
+    await confirm(page, "Erase older messages");
+    await form.getByText("will be erased").waitFor();
+    assert.equal((await asRoot("GET", path)).pending.max_age_seconds, 86_400);
+    await look(page, "pending-retention");
+    await button(form, "Cancel this change").click();
+    await form.getByText("will be erased").waitFor({ state: "detached" });
+    const { max_age_seconds, pending } = await asRoot("GET", path);
+    assert.deepEqual([max_age_seconds, pending], [null, undefined]);
+  }
+  await shortenAndCancel(await details(page, "Message retention"), `/v1/threads/${id}/retention`, "This erases 2 existing messages.");
+  await closeDialogs(page);
+  await page.reload();
+  await button(page, "Settings").click();
+  await button(page, "Administration").click();
+  await page.getByRole("link", { name: "Storage" }).click();
+  await shortenAndCancel(page, "/v1/admin/retention", /This erases [1-9]\d* existing messages/);
+});

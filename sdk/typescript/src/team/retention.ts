@@ -1,9 +1,9 @@
 /** The maximum age of messages, and legal holds. A maximum age also erases existing messages, permanently. */
 import type { Api } from "../api.js";
-import type { ClusterRetention, LegalHold, PreservedMessage, ThreadRetention } from "../generated/schema.js";
+import type { ClusterRetention, LegalHold, PendingRetention, PreservedMessage, RetentionPreview, ThreadRetention } from "../generated/schema.js";
 import { call, items, route } from "./json-calls.js";
 
-export type { ClusterRetention, LegalHold, PreservedMessage, ThreadRetention };
+export type { ClusterRetention, LegalHold, PendingRetention, PreservedMessage, RetentionPreview, ThreadRetention };
 
 export class Retention {
   readonly #api: Api;
@@ -16,7 +16,12 @@ export class Retention {
     return call(this.#api, "GET", route`/v1/threads/${threadId}/retention`);
   }
 
-  /** For an admin of the group or channel. `null` removes the maximum age. */
+  /** Counts the messages that `setForThread` would erase. */
+  previewForThread(threadId: string, seconds: number): Promise<RetentionPreview> {
+    return this.#preview(route`/v1/threads/${threadId}/retention`, seconds);
+  }
+
+  /** For an admin of the group or channel. `null` removes the maximum age. Setting the active age cancels a pending one. */
   setForThread(threadId: string, seconds: number | null): Promise<void> {
     return this.#set(route`/v1/threads/${threadId}/retention`, seconds);
   }
@@ -26,8 +31,20 @@ export class Retention {
     return call(this.#api, "GET", "/v1/admin/retention");
   }
 
+  previewForCluster(seconds: number): Promise<RetentionPreview> {
+    return this.#preview("/v1/admin/retention", seconds);
+  }
+
   setForCluster(seconds: number | null): Promise<void> {
     return this.#set("/v1/admin/retention", seconds);
+  }
+
+  ofAnyThread(threadId: string): Promise<ThreadRetention> {
+    return call(this.#api, "GET", route`/v1/admin/retention/threads/${threadId}`);
+  }
+
+  previewForAnyThread(threadId: string, seconds: number): Promise<RetentionPreview> {
+    return this.#preview(route`/v1/admin/retention/threads/${threadId}`, seconds);
   }
 
   /** Like `setForThread`, but also for a one-to-one thread and without being a participant. */
@@ -57,6 +74,10 @@ export class Retention {
   /** Also erases the preserved messages and their files. */
   releaseHold(threadId: string): Promise<void> {
     return call(this.#api, "DELETE", route`/v1/admin/legal-holds/${threadId}`);
+  }
+
+  #preview(path: string, seconds: number): Promise<RetentionPreview> {
+    return call(this.#api, "GET", `${path}/preview?max_age_seconds=${String(seconds)}`);
   }
 
   async #set(path: string, seconds: number | null): Promise<void> {

@@ -5,7 +5,7 @@
 // Invariant: after a request that changes a thread, the engine has the new state before the promise resolves.
 
 import type { Message } from "messenger-sdk";
-import type { PreservedMessage } from "messenger-sdk/team";
+import type { ClusterRetention, PreservedMessage, RetentionPreview, ThreadRetention } from "messenger-sdk/team";
 import type { Action, Kind, Member } from "messenger-sdk/chat";
 import { api, rest } from "../../state/api";
 import { call, isGuest } from "../../state/store";
@@ -63,11 +63,11 @@ export interface UserRecord {
   created_at: string;
 }
 
-/** Maximum ages in seconds; null means unlimited. */
-export interface Retention {
-  max_age_seconds: number | null;
-  cluster_max_age_seconds: number | null;
-  effective_max_age_seconds: number | null;
+/** The requests that change one maximum age. */
+export interface AgeRequests {
+  preview(seconds: number): Promise<RetentionPreview>;
+  /** Null means unlimited. */
+  set(seconds: number | null): Promise<unknown>;
 }
 
 export interface LegalHold {
@@ -187,12 +187,19 @@ export const joinRequests = {
   remove: (id: string, user: string) => rest("DELETE", "/v1/threads/{id}/join-requests/{user}", { path: { id, user } }),
 };
 
+const PREVIEW_TIMEOUT_MS = 6000;
+const threadAgeRoute = (asServerAdmin: boolean): string => (asServerAdmin ? "/v1/admin/retention/threads/{id}" : "/v1/threads/{id}/retention");
+
+const ageRequests = (route: string, path: object): AgeRequests => ({
+  preview: (seconds) => rest("GET", `${route}/preview`, { path, query: { max_age_seconds: seconds }, signal: AbortSignal.timeout(PREVIEW_TIMEOUT_MS) }),
+  set: (seconds) => rest("PUT", route, { path, body: { max_age_seconds: seconds } }),
+});
+
 export const retention = {
-  get: (id: string) => rest<Retention>("GET", "/v1/threads/{id}/retention", { path: { id } }),
-  set: (id: string, seconds: number | null, asServerAdmin: boolean) =>
-    rest("PUT", asServerAdmin ? "/v1/admin/retention/threads/{id}" : "/v1/threads/{id}/retention", { path: { id }, body: { max_age_seconds: seconds } }),
-  ofServer: async () => (await rest<Pick<Retention, "max_age_seconds">>("GET", "/v1/admin/retention")).max_age_seconds,
-  setForServer: (seconds: number | null) => rest("PUT", "/v1/admin/retention", { body: { max_age_seconds: seconds } }),
+  get: (id: string, asServerAdmin = false) => rest<ThreadRetention>("GET", threadAgeRoute(asServerAdmin), { path: { id } }),
+  forThread: (id: string, asServerAdmin: boolean) => ageRequests(threadAgeRoute(asServerAdmin), { id }),
+  ofServer: () => rest<ClusterRetention>("GET", "/v1/admin/retention"),
+  forServer: () => ageRequests("/v1/admin/retention", {}),
 };
 
 export const holds = {

@@ -9,6 +9,7 @@ import { useState } from "preact/hooks";
 import { duration, t } from "../../i18n";
 import { dateTime, tt } from "../../i18n/team";
 import type { Thread } from "messenger-sdk/chat";
+import type { ClusterRetention, PendingRetention, RetentionPreview } from "messenger-sdk/team";
 import { nameOf, say } from "../../state/store";
 import { ask, Dialog, openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
@@ -17,7 +18,7 @@ import { Icon } from "#react/shared/icons";
 import { ListEnd, perform, Progress, usePaged, useThreadChanges, useValue } from "./loading";
 import { isAdminOf } from "./members";
 import { PreservedLink } from "./preserved";
-import { holds, isServerAdmin, retention, type LegalHold } from "./requests";
+import { holds, isServerAdmin, retention, type AgeRequests, type LegalHold } from "./requests";
 
 const DAY = 86_400;
 const YEAR = 365 * DAY;
@@ -30,14 +31,50 @@ function ageOf(seconds: number | null): string {
   return seconds % YEAR === 0 ? tt().years(seconds / YEAR) : duration(seconds);
 }
 
-export function AgeForm({ label, current, warning, save, onSaved }: { label: string; current: number | null; warning: string; save(seconds: number | null): Promise<unknown>; onSaved(): void }): JSX.Element {
+const pendingText = ({ max_age_seconds, effective_at }: PendingRetention): string => tt().pendingAge(dateTime(Date.parse(effective_at)), ageOf(max_age_seconds));
+
+function consequences({ message_count, complete, effective_at }: RetentionPreview, warning: string): string {
+  const count = complete ? tt().eraseCount(message_count) : message_count > 0 ? tt().eraseAtLeast(message_count) : tt().eraseUnknown;
+  return `${count} ${effective_at === null ? warning : tt().eraseDelayed(dateTime(Date.parse(effective_at)))}`;
+}
+
+interface AgeFormProps {
+  label: string;
+  setting: ClusterRetention;
+  /** Shown if the change takes effect immediately. */
+  warning: string;
+  requests: AgeRequests;
+  onSaved(): void;
+}
+
+/** A maximum age and its pending change. */
+export function AgeForm(props: AgeFormProps): JSX.Element {
+  const { setting: { max_age_seconds: current, pending }, requests, onSaved } = props;
+  const save = (seconds: number | null): void => perform(requests.set(seconds).then(() => say(tt().saved)), onSaved);
+  return (
+    <>
+      <AgeChoice key={[current, pending?.max_age_seconds].join()} {...props} save={save} />
+      {pending && (
+        <p class="offer inside">
+          <Icon name="clock" />
+          <span class="lines">
+            <span>{pendingText(pending)}</span>
+            <span><button type="button" class="link" onClick={() => save(current)}>{tt().cancelAge}</button></span>
+          </span>
+        </p>
+      )}
+    </>
+  );
+}
+
+function AgeChoice({ label, setting: { max_age_seconds: current }, warning, requests, save }: AgeFormProps & { save(seconds: number | null): void }): JSX.Element {
   const [chosen, setChosen] = useState(current);
-  const send = (): void => perform(save(chosen).then(() => say(tt().saved)), onSaved);
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault();
-    if (chosen !== null && chosen < (current ?? Infinity)) ask(tt().eraseAsk(ageOf(chosen)), warning, tt().erase, send);
-    else send();
-  };
+  const { submit, busy } = useForm(async () => {
+    if (chosen === null || chosen >= (current ?? Infinity)) return save(chosen);
+    // A cluster before version 10 has no preview, and must still accept the change.
+    const preview = await requests.preview(chosen).catch(() => ({ message_count: 0, complete: false, effective_at: null }));
+    ask(tt().eraseAsk(ageOf(chosen)), consequences(preview, warning), tt().erase, () => save(chosen));
+  });
   const ages = [...new Set([...AGES, current ?? DAY])].sort((a, b) => a - b);
   return (
     <form class="beside" onSubmit={submit}>
@@ -47,7 +84,7 @@ export function AgeForm({ label, current, warning, save, onSaved }: { label: str
           {[0, ...ages].map((seconds) => <option key={seconds} value={seconds}>{ageOf(seconds || null)}</option>)}
         </select>
       </label>
-      <button class="button main" disabled={chosen === current}>{t().save}</button>
+      <button class="button main" disabled={busy || chosen === current}>{t().save}</button>
     </form>
   );
 }
@@ -98,7 +135,7 @@ export function ServerRetention(): JSX.Element {
     <div class="stack">
       <p class="quiet">{tt().serverAgeHint}</p>
       <Progress of={age} />
-      {age.value !== undefined && <AgeForm key={age.value} label={tt().serverAge} current={age.value} warning={tt().eraseServerHint} save={retention.setForServer} onSaved={age.reload} />}
+      {age.value !== undefined && <AgeForm label={tt().serverAge} setting={age.value} warning={tt().eraseServerHint} requests={retention.forServer()} onSaved={age.reload} />}
       <section>
         <h3 class="part">{tt().legalHolds}</h3>
         <ul class="people">
@@ -135,8 +172,10 @@ function RetentionPage({ thread, onChange }: { thread: Thread; onChange(): void 
         <Progress of={loaded} />
         {ages && <p>{ages.effective_max_age_seconds === null ? tt().keptForever : tt().keptFor(ageOf(ages.effective_max_age_seconds))}</p>}
         {ages?.cluster_max_age_seconds != null && <p class="quiet small">{tt().serverLimit(ageOf(ages.cluster_max_age_seconds))}</p>}
+        {ages?.cluster_pending && <p class="quiet small">{tt().serverRetention}: {pendingText(ages.cluster_pending)}</p>}
+        {ages?.pending && !isAdmin && !isStaff && <p>{pendingText(ages.pending)}</p>}
         {ages && (isAdmin || isStaff) && (
-          <AgeForm key={ages.max_age_seconds} label={tt().maxAge} current={ages.max_age_seconds} warning={tt().eraseHint} save={(seconds) => retention.set(thread.id, seconds, !isAdmin)} onSaved={saved} />
+          <AgeForm label={tt().maxAge} setting={ages} warning={tt().eraseHint} requests={retention.forThread(thread.id, !isAdmin)} onSaved={saved} />
         )}
         {isStaff && <Hold id={thread.id} />}
       </div>

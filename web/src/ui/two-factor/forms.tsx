@@ -46,7 +46,7 @@ export function Prove({ challenge, onAnswer }: AnswerProps): JSX.Element {
   const domain = domainOf(challenge);
   const [hasApp, hasPasskey] = [challenge.methods.includes("totp"), canUsePasskeys(domain)];
   const [field, setField] = useState<"app" | "recovery" | null>(hasApp ? "app" : hasPasskey ? null : "recovery");
-  const form = useForm((data) => onAnswer({ code: typed(data, "code").trim() }), t2().errors);
+  const form = useForm((data) => onAnswer({ code: typed(data, "code").trim() }), { ...t2().errors, forbidden: t2().appKeyMissing });
   const withPasskey = (): void => form.run(async () => onAnswer(await answerWithPasskey(challenge)).catch(asPasskeyError));
   return (
     <form class="stack" onSubmit={form.submit}>
