@@ -133,6 +133,11 @@ async fn secrets_leave_the_disks_when_they_are_encrypted_and_survive_a_rotation_
     for _ in 0..6 {
         messenger_tests::accounts::auth(&cluster, 2, "two-factor", &attempt).await.expect_problem(403, "forbidden");
     }
+    let confirm_at = format!("{SETTINGS}/confirm");
+    let asked = challenge_in(&post(&ann.device, &confirm_at, &json!({ "password": PASSWORD })).await);
+    post(&ann.device, &confirm_at, &with_code(&asked, &totp_code(&ann.secret, 1)))
+        .await
+        .expect_problem(403, "forbidden");
 
     use_encryption_keys(&cluster, &[NEW, OLD]);
     let is_done = |node| cluster.log(node).contains("encrypted with the first key changed=2");

@@ -66,6 +66,11 @@ const fn of_a_managed_account(item: fn() -> Item) -> Elsewhere {
     Elsewhere { item, why: "a directory must manage the account", file, test }
 }
 
+const fn without_totp_key(item: fn() -> Item) -> Elsewhere {
+    let test = "secrets_leave_the_disks_when_they_are_encrypted_and_survive_a_rotation_of_the_key";
+    Elsewhere { item, why: "the nodes must lack an encryption key", file: "tests/tests/accounts/two_factor.rs", test }
+}
+
 const fn without_mcp(item: fn() -> Item) -> Elsewhere {
     let test = "an_operator_restricts_or_disables_the_server_without_a_restart";
     Elsewhere { item, why: "the MCP server must be off", file: "tests/tests/integrations/mcp/oauth.rs", test }
@@ -79,6 +84,8 @@ fn forbidden(route: &str) -> Item {
 const ELSEWHERE: &[Elsewhere] = &[
     without_mcp(|| Item::Problem("POST /oauth/register".to_owned(), "not_found".to_owned())),
     without_mcp(|| Item::Problem("GET /.well-known/oauth-protected-resource/mcp".to_owned(), "not_found".to_owned())),
+    without_totp_key(|| forbidden("POST /v1/auth/two-factor")),
+    without_totp_key(|| forbidden("POST /v1/users/me/two-factor/confirm")),
     without_passwords(|| forbidden("POST /v1/auth/login")),
     without_passwords(|| forbidden("POST /v1/auth/passkey")),
     without_passwords(|| forbidden("POST /v1/auth/password")),

@@ -50,7 +50,8 @@ impl Named {
             "{client_id}" => format!("app-{:032x}", 1),
             other => other.to_owned(),
         };
-        template.split('/').map(fill).collect::<Vec<_>>().join("/")
+        let query = if template.ends_with("}/retention/preview") { "?max_age_seconds=60" } else { "" };
+        template.split('/').map(fill).collect::<Vec<_>>().join("/") + query
     }
 
     /// The documented example, about what is named here.
@@ -188,7 +189,8 @@ async fn tokens(scene: &Scene, user: &str, operation: &Operation, path: &str) {
     let stranger = scene.bearing(1, user, String::new());
     let anonymous = stranger.http.request(operation.method.clone(), path, &[], "").await.expect("an answer");
     anonymous.expect_problem(401, "unauthenticated");
-    let in_url = format!("{path}?access_token={}", key.token(user, "phone"));
+    let separator = if path.contains('?') { '&' } else { '?' };
+    let in_url = format!("{path}{separator}access_token={}", key.token(user, "phone"));
     let in_url = stranger.http.request(operation.method.clone(), &in_url, &[], "").await.expect("an answer");
     in_url.expect_problem(401, "unauthenticated");
     let other = match operation.scope.as_deref() {
