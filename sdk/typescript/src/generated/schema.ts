@@ -638,9 +638,29 @@ export interface paths {
         get: operations["getClusterRetention"];
         /**
          * Set the cluster's retention
-         * @description Older messages, including existing ones, are erased permanently with their files in every thread that is not under a legal hold.
+         * @description Older messages, including existing ones, are erased permanently with their files in every thread that is not under a legal hold. If the cluster has a retention delay, a shorter age is pending first. To cancel it, set the active age again.
          */
         put: operations["setClusterRetention"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/retention/preview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Preview the cluster's retention
+         * @description Counts the messages that a maximum age would erase, without changing anything. Threads under a legal hold are not counted.
+         */
+        get: operations["previewClusterRetention"];
+        put?: never;
         post?: never;
         delete?: never;
         options?: never;
@@ -655,12 +675,33 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        get?: never;
+        /** Retrieve the retention of any thread */
+        get: operations["getAnyThreadRetention"];
         /**
          * Set the retention of any thread
          * @description Sets the same value as `setThreadRetention`, also for a one-to-one thread and without being a participant.
          */
         put: operations["setAnyThreadRetention"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/retention/threads/{thread_id}/preview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Preview the retention of any thread
+         * @description Counts the messages that a maximum age would erase, without changing anything. Threads under a legal hold are not counted.
+         */
+        get: operations["previewAnyThreadRetention"];
+        put?: never;
         post?: never;
         delete?: never;
         options?: never;
@@ -3263,9 +3304,29 @@ export interface paths {
         get: operations["getThreadRetention"];
         /**
          * Set a thread's retention
-         * @description Only admins of a group or channel can set its maximum age. Older messages, including existing ones, are erased permanently with their files. A lower maximum age of the cluster takes precedence.
+         * @description Only admins of a group or channel can set its maximum age. Older messages, including existing ones, are erased permanently with their files. A lower maximum age of the cluster takes precedence. If the cluster has a retention delay, a shorter age is pending first. To cancel it, set the active age again.
          */
         put: operations["setThreadRetention"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/retention/preview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Preview a thread's retention
+         * @description Counts the messages that a maximum age would erase, without changing anything. Only admins of the group or channel can request it.
+         */
+        get: operations["previewThreadRetention"];
+        put?: never;
         post?: never;
         delete?: never;
         options?: never;
@@ -5141,6 +5202,7 @@ export interface components {
         /** @description The maximum age of all messages in the cluster, or null. */
         ClusterRetention: {
             max_age_seconds: number | null;
+            pending?: components["schemas"]["PendingRetention"];
         };
         /** @description A verification code received by email. */
         CodeTyped: {
@@ -7239,6 +7301,12 @@ export interface components {
             code: string;
             expires_at: components["schemas"]["Time"];
         };
+        /** @description A shorter maximum age that has not taken effect yet. To cancel it, set the active age again. */
+        PendingRetention: {
+            effective_at: components["schemas"]["Time"];
+            /** Format: int32 */
+            max_age_seconds: number;
+        };
         /** @description A pinned message. */
         Pin: {
             at: components["schemas"]["Time"];
@@ -7862,6 +7930,18 @@ export interface components {
             /** Format: password */
             new_password: string;
             username?: string | null;
+        };
+        /** @description The effect that a maximum age would have if it were set now. */
+        RetentionPreview: {
+            /** @description False if counting stopped at a limit, so that more messages may be erased. */
+            complete: boolean;
+            /** @description When the age would take effect, or null if it would do so immediately. */
+            effective_at: components["schemas"]["Time"] | null;
+            /**
+             * Format: int64
+             * @description The number of existing messages that exceed the age when it takes effect.
+             */
+            message_count: number;
         };
         /** @description A signing certificate of an identity provider. */
         SamlCertificate: {
@@ -8532,8 +8612,10 @@ export interface components {
         /** @description The maximum ages that apply to a thread's messages. Each is null if there is none. */
         ThreadRetention: {
             cluster_max_age_seconds: number | null;
+            cluster_pending?: components["schemas"]["PendingRetention"];
             effective_max_age_seconds: number | null;
             max_age_seconds: number | null;
+            pending?: components["schemas"]["PendingRetention"];
         };
         /** @description Who may do what in a group or channel. Admins may always do everything. */
         ThreadRules: {
@@ -9416,6 +9498,7 @@ export type ParticipantPage = components['schemas']['ParticipantPage'];
 export type PasskeySignIn = components['schemas']['PasskeySignIn'];
 export type PasswordChange = components['schemas']['PasswordChange'];
 export type PasswordResetCode = components['schemas']['PasswordResetCode'];
+export type PendingRetention = components['schemas']['PendingRetention'];
 export type Pin = components['schemas']['Pin'];
 export type PingFrame = components['schemas']['PingFrame'];
 export type Pins = components['schemas']['Pins'];
@@ -9479,6 +9562,7 @@ export type ReplyThreadPage = components['schemas']['ReplyThreadPage'];
 export type Report = components['schemas']['Report'];
 export type ReportId = components['schemas']['ReportId'];
 export type Resetting = components['schemas']['Resetting'];
+export type RetentionPreview = components['schemas']['RetentionPreview'];
 export type SamlCertificate = components['schemas']['SamlCertificate'];
 export type SamlProvider = components['schemas']['SamlProvider'];
 export type SamlRejection = components['schemas']['SamlRejection'];
@@ -10560,6 +10644,52 @@ export interface operations {
             };
         };
     };
+    previewClusterRetention: {
+        parameters: {
+            query: {
+                /** @description The maximum age to preview. */
+                max_age_seconds: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The effect of the maximum age. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RetentionPreview"];
+                };
+            };
+        };
+    };
+    getAnyThreadRetention: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The maximum ages that apply to the thread. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ThreadRetention"];
+                };
+            };
+        };
+    };
     setAnyThreadRetention: {
         parameters: {
             query?: never;
@@ -10587,6 +10717,32 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    previewAnyThreadRetention: {
+        parameters: {
+            query: {
+                /** @description The maximum age to preview. */
+                max_age_seconds: number;
+            };
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The effect of the maximum age. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RetentionPreview"];
+                };
             };
         };
     };
@@ -15000,6 +15156,32 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    previewThreadRetention: {
+        parameters: {
+            query: {
+                /** @description The maximum age to preview. */
+                max_age_seconds: number;
+            };
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The effect of the maximum age. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RetentionPreview"];
+                };
             };
         };
     };
