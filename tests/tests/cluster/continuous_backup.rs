@@ -105,6 +105,8 @@ async fn an_outage_loses_nothing_and_a_gap_is_closed_by_a_new_backup() {
     cluster.wait_gone(1);
     assert_eq!(cluster.restorable(place).len(), 1);
     assert!(cluster.backup(&["verify", place], &Vec::new()).status.success());
+    let verified = cluster.messenger(&["backup", "verify", place]);
+    assert!(String::from_utf8_lossy(&verified.stdout).contains("the log that follows it is intact"), "{verified:?}");
 
     for (time, messages) in [(during_outage.as_str(), vec![first.clone()]), ("latest", vec![first, second])] {
         let restored = Cluster::restored_at(SINGLE, place, time);
@@ -114,6 +116,12 @@ async fn an_outage_loses_nothing_and_a_gap_is_closed_by_a_new_backup() {
         assert_eq!(download(&ann, &late).await.expect("the file is restored"), "in the log");
         assert!(run(&restored, &["restore", place, "--at", time]).status.success());
         assert_eq!(run(&restored, &["restore", place, "--at", "2020-01-01 00:00"]).status.code(), Some(9));
+        let repeated = run(&restored, &["restore", place, "--at", "latest"]);
+        assert_eq!(
+            String::from_utf8_lossy(&repeated.stderr).contains("but the log reaches"),
+            time != "latest",
+            "{repeated:?}"
+        );
     }
 
     // The location loses the log, whose entries erasure has purged from the node.

@@ -75,6 +75,7 @@ async fn init_leads_from_host_names_to_a_tls_cluster_with_accounts_and_files_tha
     let add = || init(&dir, &["--add", &hosts[3], "--data-dir", "data"]);
     let (added, twice) = (add(), add());
     assert!(added.status.success() && twice.status.code() == Some(2), "{added:?} {twice:?}");
+    assert!(printed(&added).contains("operator.env"), "{added:?}");
     let after = contents(&dir);
     assert!(before.iter().all(|(path, content)| after.get(path) == Some(content)), "an existing file changed");
     assert_ne!(after[&dir.join("node-4/tls/node.key")], after[&dir.join("node-1/tls/node.key")]);

@@ -256,7 +256,11 @@ pub(super) async fn chosen(store: &BackupStore, backup: Option<BackupId>) -> Res
 async fn list(args: &ListArgs) -> Result<(), CliError> {
     let store = args.place.open().await?;
     let mut rows = Vec::new();
-    for backup in store.backups().await? {
+    let backups = store.backups().await?;
+    if backups.is_empty() && args.place.output == Output::Text {
+        eprintln!("no backup found in {store}");
+    }
+    for backup in backups {
         match store.manifest(backup).await {
             Ok(manifest) if args.place.output == Output::Text => outln!("{}", line(&manifest)),
             Ok(manifest) => rows.push(row(&manifest)),

@@ -12,7 +12,7 @@ use messenger_node::boot::{first_record, tls_problem};
 use messenger_proto::version::Versions;
 use messenger_service::accounts::ldap::Directory;
 use messenger_service::accounts::{Providers, Saml};
-use messenger_service::cluster::backup::BackupKey;
+use messenger_service::cluster::backup::{BackupKey, BackupStore, BackupStoreError};
 use messenger_service::files::media::Forbidden;
 use messenger_service::files::store_check;
 use messenger_service::integrations::send_hook::HookEndpoint;
@@ -31,7 +31,7 @@ Prints one line per problem to standard error and exits with status 3 if there a
 operators file and the files referenced under [accounts], [tls], [media], [mail] and [push].
 
 --connect also writes, reads, lists and deletes a test object in media.place and backup.place, signs in to the mail
-server without sending an email, and tests the LDAP servers.
+server without sending an email, tests the LDAP servers, and checks that backup.key_file matches backup.place.
 Run it as the node's user, with the node's AWS_* variables.";
 
 const PRINT_EXAMPLES: &str = "Examples:
@@ -119,6 +119,14 @@ fn backup_key_problem(config: &Config) -> Option<String> {
     Some(format!("backup.key_file: {error}"))
 }
 
+/// Why the backup location rejects the configured key, or requires one. [`test_store`] reports an unreachable location.
+pub(super) async fn backup_key_mismatch(config: &Config) -> Option<String> {
+    let backup = config.backup.as_ref()?;
+    let store = BackupStore::open(&backup.place).ok()?.with_key_file(backup.key_file.as_deref()).ok()?;
+    let Err(BackupStoreError::Unusable(why)) = store.check_key().await else { return None };
+    Some(why)
+}
+
 /// The configured storage locations, each with its configuration key.
 pub(super) fn stores(config: &Config) -> Vec<(&'static str, &str)> {
     let media = config.media.as_ref().map(|media| ("media.place", media.place.as_str()));
@@ -179,7 +187,12 @@ async fn test_connections(config: &Config, found: &mut Vec<String>) -> Result<()
         Err(error) => found.push(error.to_string()),
     };
     for (key, place) in stores(config) {
-        record(test_store(key, place).await);
+        let outcome = test_store(key, place).await;
+        let checks_key = key == "backup.place" && outcome.is_ok();
+        record(outcome);
+        if checks_key && let Some(why) = backup_key_mismatch(config).await {
+            record(Err(CliError::Config(format!("backup.key_file: {why}"))));
+        }
     }
     if let Some(outcome) = test_mail(config).await.transpose() {
         record(outcome);

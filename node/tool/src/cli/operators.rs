@@ -175,7 +175,8 @@ fn none_answers(silent: &[String]) -> CliError {
         return CliError::Unreachable(silent.join("; "));
     }
     CliError::Unreachable(format!(
-        "{}: start a local cluster first (`messenger dev`), or pass the admin_addr of a running node with --admin",
+        "{}: pass the admin_addr of a running node with --admin or MESSENGER_ADMIN, or start the nodes \
+         (for development, `messenger dev`)",
         silent.join("; ")
     ))
 }

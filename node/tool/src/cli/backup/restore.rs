@@ -80,8 +80,9 @@ pub struct RestoreArgs {
 pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     let store = args.place.open().await?;
     let admin = &args.admin;
+    let started = if args.at.is_some() { begun_with(admin).await? } else { None };
     let backup = match args.at {
-        Some(moment) => Some(match begun_with(admin).await? {
+        Some(moment) => Some(match started {
             Some(started) => point_in_time::resume(&store, moment, started).await?,
             None => point_in_time::build(&store, moment, args.backup, admin).await?,
         }),
@@ -104,7 +105,9 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     let end = of(&manifest).of("/admin/restore/end");
     let _: RestoreBegun = insist(admin, &Call::new(Method::POST, end), AGREE_WITHIN).await?;
     report(&manifest, files.as_ref(), revoked, args.place.output);
-    warn_of_undone_changes(&manifest, revoked.is_some());
+    // A backup that an earlier run built may be of `latest`, which has no cutoff.
+    let has_cutoff = started.is_none() && args.at.is_some_and(|moment| moment != Moment::Latest);
+    warn_of_undone_changes(&manifest, has_cutoff, revoked.is_some());
     Ok(())
 }
 
@@ -159,9 +162,14 @@ fn report(manifest: &Manifest, files: Option<&RestoredFiles>, revoked: Option<us
     }
 }
 
-fn warn_of_undone_changes(manifest: &Manifest, has_revoked_keys: bool) {
+fn warn_of_undone_changes(manifest: &Manifest, has_cutoff: bool, has_revoked_keys: bool) {
     if manifest.recovered {
         eprintln!("warning: the recovery may have lost changes made after {}. If it did:", manifest.made_at);
+    } else if manifest.replayed && !has_cutoff {
+        eprintln!(
+            "warning: the restore is complete until {}, and some shards may have later changes. Where changes were lost:",
+            manifest.made_at
+        );
     } else {
         eprintln!("warning: the restore undid every change made after {}:", manifest.made_at);
     }

@@ -6,7 +6,7 @@
 use super::super::{CliError, Output, terminal};
 use super::{VerifyArgs, chosen, line, size};
 use messenger_service::cluster::backup::manifest::Manifest;
-use messenger_service::cluster::backup::{Verified, log, verify};
+use messenger_service::cluster::backup::{BackupStore, Verified, log, verify};
 use messenger_service::files::media::Media;
 use serde_json::json;
 
@@ -42,6 +42,9 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
     }
     verdict(&manifest, &found, &log_faults)?;
     outln!("{}: intact", line(&manifest));
+    if log_window(&store, &manifest).await.is_some() {
+        outln!("the log that follows it is intact");
+    }
     if media.is_some() {
         outln!("all {files} photos and files are present, {}", size(*file_bytes));
     } else if *files > 0 && manifest.files().is_none() {
@@ -52,6 +55,14 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
         );
     }
     Ok(())
+}
+
+/// The restorable period that follows a backup. It is only informative, so a read error does not fail the verification.
+async fn log_window(store: &BackupStore, manifest: &Manifest) -> Option<log::Window> {
+    let finished = manifest.finished_at?.0;
+    let histories = log::History::read_all(store).await.ok()?;
+    let history = histories.iter().find(|history| history.origin() == manifest.origin())?;
+    history.windows().into_iter().find(|window| (window.from..=window.to).contains(&finished))
 }
 
 fn verdict(manifest: &Manifest, found: &Verified, log_faults: &[String]) -> Result<(), CliError> {

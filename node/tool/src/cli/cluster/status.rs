@@ -199,7 +199,9 @@ fn meta_text(meta: &MetaRow) -> String {
     let silent = of(|role| role == Role::Unknown);
     let silent = if silent.is_empty() { silent } else { format!("; no response from {silent}") };
     let deciding = of(|role| !matches!(role, Role::Learner | Role::Unknown));
-    format!("cluster metadata: leader {leader}, voters {deciding}{silent}")
+    // The role of a node that does not respond is unknown, so it may be a voter too.
+    let label = if silent.is_empty() { "voters" } else { "responding voters" };
+    format!("cluster metadata: leader {leader}, {label} {deciding}{silent}")
 }
 
 /// The furthest any replica of a shard has applied.

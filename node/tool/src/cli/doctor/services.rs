@@ -6,14 +6,18 @@
 use super::node::LocalNode;
 use super::report::{Finding, period};
 use super::{DAY_SECONDS, now_seconds};
-use crate::cli::config::{problems, stores, test_ldap, test_mail, test_store};
+use crate::cli::config::{backup_key_mismatch, problems, stores, test_ldap, test_mail, test_store};
 use futures_util::future::join_all;
+use messenger_base::config::BackupConfig;
 use messenger_base::files;
+use messenger_service::cluster::backup::log::History;
 use messenger_service::cluster::backup::{BackupStore, BackupStoreError, begun_at};
 use std::path::Path;
 
 /// The age below which a backup is never reported as overdue, because the next one may still be running.
 const BACKUP_GRACE_SECONDS: u64 = 3_600;
+/// How far a continuous backup may be behind, in addition to two of its intervals.
+const LOG_GRACE_SECONDS: u64 = 60;
 
 pub(super) fn configuration(node: &LocalNode) -> Vec<Finding> {
     let path = node.args.config.display();
@@ -84,16 +88,38 @@ pub(super) async fn backup(node: &LocalNode) -> Vec<Finding> {
         )];
     };
     let every_seconds = configured.map_or(0, |backup| u64::from(backup.every_seconds));
-    if let Some(backup) = configured.filter(|backup| backup.place == *place)
-        && let Ok(store) = BackupStore::open(place).and_then(|store| store.with_key_file(backup.key_file.as_deref()))
-        && let Err(BackupStoreError::Unusable(why)) = store.check_key().await
+    let own = configured.filter(|backup| backup.place == *place);
+    if own.is_some()
+        && let Some(why) = backup_key_mismatch(&node.config).await
     {
         return vec![Finding::failed(why, "Correct backup.key_file. See docs/operating/backup-encryption.md.")];
     }
-    vec![match backup_age_seconds(place).await {
+    let mut findings = vec![match backup_age_seconds(place).await {
         Ok(age) => backup_verdict(place, age, every_seconds),
         Err(error) => Finding::skipped(format!("cannot list the backups: {error}"), storage_fix(place)),
-    }]
+    }];
+    if let Some(backup) = own.filter(|backup| backup.continuous) {
+        let unreadable = |error: BackupStoreError| {
+            Finding::skipped(format!("cannot read the continuous backup: {error}"), storage_fix(place))
+        };
+        findings.push(continuous_backup(node, backup).await.unwrap_or_else(unreadable));
+    }
+    findings
+}
+
+async fn continuous_backup(node: &LocalNode, backup: &BackupConfig) -> Result<Finding, BackupStoreError> {
+    let fix = "Check that every shard has a leader, and look for `backup failed` in the logs of all nodes.";
+    let store = BackupStore::open(&backup.place)?.with_key_file(backup.key_file.as_deref())?;
+    let histories = History::read_all(&store).await?;
+    let cluster = node.config.cluster_id().ok();
+    let own = histories.iter().filter(|history| Some(history.origin().cluster) == cluster);
+    let Some(time) = own.map(|history| history.latest().time()).max() else {
+        return Ok(Finding::warning("the continuous backup has no backup of this cluster to start from", fix));
+    };
+    let lag = now_seconds().saturating_sub(time.0 / 1_000);
+    let detail = format!("the continuous backup is {} behind", period(lag));
+    let is_late = lag > LOG_GRACE_SECONDS + 2 * u64::from(backup.continuous_seconds);
+    Ok(if is_late { Finding::warning(detail, fix) } else { Finding::ok(detail) })
 }
 
 async fn backup_age_seconds(place: &str) -> Result<Option<u64>, BackupStoreError> {

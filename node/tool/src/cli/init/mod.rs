@@ -168,6 +168,11 @@ pub fn run(args: &InitArgs) -> Result<(), CliError> {
         if let Some(place) = added.shared_directory {
             outln!("\nFiles are stored in {place}: mount the same file system there, or move the files to a bucket.");
         }
+        outln!(
+            "\nAdd https://{} to the comma-separated MESSENGER_ADMIN in {}, so that commands can use this node.",
+            host.admin,
+            args.dir.join("operator.env").display()
+        );
         outln!("\nThe node joins the cluster when it starts. `messenger cluster status` shows replicas moving to it.");
         return Ok(());
     }
