@@ -56,7 +56,7 @@ pub(super) async fn resume(store: &BackupStore, moment: Moment, started: BackupI
         let Manifest { replayed, made_at, .. } = store.manifest(started).await?;
         if replayed && !matches!(moment, Moment::Exact(time) if time != made_at.0) {
             if moment == Moment::Latest {
-                check_latest(store, started, made_at.0).await?;
+                warn_unless_latest(store, started, made_at.0).await;
             }
             eprintln!("an earlier restore of this cluster chose the time {made_at}");
             return Ok(started);
@@ -67,24 +67,15 @@ pub(super) async fn resume(store: &BackupStore, moment: Moment, started: BackupI
     )))
 }
 
-/// Rejects `latest` if the started backup is of an earlier explicit time.
-///
-/// A manifest does not record how its time was chosen, and the log can grow after an interrupted `latest`. Only a whole
-/// second therefore counts as explicit, and any other earlier time causes a warning.
-async fn check_latest(store: &BackupStore, started: BackupId, time: Millis) -> Result<(), CliError> {
+/// Warns if the started backup is older than `latest`. That is not an error, because the log can grow after an interruption.
+async fn warn_unless_latest(store: &BackupStore, started: BackupId, time: Millis) {
     // The started backup no longer needs the log, so an unreadable log must not prevent the restore.
-    let Ok(history) = history(store, Some(started)).await else { return Ok(()) };
+    let Ok(history) = history(store, Some(started)).await else { return };
     let latest = history.latest().time();
-    if latest <= time {
-        return Ok(());
+    if latest > time {
+        let why = format!("this cluster's restore is to {}, but the log reaches {}", Rfc3339(time), Rfc3339(latest));
+        eprintln!("warning: {why}: create a new cluster to restore the later changes");
     }
-    let why = format!("this cluster's restore is to {}, but the log reaches {}", Rfc3339(time), Rfc3339(latest));
-    let advice = "create a new cluster to restore the later changes";
-    if time.0.is_multiple_of(1_000) {
-        return Err(CliError::Refused(format!("{why}: {advice}, or replace --at with --backup {started} to resume")));
-    }
-    eprintln!("warning: {why}: {advice}");
-    Ok(())
 }
 
 /// Warns if the location has changes that followed the backup that is about to be restored.
