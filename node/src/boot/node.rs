@@ -128,11 +128,10 @@ pub async fn run(
         let runs = runs.map_err(|error| unreadable(&config, &error))?;
         sizing.log();
         let data = Data { store, identity: known.0, peers: known.1, runs };
-        let senders = (mailer, pusher, sender);
+        let (senders, storage, cluster) = ((mailer, pusher, sender), media.clone(), data.identity.cluster);
         let checked = Checked { believed, first, backup, reloads, secured, limits, senders, media, pages };
-        let (media, cluster) = (checked.media.clone(), data.identity.cluster);
         let running = Box::pin(live(&config, checked, raft, listeners, data, readiness, &mut signals));
-        file_claim::unless_fenced(media, cluster, running).await.map_err(BootError::Refused)?
+        file_claim::unless_fenced(storage, cluster, running).await.map_err(BootError::Refused)?
     };
     tokio::select! {
         // First: whatever else ends then ends because of it.
