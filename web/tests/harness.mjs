@@ -239,8 +239,8 @@ export async function leaveEarlier(page) {
 }
 
 /** Signs somebody in with another browser, which asks about earlier messages then; its page. */
-export async function signInAnew(all, { username }) {
-  const page = await (await openBrowser(all)).newPage();
+export async function signInAnew(all, { username }, page = undefined) {
+  page ??= await (await openBrowser(all)).newPage();
   await page.goto(all.site.url);
   await page.getByRole("button", { name: "Sign in" }).click();
   await page.getByLabel("Username or email address").fill(username);
@@ -255,13 +255,13 @@ export async function confirmLink(page) {
   await page.getByRole("dialog", { name: "From another device" }).getByRole("button", { name: "Link this device" }).click();
 }
 
-/** Starts linking from the restore dialog of `fresh`, and enters its code on `old`. */
-export async function enterLinkCode(fresh, old) {
-  await fresh.getByRole("dialog", { name: "Restore your messages" }).getByRole("button", { name: "From another device" }).click();
-  await old.getByRole("alert").filter({ hasText: "is requesting your messages" }).getByRole("button", { name: "Transfer" }).click();
+/** Approves `fresh`, which shows the restore dialog, on `old`. `typed` returns what the user enters for the displayed code. */
+export async function enterLinkCode(fresh, old, typed = (code) => code) {
+  await old.getByRole("alert").filter({ hasText: "is requesting your messages" }).getByRole("button", { name: "This is mine" }).click();
   const dialog = old.getByRole("dialog");
-  await dialog.getByLabel("Code", { exact: true }).fill(await fresh.getByLabel("Code for your other device").filter({ hasText: /\d{4} \d{4}/ }).innerText());
-  await dialog.getByRole("button", { name: "Transfer" }).click();
+  const code = await fresh.getByRole("status", { name: "Code for your other device" }).innerText();
+  await dialog.getByLabel("Code", { exact: true }).fill(typed(code));
+  await dialog.getByRole("button", { name: "Link device" }).click();
   await dialog.getByRole("heading", { name: "Code accepted" }).waitFor();
   await dialog.getByRole("button", { name: "Done" }).click();
 }
@@ -269,7 +269,6 @@ export async function enterLinkCode(fresh, old) {
 /** Links `fresh`, which shows the restore dialog, from `old`. */
 export async function link(fresh, old) {
   await enterLinkCode(fresh, old);
-  await confirmLink(fresh);
   await fresh.getByRole("button", { name: "Go to chats" }).click();
 }
 

@@ -20,6 +20,7 @@ const LONGEST = [
     "element",
     "keys",
     "earlier",
+    "recovery",
     "readable",
     "looks",
     "replies",

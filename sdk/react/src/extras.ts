@@ -1,6 +1,7 @@
 // The parts that reading and writing plain messages does not need.
 
 export { withLongerNames } from "messenger-sdk/text";
+export { BackupNotices, OpenBackup } from "./backup/notices.js";
 export { Commands } from "./composer/commands.js";
 export { Completions } from "./composer/completions.js";
 export { Mentions } from "./composer/mentions.js";

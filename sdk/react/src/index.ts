@@ -2,6 +2,7 @@
 /** Chat components. Import `messenger-react/styles.css` once. Exports are named, because a client boundary cannot use `export *`. */
 export { Inbox, Later, NotificationCenter, Unread, ViewLinks } from "./attention/public.js";
 export type { Destination, NotificationCenterProps, ViewLinksProps, ViewName, ViewProps } from "./attention/public.js";
+export { BackupButton } from "./backup/public.js";
 export { Composer, Conversation, MessageList, ReplyThread } from "./conversation/conversation.js";
 export type { ComposerProps, ConversationProps, MessageListProps, ReplyThreadProps } from "./conversation/conversation.js";
 export { useComposerMode, type ComposerMode } from "./conversation/pane.js";

@@ -236,6 +236,20 @@ test("security warnings appear even if the header and the list are replaced", as
   await shows("Unverified device on your account");
 });
 
+test("a new device is offered a restore, which requests a link until it is closed", async () => {
+  const results = { asked: () => ({ state: "code", code: "1234 5678 901 234" }), request: refuse("offline") };
+  const { chat, calls } = fakeChat([], { offer: "new" }, results);
+  render(chat);
+  await shows("Restore messages");
+  expect(page.querySelector("dialog")).toBeNull();
+  click("Restore messages");
+  await shows("1234 5678 901 234");
+  click("Other options");
+  await shows("I have neither");
+  click("Not now");
+  await until(() => expect(calls.cancelLink).toHaveLength(calls.askForMessages!.length));
+});
+
 test("connection states and the end of the session are explained", async () => {
   const { chat, calls, push } = fakeChat([], { connection: "offline" });
   render(chat);

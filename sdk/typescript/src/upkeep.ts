@@ -18,6 +18,8 @@ export interface UpkeepHandlers {
 
 /** The background work of encryption; one thing at a time. */
 export class Upkeep {
+  /** No resend is requested or served before this time. */
+  pausedUntil = 0;
   readonly #encryption: Encryption;
   readonly #handlers: UpkeepHandlers;
   readonly #retries = new Pauses();
@@ -53,7 +55,8 @@ export class Upkeep {
     this.#recovery = setTimeout(() => {
       this.#do(async () => {
         await this.#fetchKeys();
-        const next = await this.#encryption.recover();
+        const pause = this.pausedUntil - Date.now();
+        const next = pause > 0 ? pause : await this.#encryption.recover();
         if (next !== null) this.recover(Math.min(next, RECOVER_MAX_MS));
       });
     }, after);

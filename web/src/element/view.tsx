@@ -1,6 +1,6 @@
 // The content of the element's shadow root: one conversation, or the conversation list beside the selected one.
 
-import { ChatProvider, ChatSurface, Conversation, ConversationList } from "messenger-react";
+import { BackupButton, ChatProvider, ChatSurface, Conversation, ConversationList, useChat, useStore } from "messenger-react";
 import type { Chat } from "messenger-sdk/chat";
 import type { ComponentProps, JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -10,6 +10,10 @@ export interface ViewProps extends Pick<ComponentProps<typeof ChatProvider>, "lo
   thread: string | undefined;
   /** How often the element was inserted. Browsers reset scroll positions at each insertion, so the lists are mounted again. */
   insertions: number;
+}
+
+function HeaderActions({ thread }: { thread: string }): JSX.Element | null {
+  return useStore(useChat().threads).get(thread)?.readable ? null : <BackupButton />;
 }
 
 export function View({ thread, insertions, ...provided }: ViewProps): JSX.Element {
@@ -23,6 +27,7 @@ export function View({ thread, insertions, ...provided }: ViewProps): JSX.Elemen
           <Conversation
             className={shown ? "element-conversation" : "element-placeholder"}
             thread={shown}
+            headerActions={shown && <HeaderActions thread={shown} />}
             onBack={thread ? undefined : () => select(undefined)}
           />
         </ChatSurface>

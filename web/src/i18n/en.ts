@@ -46,8 +46,6 @@ type Own =
   | "not_activated"
   | "signed_out"
   | "sign_in_cancelled"
-  | "wrong_recovery_key"
-  | "backup_exists"
   | "not_started"
   | "interrupted"
   | "too_long"

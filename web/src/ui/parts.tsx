@@ -9,6 +9,18 @@ import { OnDemand } from "./shared/on-demand";
 
 export const parts: Components = {
   KeyWarning: ({ Default, news }) => <Default news={news} onVerify={(user) => openPage(({ Verify }) => <Verify user={user} />)} />,
+  LinkCode: ({ Default, code }) => (
+    <>
+      <Default code={code} />
+      <OnDemand draw={({ LinkQr }) => <LinkQr code={code} />} />
+    </>
+  ),
+  LinkCodeField: ({ Default, ...props }) => (
+    <>
+      <Default {...props} />
+      <OnDemand draw={({ LinkScanner }) => <LinkScanner onCode={props.onChange} />} />
+    </>
+  ),
   ProfileCard: ({ Default, user }) => <Default user={user} onMessage={() => withPages(({ writeTo }) => void writeTo(user))} />,
   EmojiPicker: ({ Default, onPick }) => <Default onPick={onPick} history={preference.emoji} />,
   Pins({ Default, thread }) {

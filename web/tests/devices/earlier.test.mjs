@@ -5,6 +5,7 @@ import { readFile } from "node:fs/promises";
 import { confirmLink, enterLinkCode, message, send, signInAnew, signUp, stage, test, writeTo } from "../harness.mjs";
 
 const all = stage();
+const withoutReceipt = (code) => code.slice(0, 9);
 
 /** Two who have written to each other; the first one is asked about. */
 async function acquainted(first, second) {
@@ -20,7 +21,7 @@ async function acquainted(first, second) {
 
 /** Turns the backup on; its recovery key. */
 async function beginBackup(page) {
-  await page.getByRole("button", { name: "Turn on backup" }).click();
+  await page.getByRole("button", { name: "Use a recovery key" }).click();
   const begun = page.getByRole("dialog", { name: "Backup is on" });
   const key = await begun.getByLabel("Recovery key").innerText();
   assert.match(key.replace(/\s+/g, " "), /^\w{4}( \w{4}){6}$/);
@@ -55,33 +56,31 @@ test("a new device gets the messages by a code that is entered on another one", 
   const fresh = await signInAnew(all, both.one);
   await fresh.getByRole("dialog", { name: "Restore your messages" }).getByRole("button", { name: "From another device" }).click();
   const warning = page.getByRole("alert").filter({ hasText: "Unverified device on your account." });
-  await warning.filter({ hasText: "is requesting your messages" }).getByRole("button", { name: "Transfer" }).click();
+  await warning.filter({ hasText: "is requesting your messages" }).getByRole("button", { name: "This is mine" }).click();
   const shown = fresh.getByLabel("Code for your other device").filter({ hasText: /\d{4} \d{4}/ });
   const code = await shown.innerText();
   const dialog = page.getByRole("dialog");
 
   // A wrong code ends that try, and both go on with another one.
   await dialog.getByLabel("Code", { exact: true }).fill(code.replace(/\d/g, (digit) => String(9 - Number(digit))));
-  await dialog.getByRole("button", { name: "Transfer" }).click();
+  await dialog.getByRole("button", { name: "Link device" }).click();
   await dialog.getByRole("alert").filter({ hasText: "Incorrect code" }).waitFor();
   await dialog.getByLabel("Code", { exact: true }).waitFor();
   const next = await shown.innerText();
   assert.notEqual(next, code);
   await dialog.getByLabel("Code", { exact: true }).fill(next);
-  await dialog.getByRole("button", { name: "Transfer" }).click();
-  await dialog.getByText(/^One more step: confirm on .+ that the code was accepted/).waitFor();
-  await confirmLink(fresh);
+  await dialog.getByRole("button", { name: "Link device" }).click();
   await fresh.getByText("2 messages restored.").waitFor();
   await dialog.getByRole("button", { name: "Done" }).click();
   await warning.waitFor({ state: "detached" });
   await readsAll(fresh, both, "from the new device");
 });
 
-test("a new device accepts no key until the user confirms, and discards one that the user declines", async () => {
+test("without a receipt, a new device accepts no key until the user confirms, and discards one that the user declines", async () => {
   const { one } = await acquainted("Gus Falk", "Hal Berg");
   const fresh = await signInAnew(all, one);
   // The new device cannot distinguish this response from a dishonest node's.
-  await enterLinkCode(fresh, one.page);
+  await enterLinkCode(fresh, one.page, withoutReceipt);
   await fresh.getByText("Check your other device before you continue").waitFor();
   assert.ok(await fresh.getByRole("button", { name: "Link this device" }).isDisabled());
   await fresh.getByRole("button", { name: "It doesn’t say that" }).click();
@@ -97,7 +96,7 @@ test("a new device accepts no key until the user confirms, and discards one that
 test("messages go on coming after the connection was lost, without another code", async () => {
   const both = await acquainted("Eve Lund", "Finn Roth");
   const fresh = await signInAnew(all, both.one);
-  await enterLinkCode(fresh, both.one.page);
+  await enterLinkCode(fresh, both.one.page, withoutReceipt);
   const lost = [];
   const isRead = /prefix=message\./;
   await fresh.context().route(isRead, (route) => {

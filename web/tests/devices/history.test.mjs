@@ -113,9 +113,7 @@ test("the client warns of eviction, suggests a backup, and offers one before the
   await page.addInitScript(() => Object.defineProperty(navigator, "vendor", { value: "Apple Computer, Inc." }));
   await page.reload();
   await warning.getByRole("button", { name: "Dismiss" }).click();
-  const suggestion = page.getByText("Your messages aren’t backed up. If you lose this device");
-  assert.equal(await suggestion.count(), 0);
-  await page.clock.setSystemTime(Date.now() + 4 * 86_400_000);
+  const suggestion = page.getByText("you could lose this chat");
   await page.reload();
   await suggestion.waitFor();
   assert.equal(await warning.count(), 0);
@@ -123,12 +121,12 @@ test("the client warns of eviction, suggests a backup, and offers one before the
   const dialog = await openSignOut(page);
   await dialog.getByText("Signing out permanently deletes the only copy.").waitFor();
   await dialog.getByRole("button", { name: "Save my messages first" }).click();
-  await page.getByRole("button", { name: "Turn on backup" }).click();
+  await page.getByRole("button", { name: "Use a recovery key" }).click();
   await page.getByLabel("I’ve saved my key").check();
   await page.getByRole("button", { name: "Done" }).click();
   await page.getByRole("dialog", { name: "Backup", exact: true }).getByRole("button", { name: "Back", exact: true }).click();
   await dialog.getByText("You’ll need your recovery key").waitFor();
-  assert.equal(await suggestion.count(), 0);
+  await suggestion.waitFor({ state: "detached" });
   await dialog.getByRole("button", { name: "Sign out" }).click();
   await page.getByText("Welcome back").waitFor();
   assert.doesNotMatch(await stored(page), /sealed/, "a voluntary sign-out retains nothing");

@@ -60,6 +60,7 @@ test("an unverified device of the account is shown on every screen until it is r
   await signIn(all, cleo);
   await page.goto(all.site.url);
   await warning.getByRole("button", { name: "This is mine" }).click();
+  await page.getByRole("button", { name: "That device can’t show a code" }).click();
   await page.getByRole("dialog", { name: "Is this your device?" }).getByRole("button", { name: "Trust this device" }).click();
   await warning.waitFor({ state: "detached" });
 });

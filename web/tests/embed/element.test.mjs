@@ -162,8 +162,38 @@ test("an encrypted thread works when the script's origin no longer serves the wo
 
   await support.setViewportSize({ width: 390, height: 800 });
   await support.locator(".element-list").waitFor({ state: "hidden" });
-  await support.getByRole("button", { name: "Back" }).click();
+  await support.getByRole("button", { name: "Back", exact: true }).click();
   await support.locator(".element-list").waitFor();
+});
+
+test("an embedded chat sets up a backup, and restores it in another browser", async () => {
+  await users();
+  const { open } = await shop();
+  const openEncrypted = async () => {
+    const page = await open("/");
+    await composer(page).waitFor();
+    const thread = await page.evaluate(async () => (await fetch("/thread?user=customer&encrypted")).text());
+    await assign(page, { encryption: true, thread });
+    return page;
+  };
+  const first = await openEncrypted();
+  await send(first, "Ring twice");
+  await message(first, "Ring twice")
+    .getByRole("img", { name: /^(Sent|Delivered|Read)/ })
+    .waitFor();
+  await first.getByRole("button", { name: "Backup" }).click();
+  await first.getByRole("button", { name: "Use a recovery key" }).click();
+  const { bytes } = await saved(first, () => first.getByRole("button", { name: "Download" }).click());
+  await first.getByText("Your messages are backed up.").waitFor();
+  await first.close();
+
+  const second = await openEncrypted();
+  await second.getByRole("button", { name: "Restore messages" }).click();
+  await second.getByRole("button", { name: "Use your recovery key" }).click();
+  await second.getByRole("textbox", { name: "Recovery key" }).fill(String(bytes));
+  await second.getByRole("dialog").getByRole("button", { name: "Restore messages" }).click();
+  await second.getByRole("button", { name: "Go to chats" }).click();
+  await message(second, "Ring twice").waitFor();
 });
 
 test("configuration mistakes are reported with their cause", async () => {

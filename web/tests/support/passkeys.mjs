@@ -9,11 +9,11 @@ export function atLocalhost(at) {
 }
 
 /** Attaches Chromium's virtual authenticator, which approves every request, to a page. */
-export async function addAuthenticator(page) {
+export async function addAuthenticator(page, { hasPrf = false } = {}) {
   const session = await page.context().newCDPSession(page);
   await session.send("WebAuthn.enable");
   const options = { protocol: "ctap2", transport: "internal", hasResidentKey: true, hasUserVerification: true, isUserVerified: true, automaticPresenceSimulation: true };
-  const { authenticatorId } = await session.send("WebAuthn.addVirtualAuthenticator", { options });
+  const { authenticatorId } = await session.send("WebAuthn.addVirtualAuthenticator", { options: { ...options, hasPrf } });
   return { verifyUser: (isUserVerified) => session.send("WebAuthn.setUserVerified", { authenticatorId, isUserVerified }) };
 }
 

@@ -2,15 +2,16 @@
 
 import type { AskingDevice, UnverifiedDevice } from "messenger-sdk/chat";
 import type { ReactElement } from "react";
+import { LinkDialog } from "../backup/link.js";
 import { useStore } from "../hooks/store.js";
 import { useUi, type Ui } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
 import { replaceable } from "../shared/parts.js";
 import { wordsOf } from "../strings/words.js";
-import { ApproveDevice, RemoveDevice } from "./device-trust.js";
+import { RemoveDevice } from "./device-trust.js";
 
 export interface DeviceWarningProps {
-  /** Offers to link a device that is requesting the message history. */
+  /** Replaces the dialog that links a device that is requesting the message history. */
   onLink?: (device: UnverifiedDevice) => void;
 }
 
@@ -26,11 +27,12 @@ export const DeviceWarning = /* @__PURE__ */ replaceable("DeviceWarning", functi
   const devices = useStore(chat.unverified);
   const asking = useStore(chat.asking);
   // A device that is being linked comes first, so that its request is not hidden behind other warnings.
-  const requester = onLink && devices.find(({ device }) => asking.some((other) => other.device === device));
+  const requester = devices.find(({ device }) => asking.some((other) => other.device === device));
   const device = requester ?? devices.at(-1);
   if (device === undefined) return null;
   const name = device.name ?? deviceName(ui, device) ?? device.device;
   const strings = words.unverified;
+  const link = (): void => (requester && onLink ? onLink(device) : openDialog(<LinkDialog device={device.device} name={name} />));
   return (
     <div className="warning account" role="alert">
       <Icon name="alert" />
@@ -40,16 +42,11 @@ export const DeviceWarning = /* @__PURE__ */ replaceable("DeviceWarning", functi
         {requester === undefined ? strings.receives : strings.requests}
       </span>
       <span className="actions">
-        {requester !== undefined && (
-          <button type="button" className="button main" onClick={() => onLink?.(device)}>
-            {words.handOver}
-          </button>
-        )}
+        <button type="button" className={requester ? "button main" : "button"} onClick={link}>
+          {strings.approve}
+        </button>
         <button type="button" className="button danger" onClick={() => openDialog(<RemoveDevice device={device.device} name={name} />)}>
           {strings.remove}
-        </button>
-        <button type="button" className="button" onClick={() => openDialog(<ApproveDevice device={device.device} name={name} />)}>
-          {strings.approve}
         </button>
       </span>
     </div>

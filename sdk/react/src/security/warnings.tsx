@@ -40,7 +40,9 @@ function AllWarnings({ thread }: ThreadProps): ReactElement {
   const hasDevices = useStore(chat.unverified).length > 0 && !thread.readable;
   const durability = useStore(chat.durability);
   const isNeeded = hasDevices || news.length > 0;
-  const extras = useLazy(extrasChunk, isNeeded);
+  const offer = useStore(chat.offer);
+  const hasNotices = (useStore(chat.asking).length > 0 || offer !== null) && !thread.readable;
+  const extras = useLazy(extrasChunk, isNeeded || hasNotices);
   return (
     <>
       {thread.disputed && (
@@ -57,6 +59,7 @@ function AllWarnings({ thread }: ThreadProps): ReactElement {
       {!thread.readable && (durability === "memory" || durability === "insecure") && <StorageWarning />}
       {extras && hasDevices && <extras.DeviceWarning />}
       {extras && news.length > 0 && <extras.KeyWarning news={news} />}
+      {extras && hasNotices && <extras.BackupNotices />}
     </>
   );
 }

@@ -1,6 +1,6 @@
 // The parts that an application can replace through `components`.
 
-import type { Attachment, Message, Millis, Note, Thread } from "messenger-sdk/chat";
+import type { Attachment, Message, Millis, Note, Offer, Thread } from "messenger-sdk/chat";
 import { createContext, useContext, type ComponentType, type ReactElement, type ReactNode } from "react";
 import type { CardProps } from "../cards/card.js";
 import type { BotFormProps } from "../cards/form.js";
@@ -50,6 +50,10 @@ export interface PartProps {
   UnreadReplies: UnreadRepliesProps;
   KeyWarning: KeyWarningProps;
   DeviceWarning: DeviceWarningProps;
+  BackupNotice: { offer: NonNullable<Offer> };
+  LinkNotice: object;
+  LinkCode: { code: string };
+  LinkCodeField: { value: string; onChange(value: string): void };
   MessageList: ThreadProps & MessageListOptions;
   Beginning: ThreadProps;
   DateSeparator: { at: Millis };

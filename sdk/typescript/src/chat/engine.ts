@@ -74,7 +74,7 @@ export class Engine {
   blocks: string[] = [];
   sections: OwnSection[] | undefined;
   private durability: Durability = "durable";
-  private keyNews: KeyNews[] = [];
+  keyNews: KeyNews[] = [];
   private hasFiles = false;
   private opening: Promise<DeviceFiles> | undefined;
   /** The same, once they are open. */
@@ -394,6 +394,7 @@ export class Engine {
     this.threads.set(thread.id, thread);
     if (thread.notes !== before?.notes) this.people.want(thread.notes.filter(({ by }) => by === "").map(({ who }) => who));
     if ((thread.deletedForMe ?? 0) > (before?.deletedForMe ?? 0)) this.erasing.start();
+    if (!before) this.backup?.changed();
     this.unsaved.add(thread.id);
     this.push({ t: "thread", thread: this.told(thread) });
     const later = this.unapplied.get(thread.id)?.filter(({ seq }) => seq > thread.seq) ?? [];
@@ -479,6 +480,7 @@ export class Engine {
     if (kind === "gone") return;
     const others = this.keyNews.filter((item) => item.user !== user || item.device !== device);
     this.setKeyNews(kind === "device_signed" ? others : [...others, { kind, user, device, at: Date.now() }]).catch(() => undefined);
+    if (kind === "new_device") this.backup?.recheck(user);
   }
 
   dismissKeys(user: string): Promise<void> {

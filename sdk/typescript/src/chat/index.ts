@@ -2,6 +2,8 @@
 export { inputProblem, inputValues, type InputProblem } from "./bots/inputs.js";
 export { Chat, type SendOptions } from "./chat.js";
 export { createChat, type ChatOptions, type EncryptionModule } from "./create.js";
+export { addBackupPasskey, restoreWithPasskey, supportsBackupPasskeys } from "./devices/passkeys.js";
+export { listBackupPasskeys, removeBackupPasskey, type BackupPasskey } from "./devices/wrapped-keys.js";
 export { failureOf, rejectionOf } from "./failure.js";
 export { dataUrl, isClear, photo, small, square, withImage } from "./files/pixels.js";
 export { limitsOf, mayChange, slowModeOf, UNLIMITED_SECONDS } from "./workspace/limits.js";

@@ -329,7 +329,8 @@ export interface UnverifiedDevice extends AskingDevice {
 
 /**
  * What this device is told of earlier messages: it is `new` and may get them; there is a `backup` that it can't open; another
- * backup has `replaced` its own, or its own was `ended`; or there is none after some days of use, and one is `suggested`.
+ * backup has `replaced` its own, or its own was `ended`; or a backup is `suggested`, because the user has an encrypted conversation
+ * and has saved neither a passkey nor a recovery key.
  */
 export type Offer = "new" | "backup" | "replaced" | "ended" | "suggested" | null;
 

@@ -200,9 +200,10 @@ export type KeyRequest =
   | { readonly state: "waiting" }
   /**
    * The user must enter `code` on the other device. Once `answered` is true, ask the user whether that device accepted the code, and pass
-   * the reply to {@link Encryption.confirmLink}. Never confirm without asking: a dishonest server can answer too.
+   * the reply to {@link Encryption.confirmLink}. Never confirm without asking: a dishonest server can answer too. A chat sets
+   * `confirmed` instead if it has verified the other device's receipt; the transfer then starts with the next poll.
    */
-  | { readonly state: "code"; readonly code: string; readonly answered?: boolean }
+  | { readonly state: "code"; readonly code: string; readonly answered?: boolean; readonly confirmed?: boolean }
   /** A wrong code was entered or the user declined, which ends this request. Call {@link Encryption.askForKey} to start a new one. */
   | { readonly state: "refused" }
   /** The transfer is complete. `messages` is the number of restored messages. */

@@ -31,7 +31,8 @@ export function canUsePasskeys(rpId: string | null | undefined): boolean {
   return typeof rpId === "string" && "PublicKeyCredential" in globalThis && `.${location.hostname}`.endsWith(`.${rpId}`);
 }
 
-async function prompt(ask: () => Promise<Credential | null>): Promise<PublicKeyCredential> {
+/** Runs a browser prompt, and converts its failure to a `MessengerError`. */
+export async function prompt(ask: () => Promise<Credential | null>): Promise<PublicKeyCredential> {
   let cause: unknown;
   try {
     const credential = await ask();

@@ -24,6 +24,8 @@ const SELECTED_MAX = 100;
 const WITHOUT_REPEATS: Components = {
   StorageWarning: () => null,
   DeviceWarning: () => null,
+  LinkNotice: () => null,
+  BackupNotice: ({ Default, offer }) => (offer === "suggested" ? <Default offer={offer} /> : null),
   ConnectionNotice: ({ Default }) => (connection.value === "offline" && startFailure.value === null ? null : <Default />),
 };
 

@@ -16,16 +16,17 @@ function Loaded({ draw }: { draw(pages: typeof import("../pages")): JSX.Element 
 export const isWebKit = (): boolean => navigator.vendor.startsWith("Apple");
 
 export function Banners(): JSX.Element {
-  const offered = offer.value;
+  // A suggestion appears in the encrypted conversations instead.
+  const offered = offer.value === "suggested" ? null : offer.value;
   const kind = durability.value;
-  useEffect(() => void (offered === "new" && openPage(({ GetMessages }) => <GetMessages isOffered />)), [offered]);
+  useEffect(() => void (offered === "new" && openPage(({ OfferedRestore }) => <OfferedRestore />)), [offered]);
   // Most browsers deny persistent storage to a site that is new to them, and a new user has nothing to lose yet.
   // An offer above the storage warning already leads to the backup.
   const isNeedless = kind === "evictable" && (!isWebKit() || threads.value.size === 0 || offered !== null);
   return (
     <>
-      <div role="status">{asking.value.length > 0 && <Loaded draw={({ AskingBanner }) => <AskingBanner />} />}</div>
-      {offered !== null && offered !== "new" && <Loaded draw={({ OfferBanner }) => <OfferBanner offered={offered} />} />}
+      <div role="status">{asking.value.length > 0 && <Loaded draw={({ LinkNotice }) => <LinkNotice />} />}</div>
+      {offered !== null && offered !== "new" && <Loaded draw={({ BackupNotice }) => <BackupNotice offer={offered} />} />}
       {kind !== "durable" && !isNeedless && !preference.dismissed.value.includes(kind) && <Loaded draw={({ StorageWarning }) => <StorageWarning kind={kind} />} />}
     </>
   );

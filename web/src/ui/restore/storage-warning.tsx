@@ -15,7 +15,7 @@ export function StorageWarning({ kind }: { kind: Exclude<typeof durability.value
       <Icon name="alert" />
       <span class="lines">
         <span class="small">{t().durability[kind]}</span>
-        <button type="button" class="link" onClick={() => openPage(({ BackupPage }) => <BackupPage />)}>{td().protect}</button>
+        <button type="button" class="link" onClick={() => openPage(({ BackupDialog }) => <BackupDialog />)}>{td().protect}</button>
       </span>
       {isStored && <IconButton icon="close" label={td().dismiss} onClick={() => (preference.dismissed.value = [...preference.dismissed.value, kind])} />}
     </div>

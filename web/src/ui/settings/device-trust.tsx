@@ -5,7 +5,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { td } from "../../i18n/dialogs";
 import { call, explain, say } from "../../state/store";
-import { GetMessages } from "../restore/get-messages";
+import { RestoreDialog } from "#react/backup/restore";
 import { openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
 import { Icon } from "#react/shared/icons";
@@ -30,7 +30,7 @@ export function AccountKey(): JSX.Element {
           <p class={isLinked ? "seal good" : "seal"}><Icon name={isLinked ? "shield" : "alert"} size={18} />{isLinked ? td().linked : td().notLinked}</p>
           <p class="quiet small">{isLinked ? td().linkedHint : td().notLinkedHint}</p>
           <ul class="entries">
-            {!isLinked && <Entry icon="device" label={td().linkDevice} open={() => openDialog(<GetMessages />)} />}
+            {!isLinked && <Entry icon="device" label={td().linkDevice} open={() => openDialog(<RestoreDialog />)} />}
             <Entry icon="lock" label={td().resetAccountKey} danger open={() => openDialog(<Confirm title={td().resetAccountKeyAsk} hints={td().resetAccountKeyHints} action={td().resetAccountKey} run={reset} />)} />
           </ul>
         </>

@@ -10,15 +10,15 @@ import { LanguageChoice } from "./language";
 import { addAccount, openAccount } from "../../state/accounts";
 import { go } from "../../state/route";
 import { preference } from "../../state/preferences";
-import { account, attempt, call, durability, explain, isGuest, me, nameOf, say, unverified, ui } from "../../state/store";
+import { account, asking, attempt, call, durability, explain, isGuest, me, nameOf, say, unverified, ui } from "../../state/store";
 import { AdminEntry } from "../admin/entry";
 import { AccountPage } from "./account";
 import { Avatar, initials } from "#react/shared/avatar";
 import { Choices, Entry, Switch } from "../shared/entries";
-import { BackupPage } from "./backup";
+import { BackupDialog } from "#react/backup/backup";
 import { closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { AccountKey } from "./device-trust";
-import { AskingDevices } from "../restore/hand-over";
+import { LinkDialog } from "#react/backup/link";
 import { isWebKit } from "../restore/offers";
 import { Icon, IconButton } from "#react/shared/icons";
 import { Notifications } from "./notifications";
@@ -61,7 +61,7 @@ export function Settings(): JSX.Element {
         <Entry icon="bell" label={td().notifications} open={page(<Notifications />)} />
         <Entry icon="lock" label={td().privacy} open={page(<PrivacyPage />)} />
         <Entry icon="device" label={td().sessions} open={page(<Sessions />)} />
-        <Entry icon="archive" label={td().backup} open={page(<BackupPage />)} />
+        <Entry icon="archive" label={td().backup} open={page(<BackupDialog />)} />
         {!isGuest.value && <AdminEntry />}
         {install !== null && <Entry icon="install" label={td().install} open={() => void install?.prompt()} />}
       </ul>
@@ -207,10 +207,27 @@ function Sessions(): JSX.Element {
   const [sessions, setSessions] = useState<SessionList["sessions"]>([]);
   const [wrong, setWrong] = useState("");
   const load = (): void => void api.get("/v1/users/me/sessions").then((page) => setSessions(page.sessions), (error: unknown) => setWrong(explain(error)));
-  useEffect(load, []);
+  useEffect(load, [asking.value.length]);
+  // A device that signed in long ago can request a link at any time, and no frame reports that.
+  useEffect(() => {
+    const look = (): void => void call("asking", {}).catch(() => undefined);
+    look();
+    const timer = setInterval(look, 3_000);
+    return () => clearInterval(timer);
+  }, []);
   return (
     <Dialog title={td().sessions}>
-      <AskingDevices />
+      <div role="status">
+        {asking.value.map((device) => {
+          const name = deviceName(ui.value, device) ?? td().otherDevice;
+          return (
+            <div key={device.device} class="offer inside">
+              <span class="grow">{td().asksForMessages(name)}</span>
+              <button type="button" class="button main" onClick={() => openDialog(<LinkDialog device={device.device} name={name} />)}>{td().unverified.approve}</button>
+            </div>
+          );
+        })}
+      </div>
       {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
       <ul class="entries">
         {sessions.map((session) => (

@@ -8,7 +8,7 @@ import { td } from "../../i18n/dialogs";
 import { dialogs } from "../../state/route";
 import { attempt, call } from "../../state/store";
 import { closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
-import { BackupPage } from "./backup";
+import { BackupDialog } from "#react/backup/backup";
 
 export function SignOut(): JSX.Element {
   const [copies, setCopies] = useState<Copies | null>(null);
@@ -31,7 +31,7 @@ export function SignOut(): JSX.Element {
     >
       <div class="stack">
         <p class={isLast ? "wrong" : "quiet"} aria-live="polite">{isLast ? td().signOutLast : copies === "backup" ? td().signOutBackedUp : td().signOutHint}</p>
-        <button type="button" class={`button ${isLast ? "main" : ""}`} onClick={() => openDialog(<BackupPage />)}>{copies === "backup" ? td().showKey : td().backUpFirst}</button>
+        <button type="button" class={`button ${isLast ? "main" : ""}`} onClick={() => openDialog(<BackupDialog />)}>{copies === "backup" ? td().showKey : td().backUpFirst}</button>
       </div>
     </Dialog>
   );

@@ -5,13 +5,14 @@
 
 import { EncryptionError, type Api, type FullEncryption, type KeyRequest } from "../../index.js";
 import type { Engine } from "../engine.js";
-import type { AskingDevice, Change, Offer } from "../model.js";
+import type { AskingDevice, Offer } from "../model.js";
 import type { BackupInfo } from "../tabs/calls.js";
 import type { Database } from "../storage/database.js";
 import { failureOf } from "../failure.js";
-import { isRetryable } from "../../errors.js";
 import { Turns } from "../files/turns.js";
+import { LinkOffer, LinkRequest } from "./linking.js";
 import { describeDevices } from "./own-devices.js";
+import { listBackupPasskeys, removeStalePasskeys } from "./wrapped-keys.js";
 
 /** After a change, so that a burst goes together. */
 const SOON_MS = 3_000;
@@ -21,19 +22,25 @@ const WAIT_MAX_MS = 30 * 60_000;
 /** A new device asks within this time, if at all. */
 const ASKED_WITHIN_MS = 10 * 60_000;
 const LOOK_MS = 5_000;
+/** A request usually follows a sign-in directly, and no frame announces it, so polling is faster at first. */
+const EXPECTED_WITHIN_MS = 15_000;
+const LOOK_SOON_MS = 1_000;
+/** How long resend requests wait after a new device's start, and after each poll of its link request. */
+const RESEND_PAUSE_MS = 10_000;
 /** Whether this device is new to its person's messages, or was told not to get them. */
 const EARLIER = "earlier";
 /** When a backup is next suggested. */
 const SUGGEST_AT = "suggest_backup_at";
+/** Whether this device created a backup whose recovery key the user has not saved. */
+const KEY_UNSAVED = "recovery_key_unsaved";
+/** After a declined restore. A backup that this device created would keep the user's other devices from linking it. */
 const SUGGEST_AFTER_MS = 3 * 86_400_000;
 const SUGGEST_AGAIN_MS = 30 * 86_400_000;
 type Earlier = "new" | "declined" | undefined;
-const WAITING: KeyRequest = { state: "waiting" };
 
 /** Returns the engine's backup, and creates it at the first call. Throws `encryption_unavailable` if the chat has no encryption. */
 export function backupOf(engine: Engine): Backup {
-  const { user, api, database } = engine;
-  engine.backup ??= new Backup(user, api, database, engine.requireEncryption().encryption, (change) => engine.push(change));
+  engine.backup ??= new Backup(engine);
   if (engine.isClosed) engine.backup.close();
   return engine.backup;
 }
@@ -46,32 +53,38 @@ export class Backup {
   private refusedUntil = 0;
   private wait = WAIT_MIN_MS;
   private isRunning = false;
+  private hasChanged = false;
   /** All that was here at some time since it began is in the backup. */
   private isWhole = false;
   private problem: string | null = null;
   private looking: ReturnType<typeof setTimeout> | undefined;
-  private lookUntil = 0;
+  private devicesChangedAt = 0;
   private isClosed = false;
-  /** The device that is to show a code for this one. */
-  private offered = "";
-  /** How far the request of this device was when it was looked at last. */
-  private request = WAITING;
-  /** Messages that came since then, for what broke off went on by itself. */
+  /** Set while a backup would be suggested if the user had an encrypted conversation. */
+  private awaitsConversation = false;
+  /** The number of messages that were restored since the link request started. */
   private came: number | null = null;
   /** Restores run one at a time, so that each reports its own count. */
   private readonly restores = new Turns(1);
+  private readonly api: Api;
+  private readonly database: Database;
+  private readonly keep: FullEncryption;
+  private readonly linkRequest: LinkRequest;
+  readonly linkOffer: LinkOffer;
 
-  constructor(
-    private readonly user: string,
-    private readonly api: Api,
-    private readonly database: Database,
-    private readonly keep: FullEncryption,
-    private readonly push: (change: Change) => void,
-  ) {}
+  constructor(private readonly engine: Engine) {
+    this.api = engine.api;
+    this.database = engine.database;
+    this.keep = engine.requireEncryption().encryption;
+    this.linkRequest = new LinkRequest(engine.device, this.api, this.keep);
+    this.linkOffer = new LinkOffer(this.api, this.keep);
+  }
 
-  /** Something is new on this device. */
+  /** Handles a new thread, or a new or changed message. */
   changed(): void {
+    this.hasChanged = true;
     this.schedule(SOON_MS);
+    if (this.awaitsConversation && [...this.engine.threads.values()].some(({ readable }) => !readable)) this.setOffer("suggested");
   }
 
   /** This device adds to another backup now, which lacks what is here. */
@@ -97,6 +110,7 @@ export class Backup {
   private async run(): Promise<void> {
     this.due = 0;
     this.isRunning = true;
+    this.hasChanged = false;
     try {
       await this.flush();
       this.wait = WAIT_MIN_MS;
@@ -111,7 +125,12 @@ export class Backup {
       if (error instanceof EncryptionError && error.code === "backup_exists") await this.replaced().catch(() => undefined);
     }
     this.isRunning = false;
-    this.schedule(REST_MS);
+    this.scheduleNext();
+  }
+
+  /** A message that arrived at the end of an upload must not wait for the periodic one. */
+  private scheduleNext(): void {
+    this.schedule(this.hasChanged ? SOON_MS : REST_MS);
   }
 
   private async replaced(): Promise<void> {
@@ -120,9 +139,29 @@ export class Backup {
   }
 
   private setOffer(offer: Offer): void {
+    this.awaitsConversation = false;
+    if (offer !== "new") this.resumeResends();
     if (this.offer === offer) return;
     this.offer = offer;
-    this.push({ t: "offer", offer });
+    this.engine.push({ t: "offer", offer });
+  }
+
+  /** A resend request from a device that is not linked yet would show the contact a warning. */
+  private pauseResends(): void {
+    const { upkeep } = this.engine.core;
+    if (upkeep) upkeep.pausedUntil = Date.now() + RESEND_PAUSE_MS;
+  }
+
+  private resumeResends(): void {
+    const { upkeep } = this.engine.core;
+    if (!upkeep?.pausedUntil) return;
+    upkeep.pausedUntil = 0;
+    upkeep.recover();
+  }
+
+  /** Fetches the devices of a contact who has a warning. They may have linked the device while this one was offline. */
+  recheck(user: string): void {
+    this.keep.take({ t: "device", user_id: user }).then(({ recover }) => recover && this.engine.core.upkeep?.recover()).catch(() => undefined);
   }
 
   private remember(earlier: Earlier): Promise<void> {
@@ -135,6 +174,7 @@ export class Backup {
 
   /** The device has published its first keys: it has nothing from before. */
   arrived(): Promise<void> {
+    this.pauseResends();
     return this.remember("new");
   }
 
@@ -142,45 +182,47 @@ export class Backup {
   async connected(): Promise<boolean> {
     this.schedule(SOON_MS);
     void this.look().catch(() => undefined);
-    const isRestored = await this.restores.take(async () => {
+    for (const { user } of this.engine.keyNews) this.recheck(user);
+    return this.restores.take(async () => {
       const messages = await this.keep.resumeRestore();
-      if (messages === null) return false;
-      this.came = messages;
-      await this.restored();
-      return true;
+      await (messages === null ? this.renewOffer() : this.restored(messages));
+      return messages !== null;
     });
-    if (!isRestored) await this.renewOffer();
-    return isRestored;
   }
 
   private async renewOffer(): Promise<void> {
-    if ((await this.keep.recoveryKey()) !== null) return this.setOffer(null);
-    const earlier = await this.database.value<Earlier>(EARLIER);
-    const isDue = await this.isSuggestionDue();
+    if ((await this.keep.recoveryKey()) !== null) {
+      const isUnsaved = (await this.database.value(KEY_UNSAVED)) === true && (await listBackupPasskeys(this.api)).length === 0;
+      return isUnsaved ? this.suggest() : this.setOffer(null);
+    }
     if (this.offer === "replaced") return;
     const exists = await this.exists();
-    if (earlier !== "new") return this.setOffer(exists ? (earlier === "declined" ? null : "backup") : isDue ? "suggested" : null);
-    const { devices } = await this.api.get("/v1/users/{user_id}/devices", { path: { user_id: this.user } });
+    const earlier = await this.database.value<Earlier>(EARLIER);
+    if (earlier !== "new") return exists ? this.setOffer(earlier === "declined" ? null : "backup") : this.suggest();
+    const { devices } = await this.api.get("/v1/users/{user_id}/devices", { path: { user_id: this.engine.user } });
     if (exists || devices.length > 1) return this.setOffer("new");
     // There was nothing to get; devices that come later have what this one has.
     await this.remember(undefined);
+    await this.suggest();
   }
 
-  /** The first call starts the waiting period. */
-  private async isSuggestionDue(): Promise<boolean> {
-    const at = await this.database.value<number>(SUGGEST_AT);
-    if (at === undefined) await this.database.setValue(SUGGEST_AT, Date.now() + SUGGEST_AFTER_MS);
-    return at !== undefined && at <= Date.now() && (await this.keep.latest()).length > 0;
+  /** Suggests a backup as soon as the user has an encrypted conversation, unless they have postponed it. */
+  private async suggest(): Promise<void> {
+    const isDue = ((await this.database.value<number>(SUGGEST_AT)) ?? 0) <= Date.now();
+    if (!isDue || this.offer !== "suggested") this.setOffer(null);
+    this.awaitsConversation = isDue;
+    this.changed();
   }
 
-  private postponeSuggestion(): Promise<void> {
-    return this.database.setValue(SUGGEST_AT, Date.now() + SUGGEST_AGAIN_MS);
+  private postponeSuggestion(wait = SUGGEST_AGAIN_MS): Promise<void> {
+    return this.database.setValue(SUGGEST_AT, Date.now() + wait);
   }
 
   /** The person does not want what is offered. */
   async decline(): Promise<void> {
     const { offer } = this;
     this.setOffer(null);
+    if (offer === "new") await this.postponeSuggestion(SUGGEST_AFTER_MS);
     if (offer === "suggested" || offer === "ended") await this.postponeSuggestion();
     if (offer !== "suggested" && (await this.keep.recoveryKey()) === null) await this.remember("declined");
   }
@@ -191,82 +233,98 @@ export class Backup {
     return { key, exists: backup.state !== "none", isWhole: this.isWhole, problem: this.problem };
   }
 
-  async begin(): Promise<string> {
+  /** Runs before a backup may be created, so that a crash cannot leave one whose key the user is never asked to save. */
+  private async expectNewKey(): Promise<void> {
+    if (!(await this.exists())) await this.database.setValue(KEY_UNSAVED, true);
+  }
+
+  async begin(remind: boolean): Promise<string> {
+    if (remind) await this.expectNewKey();
     const key = await this.keep.beginBackup();
-    this.setOffer(null);
     this.begun();
+    if (!remind) await this.keySaved();
+    else if ((await this.database.value(KEY_UNSAVED)) === true) await this.suggest();
     return key;
   }
 
-  async end(): Promise<void> {
+  async keySaved(): Promise<void> {
+    await this.database.setValue(KEY_UNSAVED, undefined);
+    this.setOffer(null);
+  }
+
+  private async delete(): Promise<void> {
     await this.keep.endBackup();
+    // An entry that remains is ignored, and is deleted when the next passkey is added.
+    await removeStalePasskeys(this.api).catch(() => undefined);
+  }
+
+  async end(): Promise<void> {
+    await this.delete();
     await this.postponeSuggestion();
     this.setOffer(null);
+  }
+
+  startOver(): Promise<void> {
+    return this.restores.take(async () => {
+      await this.delete();
+      await this.keep.resetAccountKey();
+      await this.remember(undefined);
+      await this.postponeSuggestion(0);
+      await this.suggest();
+    });
   }
 
   restore(key: string): Promise<number> {
     return this.restores.take(async () => {
       const messages = await this.keep.restoreBackup(key);
-      await this.restored();
+      await this.restored(messages);
       return messages;
     });
   }
 
-  private async restored(): Promise<void> {
+  private async restored(messages: number): Promise<void> {
+    this.came = messages;
     await this.remember(undefined);
-    this.setOffer(null);
+    await this.keySaved();
     this.begun();
   }
 
-  async ask(): Promise<void> {
-    await this.keep.askForKey();
-    this.request = WAITING;
-    this.came = null;
+  ask(wantsReceipt: boolean): Promise<void> {
+    return this.restores.take(() => {
+      this.came = null;
+      return this.linkRequest.start(wantsReceipt);
+    });
   }
 
-  /** How far the request of this device is. After a wrong code it asks anew by itself. */
   asked(): Promise<KeyRequest> {
+    if (this.offer === "new") this.pauseResends();
     return this.restores.take(async () => {
       if (this.came !== null) return { state: "restored", messages: this.came };
-      try {
-        if (this.request.state === "refused") await this.ask();
-        else this.request = await this.keep.asked();
-      } catch (error) {
-        // The code stays on the screen: what broke off goes on with the next look.
-        if (!isRetryable(error)) throw error;
-      }
-      if (this.request.state === "restored") await this.restored();
-      return this.request.state === "refused" ? WAITING : this.request;
+      const request = await this.linkRequest.poll();
+      if (request.state === "restored") await this.restored(request.messages);
+      return request;
     });
   }
 
-  /** Passes on the user's reply. It applies only to the code that the user saw, because a request can restart at any time. */
   confirm(code: string, accepted: boolean): Promise<void> {
-    return this.restores.take(async () => {
-      const { request } = this;
-      if (request.state === "code" && request.code === code && request.answered === true) await this.keep.confirmLink(accepted);
-    });
+    return this.restores.take(() => this.linkRequest.confirm(code, accepted));
   }
 
-  async offerTo(device: string): Promise<void> {
-    await this.keep.offerKey(device);
-    this.offered = device;
+  cancel(): Promise<void> {
+    return this.restores.take(() => this.linkRequest.cancel());
   }
 
-  async isShown(): Promise<boolean> {
-    try {
-      const { state } = await this.keep.offered();
-      if (state === "withdrawn") await this.keep.offerKey(this.offered);
-      return state === "shown";
-    } catch (error) {
-      if (isRetryable(error)) return false;
-      throw error;
-    }
+  /** Linking transfers the history through the backup, and creates one if there is none. */
+  async give(code: string): Promise<boolean> {
+    await this.expectNewKey();
+    const isAccepted = await this.linkOffer.give(code);
+    if (isAccepted) this.begun();
+    return isAccepted;
   }
 
   /** This person's devices are others now: one that is new may ask soon. */
   devicesChanged(): void {
-    this.lookUntil = Date.now() + ASKED_WITHIN_MS;
+    this.devicesChangedAt = Date.now();
     void this.look().catch(() => undefined);
   }
 
@@ -277,13 +335,15 @@ export class Backup {
       const devices = await this.keep.askingDevices();
       if (devices.join() !== this.asking.map(({ device }) => device).join()) {
         this.asking = await describeDevices(this.api, devices);
-        this.push({ t: "asking", devices: this.asking });
+        this.engine.push({ t: "asking", devices: this.asking });
       }
       return this.asking;
     } finally {
       clearTimeout(this.looking);
-      const isWorth = this.asking.length > 0 || Date.now() < this.lookUntil;
-      if (isWorth && !this.isClosed) this.looking = setTimeout(() => void this.look().catch(() => undefined), LOOK_MS);
+      const elapsed = Date.now() - this.devicesChangedAt;
+      const isWorth = this.asking.length > 0 || elapsed < ASKED_WITHIN_MS;
+      const pause = elapsed < EXPECTED_WITHIN_MS ? LOOK_SOON_MS : LOOK_MS;
+      if (isWorth && !this.isClosed) this.looking = setTimeout(() => void this.look().catch(() => undefined), pause);
     }
   }
 

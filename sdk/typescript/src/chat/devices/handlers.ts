@@ -57,7 +57,15 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
     },
     dismissKeys: async ({ user: other }) => (await engine.dismissKeys(other), null),
     backup: () => backup.info(),
-    beginBackup: () => backup.begin(),
+    beginBackup: ({ remind = false }) => backup.begin(remind),
+    keySaved: async () => (await backup.keySaved(), null),
+    async startOver() {
+      await backup.startOver();
+      // A dialog that closes now must see the new offer, or it would decline it.
+      engine.flush();
+      ownDevices.check();
+      return null;
+    },
     endBackup: async () => (await backup.end(), null),
     async restore({ key }) {
       const messages = await backup.restore(key);
@@ -65,7 +73,8 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
       return messages;
     },
     decline: async () => (await backup.decline(), null),
-    askForMessages: async () => (await backup.ask(), null),
+    askForMessages: async ({ receipt = false }) => (await backup.ask(receipt), null),
+    cancelLink: async () => (await backup.cancel(), null),
     async asked() {
       const request = await backup.asked();
       if (request.state === "restored") await engine.restored();
@@ -73,8 +82,8 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
     },
     confirmLink: async ({ code, accepted }) => (await backup.confirm(code, accepted), null),
     asking: () => backup.look(),
-    offerMessages: async ({ device: other }) => (await backup.offerTo(other), null),
-    isShown: () => backup.isShown(),
-    giveMessages: ({ code }) => encryption.giveKey(code),
+    offerMessages: async ({ device: other, receipt = false }) => (await backup.linkOffer.start(other, receipt), null),
+    isShown: () => backup.linkOffer.isShown(),
+    giveMessages: ({ code }) => backup.give(code),
   };
 }

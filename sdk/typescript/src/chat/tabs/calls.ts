@@ -241,22 +241,31 @@ export interface Calls {
   /** What is new about somebody's keys was looked at. */
   dismissKeys(args: { user: string }): null;
   backup(args: Record<string, never>): BackupInfo;
-  /** The recovery key of the backup, which is the same at a second call. */
-  beginBackup(args: Record<string, never>): string;
+  /** Turns the backup on if necessary, and returns its recovery key. With `remind`, a new backup stays `suggested` until `keySaved`. */
+  beginBackup(args: { remind?: boolean }): string;
+  /** Records that the user has saved the recovery key. */
+  keySaved(args: Record<string, never>): null;
+  /** For a user who cannot restore: deletes the backup permanently, and resets the account key. */
+  startOver(args: Record<string, never>): null;
   endBackup(args: Record<string, never>): null;
   /** How many messages came. */
   restore(args: { key: string }): number;
   /** Leaves earlier messages where they are. */
   decline(args: Record<string, never>): null;
-  /** Asks this person's other devices for their messages; then {@link Calls.asked} says how far that is. */
-  askForMessages(args: Record<string, never>): null;
+  /**
+   * Requests the history from the user's other devices. Then poll {@link Calls.asked}. If both devices pass `receipt`, the code has
+   * 14 digits instead of 8, and entering it correctly replaces `confirmLink`.
+   */
+  askForMessages(args: { receipt?: boolean }): null;
+  /** Withdraws the request. */
+  cancelLink(args: Record<string, never>): null;
   asked(args: Record<string, never>): KeyRequest;
   /** Reports whether the other device accepted `code`, according to the user. */
   confirmLink(args: { code: string; accepted: boolean }): null;
   /** The devices that are requesting this device's messages. */
   asking(args: Record<string, never>): AskingDevice[];
   /** Has one of them show a code; then {@link Calls.isShown} says whether it does. */
-  offerMessages(args: { device: string }): null;
+  offerMessages(args: { device: string; receipt?: boolean }): null;
   isShown(args: Record<string, never>): boolean;
   /** Hands over all messages if this is the code; whether it was. */
   giveMessages(args: { code: string }): boolean;

@@ -13,6 +13,7 @@ import { withDraft, withMark, withSettings } from "../threads/threads.js";
 const DEVICES = [
   "safety", "verified", "removeDevice", "approveDevice", "hasAccountKey", "resetAccountKey", "sendAgain", "dismissKeys", "backup", "beginBackup",
   "endBackup", "restore", "decline", "askForMessages", "asked", "confirmLink", "asking", "offerMessages", "isShown", "giveMessages",
+  "keySaved", "cancelLink", "startOver",
 ] as const;
 const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions", "resolveMessages", "readableText", "findGroups", "unmentioned"] as const;
 const MANAGEMENT = ["direct", "group", "addMembers", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report"] as const;

@@ -17,6 +17,7 @@ const ONCE: readonly CallName[] = [
   "askForMessages",
   "confirmLink",
   "resetAccountKey",
+  "startOver",
   "offerMessages",
   "giveMessages",
   "click",

@@ -1,0 +1,178 @@
+// Encrypted history survives a second browser and a lost one, and the server cannot open the backup.
+
+import assert from "node:assert/strict";
+import { createDecipheriv, hkdfSync } from "node:crypto";
+import { link, message, PASSWORD, programOf, send, signInAnew, signUp, stage, test, writeTo } from "../harness.mjs";
+import { look } from "../support/look.mjs";
+import { addAuthenticator, atLocalhost } from "../support/passkeys.mjs";
+
+const staged = stage();
+const TEXTS = ["the first secret", "the second secret"];
+const button = (page, name) => page.getByRole("button", { name });
+const delivered = (page, text) =>
+  message(page, text)
+    .getByRole("img", { name: /^(Sent|Delivered|Read)/ })
+    .waitFor();
+
+/** Two users who have exchanged messages while the backup was only suggested. Ben has an authenticator. */
+async function colleagues(authenticator) {
+  const all = atLocalhost(staged);
+  const [ann, ben] = [await signUp(all, "Ann Smith"), await signUp(all, "Ben Okafor")];
+  await addAuthenticator(ben.page, authenticator);
+  await writeTo(ann.page, ben);
+  await button(ann.page, "Protect your history").waitFor();
+  await send(ann.page, TEXTS[0]);
+  await ben.page.getByRole("link", { name: ann.name }).click();
+  await send(ben.page, TEXTS[1]);
+  await message(ann.page, TEXTS[1]).waitFor();
+  return { all, ann, ben };
+}
+
+/** Resolves when the page has uploaded a batch of messages to the backup. */
+const uploaded = (page) => page.waitForResponse((response) => response.ok() && /"name":"message\./.test(response.request().postData()));
+
+async function protectWithPasskey(page) {
+  await button(page, "Protect your history").click();
+  await Promise.all([uploaded(page), button(page, "Use a passkey").click()]);
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await button(page, "Protect your history").waitFor({ state: "detached" });
+}
+
+/** The page keeps its authenticator. */
+async function clearSiteData(all, { page, context }) {
+  await page.goto("about:blank");
+  const session = await context.newCDPSession(page);
+  await session.send("Storage.clearDataForOrigin", { origin: new URL(all.site.url).origin, storageTypes: "all" });
+  await page.goto(new URL("icon.svg", all.site.url).href);
+  await page.evaluate(() => window.sessionStorage.clear());
+}
+
+/** The query keeps the script of `signUp` from storing the old session again. */
+const signInAgain = (all, user) => signInAnew({ ...all, site: { url: `${all.site.url}?again` } }, user, user.page);
+
+test("one user links a second browser with one approval, another restores a cleared one with a passkey, and no warning stays", async () => {
+  const { all, ann, ben } = await colleagues({ hasPrf: true });
+  await protectWithPasskey(ben.page);
+
+  const second = await signInAnew(all, ann);
+  await link(second, ann.page);
+  await second.getByRole("link", { name: ben.name }).click();
+  await Promise.all([uploaded(ben.page), send(second, "from the second browser")]);
+  await message(ben.page, "from the second browser").waitFor();
+  assert.equal(await ben.page.locator(".warning").count(), 0, "a linked device causes no warning");
+
+  await clearSiteData(all, ben);
+  await send(ann.page, "while the browser was empty");
+  await delivered(ann.page, "while the browser was empty");
+  await signInAgain(all, ben);
+  await button(ben.page, "Use a passkey").waitFor();
+  await look(ben.page, "restore");
+  assert.equal(await ann.page.locator(".warning").count(), 0, "the new device has not requested the missed message yet");
+
+  // This browser is warned because it writes before the restore, and it is closed during the restore.
+  await send(second, "before the restore");
+  await second.getByRole("alert").getByText("Ben Okafor has a new device").waitFor();
+  await delivered(second, "before the restore");
+  const address = second.url();
+  await second.goto("about:blank");
+  await button(ben.page, "Use a passkey").click();
+  await ben.page.getByText("3 messages restored.").waitFor();
+  await button(ben.page, "Go to chats").click();
+  await ben.page.getByRole("link", { name: ann.name }).click();
+  await second.goto(address);
+
+  await send(ben.page, "all here");
+  const texts = [...TEXTS, "from the second browser", "while the browser was empty", "before the restore", "all here"];
+  for (const page of [ben.page, ann.page, second]) {
+    for (const text of texts) await message(page, text).waitFor();
+    await page.locator(".warning").first().waitFor({ state: "detached" });
+    assert.deepEqual(await page.getByRole("alert").allInnerTexts(), []);
+  }
+  // Linking created Ann's backup, but she has not saved its key.
+  await ann.page.reload();
+  await button(ann.page, "Protect your history").waitFor();
+});
+
+test("nothing that the server receives or stores opens the backup", async () => {
+  const { all, ben } = await colleagues({ hasPrf: true });
+  const { page } = ben;
+  const received = [];
+  ben.context.on("request", (request) => received.push(request.url(), request.postData() ?? "", ...Object.values(request.headers())));
+  await page.evaluate(() => {
+    const { prototype } = window.PublicKeyCredential;
+    const original = prototype.getClientExtensionResults;
+    prototype.getClientExtensionResults = function () {
+      const results = original.call(this);
+      window.prfOutput = [...new Uint8Array(results.prf.results?.first)];
+      return results;
+    };
+  });
+  await protectWithPasskey(page);
+  const secret = Buffer.from(await page.evaluate(() => window.prfOutput));
+  await button(page, "Settings").click();
+  await button(page, /^Backup$/).click();
+  await button(page, "Show recovery key").click();
+  const key = (await page.getByRole("group", { name: "Recovery key" }).innerText()).split(/\s+/).join("-");
+
+  // Like the server, this session has the password and every entry.
+  const api = await programOf(all, ben);
+  const { entries } = await api("GET", "/v1/users/me/data?page_size=100");
+  assert.equal(entries.filter(({ name }) => name.startsWith("message.")).length, TEXTS.length);
+  const entry = entries.find(({ name }) => name.startsWith("recovery-passkey."));
+  const passkey = JSON.parse(Buffer.from(entry.value, "base64"));
+  const stored = [...entries.map(({ value }) => value), ...Object.values(passkey)].map((value) => Buffer.from(String(value), "base64"));
+  const known = Buffer.concat([...stored, Buffer.from(received.join("\n"))]);
+  for (const bytes of [secret, key, key.replaceAll("-", ""), ...TEXTS].map((value) => Buffer.from(value))) {
+    for (const form of [bytes, ...["base64", "base64url", "hex"].map((encoding) => bytes.toString(encoding))])
+      assert.ok(!known.includes(form));
+  }
+
+  const { user_id: user } = await api("GET", "/v1/users/me");
+  const wrapped = Buffer.from(passkey.wrappedKey, "base64");
+  const unwrap = (candidate) => {
+    const derived = Buffer.from(hkdfSync("sha256", candidate, "", `messenger backup passkey|${user}`, 32));
+    const cipher = createDecipheriv("aes-256-gcm", derived, wrapped.subarray(0, 12)).setAuthTag(wrapped.subarray(-16));
+    return String(Buffer.concat([cipher.update(wrapped.subarray(12, -16)), cipher.final()]));
+  };
+  assert.equal(unwrap(secret), key);
+  for (const candidate of [PASSWORD, user, "messenger backup", ...stored]) assert.throws(() => unwrap(candidate), /authenticate/);
+
+  // The client also rejects an entry that the server has changed.
+  wrapped[20] ^= 1;
+  const value = Buffer.from(JSON.stringify({ ...passkey, wrappedKey: wrapped.toString("base64") })).toString("base64");
+  await api("POST", "/v1/users/me/data", { entries: [{ name: entry.name, value }] });
+  await clearSiteData(all, ben);
+  await signInAgain(all, ben);
+  await button(page, "Use a passkey").click();
+  await page.getByRole("alert").getByText("This passkey doesn’t unlock your backup.").waitFor();
+});
+
+test("a passkey without PRF leads to the recovery key, and a user who has neither starts over", async () => {
+  const { all, ann, ben } = await colleagues({ hasPrf: false });
+  const { page } = ben;
+  await button(page, "Protect your history").click();
+  await button(page, "Use a passkey").click();
+  await page.getByRole("alert").getByText("Use a recovery key instead.").waitFor();
+  await look(page, "backup-setup");
+  await button(page, "Use a recovery key").click();
+  await page.getByLabel("I’ve saved my key").check();
+  await button(page, "Done").click();
+  await button(page, "Protect your history").waitFor({ state: "detached" });
+
+  await clearSiteData(all, ben);
+  await signInAgain(all, ben);
+  await button(page, "I have neither").click();
+  await page.getByText("your earlier encrypted messages and their files are lost").waitFor();
+  assert.ok(await button(page, "Start over").isDisabled());
+  await page.getByLabel("I understand").check();
+  await button(page, "Start over").click();
+  await button(page.getByRole("alert"), "Remove device").click();
+  await button(page.getByRole("dialog"), "Remove device").click();
+  await page.locator(".warning").waitFor({ state: "detached" });
+  await page.getByRole("link", { name: ann.name }).click();
+  await send(page, "a new start");
+  await message(ann.page, "a new start").waitFor();
+  await ann.page.getByRole("alert").getByText(ben.name).waitFor();
+  await button(page, "Protect your history").click();
+  await button(page, "Use a recovery key").waitFor();
+});
