@@ -1,7 +1,6 @@
 // The provider of the components: a chat, and how to display it.
 
 import { useEffect, type ReactElement } from "react";
-import { logProblems } from "./problems.js";
 import { Parts } from "./shared/parts.js";
 import { useHandlers, useShallow } from "./shared/stable.js";
 import { AppearanceContext, type Appearance } from "./shared/surface.js";
@@ -11,7 +10,14 @@ export type ChatProviderProps = StoreProviderProps & Appearance;
 
 function ProblemLog(): null {
   const chat = useChat();
-  useEffect(() => logProblems(chat), [chat]);
+  useEffect(() => {
+    // Only developers read this log, so the first render does not wait for its code.
+    const logging = import("./problems.js").then(
+      ({ logProblems }) => logProblems(chat),
+      () => undefined,
+    );
+    return () => void logging.then((stop) => stop?.());
+  }, [chat]);
   return null;
 }
 

@@ -59,7 +59,7 @@ interface ChoiceProps {
 
 export function Choice({ icon, label, hint, disabled, onClick }: ChoiceProps): ReactElement {
   return (
-    <button type="button" className="button backup-choice" disabled={disabled} onClick={onClick}>
+    <button type="button" className="button" disabled={disabled} onClick={onClick}>
       <Icon name={icon} />
       <span className="lines">
         {label} {hint !== undefined && <span className="quiet small">{hint}</span>}

@@ -483,11 +483,7 @@ export class Engine {
     if (kind === "new_device") this.backup?.recheck(user);
   }
 
-  dismissKeys(user: string): Promise<void> {
-    return this.setKeyNews(this.keyNews.filter((item) => item.user !== user));
-  }
-
-  private async setKeyNews(news: KeyNews[]): Promise<void> {
+  async setKeyNews(news: KeyNews[]): Promise<void> {
     this.keyNews = news;
     this.push({ t: "keys", news });
     await this.database.setValue(KEY_NEWS, news);

@@ -5,13 +5,13 @@
 
 import { EncryptionError, type Api, type FullEncryption, type KeyRequest } from "../../index.js";
 import type { Engine } from "../engine.js";
-import type { AskingDevice, Offer } from "../model.js";
+import type { AskingDevice, Offer, UnverifiedDevice } from "../model.js";
 import type { BackupInfo } from "../tabs/calls.js";
 import type { Database } from "../storage/database.js";
 import { failureOf } from "../failure.js";
 import { Turns } from "../files/turns.js";
 import { LinkOffer, LinkRequest } from "./linking.js";
-import { describeDevices } from "./own-devices.js";
+import { descriptionIn } from "./own-devices.js";
 import { listBackupPasskeys, removeStalePasskeys } from "./wrapped-keys.js";
 
 /** After a change, so that a burst goes together. */
@@ -43,6 +43,13 @@ export function backupOf(engine: Engine): Backup {
   engine.backup ??= new Backup(engine);
   if (engine.isClosed) engine.backup.close();
   return engine.backup;
+}
+
+/** Describes devices by their sessions. Users with tokens of another issuer have none. */
+export async function describeDevices(api: Api, ids: readonly string[], known: readonly UnverifiedDevice[] = []): Promise<UnverifiedDevice[]> {
+  const sessions = ids.length === 0 ? [] : await api.get("/v1/users/me/sessions").then((response) => response.sessions, () => []);
+  const listed = sessions.map(({ device_id: device, name, device_type: type, platform, created_at }) => ({ device, name, type, platform, signedIn: Date.parse(created_at) }));
+  return ids.map((device) => descriptionIn([...listed, ...known], device));
 }
 
 export class Backup {

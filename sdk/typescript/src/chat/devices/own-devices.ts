@@ -11,15 +11,8 @@ import { Retry } from "../retry.js";
 
 const UNVERIFIED = "unverified_devices";
 
-function descriptionIn(known: readonly UnverifiedDevice[], device: string): UnverifiedDevice {
+export function descriptionIn(known: readonly UnverifiedDevice[], device: string): UnverifiedDevice {
   return known.find((other) => other.device === device) ?? { device, name: null, type: null, platform: null, signedIn: null };
-}
-
-/** Describes devices by their sessions. Users with tokens of another issuer have none. */
-export async function describeDevices(api: Api, ids: readonly string[], known: readonly UnverifiedDevice[] = []): Promise<UnverifiedDevice[]> {
-  const sessions = ids.length === 0 ? [] : await api.get("/v1/users/me/sessions").then((response) => response.sessions, () => []);
-  const listed = sessions.map(({ device_id: device, name, device_type: type, platform, created_at }) => ({ device, name, type, platform, signedIn: Date.parse(created_at) }));
-  return ids.map((device) => descriptionIn([...listed, ...known], device));
 }
 
 export class OwnDevices {
@@ -62,6 +55,7 @@ export class OwnDevices {
     const known = ids.map((device) => descriptionIn(this.unverified, device));
     await this.set(known);
     if (known.every(({ signedIn }) => signedIn !== null)) return;
+    const { describeDevices } = await import("./backup.js");
     await this.set(await describeDevices(this.api, ids, known));
   }
 

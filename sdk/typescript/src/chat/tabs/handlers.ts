@@ -1,13 +1,13 @@
 // Answers what pages ask of the engine.
 
 import { draftOf, type Mark } from "../model.js";
-import type { Handlers, RecipientInfo } from "./calls.js";
+import type { Handlers } from "./calls.js";
 import { listHandlers } from "./list-handlers.js";
 import type { Engine } from "../engine.js";
 import { Sends } from "../messages/sends.js";
 import { NOTHING } from "../../messages/cleartext.js";
 import { historyOf } from "../messages/history.js";
-import { withDraft, withMark, withSettings } from "../threads/threads.js";
+import { withDraft, withSettings } from "../threads/threads.js";
 
 // The handlers of these calls are loaded on first use.
 const DEVICES = [
@@ -136,11 +136,11 @@ export function handlersOf(engine: Engine): Handlers {
       engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id) });
       const own = (await contents.history(thread, 100)).findLast((message) => message.senderId === user && message.kind !== "deleted");
       const isKnown = (mark: Mark | undefined): boolean => mark !== undefined && mark.read >= (own?.id ?? "");
-      if (own !== undefined && before.channel === undefined && !before.members.every((member) => member.id === user || isKnown(before.marks[member.id]))) await recipients(thread, own.id);
+      if (own !== undefined && before.channel === undefined && !before.members.every((member) => member.id === user || isKnown(before.marks[member.id]))) await handlers.recipients({ thread, id: own.id });
       await engine.save();
       return before.members;
     },
-    recipients: ({ thread, id }) => recipients(thread, id),
+    recipients: async ({ thread, id }) => (await import("../messages/recipients.js")).loadRecipients(engine, thread, id),
   };
 
   const sends = new Sends(engine.database, contents, engine.device);
@@ -158,25 +158,6 @@ export function handlersOf(engine: Engine): Handlers {
     preparing.set(thread, turn);
     void turn.then(() => preparing.get(thread) === turn && preparing.delete(thread));
     return turn.then(() => lookup);
-  }
-
-  async function recipients(id: string, message: string): Promise<RecipientInfo[]> {
-    const answer = await api.get("/v1/messages/{message_id}/recipients", { path: { message_id: message } });
-    let thread = engine.thread(id);
-    for (const recipient of answer.recipients) {
-      if (recipient.state === "READ") thread = withMark(thread, recipient.recipient_id, "read", message);
-      if (recipient.state === "DELIVERED") thread = withMark(thread, recipient.recipient_id, "delivered", message);
-    }
-    engine.set(thread);
-    people.want(answer.recipients.map((recipient) => recipient.recipient_id));
-    return answer.recipients.map((recipient) => {
-      const at = recipient.read_at ?? recipient.delivered_at;
-      return {
-        user: recipient.recipient_id,
-        state: recipient.state.toLowerCase() as RecipientInfo["state"],
-        at: at === null ? null : Date.parse(at),
-      };
-    });
   }
 
   return handlers;
