@@ -242,10 +242,10 @@ export async function leaveEarlier(page) {
 export async function signInAnew(all, { username }, page = undefined) {
   page ??= await (await openBrowser(all)).newPage();
   await page.goto(all.site.url);
-  await page.getByRole("button", { name: "Sign in" }).click();
+  await page.getByRole("button", { name: "Sign in", exact: true }).click();
   await page.getByLabel("Username or email address").fill(username);
   await page.getByLabel("Password", { exact: true }).fill(PASSWORD);
-  await page.getByRole("button", { name: "Sign in" }).click();
+  await page.getByRole("button", { name: "Sign in", exact: true }).click();
   return page;
 }
 

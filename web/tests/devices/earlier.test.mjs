@@ -58,6 +58,12 @@ test("a new device gets the messages by a code that is entered on another one", 
   const warning = page.getByRole("alert").filter({ hasText: "Unverified device on your account." });
   await warning.filter({ hasText: "is requesting your messages" }).getByRole("button", { name: "This is mine" }).click();
   const shown = fresh.getByLabel("Code for your other device").filter({ hasText: /\d{4} \d{4}/ });
+
+  // Closing the dialog withdraws the code.
+  await page.getByLabel("Code", { exact: true }).fill("1");
+  await page.keyboard.press("Escape");
+  await shown.waitFor({ state: "detached" });
+  await warning.getByRole("button", { name: "This is mine" }).click();
   const code = await shown.innerText();
   const dialog = page.getByRole("dialog");
 

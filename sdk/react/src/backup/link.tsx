@@ -70,6 +70,10 @@ export function LinkDialog({ device, name }: { device: string; name: string }): 
     );
     return () => void (isCurrent = false);
   }, [step]);
+  // A displayed code is valid only for this dialog. An empty attempt ends it, so that the other device starts a new request.
+  const hasUnusedCode = useRef(false);
+  useEffect(() => void (hasUnusedCode.current = step === "code" && !isBusy));
+  useEffect(() => () => void (hasUnusedCode.current && chat.call("giveMessages", { code: "" }).catch(() => undefined)), []);
   const give = async (): Promise<void> => {
     let isAccepted = false;
     setWrong(false);

@@ -32,11 +32,7 @@ export function RestoreDialog(): ReactElement {
     );
   }
   const footer =
-    view === "getMessages" ? (
-      <button type="button" className="button" onClick={ui.closeDialogs}>
-        {words.notNow}
-      </button>
-    ) : (
+    view === "getMessages" ? undefined : (
       <button type="button" className="button" onClick={() => setView("getMessages")}>
         {words.otherOptions}
       </button>
@@ -91,6 +87,9 @@ function Choices({ onChoose, onRestored }: RestoreProps & { onChoose(view: View)
       <Choice icon="device" label={words.fromDevice} hint={words.openOther} disabled={isBusy} onClick={() => onChoose("fromDevice")} />
       <Choice icon="lock" label={words.byKey} hint={words.byKeyHint} disabled={isBusy} onClick={() => onChoose("byKey")} />
       <Choice icon="alert" label={words.neither} hint={words.neitherHint} disabled={isBusy} onClick={() => onChoose("neither")} />
+      <button type="button" className="button" onClick={ui.closeDialogs}>
+        {words.notNow}
+      </button>
     </div>
   );
 }

@@ -480,7 +480,7 @@ export class Engine {
     if (kind === "gone") return;
     const others = this.keyNews.filter((item) => item.user !== user || item.device !== device);
     this.setKeyNews(kind === "device_signed" ? others : [...others, { kind, user, device, at: Date.now() }]).catch(() => undefined);
-    if (kind === "new_device") this.backup?.recheck(user);
+    if (kind.startsWith("new_")) this.backup?.recheck(user);
   }
 
   async setKeyNews(news: KeyNews[]): Promise<void> {
