@@ -10,7 +10,7 @@ import { preview } from "../text/preview.js";
 import { extensionsOf } from "./extensions.js";
 import { LevelDialog } from "./level.js";
 import type { NotificationCenterProps } from "./public.js";
-import { askReminder, ReminderButtons } from "./reminder.js";
+import { askReminder, remind, ReminderButtons } from "./reminder.js";
 import { ScheduleButton } from "./schedule.js";
 import { destinationOf, Excerpt, useChatNames } from "./view.js";
 import { report, wordsIn } from "./words.js";
@@ -43,7 +43,7 @@ export function Center({ onOpen }: NotificationCenterProps): ReactElement {
   const hasLevels = useStore(preferencesStore(chat)).data?.levels !== undefined;
   useEffect(() => {
     const extensions = extensionsOf(chat);
-    extensions.value = { ...(hasLater && { messageItems, ScheduleButton }), ...(hasLevels && { threadItems }) };
+    extensions.value = { ...(hasLater && { messageItems, remind, ScheduleButton }), ...(hasLevels && { threadItems }) };
     return () => void (extensions.value = {});
   }, [chat, hasLater, hasLevels]);
 

@@ -3,6 +3,7 @@
 import { signal, type Signal } from "@preact/signals-core";
 import type { Chat, Message, Thread } from "messenger-sdk/chat";
 import type { ComponentType } from "react";
+import type { TypedCommand } from "../composer/run-command.js";
 import type { Ui } from "../shared/context.js";
 import type { MenuItem } from "../shared/overlays.js";
 import type { ScheduleButtonProps } from "./schedule.js";
@@ -10,6 +11,7 @@ import type { ScheduleButtonProps } from "./schedule.js";
 export interface Extensions {
   messageItems?(ui: Ui, message: Message): MenuItem[];
   threadItems?(ui: Ui, thread: Thread): MenuItem[];
+  remind?: ((ui: Ui, command: TypedCommand) => Promise<void>) | undefined;
   ScheduleButton?: ComponentType<ScheduleButtonProps> | undefined;
 }
 

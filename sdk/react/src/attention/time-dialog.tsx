@@ -1,7 +1,7 @@
 // Chooses a time in the future.
 
 import type { Millis } from "messenger-sdk/chat";
-import { useState, type ReactElement } from "react";
+import { useState, type ReactElement, type ReactNode } from "react";
 import { useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
 import { dateAndTime, fromField, PRESETS, toField } from "./times.js";
@@ -43,10 +43,18 @@ export function TimeField({ value, onChange }: { value: string; onChange: (value
   );
 }
 
-export function TimeDialog({ title, onPick }: { title: string; onPick: (at: Millis) => Promise<unknown> }): ReactElement {
+interface TimeDialogProps {
+  title: string;
+  onPick: (at: Millis) => Promise<unknown>;
+  /** A time that the user has already named. It replaces the presets. */
+  proposed?: Millis | null;
+  children?: ReactNode;
+}
+
+export function TimeDialog({ title, onPick, proposed = null, children }: TimeDialogProps): ReactElement {
   const ui = useUi();
   const words = wordsIn(ui);
-  const [custom, setCustom] = useState(() => toField(PRESETS.tomorrow(Date.now())));
+  const [custom, setCustom] = useState(() => toField(proposed ?? PRESETS.tomorrow(Date.now())));
   const { isBusy, alert, submit } = useTimeAction(onPick);
   return (
     <Dialog title={title}>
@@ -59,7 +67,8 @@ export function TimeDialog({ title, onPick }: { title: string; onPick: (at: Mill
           submit(fromField(custom, Date.now()));
         }}
       >
-        <ul className="presets">
+        {children}
+        <ul className="presets" hidden={proposed !== null}>
           {(Object.keys(PRESETS) as (keyof typeof PRESETS)[]).map((name) => (
             <li key={name}>
               <button type="button" onClick={() => submit(PRESETS[name](Date.now()))}>

@@ -2,10 +2,10 @@
 
 import type { Millis } from "messenger-sdk/chat";
 
-const MINUTE = 60_000;
-const MORNING_HOUR = 9;
+export const MINUTE = 60_000;
+export const MORNING_HOUR = 9;
 /** The server accepts up to 366 days. */
-const AHEAD_MAX = 365 * 24 * 60 * MINUTE;
+export const AHEAD_MAX = 365 * 24 * 60 * MINUTE;
 
 /** Calendar arithmetic keeps the hour across a change of daylight saving time. */
 function morningAfter(now: Millis, days: number): Millis {

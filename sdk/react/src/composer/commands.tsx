@@ -1,14 +1,19 @@
-// Suggests the slash commands of a readable chat while the user types one. Loaded on demand.
+// Suggests the slash commands of a chat while the user types one. Loaded on demand.
 //
 // The focus stays in the message field, which points to the selected option with `aria-activedescendant`.
 
 import type { Command } from "messenger-sdk/chat";
 import { useEffect, useId, useState, type ReactElement } from "react";
+import { extensionsOf } from "../attention/extensions.js";
+import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { focus } from "../shared/dom.js";
 import { replaceable } from "../shared/parts.js";
+import actions from "../strings/generated/actions.js";
+import { stringsOf } from "../strings/index.js";
 import { wordsOf } from "../strings/words.js";
 import { useListbox } from "./listbox.js";
+import { hasName, loadCommands } from "./run-command.js";
 
 export interface CommandsProps {
   thread: string;
@@ -24,10 +29,14 @@ export const Commands = /* @__PURE__ */ replaceable(
     const { chat, t, nameOf } = useUi();
     const words = wordsOf(t);
     const id = useId();
-    const [commands, setCommands] = useState<readonly Command[]>([]);
+    const [registered, setRegistered] = useState<readonly Command[]>([]);
     const [dismissed, dismiss] = useState<string | null>(null);
     // Without suggestions, the user can still type a command.
-    useEffect(() => void chat.call("commands", { thread }).then(setCommands, () => undefined), [thread]);
+    useEffect(() => void loadCommands(chat, thread).then(setRegistered, () => undefined), [thread]);
+
+    const { remindDescription: description, remindUsage: usage } = stringsOf(t, actions);
+    const canRemind = useStore(extensionsOf(chat)).remind !== undefined && !hasName(registered, "remind");
+    const commands = canRemind ? [...registered, { invocation: "/remind", description, usage, bot: "" }] : registered;
 
     const typed = text.toLowerCase();
     const matches = dismissed === text ? [] : commands.filter(({ invocation }) => invocation.toLowerCase().startsWith(typed));

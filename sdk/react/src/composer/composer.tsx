@@ -2,6 +2,7 @@
 
 import { mentionsOf } from "messenger-sdk";
 import { may, rejectionOf, type FileToSend, type Message } from "messenger-sdk/chat";
+import { endsInFence } from "messenger-sdk/text";
 import type * as React from "react";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "react";
 import { extensionsOf } from "../attention/extensions.js";
@@ -29,6 +30,8 @@ const BYTES_MAX = 45_000;
 const READABLE_BYTES_MAX = 65_536;
 const REASON_MAX = 256;
 const AT = /[@＠]/;
+/** A path such as `/usr/bin` is not a command. */
+const COMMAND = /^\/([\p{L}\p{N}][\p{L}\p{N}_-]*)(?:@\S+)?(?:\s|$)/u;
 
 export interface ComposerOptions {
   /** Sends replies under this message. */
@@ -59,7 +62,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
   const input = useRef<HTMLTextAreaElement>(null);
   const kindId = useId();
   const isEdit = mode?.kind === "edit";
-  const isCommand = thread.readable && !isEdit && text.startsWith("/");
+  const isCommand = !isEdit && text.startsWith("/");
   const mayComplete = /(?:^|[\s(])(?:#|:[\w+-])/.test(typed);
   const mayMention = AT.test(typed);
   const extras = useLazy(extrasChunk, isCommand || mayComplete || mayMention);
@@ -189,8 +192,16 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
       leaveMode();
       return;
     }
-    if (!hasFiles) postWritten([]);
-    else void loaded?.collect(pane).then((files) => files !== null && postWritten(files));
+    const submit = (): void => {
+      if (!hasFiles) postWritten([]);
+      else void loaded?.collect(pane).then((files) => files !== null && postWritten(files));
+    };
+    const [start = "", name] = COMMAND.exec(said) ?? [];
+    if (name === undefined) return submit();
+    const isCurrent = (): boolean => input.current !== null && currentDraft() === text;
+    const clear = (): void => void (isCurrent() && type(""));
+    const command = { thread, root, name, rest: said.slice(start.length), hasFiles, isCurrent, submit, clear };
+    withLazy(extrasChunk, ({ runCommand }) => void runCommand(ui, command), fail);
   };
 
   /** Whoever holds the button speaks until they let go. */
@@ -211,6 +222,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
     }
     // A touch keyboard has no other way to begin a line.
     if (event.key === "Enter" && !event.shiftKey && !event.altKey && hasMouse()) {
+      if (!hasCommand(event) && endsInFence(typed.slice(0, input.current?.selectionStart))) return;
       event.preventDefault();
       send();
     } else if (event.key === "Escape" && mode !== null) {

@@ -84,6 +84,16 @@ export const Messages = /* @__PURE__ */ replaceable(
       jump(jumpTo);
     }, [jumpTo, timeline.ready]);
 
+    // Opening the conversation clears the marker, but its line stays until the user leaves.
+    const markedFrom = useRef(thread.unreadFrom);
+    const marked = (markedFrom.current = thread.unreadFrom ?? markedFrom.current);
+    const resumeAt = useRef(jumpTo === undefined && !root ? marked : undefined);
+    useEffect(() => {
+      if (resumeAt.current === undefined || !timeline.ready) return;
+      jump(resumeAt.current);
+      resumeAt.current = undefined;
+    }, [timeline.ready]);
+
     const actions = useHandlers<MessageActions>({
       ...handlersIn(handlers),
       onSelectMessage: handlers.onSelectMessage,
@@ -106,7 +116,7 @@ export const Messages = /* @__PURE__ */ replaceable(
 
     const since = unreadSince(thread, me);
     const firstUnread =
-      opened.unread === 0
+      opened.unread === 0 || marked !== undefined
         ? undefined
         : timeline.messages.find(
             (message) =>
@@ -181,7 +191,7 @@ export const Messages = /* @__PURE__ */ replaceable(
                     newDay={newDay}
                     first={first}
                     last={isLast}
-                    isFirstUnread={message === firstUnread}
+                    isFirstUnread={message === firstUnread || message.id === marked}
                     highlighted={lit === message.id}
                     replies={counts.get(message.id)}
                     selected={selection?.has(message.id)}

@@ -3,7 +3,7 @@
 import { isSaid, limitsOf, may, mayChange, type Message, type Thread } from "messenger-sdk/chat";
 import { channelsToTyped, linkTo, toTyped } from "messenger-sdk/text";
 import { extensionsOf } from "../attention/extensions.js";
-import { filesChunk } from "../chunks.js";
+import { extrasChunk, filesChunk } from "../chunks.js";
 import { whyClosed } from "../composer/closed.js";
 import { pickEmoji } from "../emoji/pick-emoji.js";
 import type { Ui } from "../shared/context.js";
@@ -12,6 +12,7 @@ import { ask } from "../shared/dialog.js";
 import { Icon } from "../shared/icons.js";
 import { withLazy } from "../shared/lazy.js";
 import type { MenuEvent, MenuItem } from "../shared/overlays.js";
+import actionStrings from "../strings/generated/actions.js";
 import limits from "../strings/generated/limits.js";
 import links from "../strings/generated/links.js";
 import { stringsOf } from "../strings/index.js";
@@ -112,6 +113,9 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
   const canWrite = whyClosed(ui, thread) === null;
   const canReply = canWrite && actions.reply !== undefined;
   const remove = (): void => ask(ui, t.deleteAsk, t.deleteHint, t.delete, () => void attempt("remove", at));
+  const words = stringsOf(t, actionStrings);
+  const canMark = !thread.left && thread.state === "accepted" && message.rootId === undefined;
+  const report = (): void => withLazy(extrasChunk, ({ openReport }) => openReport(ui, { message: message.id }), fail);
   const items: (MenuItem | null | false)[] = [
     canReply && { icon: "reply", label: t.reply, run: () => actions.reply?.(message) },
     canReply && { icon: "thread", label: t.replyInThread, run: () => actions.openReplies?.(message.id) },
@@ -127,12 +131,18 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
       run: () => withLazy(filesChunk, ({ saveAll }) => void saveAll(ui, message), fail),
     },
     may(thread, me, "pin") && (isPinned || maxPins > 0) && { icon: "pin", label: isPinned ? t.unpin : t.pin, run: pin },
+    canMark && {
+      icon: "unread",
+      label: words.unreadFromHere,
+      run: () => void attempt("markUnread", { thread: thread.id, on: true, from: message.id }),
+    },
     ...(thread.left ? [] : (extensionsOf(ui.chat).peek().messageItems?.(ui, message) ?? [])),
     message.edited !== null &&
       actions.onShowEdits !== undefined && { icon: "clock", label: t.editHistory, run: () => actions.onShowEdits?.(message) },
     select,
     info,
     (hide !== false || canDelete(ui, thread, message)) && null,
+    !thread.left && message.sender !== me && { icon: "flag", label: words.report, danger: true, run: report },
     hide,
     canDelete(ui, thread, message) && { icon: "trash", label: t.delete, danger: true, run: remove },
   ];

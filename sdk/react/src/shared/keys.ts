@@ -7,6 +7,13 @@ export function isComposing(event: Pick<KeyboardEvent, "isComposing" | "keyCode"
   return event.isComposing || event.keyCode === 229;
 }
 
+/** Keeps the Enter that confirms a composition in a one-line field from the field's handlers and its form. The input method still receives it. */
+export function containComposition(event: React.KeyboardEvent): void {
+  if (event.key !== "Enter" || (event.target as Element).tagName !== "INPUT" || !isComposing(nativeOf(event))) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
+
 export function isApple(): boolean {
   return /Mac|iPhone|iPad/.test(navigator.userAgent);
 }

@@ -20,6 +20,7 @@ import { useStore } from "../hooks/store.js";
 import { directionOf, validLocale } from "../strings/format.js";
 import { useStrings, type StringOverrides } from "../strings/index.js";
 import { createUi, UiContext } from "./context.js";
+import { containComposition } from "./keys.js";
 import { Dialogs, Menu, Toast } from "./layers.js";
 import { useLazy } from "./lazy.js";
 import { createOverlays, type Overlays } from "./overlays.js";
@@ -101,7 +102,14 @@ export function ChatSurface(props: ChatSurfaceProps): JSX.Element {
   // JSX would mark the element for the style reset, which would also undo the application's `className`.
   return createElement(
     "div",
-    { className: `messenger-box ${isNested ? "" : "messenger"} ${className}`, style, dir, lang: locale, "data-messenger-theme": theme },
+    {
+      className: `messenger-box ${isNested ? "" : "messenger"} ${className}`,
+      style,
+      dir,
+      lang: locale,
+      "data-messenger-theme": theme,
+      onKeyDownCapture: containComposition,
+    },
     <Parts components={components}>{isNested ? children : <Outermost {...props} />}</Parts>,
   );
 }

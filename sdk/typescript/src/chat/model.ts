@@ -259,6 +259,8 @@ export interface Thread {
   followed?: Record<string, Followed>;
   /** The user marked the thread as unread. */
   markedUnread?: boolean;
+  /** The message from which the user marked it. Only this device knows it, because the read marker never moves back. */
+  unreadFrom?: string | undefined;
   /** Whether the server can read the messages. Absent if the thread was stored by an earlier release, which means that it is encrypted. */
   readable?: boolean;
   /** The server has presented the thread both as encrypted and as readable. It is treated as encrypted. */

@@ -1,5 +1,6 @@
 /** Parsing and matching of message text. Results are plain data, never HTML. */
 export { BOLD, ITALIC, STRUCK } from "./emphasis.js";
+export { endsInFence } from "./fences.js";
 export type { Inline, Link } from "./inline.js";
 export {
   channelLabel,

@@ -1,10 +1,12 @@
 // The queue of abuse reports, oldest first.
 
+import actions from "#react/strings/generated/actions";
+import { stringsOf } from "#react/strings/index";
 import type { AbuseReport, AdminOverview, ServerRole } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { t } from "../../i18n";
 import { ta } from "../../i18n/admin";
-import { td } from "../../i18n/dialogs";
 import { nameOf } from "../../state/store";
 import { ask } from "../shared/dialog";
 import { ListEnd, usePaged } from "../team/loading";
@@ -22,7 +24,7 @@ function Report({ report, role, onChange }: { report: AbuseReport; role: ServerR
     <li class="stack admin-card">
       <div class="row">
         <h3 class="grow"><bdi>{message !== undefined ? ta().ofMessage(name) : report.thread_id !== undefined ? ta().ofThread(name) : name}</bdi></h3>
-        <span class="badge bad">{td().reasons[report.reason]}</span>
+        <span class="badge bad">{stringsOf(t(), actions).reasons[report.reason]}</span>
       </div>
       {report.note !== null && <blockquote class="description" dir="auto">{report.note}</blockquote>}
       <p class="quiet small">

@@ -1,70 +1,20 @@
-// What the keyboard shortcuts do, the quick switcher, and the dialog that lists them.
+// What the keyboard shortcuts do, and the dialog that lists them.
 
 import { isApple } from "#react/shared/keys";
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { tm } from "../../i18n/messaging";
 import type { Thread } from "messenger-sdk/chat";
 import { dialogs, go, route } from "../../state/route";
-import { attempt, isUnread, partner, people, sorted, titleOf, ui } from "../../state/store";
-import { fit } from "messenger-sdk/text";
+import { attempt, isUnread, sorted, ui } from "../../state/store";
 import { orderedSections } from "#react/list/order";
-import { ThreadAvatar } from "#react/shared/avatar";
-import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
-import { Icon } from "#react/shared/icons";
-import { KindMark } from "#react/shared/kind";
+import { Dialog, openDialog } from "../shared/dialog";
 import type { Shortcut } from "./extras";
-import { useListbox } from "#react/composer/listbox";
-
-const LIST = "switcher";
-const LISTED = 20;
+import { Switcher } from "./switcher";
 
 function openThread(): string | undefined {
   const now = route.peek();
   return now.page === "thread" ? now.thread : undefined;
-}
-
-/** Chats whose name matches best come first, then unread ones, then the most recent. */
-function Switcher(): JSX.Element {
-  const [query, setQuery] = useState("");
-  const field = useRef<HTMLInputElement>(null);
-  useEffect(() => field.current?.focus(), []);
-  const wanted = query.replace(/^[#@]/, "");
-  const fitOf = (thread: Thread): number => Math.max(fit(titleOf(thread), wanted), fit(people.value.get(partner(thread) ?? "")?.username ?? "", wanted));
-  const matches = sorted.value
-    .filter((thread) => thread.state === "accepted" && (wanted !== "" || (!thread.archived && thread.id !== openThread())))
-    .map((thread) => ({ thread, fit: fitOf(thread) }))
-    .filter(({ fit }) => fit > 0)
-    .sort((a, b) => b.fit - a.fit || Number(isUnread(b.thread)) - Number(isUnread(a.thread)))
-    .slice(0, LISTED)
-    .map(({ thread }) => thread);
-  const pick = (index: number): void => {
-    closeDialogs();
-    go({ page: "thread", thread: (matches[index] as Thread).id });
-  };
-  const selected = useListbox({ id: LIST, field, query, count: matches.length, pick });
-  return (
-    <Dialog title={tm().switcher}>
-      <div class="picker switcher">
-        <label class="search">
-          <Icon name="search" size={18} />
-          <input ref={field} type="text" role="combobox" aria-expanded={matches.length > 0} autocomplete="off" placeholder={tm().findChat} aria-label={tm().findChat} value={query} onInput={(event) => setQuery(event.currentTarget.value)} />
-        </label>
-        <ul id={LIST} class="commands" role="listbox" aria-label={t().chats} tabIndex={0} hidden={matches.length === 0}>
-          {matches.map((thread, index) => (
-            <li key={thread.id} id={`${LIST}-${index}`} role="option" aria-selected={index === selected} onClick={() => pick(index)}>
-              <ThreadAvatar thread={thread} size="s" />
-              <bdi class="clip name">{titleOf(thread)}</bdi>
-              <KindMark thread={thread} />
-              {thread.unread > 0 && <span class="count"><span aria-hidden="true">{thread.unread}</span><span class="sr">{t().unreadCount(thread.unread)}</span></span>}
-            </li>
-          ))}
-        </ul>
-        <p class="quiet none" role="status" hidden={matches.length > 0}>{matches.length === 0 && tm().noChats}</p>
-      </div>
-    </Dialog>
-  );
 }
 
 function Help(): JSX.Element {
@@ -113,7 +63,7 @@ export function runShortcut(shortcut: Shortcut): void {
   if (dialogs.peek().length > 0) return;
   switch (shortcut) {
     case "switcher":
-      return openDialog(<Switcher />);
+      return openDialog(<Switcher current={open} />);
     case "help":
       return openDialog(<Help />);
     case "search":

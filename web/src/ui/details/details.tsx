@@ -16,6 +16,8 @@ import { Icon, type IconName } from "#react/shared/icons";
 import { explainPicture, PictureField, type Choice } from "../shared/picture-field";
 import { muteItems } from "#react/list/actions";
 import { sectionChoices } from "#react/list/sections";
+import { openReport } from "#react/message/report";
+import actions from "#react/strings/generated/actions";
 import sections from "#react/strings/generated/sections";
 import { stringsOf } from "#react/strings/index";
 import { NameMarks } from "#react/people/name";
@@ -37,27 +39,6 @@ function Action({ icon, label, run, danger = false, value }: { icon: IconName; l
         {value !== undefined && <span class="quiet small">{value}</span>}
       </button>
     </li>
-  );
-}
-
-function report(about: { user: string | null; thread: string | null }): void {
-  openDialog(
-    <Dialog title={td().report}>
-      <p class="quiet small">{td().reportHint}</p>
-      <ul class="entries">
-        {Object.entries(td().reasons).map(([reason, label]) => (
-          <Action
-            key={reason}
-            icon="flag"
-            label={label}
-            run={() => {
-              closeDialog();
-              void attempt("report", { ...about, message: null, reason }).then((answer) => answer !== undefined && say(td().reportSent));
-            }}
-          />
-        ))}
-      </ul>
-    </Dialog>,
   );
 }
 
@@ -156,7 +137,7 @@ export function Details({ id }: { id: string }): JSX.Element | null {
       <ul class="entries">
         {other !== null && isBlocked(thread) && <Action icon="block" label={t().unblock} run={() => void attempt("block", { user: other, on: false })} />}
         {other !== null && !isBlocked(thread) && <Action icon="block" label={t().block} danger run={() => ask(td().blockAsk(title), td().blockHint, t().block, () => void attempt("block", { user: other, on: true }))} />}
-        <Action icon="flag" label={td().report} danger run={() => report({ user: other, thread: other === null ? id : null })} />
+        <Action icon="flag" label={stringsOf(t(), actions).report} danger run={() => openReport(ui.value, other === null ? { thread: id } : { user: other })} />
         {thread.group && !thread.left && <Action icon="leave" label={leaving.label} danger run={() => ask(leaving.question, leaving.hint, leaving.label, leave(() => attempt("leave", { thread: id })))} />}
         {!thread.group && <Action icon="trash" label={td().clear} danger run={() => ask(td().clearAsk, td().clearHint, td().clear, leave(() => attempt("settings", { thread: id, change: { hidden: true } })))} />}
       </ul>

@@ -69,7 +69,7 @@ export function PreviewedMessage({ message }: { message: Message }): JSX.Element
   );
 }
 
-function Preview({ channel, onJoined }: { channel: ChannelEntry; onJoined?: (() => void) | undefined }): JSX.Element {
+export function Preview({ channel, onJoined }: { channel: ChannelEntry; onJoined?: (() => void) | undefined }): JSX.Element {
   const messages = useValue(() => channels.preview(channel.id));
   const form = useForm(() => Promise.resolve(), tt().errors);
   const join = async (): Promise<void> => {
@@ -125,7 +125,7 @@ export function ChannelRow({ channel, isInList = false, onOpened }: { channel: C
 /** The public channels that match a search and that the user has not joined. Empty for a guest, or if the server has no channels. */
 export function useFoundChannels(text: string): { found: readonly ChannelEntry[]; isLoading: boolean } {
   const settled = useSettled(text);
-  const { value = [], isLoading } = useValue(async () => (isGuest.peek() ? [] : channels.browse(settled, false, null).then(({ items }) => items, () => [])), settled);
+  const { value = [], isLoading } = useValue(async () => (settled === "" || isGuest.peek() ? [] : channels.browse(settled, false, null).then(({ items }) => items, () => [])), settled);
   return { found: value.filter(({ joined }) => !joined).slice(0, 5), isLoading: isLoading || settled !== text };
 }
 

@@ -4,7 +4,7 @@
 // Must not know: when a reminder is due. The server decides that, and sets `firedAt`.
 // Invariant: the text of a scheduled message is sent only for a thread that this device knows as readable.
 
-import { mentionsOf } from "../../index.js";
+import { mentionsOf, type ThreadPage } from "../../index.js";
 import type { Chat } from "../chat.js";
 import type { Message, Millis } from "../model.js";
 import { listStore, withMessages, type ListStore } from "./list.js";
@@ -13,6 +13,8 @@ const SAVED_PAGE = 50;
 /** All of the up to 200 reminders are loaded, because any of them may be due. */
 const REMINDER_PAGES = 2;
 const PAGE = 100;
+/** The metadata key that marks the channel for notes. */
+const NOTES = "messenger.reminders";
 
 export interface SavedMessage {
   message: Message;
@@ -47,6 +49,8 @@ export interface Later {
   readonly scheduled: ListStore<ScheduledMessage>;
   save(message: string, on: boolean): Promise<void>;
   remind(message: string, at: Millis): Promise<void>;
+  /** Posts a note, unencrypted, in a private channel that has no other member, and sets a reminder for it. A new channel is named `title`. */
+  remindOf(note: string, at: Millis, title: string): Promise<void>;
   snooze(reminder: string, at: Millis): Promise<void>;
   endReminder(reminder: string): Promise<void>;
   /** Schedules a message in a readable thread. */
@@ -116,6 +120,22 @@ function scheduledStore(chat: Chat): ListStore<ScheduledMessage> {
   });
 }
 
+/** Returns the channel for the user's notes. Anyone can set metadata, so the creator and the audience are checked too. */
+async function notesChannel(chat: Chat, title: string): Promise<string> {
+  const query = { type: "CHANNEL", metadata_key: NOTES, metadata_value: "true", page_size: PAGE } as const;
+  let cursor: string | null = null;
+  do {
+    const page: ThreadPage = await chat.api.get("/v1/threads", { query: { ...query, ...(cursor !== null && { cursor }) } });
+    const own = page.threads.find(
+      ({ created_by, member_count, channel }) =>
+        created_by === chat.me.peek()?.id && member_count === 1 && channel?.visibility === "private" && !channel.archived,
+    );
+    if (own) return own.id;
+    cursor = page.next_cursor;
+  } while (cursor !== null);
+  return (await chat.api.post("/v1/threads", { body: { type: "CHANNEL", visibility: "private", title, metadata: { [NOTES]: true } } })).id;
+}
+
 function create(chat: Chat): Later {
   const [saved, reminders, scheduled] = [savedStore(chat), remindersStore(chat), scheduledStore(chat)];
   // A failure may mean that the list is outdated, for example because the message has just been sent.
@@ -128,6 +148,8 @@ function create(chat: Chat): Later {
     const groups = (groupMentions ?? mentionsOf(before).groupMentions) && { group_mentions: groupMentions?.map(({ id }) => id) ?? [] };
     return { send_at: iso(at), content, mentions: [...mentions], mention_all: mentionAll, ...groups };
   };
+  const remind: Later["remind"] = (message_id, at) =>
+    write(reminders, chat.api.post("/v1/users/me/reminders", { body: { message_id, at: iso(at) } }));
   return {
     saved,
     reminders,
@@ -136,7 +158,13 @@ function create(chat: Chat): Later {
       const [route, options] = ["/v1/users/me/saved/{message_id}", { path: { message_id } }] as const;
       return write(saved, on ? chat.api.put(route, options) : chat.api.delete(route, options));
     },
-    remind: (message_id, at) => write(reminders, chat.api.post("/v1/users/me/reminders", { body: { message_id, at: iso(at) } })),
+    remind,
+    async remindOf(note, at, title) {
+      const thread = await notesChannel(chat, title);
+      const body = { content: await chat.call("readableText", { thread, text: note }), client_seq: Date.now() * 1000 };
+      const { id } = await chat.api.post("/v1/threads/{thread_id}/messages", { path: { thread_id: thread }, body });
+      await remind(id, at);
+    },
     snooze: (reminder_id, at) =>
       write(reminders, chat.api.patch("/v1/users/me/reminders/{reminder_id}", { path: { reminder_id }, body: { at: iso(at) } })),
     endReminder: (reminder_id) => write(reminders, chat.api.delete("/v1/users/me/reminders/{reminder_id}", { path: { reminder_id } })),

@@ -60,12 +60,12 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
       await engine.hidden.erase(thread, ids);
       return null;
     },
-    async markUnread({ thread, on, onlyMarker }) {
+    async markUnread({ thread, on, onlyMarker, from }) {
       const { newest, unread, markedUnread = false } = engine.thread(thread);
       if (!on && !onlyMarker && unread > 0) await engine.read(thread, (await contents.readUpTo(thread, newest)) ?? "", newest);
-      if (on === markedUnread) return null;
+      if (on === markedUnread && from === undefined) return null;
       const me = await api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { marked_unread: on } });
-      return engine.commit(withSettings(engine.thread(thread), me));
+      return engine.commit(withSettings({ ...engine.thread(thread), unreadFrom: from }, me));
     },
     async replyThread({ root, following, readUpTo }) {
       const change = { ...(following !== undefined && { following }), ...(readUpTo !== undefined && { read_up_to_msg_id: readUpTo }) };

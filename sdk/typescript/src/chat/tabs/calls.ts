@@ -128,8 +128,8 @@ export interface Calls {
   forward(args: { from: string; id: string; to: string; key: string }): null;
   /** Deletes up to 100 messages on all of this user's devices. */
   deleteForMe(args: { thread: string; ids: string[] }): null;
-  /** Clearing the marker also marks the thread as read, unless `onlyMarker` is set. */
-  markUnread(args: { thread: string; on: boolean; onlyMarker?: boolean }): null;
+  /** Clearing the marker also marks the thread as read, unless `onlyMarker` is set. `from` sets `Thread.unreadFrom`. */
+  markUnread(args: { thread: string; on: boolean; onlyMarker?: boolean; from?: string }): null;
   /** Applies the given changes to a reply thread, and updates `Thread.followed`. */
   replyThread(args: { root: string; following?: boolean; readUpTo?: string }): null;
   /** A page of replies from the server, oldest first. `cursor` continues with older ones. */
@@ -233,7 +233,7 @@ export interface Calls {
   commands(args: { thread: string }): Command[];
   blocks(args: Record<string, never>): string[];
   block(args: { user: string; on: boolean }): null;
-  report(args: { user: string | null; thread: string | null; message: string | null; reason: string }): null;
+  report(args: { user: string | null; thread: string | null; message: string | null; reason: string; note?: string }): null;
   safety(args: { user: string }): SafetyNumber;
   /** Resends the messages that one user's devices requested with new keys. */
   sendAgain(args: { user: string }): null;

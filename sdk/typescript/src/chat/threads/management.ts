@@ -98,9 +98,9 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
       await engine.setBlocks([...engine.blocks.filter((user) => user !== other), ...(on ? [other] : [])]);
       return null;
     },
-    async report({ user: other, thread, message, reason }) {
+    async report({ user: other, thread, message, reason, note }) {
       const about = message !== null ? { message_id: message } : thread !== null ? { thread_id: thread } : { user_id: other };
-      await api.post("/v1/reports", { body: { ...about, reason: reason as "spam" } });
+      await api.post("/v1/reports", { body: { ...about, reason: reason as "spam", ...(note && { note }) } });
       return null;
     },
   };

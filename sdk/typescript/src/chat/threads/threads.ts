@@ -28,7 +28,7 @@ export function withoutMember(thread: StoredThread, member: Member | undefined, 
   return { ...thread, members, left: thread.left || isOwn, ended: [...(thread.ended ?? []), { ...member, isOwn }] };
 }
 
-function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "level" | "archived" | "favourite" | "hidden" | "state" | "markedUnread" | "deletedForMe"> {
+function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "level" | "archived" | "favourite" | "hidden" | "state" | "markedUnread" | "unreadFrom" | "deletedForMe"> {
   return {
     mutedUntil: me.muted_until === null ? null : Date.parse(me.muted_until),
     level: me.notification_level ?? undefined,
@@ -37,6 +37,7 @@ function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "l
     hidden: me.hidden,
     state: me.state,
     markedUnread: me.marked_unread === true,
+    ...(!me.marked_unread && { unreadFrom: undefined }),
     deletedForMe: me.deleted_for_me ?? 0,
   };
 }

@@ -1,0 +1,114 @@
+// What users expect from other team chats: the switcher, commands, code fences, the message menu and input methods.
+
+import assert from "node:assert/strict";
+import { composer, message, send, shared, stage, test } from "../harness.mjs";
+import { choose, create, look, member, open, row, sent } from "../support/messaging.mjs";
+import { absent, button, closeDialogs, confirm, dialog } from "../support/team.mjs";
+
+const all = stage();
+
+const team = shared(async () => {
+  const [ann, ben] = [await member(all, "Ann Smith"), await member(all, "Ben Okafor")];
+  const town = await create(ben, "channel", "town", [ann]);
+  await create(ben, "encrypted", "Secret", [ann]);
+  return { ann, ben, town, page: ann.page };
+});
+
+test("the switcher finds colleagues and channels that the user has not joined", async () => {
+  const { page, ben } = await team();
+  await create(ben, "channel", "benefits", []);
+  await page.keyboard.press("Control+k");
+  await page.getByRole("combobox").fill("ben");
+  await page.getByRole("option", { name: ben.name }).waitFor();
+  await look(page, "switcher-directory");
+  await page.getByRole("option", { name: "benefits Not joined" }).click();
+  await button(page, "Join channel").click();
+  await page.getByLabel("Message to benefits").waitFor();
+  await page.keyboard.press("Control+k");
+  await page.getByRole("combobox").fill("@okaf");
+  await page.getByRole("option", { name: ben.name }).waitFor();
+  await page.keyboard.press("Enter");
+  await page.getByLabel(`Message to ${ben.name}`).waitFor();
+});
+
+test("an unknown command needs a confirmation, and Enter continues a code block", async () => {
+  const { page } = await team();
+  await open(page, "town");
+  await send(page, "/giphy cats");
+  await dialog(page, "Send this as a message?").waitFor();
+  await look(page, "unknown-command");
+  await confirm(page, "Cancel");
+  await absent(message(page, "/giphy"));
+  await composer(page).press("Enter");
+  await confirm(page, "Send as message");
+  await sent(page, "/giphy cats");
+  await send(page, "/usr/bin is full");
+  await sent(page, "/usr/bin");
+  await composer(page).pressSequentially("```\none\ntwo\n```\n");
+  assert.equal(await message(page, "two").locator("pre").innerText(), "one\ntwo");
+});
+
+test("/remind posts nothing in the chat, and asks before a note leaves an encrypted one", async () => {
+  const { page, ann, ben } = await team();
+  for (const user of [ann, ben]) {
+    await open(user.page, "town");
+    await send(user.page, "/remind me in 2 hours to water the plants");
+    await user.page.getByText("Reminder set for").waitFor();
+    assert.equal(await composer(user.page).inputValue(), "");
+  }
+  await absent(message(page, "water"));
+  await open(page, "Secret");
+  await send(page, "/remind buy a gift tomorrow");
+  await page.getByText("The server and its administrators can read it.").waitFor();
+  await look(page, "remind");
+  await button(page, "Set").click();
+  await dialog(page, "Remind me").waitFor({ state: "detached" });
+  const { reminders } = await ann.api("GET", "/v1/users/me/reminders");
+  assert.deepEqual(reminders.map(({ message }) => message.content).sort(), ["buy a gift", "water the plants"]);
+  assert.equal(reminders[0].thread_id, reminders[1].thread_id);
+  await row(page, "Reminders").click();
+  await message(page, "buy a gift").waitFor();
+});
+
+test("a message is marked as unread, and reported", async () => {
+  const { page, ben, town } = await team();
+  await open(page, "town");
+  for (const [index, content] of ["first", "second", "third"].entries())
+    await ben.api("POST", `/v1/threads/${town}/messages`, { content, client_seq: index + 1 });
+  await message(page, "third").waitFor();
+  await choose(page, "second", "Mark unread from here");
+  const marker = row(page, "town").getByRole("img", { name: "Unread" });
+  await marker.waitFor();
+  await open(page, "Secret");
+  await page.reload();
+  await marker.click();
+  await page
+    .locator(".timeline li", { has: page.locator(".new") })
+    .getByText("second")
+    .waitFor();
+  await marker.waitFor({ state: "detached" });
+
+  await choose(page, "third", "Report");
+  await page.getByRole("radio", { name: "Spam" }).check();
+  await page.getByLabel("Note (optional)").fill("Again");
+  await look(page, "report");
+  const request = page.waitForRequest("**/v1/reports");
+  await button(page, "Report").click();
+  const { messages } = await ben.api("GET", `/v1/threads/${town}/messages`);
+  assert.deepEqual((await request).postDataJSON(), { message_id: messages[0].id, reason: "spam", note: "Again" });
+  await page.getByText("Report sent.").waitFor();
+});
+
+test("the Enter that confirms a composition picks nothing", async () => {
+  const { page, ben } = await team();
+  await open(page, "town");
+  await button(page, "Search in this chat").click();
+  await button(page, "Filters").click();
+  const author = page.getByRole("textbox", { name: "Author" });
+  await author.fill("okaf");
+  await page.getByRole("dialog").getByRole("button", { name: ben.name }).waitFor();
+  for (const composing of [{ isComposing: true }, { keyCode: 229 }]) await author.dispatchEvent("keydown", { key: "Enter", ...composing });
+  await author.press("Enter");
+  await button(page, `Remove the filter for ${ben.name}`).waitFor();
+  await closeDialogs(page);
+});
