@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { composer, message, send, shared, stage, test } from "../harness.mjs";
-import { choose, create, look, member, open, row, sent } from "../support/messaging.mjs";
+import { choose, create, look, member, open, PHONE, row, sent } from "../support/messaging.mjs";
 import { absent, button, closeDialogs, confirm, dialog } from "../support/team.mjs";
 
 const all = stage();
@@ -111,4 +111,17 @@ test("the Enter that confirms a composition picks nothing", async () => {
   await author.press("Enter");
   await button(page, `Remove the filter for ${ben.name}`).waitFor();
   await closeDialogs(page);
+});
+
+test("a due reminder covers nothing on a phone", async () => {
+  const cleo = await member(all, "Cleo Hart", PHONE);
+  const thread = await create(cleo, "channel", "errands", []);
+  const { id } = await cleo.api("POST", `/v1/threads/${thread}/messages`, { content: "Buy milk", client_seq: 1 });
+  await cleo.api("POST", "/v1/users/me/reminders", { message_id: id, at: new Date().toISOString() });
+  const reminder = await cleo.page.getByRole("region", { name: "Reminder" }).boundingBox();
+  const list = await cleo.page.locator(".side").boundingBox();
+  assert.ok(Math.round(list.y + list.height) <= Math.round(reminder.y));
+  await open(cleo.page, "errands");
+  await composer(cleo.page).tap();
+  await look(cleo.page, "due-reminder");
 });

@@ -86,7 +86,8 @@ export function threadOf(wire: WireThread, before: StoredThread | undefined, id 
     members: isOvertaken ? before.members : listed.filter((member) => !hasEnded(member)),
     ended,
     created: Date.parse(wire.created_at),
-    active: Math.max(Date.parse(wire.updated_at), before?.active ?? 0),
+    // The server's time also advances when devices exchange keys, so an encrypted thread follows the messages that it displays.
+    active: before?.last && !before.readable ? before.active : Math.max(Date.parse(wire.updated_at), before?.active ?? 0),
     ...settingsOf(wire.me),
     left: before?.left === true && (isOvertaken || ended.some(({ isOwn }) => isOwn)),
     seq: Math.max(wire.last_seq, before?.seq ?? 0),
@@ -170,7 +171,7 @@ export function withMessage(thread: StoredThread, message: Message, me: string):
     ...thread,
     newest: isNews ? message.id : thread.newest,
     holes: streamed(thread.holes, message.id),
-    active: isNews ? Math.max(thread.active, message.at) : thread.active,
+    active: Math.max(thread.active, message.at),
     unread: counts ? Math.min(thread.unread + 1, 999) : thread.unread,
     ...(counts && isMentioned(message, me) && { mentionedUntil: message.id }),
     ...previewOf(thread, message),
