@@ -4,6 +4,7 @@ export type Route =
   | { page: "list" }
   | { page: "thread"; thread: string; message?: string; /** The root of the open reply thread. */ root?: string }
   | { page: "view"; view: "inbox" | "unread" | "later" }
+  | { page: "search" }
   | { page: "invite"; code: string }
   | { page: "admin"; section: string }
   /** Choosing a password by a code, as a link in a mail has it. */
@@ -12,6 +13,7 @@ export type Route =
 export function parse(hash: string): Route {
   const [path = "", message] = hash.replace(/^#\/?/, "").split("@", 2);
   if (path === "inbox" || path === "unread" || path === "later") return { page: "view", view: path };
+  if (path === "search") return { page: path };
   if (path.startsWith("invite=")) return { page: "invite", code: decode(path.slice(7)) };
   if (path.startsWith("join=")) return { page: "invite", code: decode(path.slice(5)) };
   if (/^admin(\/\w*)?$/.test(path)) return { page: "admin", section: path.slice(6) };
@@ -38,6 +40,7 @@ function decode(text: string): string {
 
 export function format(route: Route): string {
   if (route.page === "thread") return `#/t/${encodeURIComponent(route.thread)}${route.root === undefined ? "" : `/r/${route.root}`}${route.message === undefined ? "" : `@${route.message}`}`;
+  if (route.page === "search") return "#/search";
   if (route.page === "view") return `#/${route.view}`;
   return route.page === "admin" ? `#/admin/${route.section}` : "#/";
 }

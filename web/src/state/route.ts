@@ -79,7 +79,9 @@ effect(() => {
 export function go(to: Route): void {
   const opensReplies = "root" in to && !("root" in route.peek());
   const isStep =
-    opensReplies || (route.peek().page === "list" && to.page !== "list") || (route.peek().page === "view" && to.page === "thread");
+    opensReplies ||
+    (route.peek().page === "list" && to.page !== "list") ||
+    (["view", "search"].includes(route.peek().page) && to.page === "thread");
   changes.push(() => (isStep ? history.pushState({ stepped: true }, "", format(to)) : history.replaceState(history.state, "", format(to))));
   route.value = to;
   settle();

@@ -34,12 +34,13 @@ function Page(): JSX.Element {
   );
   const section = route.value.page === "admin" ? route.value.section : null;
   const view = route.value.page === "view" ? route.value.view : null;
+  const isSearch = route.value.page === "search";
   const isInside = account.value !== null && route.value.page !== "invite" && route.value.page !== "code";
   const code = ready.value && open.value === "" && section === null ? invite.value : null;
   // The list does not wait for the conversation's code, which is loaded right after it so that the first click is fast.
   const conversation = useLazy(conversationChunk, ready.value || route.value.page === "thread");
   return isInside ? (
-    <div class={`shell ${open.value === "" && code === null && section === null && view === null ? "" : "open"}`}>
+    <div class={`shell ${open.value === "" && code === null && section === null && view === null && !isSearch ? "" : "open"}`}>
       {unverified.value.length > 0 && <LoadedWarning draw={({ DeviceWarning }) => <DeviceWarning />} />}
       <ThreadList />
       <main>
@@ -47,6 +48,8 @@ function Page(): JSX.Element {
           <OnDemand draw={({ Invitation }) => <Invitation key={code} code={code} />} />
         ) : section !== null ? (
           <Admin section={section} />
+        ) : isSearch ? (
+          <OnDemand key="search" draw={({ SearchPage }) => <SearchPage />} />
         ) : view !== null ? (
           <Attention draw={({ View }) => <View view={view} />} />
         ) : open.value === "" ? (

@@ -22,6 +22,7 @@ export { LinkQr, LinkScanner } from "./restore/link-qr";
 export { MessageInfo } from "./conversation/message-info";
 export { NewChat } from "./chat-list/new-chat";
 export { OfferedRestore } from "./restore/offered-restore";
+export { openSearch, SearchPage } from "./search/page";
 export { People } from "./chat-list/people";
 export { Settings } from "./settings/settings";
 export { StorageWarning } from "./restore/storage-warning";

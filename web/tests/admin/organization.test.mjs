@@ -92,7 +92,7 @@ test("an organization", async (steps) => {
     await button(gina, "Privacy").waitFor();
     await closeDialogs(gina);
     await gina.getByRole("searchbox", { name: "Search people and messages" }).fill("lounge");
-    await gina.getByRole("heading", { name: "No results for “lounge”" }).waitFor();
+    await gina.getByText("No chat, channel or person has this name.").waitFor();
     assert.deepEqual(refused, []);
   });
 

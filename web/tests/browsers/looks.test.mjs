@@ -62,9 +62,10 @@ for (const [device, viewport] of [["desktop", { width: 1280, height: 800 }], ["p
     if (device === "phone") await page.getByRole("button", { name: "Back" }).click();
     await check(page, "the list");
     await page.getByRole("searchbox", { name: "Search people and messages" }).fill("address");
-    await page.getByRole("heading", { name: "Messages" }).waitFor();
+    await page.getByRole("button", { name: "Search messages" }).click();
+    await page.locator(".hits mark").first().waitFor();
     await check(page, "a search");
-    await page.getByRole("searchbox", { name: "Search people and messages" }).fill("");
+    if (device === "phone") await page.getByRole("button", { name: "Back" }).click();
     await page.getByRole("button", { name: "Settings" }).click();
     await check(page, "settings");
     await page.getByRole("dialog").getByRole("button", { name: "Ann Smith" }).click();

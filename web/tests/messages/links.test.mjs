@@ -232,8 +232,9 @@ test("search filters apply to the server and the device, and each result shows i
   await post(page, "tulip list");
   await sent(page, "tulip list");
 
-  const search = page.getByRole("navigation").getByRole("searchbox");
-  await search.fill("tulip");
+  await page.getByRole("navigation").getByRole("searchbox").fill("tulip");
+  await page.keyboard.press("Enter");
+  const search = page.getByRole("main").getByRole("searchbox");
   const finds = async (...texts) => {
     await page.locator(".hits").getByText("Loading").waitFor({ state: "detached" });
     assert.deepEqual((await page.locator(".hits .preview").allInnerTexts()).sort(), texts);
@@ -257,7 +258,38 @@ test("search filters apply to the server and the device, and each result shows i
   await finds("tulip from Ann", "tulip from Ben", "tulip list");
   await filters.getByLabel("End date").fill("2020-12-31");
   await page.getByText("No messages match these filters.").waitFor();
-  await search.fill("");
+  await button(page, "Clear filters").click();
+  await button(page, "Filters").click();
+
+  const long = "We compared all the offers that arrived last week, and the best price for a rose is at https://shop.invalid today";
+  await say(ben, garden, long);
+  await ben.api("POST", `/v1/threads/${garden}/messages`, {
+    content: "Which flower?",
+    poll: { options: ["Rose", "Lily"] },
+    client_seq: Date.now(),
+  });
+  await open(page, "garden");
+  await message(page, "Which flower?").waitFor();
+  await page.getByRole("navigation").getByRole("searchbox").press("Enter");
+  for (const [query, ...texts] of [
+    ["tulip from:okafor", "tulip from Ben"],
+    ["from:me in:#garden tulip after:2020-01-01", "tulip from Ann"],
+    ["tulip before:2020-01-01"],
+    ["in:family has:file", "tulip list"],
+    ["rose has:link", long],
+    ["rose", long, "Which flower?"],
+  ]) {
+    await search.fill(query);
+    await finds(...texts);
+  }
+  assert.deepEqual(await page.locator(".hits mark").allInnerTexts(), ["Rose", "rose"]);
+  await look(page, "search-page");
+  await page.locator(".hits").getByText("Which flower?").click();
+  await message(page, "Which flower?").waitFor();
+  await page.goBack();
+  assert.equal(await search.inputValue(), "rose");
+  await search.fill("rose from:zoe");
+  await page.getByText("No one has this name.").waitFor();
 });
 
 test("a poll is created, voted on, changed and closed, live and across devices", async () => {

@@ -178,6 +178,7 @@ test("search merges both kinds, reports missing results, and keeps a query in an
   const results = page.getByRole("list", { name: "Matching messages" }).locator(".preview");
   await page.route("**/v1/search/messages?*", async (route) => route.fulfill({ json: { ...(await (await route.fetch()).json()), partial: true } }));
   await field.fill("lighthouse");
+  await field.press("Enter");
   await page.getByText("Some chats couldn’t be searched").waitFor();
   await page.getByText("2 messages found").waitFor({ state: "attached" });
   assert.deepEqual(await results.allTextContents(), ["a hidden lighthouse", "an open lighthouse"]);
@@ -188,7 +189,6 @@ test("search merges both kinds, reports missing results, and keeps a query in an
   await results.nth(1).waitFor();
   all.site.cut(false);
   await page.getByText("Only messages on this device were searched.").waitFor({ state: "detached" });
-  await field.fill("");
 });
 
 test("an encrypted message keeps its earlier texts on the devices that decrypted them", async () => {

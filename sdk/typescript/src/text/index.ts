@@ -12,10 +12,11 @@ export {
   type ChannelLabels,
   type LinkTarget,
 } from "./links.js";
-export { excerptOf, type Piece } from "./matches.js";
+export { excerptOf, highlightsOf, termsOf, type Piece } from "./matches.js";
 export { endsName, fromTyped, labelFor, toTyped, usernameKey, type Labels } from "./mentions.js";
 export { withLongerNames } from "./names.js";
 export { isEmojiOnly, markersOf, parse, printable, summary, type Align, type Block, type Item } from "./parse.js";
+export { parseQuery, type SearchOperator } from "./query.js";
 export { isShownReaction } from "./reactions.js";
 export { fit } from "./search.js";
 export { completionAt, withEmoji, type Completion } from "./shortcodes.js";

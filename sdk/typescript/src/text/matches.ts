@@ -80,13 +80,13 @@ function displayed(written: string, matches: readonly Highlight[]): [string, Hig
   return [text, highlights];
 }
 
-/** Returns one line of a message that starts shortly before its first match. Highlights may overlap, and invalid ones are ignored. */
-export function excerptOf(written: string, matches: readonly Highlight[]): Piece[] {
+/** Returns one line of a message that starts `lead` code units before its first match. Highlights may overlap, and invalid ones are ignored. */
+export function excerptOf(written: string, matches: readonly Highlight[], lead = LEAD, length = EXCERPT): Piece[] {
   const [text, highlights] = displayed(written, matches.slice(0, EXCERPT));
   const whole = (at: number): number => ((text.codePointAt(at - 1) ?? 0) > 0xffff ? at - 1 : at);
   const ranges = highlights.sort((a, b) => a.start - b.start);
-  let at = whole(Math.max(0, (ranges[0]?.start ?? 0) - LEAD));
-  const limit = whole(Math.min(text.length, at + EXCERPT));
+  let at = whole(Math.max(0, (ranges[0]?.start ?? 0) - lead));
+  const limit = whole(Math.min(text.length, at + length));
   const pieces: Piece[] = at > 0 ? [{ text: "…", isMatch: false }] : [];
   const add = (to: number, isMatch: boolean): void => {
     const end = Math.min(whole(to), limit);

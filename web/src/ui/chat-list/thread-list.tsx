@@ -19,7 +19,7 @@ import { Icon, IconButton, type IconName } from "#react/shared/icons";
 import { Attention } from "../attention/load";
 import { Banners } from "../restore/offers";
 import { EmailReminder } from "./email-reminder";
-import { openPage } from "../open-page";
+import { openPage, withPages } from "../open-page";
 import { isComposing } from "#react/shared/keys";
 import { useLoaded } from "../shared/loaded";
 
@@ -34,6 +34,13 @@ const requested = computed(() => sorted.value.filter((thread) => thread.state ==
 const isUnread = (thread: Thread): boolean =>
   thread.unread > 0 || thread.markedUnread === true || thread.mentioned === true || unreadReplies(thread) > 0;
 const browse = (): void => openPage(({ BrowseChannels }) => <BrowseChannels />);
+
+function searchMessages(): void {
+  withPages(({ openSearch }) => {
+    openSearch(query.value.trim());
+    query.value = "";
+  });
+}
 
 const shown = computed<readonly Thread[]>(() => {
   const wanted = query.value.trim();
@@ -102,7 +109,7 @@ function Empty({
   );
 }
 
-/** Conversations that match come from what is here. The search for people and messages is loaded on demand. */
+/** Conversations that match come from what is here. The search for people and channels is loaded on demand. */
 function Found({ text }: { text: string }): JSX.Element {
   const pages = useLoaded(() => import("../pages"));
   const rows = shown.value.slice(0, FOUND_THREADS).map((thread) => (
@@ -116,9 +123,8 @@ function Found({ text }: { text: string }): JSX.Element {
         <ul>{rows}</ul>
       </div>
     );
-  const empty = <Empty icon="search" title={t().nothingFound(text)} />;
   return (
-    <pages.Found text={text} threads={shown.value} empty={empty} onOpened={() => (query.value = "")}>
+    <pages.Found text={text} threads={shown.value} onSearch={searchMessages} onOpened={() => (query.value = "")}>
       {rows}
     </pages.Found>
   );
@@ -199,7 +205,10 @@ export function ThreadList(): JSX.Element {
               aria-label={t().searchHint}
               value={query.value}
               onInput={(event) => (query.value = event.currentTarget.value)}
-              onKeyDown={(event) => event.key === "Escape" && !isComposing(event) && (query.value = "")}
+              onKeyDown={(event) => {
+                if (event.key === "Enter") searchMessages();
+                else if (event.key === "Escape" && !isComposing(event)) query.value = "";
+              }}
             />
             {query.value !== "" && <IconButton icon="close" label={t().cancel} onClick={() => (query.value = "")} />}
           </label>

@@ -31,7 +31,7 @@ function shortcutOf(event: KeyboardEvent): Shortcut | undefined {
 
 export function listenForShortcuts(): void {
   addEventListener("keydown", (event) => {
-    const isInChats = account.peek() !== null && ["list", "thread", "view"].includes(route.peek().page) && dialogs.peek().length === 0;
+    const isInChats = account.peek() !== null && ["list", "thread", "view", "search"].includes(route.peek().page) && dialogs.peek().length === 0;
     const shortcut = isInChats && !event.defaultPrevented && !isComposing(event) ? shortcutOf(event) : undefined;
     if (shortcut === undefined) return;
     event.preventDefault();

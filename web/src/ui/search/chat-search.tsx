@@ -7,20 +7,9 @@ import { td } from "../../i18n/dialogs";
 import { threads } from "../../state/store";
 import { Dialog } from "../shared/dialog";
 import { Icon } from "#react/shared/icons";
-import { countOf, filterOf, NO_CHOICES, type Choices } from "./choices";
-import { SearchFilters, ts } from "./filters";
-import { Hits, useSearch } from "./messages";
-
-function Results({ text, thread, choices }: { text: string; thread: string; choices: Choices }): JSX.Element {
-  const search = useSearch(text, thread, filterOf(choices));
-  const isEmpty = !search.isLoading && !search.hasMore && search.hits.length === 0;
-  return (
-    <>
-      <Hits search={search} isInChat />
-      <p class="quiet none" role="status" hidden={!isEmpty}>{isEmpty && (countOf(choices) > 0 ? ts().noMatches : t().nothingFound(text))}</p>
-    </>
-  );
-}
+import { NO_CHOICES, type Choices } from "./choices";
+import { SearchFilters } from "./filters";
+import { Results, type Query } from "./results";
 
 /** `last` holds the query and the filters for as long as the conversation is open, so that the user can return to the results. */
 export function ChatSearch({ id, last }: { id: string; last: { query?: string; choices?: Choices } }): JSX.Element {
@@ -31,7 +20,10 @@ export function ChatSearch({ id, last }: { id: string; last: { query?: string; c
     input.current?.focus();
     input.current?.select();
   }, []);
-  const text = query.trim();
+  const change = (next: Query): void => {
+    setQuery((last.query = next.query));
+    setChoices((last.choices = next.choices));
+  };
   return (
     <Dialog title={t().searchChat}>
       <div class="picker chat-search">
@@ -41,7 +33,7 @@ export function ChatSearch({ id, last }: { id: string; last: { query?: string; c
         </label>
         <p id="search-scope" class="quiet small">{threads.value.get(id)?.readable ? td().searchesServer : td().searchesDevice}</p>
         <SearchFilters choices={choices} within={id} onChange={(next) => setChoices((last.choices = next))} />
-        {text !== "" && <Results text={text} thread={id} choices={choices} />}
+        <Results query={query} choices={choices} within={id} onChange={change} />
       </div>
     </Dialog>
   );

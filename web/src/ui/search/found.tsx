@@ -1,52 +1,44 @@
-// The results of the search in the conversation list: conversations, channels, people and messages.
+// The results of the search in the conversation list: conversations, channels and people.
 
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { parseQuery } from "messenger-sdk/text";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import type { FoundPerson, Thread } from "messenger-sdk/chat";
-import { call, partner } from "../../state/store";
+import type { Thread } from "messenger-sdk/chat";
+import { partner } from "../../state/store";
 import { writeTo } from "../chat-list/write-to";
 import { AccountLabels } from "#react/people/name";
 import { Avatar } from "#react/shared/avatar";
+import { Icon } from "#react/shared/icons";
 import { ChannelRow, useFoundChannels } from "../team/channels";
-import { countOf, filterOf, NO_CHOICES } from "./choices";
-import { SearchFilters, ts } from "./filters";
-import { Hits, TYPING_MS, useSearch } from "./messages";
+import { ts } from "./filters";
+import { useFoundPeople } from "./people";
 
 interface Props {
   text: string;
   /** The conversations that match, and their rows. */
   threads: readonly Thread[];
   children: ComponentChildren;
-  /** What is displayed if nothing matches. */
-  empty: JSX.Element;
+  /** The user wants to search the messages. */
+  onSearch(): void;
   /** A conversation with one of the people was opened. */
   onOpened(): void;
 }
 
-export function Found({ text, threads, children, empty, onOpened }: Props): JSX.Element {
-  const [found, setFound] = useState<{ text: string; people: readonly FoundPerson[] }>({ text: "", people: [] });
-  const [choices, setChoices] = useState(NO_CHOICES);
-  const isFiltered = countOf(choices) > 0;
-  const search = useSearch(text, choices.thread || null, filterOf(choices));
-  const channels = useFoundChannels(text);
-  useEffect(() => {
-    let isOver = false;
-    const find = (): void => void call("findPeople", { query: text }).catch(() => []).then((people) => isOver || setFound({ text, people }));
-    const timer = setTimeout(find, TYPING_MS);
-    return () => {
-      isOver = true;
-      clearTimeout(timer);
-    };
-  }, [text]);
+export function Found({ text, threads, children, onSearch, onOpened }: Props): JSX.Element {
+  const name = parseQuery(text).operators.length > 0 ? "" : text;
+  const channels = useFoundChannels(name);
+  const colleagues = useFoundPeople(name);
   const known = new Set(threads.map(partner));
-  const people = found.people.filter((person) => !known.has(person.id));
-  const isDone = found.text === text && !channels.isLoading && !search.isLoading && !search.hasMore && search.notice === null;
-  const hasMessages = search.hits.length > 0 || isFiltered || choices.isOpen;
-  if (isDone && people.length + channels.found.length + threads.length === 0 && !hasMessages) return empty;
+  const people = colleagues.found.filter((person) => !known.has(person.id));
+  const isEmpty = name !== "" && !channels.isLoading && !colleagues.isLoading && people.length + channels.found.length + threads.length === 0;
   return (
     <div class="scroller found">
+      <button type="button" class="thread to-search" onClick={onSearch}>
+        <Icon name="search" />
+        <span class="grow name">{ts().title}</span>
+        <Icon name="forward" size={18} />
+      </button>
       <ul>{children}</ul>
       {channels.found.length > 0 && <h2>{t().channels}</h2>}
       <ul>{channels.found.map((channel) => <ChannelRow key={channel.id} channel={channel} isInList onOpened={onOpened} />)}</ul>
@@ -66,10 +58,7 @@ export function Found({ text, threads, children, empty, onOpened }: Props): JSX.
           </li>
         ))}
       </ul>
-      {hasMessages && <h2>{t().messages}</h2>}
-      {hasMessages && <SearchFilters choices={choices} onChange={setChoices} />}
-      <Hits search={search} />
-      {isDone && hasMessages && search.hits.length === 0 && <p class="quiet none" role="status">{isFiltered ? ts().noMatches : t().nothingFound(text)}</p>}
+      {isEmpty && <p class="quiet small none" role="status">{ts().noNames}</p>}
     </div>
   );
 }

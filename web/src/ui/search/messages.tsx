@@ -1,22 +1,26 @@
-// The messages that match a search, for the conversation list and for the search within one conversation.
+// The messages that match a search, for the search page and for the search within one conversation.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { CallError, type Hit, type SearchFilter } from "messenger-sdk/chat";
-import { moment, t } from "../../i18n";
+import { CallError, type Highlight, type Hit, type Message, type SearchFilter } from "messenger-sdk/chat";
+import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { preview } from "#react/text/preview";
 import { go } from "../../state/route";
 import { MessageSearch, type Results } from "../../state/search";
 import { call, chat, connection, me, nameOf, threads, titleOf, ui } from "../../state/store";
-import { excerptOf } from "messenger-sdk/text";
-import { Avatar, ThreadAvatar } from "#react/shared/avatar";
+import { excerptOf, highlightsOf, termsOf } from "messenger-sdk/text";
+import { Avatar } from "#react/shared/avatar";
 import { closeDialogs } from "../shared/dialog";
 import { Icon } from "#react/shared/icons";
 import { KindMark } from "#react/shared/kind";
+import { ts } from "./filters";
 
 /** The pause in typing after which a search starts. */
-export const TYPING_MS = 200;
+const TYPING_MS = 200;
+/** The characters that a result displays before its first match, and in total. */
+const LEAD = 160;
+const EXCERPT = 480;
 
 /** The running search of this device's messages. Sending and receiving wait for it, so searches must not pile up. */
 let reading: Promise<unknown> = Promise.resolve();
@@ -60,12 +64,24 @@ export function useSearch(query: string, thread: string | null, filter: SearchFi
   return { ...results, hits, next: () => void search.next(), restart: () => setAttempt(attempt + 1) };
 }
 
-function excerpt({ message, highlights }: Hit): ComponentChildren {
-  if (highlights.length === 0) return preview(ui.value, message);
-  return excerptOf(message.text, highlights).map(({ text, isMatch }, index) => (isMatch ? <mark key={index}>{text}</mark> : text));
+function marked(source: string, highlights: readonly Highlight[]): ComponentChildren {
+  return excerptOf(source, highlights, LEAD, EXCERPT).map(({ text, isMatch }, index) => (isMatch ? <mark key={index}>{text}</mark> : text));
 }
 
-function HitRow({ hit, isInChat }: { hit: Hit; isInChat: boolean }): JSX.Element | null {
+/** The options of a poll and the names of files, in which a match can also be. */
+function Parts({ message: { poll, files }, text }: { message: Message; text: string }): JSX.Element {
+  const part = (icon: "poll" | "clip", label: string, index: number): JSX.Element => (
+    <span key={index}><Icon name={icon} size={14} /><bdi>{marked(label, highlightsOf(label, termsOf(text)))}</bdi></span>
+  );
+  return (
+    <span class="parts quiet small">
+      {poll?.options.map((option, index) => part("poll", option.text, index))}
+      {files.map(({ name }, index) => name && part("clip", name, index))}
+    </span>
+  );
+}
+
+function HitRow({ hit, text, isInChat }: { hit: Hit; text: string; isInChat: boolean }): JSX.Element | null {
   const { message } = hit;
   const thread = threads.value.get(message.thread);
   if (thread === undefined) return null;
@@ -76,21 +92,23 @@ function HitRow({ hit, isInChat }: { hit: Hit; isInChat: boolean }): JSX.Element
   const sender = message.sender === me.value?.id ? t().you : nameOf(message.sender);
   return (
     <button type="button" class="thread" onClick={open}>
-      {isInChat ? <Avatar id={message.sender} name={nameOf(message.sender)} size="m" /> : <ThreadAvatar thread={thread} />}
+      <Avatar id={message.sender} name={nameOf(message.sender)} size="m" />
       <span class="lines">
-        <span class="line">
-          <bdi class="clip name">{isInChat ? sender : titleOf(thread)}</bdi>
+        <span class="origin">
+          <bdi class="name author">{sender}</bdi>
+          {!isInChat && <bdi class="quiet small">{thread.channel && "#"}{titleOf(thread)}</bdi>}
           {!isInChat && <KindMark thread={thread} />}
-          <time>{moment(message.at)}</time>
+          {message.rootId !== undefined && <span class="quiet small">{ts().inThread}</span>}
+          <time class="quiet small">{ui.value.when(message.at)}</time>
         </span>
-        {!isInChat && <bdi class="clip author">{sender}</bdi>}
-        <span class="clip preview" dir="auto">{excerpt(hit)}</span>
+        <span class="preview" dir="auto">{message.text === "" ? preview(ui.value, message) : marked(message.text, hit.highlights)}</span>
+        <Parts message={message} text={text} />
       </span>
     </button>
   );
 }
 
-export function Hits({ search, isInChat = false }: { search: Search; isInChat?: boolean }): JSX.Element {
+export function Hits({ search, text, isInChat }: { search: Search; text: string; isInChat: boolean }): JSX.Element {
   const { hits, notice, isLoading, hasMore } = search;
   return (
     <div class="hits">
@@ -106,7 +124,7 @@ export function Hits({ search, isInChat = false }: { search: Search; isInChat?: 
         {!isLoading && hits.length > 0 && <span class="sr">{td().resultCount(hits.length)}</span>}
       </div>
       <ul aria-label={td().results}>
-        {hits.map((hit) => <li key={hit.message.id}><HitRow hit={hit} isInChat={isInChat} /></li>)}
+        {hits.map((hit) => <li key={hit.message.id}><HitRow hit={hit} text={text} isInChat={isInChat} /></li>)}
       </ul>
       {hasMore && <p class="none"><button type="button" class="button" aria-busy={isLoading} onClick={search.next}>{td().moreResults}</button></p>}
       {isLoading && <p class="quiet none">{t().loading}</p>}

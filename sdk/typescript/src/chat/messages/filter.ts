@@ -3,23 +3,25 @@
 import type { KeptMessage } from "../../index.js";
 import type { SearchFilter } from "../tabs/calls.js";
 
-export function passes({ senderId, createdAt, files = [] }: KeptMessage, filter: SearchFilter): boolean {
+export function passes({ senderId, createdAt, text, files = [] }: KeptMessage, filter: SearchFilter): boolean {
   const { from = senderId, since = -Infinity, until = Infinity, hasFiles = false } = filter;
   const at = Date.parse(createdAt);
+  if (filter.hasLink && !/\bhttps?:\/\/\S/i.test(text)) return false;
   return from === senderId && since < at && at < until && (!hasFiles || files.length > 0);
 }
 
-/** Returns the query parameters of `GET /v1/search/messages`. */
-export function parametersOf({ from, since, until, hasFiles }: SearchFilter): {
+/** Returns the query parameters of `GET /v1/search/messages`. It accepts only one value for `has`. */
+export function parametersOf({ from, since, until, hasFiles, hasLink }: SearchFilter): {
   from?: string;
   since?: string;
   until?: string;
-  has?: "attachment";
+  has?: "attachment" | "link";
 } {
   return {
     ...(from !== undefined && { from }),
     ...(since !== undefined && { since: new Date(since).toISOString() }),
     ...(until !== undefined && { until: new Date(until).toISOString() }),
+    ...(hasLink && { has: "link" }),
     ...(hasFiles && { has: "attachment" }),
   };
 }

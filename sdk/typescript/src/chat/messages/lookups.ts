@@ -35,7 +35,7 @@ export function lookupHandlers(engine: Engine): Pick<Handlers, LookupCall> {
     if (!encrypted || (thread !== null && isReadable(thread))) return [];
     // That store matches one substring. The whole query comes first, because a common word alone can exceed the limit.
     // A single word is the last resort, and finds a phrase that spans a mention.
-    const longest = [terms, terms.join(" ").split(/\s+/)].map((parts) => parts.reduce((a, b) => (b.length > a.length ? b : a)));
+    const longest = [terms, terms.join(" ").split(/\s+/)].map((parts) => parts.reduce((a, b) => (b.length > a.length ? b : a), ""));
     const found: KeptMessage[] = [];
     for (const text of new Set([terms.join(" "), ...longest])) found.push(...(await encrypted.module.search(text, limit, thread ?? undefined)));
     return encrypted.displayed(found.filter(({ threadId }) => !isReadable(threadId)));
@@ -86,8 +86,9 @@ export function lookupHandlers(engine: Engine): Pick<Handlers, LookupCall> {
 
     async findMessages({ query, thread, filter = {} }) {
       const terms = termsOf(query);
-      if (terms.length === 0) return [];
-      const hasTerms = ({ text, files = [] }: KeptMessage): boolean => hasAll([text, ...files.map(({ name }) => name ?? "")].join("\n"), terms);
+      if (terms.length === 0 && (query.trim() !== "" || (thread === null && Object.keys(filter).length === 0))) return [];
+      const hasTerms = ({ text, files = [], poll }: KeptMessage): boolean =>
+        hasAll([text, ...files.map(({ name }) => name ?? ""), ...(poll?.options ?? []).map((option) => option.text)].join("\n"), terms);
       const matches = (kept: KeptMessage): boolean => passes(kept, filter) && hasTerms(kept);
       const found = (await findEncrypted(terms, thread, Object.keys(filter).length > 0 ? FILTERED_MAX : LOCAL_MAX)).filter(matches);
       for (const id of readableThreads(thread)) found.push(...(await findReadable(id, matches)));
@@ -102,7 +103,8 @@ export function lookupHandlers(engine: Engine): Pick<Handlers, LookupCall> {
       const page = await api.get("/v1/search/messages", { query: { q: serverQuery(query), limit: SERVER_PAGE, ...scope }, signal: AbortSignal.timeout(PATIENCE_MS) });
       for (const id of new Set(page.results.map(({ message }) => message.thread_id))) await engine.kinds.confirm(id);
       const results = page.results.filter(({ message }) => isReadable(message.thread_id) && (thread ?? message.thread_id) === message.thread_id);
-      const hits = results.map(({ message, highlights }) => ({ message: engine.shown(textOf(message)), highlights }));
+      const matching = filter.hasFiles && filter.hasLink ? results.filter(({ message }) => passes(textOf(message), filter)) : results;
+      const hits = matching.map(({ message, highlights }) => ({ message: engine.shown(textOf(message)), highlights }));
       people.want(hits.map(({ message }) => message.sender));
       return { hits: hits.filter(({ message }) => isSaid(message)), cursor: page.next_cursor, partial: page.partial };
     },

@@ -89,6 +89,7 @@ export interface SearchFilter {
   since?: Millis;
   until?: Millis;
   hasFiles?: boolean;
+  hasLink?: boolean;
 }
 
 /** The values of a form's fields, by block id. An unset field has none. */
@@ -203,7 +204,7 @@ export interface Calls {
   members(args: { thread: string }): Member[];
   recipients(args: { thread: string; id: string }): RecipientInfo[];
   findPeople(args: { query: string }): FoundPerson[];
-  /** Matching messages that this device holds, of one thread or all, newest first. */
+  /** Matching messages that this device holds, of one thread or all, newest first. With a thread or a filter, the query can be empty. */
   findMessages(args: { query: string; thread: string | null; filter?: SearchFilter }): Hit[];
   /** One page of the server's matches in readable threads. Sends no request if the search covers no readable thread. */
   searchServer(args: { query: string; thread: string | null; filter?: SearchFilter; cursor: string | null }): { hits: Hit[]; cursor: string | null; partial: boolean };
