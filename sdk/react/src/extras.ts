@@ -13,6 +13,7 @@ export { ReplyPanel } from "./conversation/replies.js";
 export { CustomEmoji } from "./emoji/custom-emoji.js";
 export { withNamedEmoji } from "./emoji/names.js";
 export { EmojiPicker } from "./emoji/picker.js";
+export { DamagedKeys } from "./security/damaged-keys.js";
 export { openReport } from "./message/report.js";
 export { DeviceWarning } from "./security/device-warning.js";
 export { KeyWarning } from "./security/key-warning.js";

@@ -80,6 +80,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     isProtected,
     push,
     openEncryption: (options) => openEncryption({ ...options, startWorker }),
+    forgetEncryption: async (...ids) => (await import("#sdk/encryption/keep")).forgetKeptDevice(...ids),
     onState(state) {
       if (state.state === "online" && engine.encryption?.isPersistent) preparing.start();
       else if (state.state === "ended" && state.reason === "signed_out") void signedOut(isDeactivation(state.detail) ? DEACTIVATED : REVOKED);

@@ -16,8 +16,9 @@ export function Footer(props: PartProps["Composer"]): ReactElement | null {
   const isRequest = thread.state === "requested" && root === undefined;
   const extras = useLazy(extrasChunk, isRequest);
   const lacksEncryption = useStore(chat.timeline(thread.id), ({ error }) => error?.code === "encryption_unavailable");
+  const lacksKeys = useStore(chat.keyStoreError) && !thread.readable;
   const closed = whyClosed(ui, thread);
-  if (closed === null) return lacksEncryption ? null : <ComposerForm {...props} />;
+  if (closed === null) return lacksEncryption || lacksKeys ? null : <ComposerForm {...props} />;
   const user = partner(thread) ?? "";
   const canUnblock = root === undefined && isBlocked(thread) && !chat.people.peek().get(user)?.deleted;
   return (

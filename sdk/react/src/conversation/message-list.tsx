@@ -204,7 +204,7 @@ export const Messages = /* @__PURE__ */ replaceable(
           {!timeline.ready && rows.length === 0 && failed && failed.code !== "not_started" && (
             <div className="beginning">
               <p role="alert">{explain(failed)}</p>
-              {failed.code !== "encryption_unavailable" && (
+              {failed.code !== "encryption_unavailable" && failed.code !== "keys_damaged" && (
                 <button type="button" className="button" onClick={load}>
                   {t.retry}
                 </button>

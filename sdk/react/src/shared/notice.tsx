@@ -1,16 +1,20 @@
 // States in which a component cannot display or send messages.
 
 import type { ReactElement } from "react";
+import { extrasChunk } from "../chunks.js";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "./context.js";
 import { Icon } from "./icons.js";
+import { useLazy } from "./lazy.js";
 import { replaceable } from "./parts.js";
 
-/** Reports that the chat could not start or is disconnected, and offers the remedy. */
+/** Reports that the chat could not start, has no keys or is disconnected, and offers the remedy. */
 export const ConnectionNotice = /* @__PURE__ */ replaceable("ConnectionNotice", function ConnectionNotice() {
   const { chat, t } = useUi();
   const failure = useStore(chat.failure);
   const connection = useStore(chat.connection);
+  const keyStoreError = useStore(chat.keyStoreError);
+  const extras = useLazy(extrasChunk, Boolean(keyStoreError));
   const isStopped = connection === "replaced" || connection === "refused";
   if (failure === null && !isStopped)
     return connection === "offline" ? (
@@ -18,6 +22,8 @@ export const ConnectionNotice = /* @__PURE__ */ replaceable("ConnectionNotice", 
         <Icon name="alert" size={16} />
         {t.offline}
       </p>
+    ) : keyStoreError && extras ? (
+      <extras.DamagedKeys error={keyStoreError} />
     ) : null;
   return (
     <p className="notice" role="alert">

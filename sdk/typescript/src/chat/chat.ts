@@ -53,6 +53,7 @@ interface State extends Omit<Snapshot, "me" | "device" | "threads" | "people" | 
   me: Person | null;
   ready: boolean;
   failure: Failure | null;
+  keyStoreError: string | null;
   signedOut: string | null;
   threads: ReadonlyMap<string, Thread>;
   people: ReadonlyMap<string, Person>;
@@ -66,7 +67,7 @@ const NONE = new Map<never, never>();
 const INITIAL: State = {
   ...{ me: null, ready: false, failure: null, signedOut: null, connection: "connecting", durability: "durable", offer: null },
   ...{ threads: NONE, people: NONE, presence: NONE, typing: NONE, blocks: [], asking: [], unverified: [], keyNews: [] },
-  ...{ sections: undefined, privateMessages: [], forms: [] },
+  ...{ sections: undefined, privateMessages: [], forms: [], keyStoreError: null },
 };
 const PLAIN_FILE = { width: null, height: null, duration: null, voice: false, waveform: null, preview: null, thumbnail: null };
 
@@ -81,6 +82,8 @@ export class Chat {
   readonly ready = this.#field("ready");
   /** Why the chat could not start, with a function that tries again. */
   readonly failure = this.#field("failure");
+  /** Why the key store could not be opened, or `null`. Only readable threads work until `reopenKeyStore` succeeds. */
+  readonly keyStoreError = this.#field("keyStoreError");
   /** Why the session ended. It is `null` until then, and empty if the user signed out. */
   readonly signedOut = this.#field("signedOut");
   readonly connection = this.#field("connection");

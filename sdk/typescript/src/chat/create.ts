@@ -74,6 +74,9 @@ export function createChat({ server, token, session, user, encryption, storage, 
   let identity: Identity | undefined;
   const accountOf = ({ userId, deviceId }: Identity): string => `${name}:${userId}:${deviceId}:cache`;
 
+  const forgetEncryption = async (userId: string, deviceId: string): Promise<void> =>
+    (await encryption?.())?.forgetEncryption?.(userId, deviceId);
+
   async function device(): Promise<LinkedDevice> {
     if (encryption && typeof WebAssembly === "undefined") {
       throw new CallError("encryption_unavailable", "the encryption option requires WebAssembly, which this platform lacks");
@@ -96,6 +99,7 @@ export function createChat({ server, token, session, user, encryption, storage, 
           database: new Database(databases, accountOf(own)),
           isInMemory,
           openEncryption: encryption && (async (options) => (await encryption()).openEncryption(options)),
+          forgetEncryption,
           // Only encrypted history, which cannot be fetched again, justifies a prompt.
           isProtected: Promise.resolve(
             storage !== undefined ||
@@ -125,7 +129,7 @@ export function createChat({ server, token, session, user, encryption, storage, 
     await close();
     const erase = async (): Promise<void> => {
       await deleteDatabases(databases, accountOf(own));
-      if (!isInMemory) await (await encryption?.())?.forgetEncryption?.(own.userId, own.deviceId);
+      if (!isInMemory) await forgetEncryption(own.userId, own.deviceId);
     };
     await (databases === indexedDatabases ? signOutTabs(accountOf(own), erase) : erase());
   }

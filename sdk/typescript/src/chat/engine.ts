@@ -19,7 +19,7 @@ import { messageOf } from "./messages/messages.js";
 import { Pending } from "./messages/pending.js";
 import { may, type Change, type Connection, type Durability, type KeyNews, type Message, type OwnSection, type Snapshot, type Thread } from "./model.js";
 import { Retry } from "./retry.js";
-import { PAGE, type Database, type Known, type StoredThread } from "./storage/database.js";
+import { PAGE, PUBLISHED, type Database, type Known, type StoredThread } from "./storage/database.js";
 import { ReadableCache } from "./storage/readable-cache.js";
 import { CallError } from "./tabs/calls.js";
 import { countReply, loadFollowed, takeReplyThread } from "./threads/followed.js";
@@ -35,8 +35,6 @@ const UNAPPLIED_MAX = 200;
 
 /** Partners whose profiles are asked for again after an absence. */
 const RENEWED = 100;
-/** Whether the keys that this device published last are those of its persistent store. Absent until it has published any. */
-const PUBLISHED = "published";
 /** What is new about people's keys, until it was looked at. */
 const KEY_NEWS = "key_news";
 /** Whether this device has files of messages. */
@@ -72,6 +70,8 @@ export class Engine {
   readonly kinds = new ListedKinds(this);
   readonly hidden = new HiddenMessages(this);
   blocks: string[] = [];
+  /** Why the key store could not be opened. The engine then runs without encryption. */
+  keyStoreError: string | null = null;
   sections: OwnSection[] | undefined;
   private durability: Durability = "durable";
   keyNews: KeyNews[] = [];
@@ -154,10 +154,11 @@ export class Engine {
 
   readonly isReadable = (thread: string): boolean => this.threads.get(thread)?.readable === true;
 
-  /** Throws `encryption_unavailable` if the chat has no encryption. */
+  /** Throws `encryption_unavailable` if the chat has no encryption, or `keys_damaged` if its store could not be opened. */
   requireEncryption(): { encryption: FullEncryption; ownDevices: OwnDevices } {
     const { encryption, ownDevices } = this;
     if (encryption && ownDevices) return { encryption, ownDevices };
+    if (this.keyStoreError !== null) throw new CallError("keys_damaged", this.keyStoreError);
     const remedy = typeof WebAssembly === "undefined" ? "WebAssembly, which this platform lacks" : "the encryption option";
     throw new CallError("encryption_unavailable", `end-to-end encrypted conversations require ${remedy}`);
   }
@@ -269,6 +270,7 @@ export class Engine {
       device: this.device,
       connection: this.connection,
       durability: this.durability,
+      keyStoreError: this.keyStoreError,
       blocks: this.blocks,
       threads: [...this.threads.values()].map((thread) => this.told(thread)),
       people: [...this.people.known.values()],
@@ -778,6 +780,12 @@ export class Engine {
   }
 
   async close(): Promise<void> {
+    await this.stop();
+    this.database.close();
+  }
+
+  /** Closes everything except `database`, which another engine can then use. */
+  async stop(): Promise<void> {
     this.isClosed = true;
     this.opened?.close();
     this.openingPictures?.then((pictures) => pictures.close()).catch(() => undefined);
@@ -786,6 +794,5 @@ export class Engine {
     await this.core.close();
     await this.save().catch(() => undefined);
     this.cache.tables.close();
-    this.database.close();
   }
 }

@@ -353,6 +353,7 @@ export interface Snapshot {
   device: string;
   connection: Connection;
   durability: Durability;
+  keyStoreError?: string | null;
   /** The users that this user has blocked. */
   blocks: string[];
   threads: Thread[];
@@ -401,6 +402,8 @@ export type Change =
   | { t: "unverified"; devices: UnverifiedDevice[] }
   /** Earlier messages came: what pages have of conversations is old. */
   | { t: "restored" }
+  /** The engine must be replaced, so that it opens its stores again. */
+  | { t: "restart" }
   | { t: "imported"; thread: string }
   /** A collection changed on the server. Use `onChanged`, which also covers reconnects. */
   | { t: "changed"; what: Collection }

@@ -1,11 +1,14 @@
 // Starts the engine of a device, in the tab that holds its lock.
+//
+// Invariant: a key store that cannot be opened is deleted only at the user's request, because the failure may be temporary.
 
 import { sleep } from "../backoff.js";
 import { openAccess, type Identity } from "../core.js";
 import { EncryptionError, type EncryptionOptions, type FullEncryption, type LiveState, type Servers } from "../index.js";
 import { Engine } from "./engine.js";
+import { UNKNOWN } from "./messages/holes.js";
 import type { Change, Durability } from "./model.js";
-import type { Database } from "./storage/database.js";
+import { PUBLISHED, RESET_KEYS, type Database } from "./storage/database.js";
 import { unnamed } from "./users/people.js";
 
 /** A tab that closes needs a moment to release the encrypted store. */
@@ -21,6 +24,7 @@ export interface StartOptions {
   /** Whether `database` is in memory. */
   isInMemory: boolean;
   openEncryption: Open | undefined;
+  forgetEncryption?(userId: string, deviceId: string): Promise<void>;
   /** Resolves with whether the platform has agreed not to evict the data. */
   isProtected: Promise<boolean>;
   push(changes: Change[]): void;
@@ -44,12 +48,50 @@ async function durabilityOf({ encryption }: Engine, { isInMemory, isProtected }:
   return (await isProtected) ? "durable" : "evictable";
 }
 
-/** Loads the stored state. The caller then connects the engine's core. */
+/** Deletes the key store if the user has requested that. The request is cleared last, so the next start repeats an interrupted deletion. */
+async function resetIfRequested({ database, identity, forgetEncryption }: StartOptions): Promise<void> {
+  if (!(await database.value(RESET_KEYS))) return;
+  await forgetEncryption?.(identity.userId, identity.deviceId).catch((error: unknown) => {
+    throw new EncryptionError({ code: "store", message: String(error), retryable: false, inStore: true });
+  });
+  await database.tables.write(
+    [
+      ["values", PUBLISHED],
+      ["values", RESET_KEYS],
+    ],
+    true,
+  );
+}
+
+/** Loads the stored state, without encryption if the key store fails. The caller then connects the engine's core. */
 export async function startEngine(options: StartOptions): Promise<Engine> {
+  try {
+    return await load(options).catch(async (error: unknown) => {
+      if (!(error instanceof EncryptionError && error.inStore)) throw error;
+      const engine = await load({ ...options, openEncryption: undefined });
+      engine.keyStoreError = error.message;
+      // This engine skips the events of encrypted threads, so a later one must fetch their messages again.
+      for (const thread of engine.threads.values()) if (!thread.readable) engine.set({ ...thread, holes: [...UNKNOWN] });
+      await engine.save().catch(() => undefined);
+      return engine;
+    });
+  } catch (error) {
+    options.database.close();
+    throw error;
+  }
+}
+
+async function load(options: StartOptions): Promise<Engine> {
   const { servers, identity, database, openEncryption, push } = options;
   const storage = options.isInMemory ? "memory" : "persistent";
-  const open: Open | undefined = openEncryption && ((given) => openWhenFree(openEncryption, { ...given, storage }));
   let engine: Engine | undefined;
+  const onStoreLost = (): void => engine?.push({ t: "restart" });
+  const open: Open | undefined =
+    openEncryption &&
+    (async (given) => {
+      await resetIfRequested(options);
+      return openWhenFree(openEncryption, { ...given, storage, onStoreLost, mustExist: (await database.value(PUBLISHED)) === true });
+    });
   const opening = openAccess(servers, identity, open, (news) => engine?.heard(news));
   const opened = opening.catch(() => undefined);
   try {
@@ -62,8 +104,7 @@ export async function startEngine(options: StartOptions): Promise<Engine> {
     return engine;
   } catch (error) {
     // An open encrypted store would block the next attempt.
-    await (engine ?? (await opened)?.encryption)?.close();
-    database.close();
+    await (engine ? engine.stop() : (await opened)?.encryption?.close());
     throw error;
   }
 }

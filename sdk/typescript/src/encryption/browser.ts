@@ -23,11 +23,12 @@ const REOPEN_PAUSE_MS = 250;
 
 /** Opens a device's encryption. Rejects with `in_use` while another tab has it open. A store that fails later is opened again. */
 export async function openEncryption(options: BrowserEncryptionOptions): Promise<FullEncryption> {
-  const { device, store } = await startDevice(options, false);
+  const { device, store } = await startDevice(options, options.mustExist === true);
   const reopen = async (attempt = 1): Promise<OpenDevice> => {
     try {
       return (await startDevice(options, true)).device;
     } catch (error) {
+      if (error instanceof EncryptionError && error.inStore) options.onStoreLost?.();
       if (!(error instanceof EncryptionError && error.code === "in_use") || attempt === REOPEN_ATTEMPTS) throw error;
       await new Promise((resolve) => setTimeout(resolve, REOPEN_PAUSE_MS));
       return reopen(attempt + 1);

@@ -248,18 +248,22 @@ export interface EncryptionFailure {
   readonly message: string;
   /** Whether a retry may succeed. */
   readonly retryable: boolean;
+  /** Set in a browser if the module was loaded, but its store could not be opened, read or written. */
+  readonly inStore?: boolean;
 }
 
 /** Thrown by all methods of {@link Encryption}. */
 export class EncryptionError extends Error implements EncryptionFailure {
   readonly code: string;
   readonly retryable: boolean;
+  declare readonly inStore?: boolean;
 
-  constructor({ code, message, retryable }: EncryptionFailure) {
+  constructor({ code, message, retryable, inStore }: EncryptionFailure) {
     super(message);
     this.name = "EncryptionError";
     this.code = code;
     this.retryable = retryable;
+    if (inStore) this.inStore = true;
   }
 }
 
@@ -274,6 +278,10 @@ export interface EncryptionOptions {
   readonly onNews?: (news: DeviceNews) => void;
   /** Default: `persistent`. Falls back to `memory` in browsers that do not support persistent storage. */
   readonly storage?: "persistent" | "memory";
+  /** In a browser, rejects with `store` instead of creating new keys if the persistent store is missing. */
+  readonly mustExist?: boolean;
+  /** Called in a browser if the store has failed and cannot be opened again. */
+  readonly onStoreLost?: () => void;
 }
 
 /**

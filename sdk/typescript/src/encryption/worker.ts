@@ -23,11 +23,12 @@ let disk: Disk | undefined;
 /** The id of the latest call that was passed to the device. */
 let started = 0;
 let isBroken = false;
+let isLoaded = false;
 
 function failureOf(thrown: unknown): EncryptionFailure {
   // Of an error only its text crosses by itself.
   const { code, message, retryable } = errorOf(thrown);
-  return { code, message, retryable };
+  return { code, message, retryable, inStore: isLoaded && code === "store" };
 }
 
 const call: CallCluster = (call) =>
@@ -76,6 +77,7 @@ function watched(inner: Disk): Disk {
 
 async function open({ userId, deviceId, isPersistent, mustExist }: Extract<ToWorker, { type: "open" }>): Promise<OpenDevice> {
   await init();
+  isLoaded = true;
   const { key, store, ...kept } = isPersistent ? await (mustExist ? reopenedDevice : keptDevice)(userId, deviceId) : memoryDevice();
   disk = watched(kept.disk);
   const onNews = (news: Extract<FromWorker, { type: "news" }>["news"]): void => { scope.postMessage({ type: "news", news }); };

@@ -42,6 +42,10 @@ export interface Known {
 
 /** The key of the user's sidebar sections. */
 export const SECTIONS = "sections";
+/** Whether the keys that this device published last are those of its persistent store. Absent until it has published any. */
+export const PUBLISHED = "published";
+/** Set once the user has agreed to delete a damaged key store, until the next start has deleted it. */
+export const RESET_KEYS = "reset_keys";
 
 /** Deletes the databases of an account. Its encrypted store is separate. */
 export async function deleteDatabases(databases: Databases, account: string): Promise<void> {

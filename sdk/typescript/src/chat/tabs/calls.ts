@@ -231,6 +231,8 @@ export interface Calls {
   approveDevice(args: { device: string }): null;
   hasAccountKey(args: Record<string, never>): boolean;
   resetAccountKey(args: Record<string, never>): null;
+  /** Restarts the engine if `Chat.keyStoreError` is set. `reset` first deletes the keys and the encrypted messages of this device. */
+  reopenKeyStore(args: { reset: boolean }): null;
   commands(args: { thread: string }): Command[];
   blocks(args: Record<string, never>): string[];
   block(args: { user: string; on: boolean }): null;

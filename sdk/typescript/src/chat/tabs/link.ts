@@ -96,6 +96,8 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
   let count = 0;
   let running: Running | null = null;
   let isClosed = false;
+  /** Unlike `running`, it stays set while the engine stops. */
+  let isLeading = false;
   let broken: CallError | null = null;
   let release = (): void => undefined;
 
@@ -170,10 +172,15 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
       // The other tabs come first, because this one closes the link as soon as it receives a sign-out.
       post({ t: "changes", changes });
       heard(changes);
+      if (running === null || !changes.some(({ t }) => t === "restart")) return;
+      running = null;
+      release();
+      void led.then(() => isClosed || begin());
     });
     // The link was closed during the start.
     if (isClosed) return engine.stop();
     running = engine;
+    isLeading = true;
     // The lock is held until this promise resolves.
     const released = new Promise<void>((resolve) => (release = resolve));
     post({ t: "started", to: null });
@@ -181,7 +188,7 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
     onStart();
     await released;
     running = null;
-    await engine.stop();
+    await engine.stop().finally(() => (isLeading = false));
   };
 
   // Without Web Locks, which need HTTPS or localhost, every tab runs an engine, and the newest one has the device's connection.
@@ -218,7 +225,7 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
       });
     },
     async close() {
-      const wasLeading = running !== null;
+      const wasLeading = isLeading;
       isClosed = true;
       reject(new CallError("closed", "the chat is closed"));
       queue.abort();

@@ -1,4 +1,5 @@
-// Handles the calls that create and change conversations, and that find, block and report people. Loaded on demand.
+// Handles the calls that create and change conversations, and that find, block and report people, and the restart after a failure of the
+// key store. Loaded on demand.
 //
 // Owns: what a response to the creation of a thread may decide.
 // Must not know: how messages are sent and received.
@@ -6,6 +7,7 @@
 
 import type { UserPage } from "../../index.js";
 import type { FoundPerson } from "../model.js";
+import { RESET_KEYS } from "../storage/database.js";
 import { CallError, type Handlers } from "../tabs/calls.js";
 import type { Engine } from "../engine.js";
 import type { ManagementCall } from "../tabs/handlers.js";
@@ -85,6 +87,13 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
     async rename({ thread, title, about, picture }) {
       const body = { title, description: about, ...(await pictured(picture)) };
       engine.set(threadOf(await api.patch("/v1/threads/{thread_id}", { path: { thread_id: thread }, body }), engine.thread(thread)));
+      return null;
+    },
+    async reopenKeyStore({ reset }) {
+      // Another tab may have repaired the store, and a working store must never be deleted.
+      if (engine.keyStoreError === null) return null;
+      await engine.database.setValue(RESET_KEYS, reset || undefined);
+      engine.push({ t: "restart" });
       return null;
     },
     async blocks() {

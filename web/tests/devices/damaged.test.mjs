@@ -1,0 +1,67 @@
+// A key store that is damaged or missing blocks only the encrypted chats, and can be replaced.
+
+import { composer, link, message, send, signInAnew, stage, test, writeTo } from "../harness.mjs";
+import { create, eventually, look, member, open, sent } from "../support/messaging.mjs";
+import { absent, button } from "../support/team.mjs";
+
+const all = stage();
+
+/** Runs in a page. Deletes the store's file, or inverts its bytes, which a second call undoes. */
+async function changeStore(deletes) {
+  const folder = await (await navigator.storage.getDirectory()).getDirectoryHandle("messenger");
+  const { value: file } = await folder.values().next();
+  if (deletes) return folder.removeEntry(file.name);
+  const writer = await file.createWritable();
+  await writer.write(new Uint8Array(await (await file.getFile()).arrayBuffer()).map((byte) => ~byte));
+  await writer.close();
+}
+
+async function damage(page, deletes) {
+  await page.goto(`${all.site.url}icon.svg`);
+  await eventually("the worker releases the file", () =>
+    page.evaluate(changeStore, deletes).then(
+      () => true,
+      () => false,
+    ),
+  );
+  await page.goto(all.site.url);
+}
+
+test("channels work without the key store, which can recover or be restored", async () => {
+  const [ann, ben] = [await member(all, "Ann Smith"), await member(all, "Ben Okafor")];
+  const { page } = ann;
+  await create(ben, "channel", "town", [ann]);
+  const other = await signInAnew(all, ann);
+  await link(other, page);
+  await writeTo(ben.page, ann);
+  await send(ben.page, "before");
+  await open(page, ben.name);
+  await message(page, "before").waitFor();
+
+  await damage(page, false);
+  await send(ben.page, "meanwhile");
+  await sent(ben.page, "meanwhile");
+  await open(page, "town");
+  await send(page, "still here");
+  await sent(page, "still here");
+  await open(page, ben.name);
+  await absent(composer(page));
+  const restore = button(page, "Restore encrypted chats");
+  await restore.click();
+  await look(page, "damaged-keys");
+  await page.evaluate(changeStore, false);
+  await button(page, "Try again").click();
+  for (const text of ["before", "meanwhile"]) await message(page, text).waitFor();
+  await absent(restore);
+
+  await damage(page, true);
+  await restore.click();
+  await button(page, "Reset keys").click();
+  await link(page, other);
+  await open(page, ben.name);
+  for (const text of ["before", "meanwhile"]) await message(page, text).waitFor();
+  await send(page, "back again");
+  await message(ben.page, "back again").waitFor();
+  await send(ben.page, "welcome");
+  await message(page, "welcome").waitFor();
+});
