@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { composer, message, PASSWORD, programOf, send, shared, signUp, stage, test, writeTo } from "../harness.mjs";
+import { look, sent } from "../support/messaging.mjs";
+import { confirm } from "../support/team.mjs";
 import { sendOverRest } from "../support/sends.mjs";
 
 const all = stage();
@@ -34,6 +36,34 @@ test("a message to a user without a device says why it waits, and fails when the
   assert.equal(await composer(page).count(), 0);
   await message(page, "anyone there?").getByRole("button", { name: "This person has deleted their account. Discard" }).click();
   await message(page, "anyone there?").waitFor({ state: "detached" });
+});
+
+test("waiting messages move to a readable chat, and a chat with a bot that has no keys starts as readable", async () => {
+  await users();
+  const dan = { name: "Dan Ruiz", username: "dan" };
+  const body = JSON.stringify({ username: dan.username, display_name: dan.name, password: PASSWORD });
+  await fetch(new URL("/v1/auth/register", all.site.url), { method: "POST", headers: { "Content-Type": "application/json" }, body });
+  const { page } = ann;
+  await chatWith(dan);
+  for (const text of ["welcome", "call me"]) await send(page, text);
+  await message(page, "welcome").getByText("you have this page open").waitFor();
+  await message(page, "welcome").getByRole("button", { name: "Send in a server-readable chat" }).click();
+  await look(page, "waiting");
+  await confirm(page, "Send");
+  await sent(page, "call me");
+  const asDan = await programOf(all, dan);
+  const { id } = (await asDan("GET", "/v1/threads")).threads.find(({ encryption }) => encryption === "server");
+  assert.deepEqual((await asDan("GET", `/v1/threads/${id}/messages`)).messages.map(({ content }) => content), ["call me", "welcome"]);
+  await page.goBack();
+  await page.getByPlaceholder("Encrypted message").waitFor();
+  assert.equal(await page.locator(".message").count(), 0);
+
+  await all.cluster.tell("user", "role", dan.username, "admin");
+  await asDan("POST", "/v1/admin/bots", { username: "helper", display_name: "Helper" });
+  await chatWith({ name: "Helper", username: "helper" });
+  await page.getByText("This bot can’t receive encrypted messages.").waitFor();
+  await send(page, "status");
+  await sent(page, "status");
 });
 
 test("the Enter that confirms input in Safari does not send, and a long message names the limit", async () => {

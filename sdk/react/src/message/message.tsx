@@ -3,7 +3,7 @@
 import { isMentioned, isPending, isSaid, mayChange, type Message, type PrivateRow, type Row, type Thread } from "messenger-sdk/chat";
 import type * as React from "react";
 import { memo, useEffect, useRef, useState, type ReactElement } from "react";
-import { filesChunk } from "../chunks.js";
+import { extrasChunk, filesChunk } from "../chunks.js";
 import { whyClosed } from "../composer/closed.js";
 import { focusField } from "../conversation/pane.js";
 import { Emoji } from "../emoji/emoji.js";
@@ -144,14 +144,15 @@ function Body({ thread, message }: ThreadMessageProps): ReactElement {
 /** Explains why a message has not been sent. */
 function Unsent({ thread, message }: { thread: Thread; message: Message }): ReactElement | null {
   const ui = useUi();
-  const { t, titleOf, sentence, attempt } = ui;
+  const { t, sentence, attempt } = ui;
   const { outgoing, error } = message;
   const files = useLazy(filesChunk, message.files.length > 0);
+  const extras = useLazy(extrasChunk, error === "nobody");
   if (outgoing === null || error === null) return null;
   if (outgoing === "waiting") {
     if (error === "slow_mode") return <p className="held">{stringsOf(t, limits).slowModeHeld}</p>;
-    const held = thread.group ? t.heldGroup : t.held(titleOf(thread));
-    return <p className="held">{error === "nobody" ? held : t.delayed(t.delays[error] ?? t.failedWith(error))}</p>;
+    if (error === "nobody") return extras ? <extras.Held thread={thread} /> : null;
+    return <p className="held">{t.delayed(t.delays[error] ?? t.failedWith(error))}</p>;
   }
   const given = thread.readable && message.reason !== undefined ? `${t.failed}: ${message.reason}` : undefined;
   const reason = given ?? (message.files.length > 0 ? files?.fileSentence(ui, error) : undefined) ?? sentence(error) ?? t.failedWith(error);

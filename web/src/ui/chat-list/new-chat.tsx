@@ -15,6 +15,7 @@ import { NewChannel } from "../team/channels";
 import { useValue } from "../team/loading";
 import { channels } from "../team/requests";
 import { KindChoice, useKinds } from "./kind-choice";
+import { openDirect } from "./write-to";
 
 export function NewChat(): JSX.Element {
   const [wrong, setWrong] = useState("");
@@ -23,9 +24,7 @@ export function NewChat(): JSX.Element {
   const hasChannels = useValue(() => channels.canCreate()).value;
   const open = async (user: string): Promise<void> => {
     try {
-      const { thread } = await call("direct", { user, readable: kind === "server" });
-      closeDialogs();
-      go({ page: "thread", thread });
+      await openDirect(user, kind === "server" || "auto");
     } catch (error) {
       // An existing conversation opens even if its kind can no longer be created.
       setWrong(kinds.includes(kind) ? explain(error) : td().chooseKind);

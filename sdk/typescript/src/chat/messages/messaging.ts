@@ -55,6 +55,18 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
       else await (await engine.files()).send({ thread: to, key, text, replyTo: null, files: await copiesOf(message), extras });
       return null;
     },
+    async moveWaiting({ from, to }) {
+      await engine.prepareSend(to);
+      for (const { id, key, text, files, outgoing, forwarded } of pending.of(from)) {
+        const queued = pending.find(from, id);
+        if (!queued || outgoing !== "waiting" || files.length > 0) continue;
+        const ttl = await pending.lifetime(queued);
+        // The copy is queued first, so an interruption loses nothing, and its key prevents a second copy.
+        await sends.once({ key: `moved ${key}`, thread: to, text }, () => pending.add(to, text, null, { ttl }, forwarded ? { forwarded } : {}));
+        await pending.discard(from, id);
+      }
+      return null;
+    },
     async deleteForMe({ thread, ids }) {
       await api.post("/v1/threads/{thread_id}/deleted-for-me", { path: { thread_id: thread }, body: { message_ids: ids } });
       await engine.hidden.erase(thread, ids);

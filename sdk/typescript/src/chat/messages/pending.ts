@@ -72,7 +72,7 @@ export class Pending {
     const clientSeq = await ((await contents.encryptionOf(threadId)) ?? contents.plain).queue(threadId, text, options);
     const outgoing = { ...options, clientSeq, threadId, text, at: Date.now(), error: null, as };
     // The message is queued, so the call must not fail. The first attempt stores a missing lifetime.
-    await this.#lifetime(outgoing, ttl).catch(() => undefined);
+    await this.lifetime(outgoing, ttl).catch(() => undefined);
     if (as !== undefined) this.keys.set(keyOf(device, clientSeq), as.key);
     this.#waiting.set(clientSeq, outgoing);
     this.resend(outgoing);
@@ -102,7 +102,7 @@ export class Pending {
     const outgoing = this.#waiting.get(clientSeq);
     if (outgoing === undefined) return null;
     try {
-      const ttlSeconds = await this.#lifetime(outgoing);
+      const ttlSeconds = await this.lifetime(outgoing);
       const kept = await engine.contents.deliver({ ...outgoing, ...(ttlSeconds > 0 && { ttlSeconds }) });
       this.#forget(outgoing);
       if (kept === null) engine.gone(outgoing.threadId, this.#shown(outgoing).id);
@@ -151,7 +151,7 @@ export class Pending {
   }
 
   /** Returns a message's lifetime in seconds, or 0. The first result is stored, because all attempts must have the same body. */
-  async #lifetime(outgoing: Outgoing, ttl = this.engine.threads.get(outgoing.threadId)?.ttl ?? 0): Promise<number> {
+  async lifetime(outgoing: Outgoing, ttl = this.engine.threads.get(outgoing.threadId)?.ttl ?? 0): Promise<number> {
     const stored = await this.engine.database.value<number>(lifetimeKey(outgoing.clientSeq));
     if (stored === undefined) await this.engine.database.setValue(lifetimeKey(outgoing.clientSeq), ttl);
     return stored ?? ttl;

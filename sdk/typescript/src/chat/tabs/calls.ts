@@ -127,6 +127,8 @@ export interface Calls {
   findGroups(args: { thread: string; query: string }): MentionableGroup[];
   send(args: { thread: string; key: string; text: string; replyTo: string | null; files?: FileToSend[]; extras?: Extras }): null;
   forward(args: { from: string; id: string; to: string; key: string }): null;
+  /** Sends the waiting messages of a thread in another one instead, except those with files. */
+  moveWaiting(args: { from: string; to: string }): null;
   /** Deletes up to 100 messages on all of this user's devices. */
   deleteForMe(args: { thread: string; ids: string[] }): null;
   /** Clearing the marker also marks the thread as read, unless `onlyMarker` is set. `from` sets `Thread.unreadFrom`. */
@@ -194,7 +196,8 @@ export interface Calls {
   settings(args: { thread: string; change: ThreadSettings }): null;
   /** The kinds of thread that the server allows users to create. */
   kinds(args: Record<string, never>): Kind[];
-  direct(args: { user: string; readable: boolean }): { thread: string };
+  /** With `readable: "auto"`, the thread is encrypted unless the user is a bot that has no keys. */
+  direct(args: { user: string; readable: boolean | "auto" }): { thread: string };
   group(args: { key: string; title: string; members: string[]; readable: boolean }): { thread: string };
   /** A `picture` that is null is removed; without it the one that is there stays. */
   rename(args: { thread: string; title: string | null; about: string | null; picture?: Blob | null | undefined }): null;

@@ -17,7 +17,7 @@ const DEVICES = [
 ] as const;
 const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions", "resolveMessages", "readableText", "findGroups", "unmentioned"] as const;
 const MANAGEMENT = ["direct", "group", "addMembers", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "reopenKeyStore"] as const;
-const MESSAGING = ["forward", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
+const MESSAGING = ["forward", "moveWaiting", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
 const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "loadLimits", "loadPreview"] as const;
 export type WorkspaceCall = (typeof WORKSPACE)[number];
 const EMBEDS = ["hasPolls", "sendPoll", "vote", "syncVote", "closePoll", "pollVotes", "removeLinkPreview"] as const;

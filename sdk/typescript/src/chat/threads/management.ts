@@ -6,6 +6,7 @@
 // Invariant: a thread that the user requested as encrypted is encrypted, regardless of the response.
 
 import type { UserPage } from "../../index.js";
+import { capabilitiesOf } from "../../messages/kinds.js";
 import type { FoundPerson } from "../model.js";
 import { RESET_KEYS } from "../storage/database.js";
 import { CallError, type Handlers } from "../tabs/calls.js";
@@ -32,8 +33,19 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
     return engine.commit(withoutMember(engine.thread(thread), member, user));
   }
 
+  /** The server supplies these facts, so they do not apply to a user with whom this device has exchanged encrypted messages. */
+  async function isBotWithoutKeys(other: string): Promise<boolean> {
+    const path = { user_id: other };
+    const { bot } = people.known.get(other) ?? (await api.get("/v1/users/{user_id}", { path }));
+    const direct = [...engine.threads.values()].filter(({ group, members }) => !group && members.some(({ id }) => id === other));
+    if (!bot || direct.some(({ readable, newest }) => !readable && newest !== "")) return false;
+    const { devices } = await api.get("/v1/users/{user_id}/devices", { path });
+    return !devices.some(({ has_keys }) => has_keys) && (await capabilitiesOf(api)).encryption.includes("server");
+  }
+
   return {
-    async direct({ user: other, readable }) {
+    async direct({ user: other, readable: wanted }) {
+      const readable = wanted === "auto" ? await isBotWithoutKeys(other) : wanted;
       if (!readable) engine.requireEncryption();
       const wire = await api.post("/v1/threads", { body: { type: "1_TO_1", participants: [other], ...kindOf(readable) } });
       // The user chose one person, whatever the response lists.
@@ -47,6 +59,7 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
       engine.set(threadOf({ ...wire, type: "1_TO_1", participants }, known));
       people.want([other]);
       await engine.save();
+      engine.flush();
       return { thread: wire.id };
     },
     async group({ key, title, members, readable }) {
