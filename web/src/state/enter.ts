@@ -8,6 +8,7 @@ import { databases, hasIndexedDb, isInMemory, keepInMemory } from "../account/da
 import { retainedDevices } from "../account/retained";
 import { openAccount } from "./accounts";
 import { parse } from "./address";
+import { land } from "./landing";
 import { preference } from "./preferences";
 import { go, route } from "./route";
 
@@ -33,8 +34,10 @@ export function keepLink(): void {
 async function show(id: string, name: string): Promise<void> {
   const linked = [route.peek(), parse(sessionStorage.getItem(LINK) ?? "")].find(({ page }) => page === "thread");
   sessionStorage.removeItem(LINK);
+  const isInvited = route.peek().page === "invite";
   go(linked ?? { page: "list" });
   await openAccount({ id, name, isInMemory: isInMemory() });
+  if (!linked) land(isInvited);
 }
 
 /** Asks for a second factor if the sign-in needs one. That step chooses the device id itself. */

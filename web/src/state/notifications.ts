@@ -5,6 +5,7 @@ import { language, t } from "../i18n";
 import { preference } from "./preferences";
 import { dialogs, go } from "./route";
 import { account, call, connection, unreadTotal } from "./store";
+import { workspaceName } from "./workspace";
 
 /** The messages that already had a notification. */
 export const told = new Set<string>();
@@ -57,7 +58,8 @@ export function hearWorker(): void {
 export function countInTitle(): void {
   effect(() => {
     const count = unreadTotal.value;
-    document.title = count > 0 ? `(${count}) ${t().appName}` : t().appName;
+    const name = workspaceName.value || t().appName;
+    document.title = count > 0 ? `(${count}) ${name}` : name;
     if ("setAppBadge" in navigator) void navigator.setAppBadge(count).catch(() => undefined);
   });
 }

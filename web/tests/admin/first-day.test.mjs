@@ -29,21 +29,17 @@ test("a team's first day", async (day) => {
   await all.cluster.configure((config) => config.replace(/^registration = .*$/m, 'registration = "closed"'));
   let ann, ben, carla, dmitri, link;
 
-  await day.test("the first admin creates a default channel and an invitation link", async () => {
+  await day.test("the first admin is led through the name, a default channel and an invitation link", async () => {
     ann = await visit(await all.cluster.tell("user", "create", "ann", "--role", "admin", "--url", site));
     await ann.getByLabel("New password", { exact: true }).fill(PASSWORD);
     await ann.getByRole("button", { name: "Save and sign in" }).click();
-    await ann.getByRole("heading", { name: "No conversations yet" }).waitFor();
-    await ann.goto(`${site}#admin/channels`);
-    await ann.getByRole("textbox", { name: "Channel name" }).fill("general");
-    await ann.getByRole("checkbox", { name: "New accounts join it" }).check();
-    await button(ann, "Create channel").click();
-    await ann.getByRole("main").getByText("general", { exact: true }).waitFor();
-    await ann.goto(`${site}#admin/invites`);
+    await ann.getByLabel("Workspace name").fill("Acme");
+    await ann.getByLabel("Description").fill("News for everyone");
+    await button(ann, "Save and continue").click();
     await button(ann, "Create link").click();
     link = await ann.getByRole("textbox", { name: "Invitation link" }).inputValue();
-    await ann.goto(`${site}#/`);
-    await openChat(ann, "general");
+    await button(ann, "Continue").click();
+    await button(ann, "Finish setup").click();
     await send(ann, "Welcome! The **kickoff** is at ten.");
     await message(ann, "kickoff").getByRole("img", { name: "Sent", exact: true }).waitFor();
   });
@@ -52,7 +48,8 @@ test("a team's first day", async (day) => {
     const arrive = async (name, username, options) => {
       const page = await visit(link, options);
       await register(page, name, username);
-      await openChat(page, "general");
+      await page.locator(".conversation header").getByText("News for everyone").waitFor();
+      assert.match(await page.title(), /Acme$/);
       assert.equal(await message(page, "Welcome!").locator(".content strong").innerText(), "kickoff");
       return page;
     };

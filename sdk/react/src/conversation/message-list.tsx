@@ -40,6 +40,7 @@ export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Begin
       <strong>
         <bdi>{titleOf(thread)}</bdi>
       </strong>
+      {thread.channel && thread.about && <p dir="auto">{thread.about}</p>}
       <span className="quiet small">{joinedLate(thread, me) ? t.joinedLate : thread.channel ? t.channelBeginning : t.beginning}</span>
       <span className="seal small">
         <Icon name={thread.readable ? "eye" : "lock"} size={15} />

@@ -226,6 +226,8 @@ export interface Channel {
   count: number;
   /** An archived channel is read-only. */
   archived: boolean;
+  /** Whether new accounts join it. */
+  default?: boolean;
 }
 
 /** The state of a reply thread that this user follows. */
@@ -249,6 +251,8 @@ export interface Thread {
   /** Also set for a channel. */
   group: boolean;
   channel?: Channel | undefined;
+  /** The data that applications have attached. Members can write it, so it must not be trusted. */
+  metadata?: Record<string, unknown> | undefined;
   /** Who may do what, as the API reports it. Use {@link may}. */
   rules?: Partial<Record<Action, string>> | undefined;
   /** An unread message mentions this user. */

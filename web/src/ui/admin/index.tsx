@@ -28,10 +28,11 @@ import { Groups } from "./organization/groups";
 import { isSupported } from "./organization/parts";
 import { admin, hasOrganization } from "./parts";
 import { Reports } from "./reports";
+import { Start } from "./start";
 import { Storage } from "./storage";
 import { Users } from "./users";
 
-const SECTIONS = { users: Users, groups: Groups, invites: Invites, directory: Directory, reports: Reports, channels: Channels, keys: Keys, apps: SlackApps, emoji: Emoji, limits: Limits, storage: Storage, exports: Exports };
+const SECTIONS = { start: Start, users: Users, groups: Groups, invites: Invites, directory: Directory, reports: Reports, channels: Channels, keys: Keys, apps: SlackApps, emoji: Emoji, limits: Limits, storage: Storage, exports: Exports };
 type Section = keyof typeof SECTIONS;
 const FOR_MODERATORS: Section[] = ["users", "reports"];
 const OF_ORGANIZATION: Section[] = ["groups", "directory", "exports"];

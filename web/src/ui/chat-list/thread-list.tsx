@@ -13,6 +13,7 @@ import { preference } from "../../state/preferences";
 import { overlays } from "../../state/overlays";
 import { go, route } from "../../state/route";
 import { chat, isGuest, me, nameOf, sorted, titleOf } from "../../state/store";
+import { workspaceName } from "../../state/workspace";
 import { fit } from "messenger-sdk/text";
 import { Avatar } from "#react/shared/avatar";
 import { Icon, IconButton, type IconName } from "#react/shared/icons";
@@ -186,7 +187,9 @@ export function ThreadList(): JSX.Element {
               {own !== null && <Avatar id={own.id} name={own.name} size="m" />}
             </button>
             <div class="lines">
-              <h1 class="clip">{t().chats}</h1>
+              <h1 class="clip">
+                <bdi>{workspaceName.value || t().chats}</bdi>
+              </h1>
               {own !== null && <OwnStatus user={own.id} />}
             </div>
             {hasDirectory && <IconButton icon="person" label={t().people} onClick={() => openPage(({ People }) => <People />)} />}

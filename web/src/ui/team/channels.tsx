@@ -17,7 +17,7 @@ import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { typed, useForm, Wrong } from "../shared/form";
 import { Icon } from "#react/shared/icons";
 import { ListEnd, Progress, usePaged, useSettled, useValue } from "./loading";
-import { channels, type ChannelEntry, type Visibility } from "./requests";
+import { channels, isServerAdmin, type ChannelEntry, type Visibility } from "./requests";
 
 const VISIBILITIES: readonly Visibility[] = ["public", "private"];
 
@@ -28,10 +28,11 @@ export function openChannel(thread: string): void {
 
 export function NewChannel(): JSX.Element {
   const [visibility, setVisibility] = useState<Visibility>("public");
+  const isAdmin = useValue(isServerAdmin).value;
   const [key] = useState(freshKey);
   const form = useForm(async (data) => {
     const description = typed(data, "description").trim();
-    openChannel(await channels.create({ title: typed(data, "title").trim(), ...(description !== "" && { description }), visibility }, key));
+    openChannel(await channels.create({ title: typed(data, "title").trim(), ...(description !== "" && { description }), visibility, ...(data.has("default") && { default: true }) }, key));
   }, tt().errors);
   return (
     <Dialog title={tt().newChannel} footer={<button form="new-channel" class="button main" disabled={form.busy}>{tt().createChannel}</button>}>
@@ -47,6 +48,7 @@ export function NewChannel(): JSX.Element {
             </label>
           ))}
         </fieldset>
+        {isAdmin && <label class="box"><input type="checkbox" name="default" />{tt().makeDefault}</label>}
         <p class="offer inside small"><Icon name="eye" /><span class="grow">{tt().channelsReadable}</span></p>
         <Wrong form={form} />
       </form>

@@ -96,7 +96,7 @@ export const channels = {
     const { thread_types: types } = await rest<{ thread_types?: string[] }>("GET", "/v1/capabilities");
     return types?.includes("CHANNEL") === true;
   },
-  async create(body: { title: string; description?: string; visibility: Visibility }, key: string): Promise<string> {
+  async create(body: { title: string; description?: string; visibility: Visibility; default?: boolean; metadata?: object }, key: string): Promise<string> {
     return sync((await rest<{ id: string }>("POST", "/v1/threads", { body: { type: "CHANNEL", ...body }, key })).id);
   },
   async browse(text: string, archived: boolean, cursor: string | null): Promise<Page<ChannelEntry>> {

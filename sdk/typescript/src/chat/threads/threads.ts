@@ -43,7 +43,7 @@ function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "l
 }
 
 function channelOf({ channel }: WireThread | ThreadFrame, count: number): StoredThread["channel"] {
-  return channel ? { public: channel.visibility === "public", archived: channel.archived, count } : undefined;
+  return channel ? { public: channel.visibility === "public", archived: channel.archived, count, default: channel.default } : undefined;
 }
 
 export function limitsFrom(wire: WireLimits): Limits {
@@ -78,6 +78,7 @@ export function threadOf(wire: WireThread, before: StoredThread | undefined, id 
     group: wire.type !== "1_TO_1",
     channel: isOvertaken ? before.channel : channelOf(wire, wire.member_count ?? 0),
     rules: isOvertaken ? before.rules : (wire.rules ?? undefined),
+    metadata: isOvertaken ? before.metadata : wire.metadata,
     readable: wire.encryption === "server",
     title: isOvertaken ? before.title : wire.title,
     about: isOvertaken ? before.about : wire.description,
@@ -210,6 +211,7 @@ export function withFrame(thread: StoredThread, frame: ThreadFrame, me: string):
         title: frame.title === undefined ? thread.title : frame.title,
         about: frame.description === undefined ? thread.about : frame.description,
         picture: frame.picture === undefined ? thread.picture : frame.picture,
+        metadata: frame.metadata ?? thread.metadata,
         rules: frame.rules ?? thread.rules,
         limits: frame.limits ? limitsFrom(frame.limits.effective) : thread.limits,
         channel: thread.channel && (channelOf(frame, thread.channel.count) ?? thread.channel),
