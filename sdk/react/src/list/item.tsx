@@ -3,6 +3,7 @@
 import { isQuiet, isSaid, isUnread, type Thread } from "messenger-sdk/chat";
 import { summary } from "messenger-sdk/text";
 import { useEffect, type ReactElement } from "react";
+import { menusChunk } from "../chunks.js";
 import { useStore } from "../hooks/store.js";
 import { useTyping } from "../hooks/stores.js";
 import { Receipt } from "../message/receipt.js";
@@ -12,10 +13,10 @@ import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
 import { KindMark } from "../shared/kind.js";
 import type { MenuEvent } from "../shared/overlays.js";
+import { withLazyMenu } from "../shared/lazy.js";
 import { replaceable, type ThreadProps } from "../shared/parts.js";
 import { kindOf } from "../text/files.js";
 import { preview } from "../text/preview.js";
-import { threadItems } from "./actions.js";
 
 export interface ConversationItemProps extends ThreadProps {
   selected?: boolean;
@@ -106,7 +107,11 @@ function Item({ thread, selected, href, onSelect, onMenu, isDense }: SidebarItem
         event.preventDefault();
         onSelect(thread.id);
       }}
-      onContextMenu={(event) => (onMenu ? onMenu(event, thread) : openMenu(event, threadItems(ui, thread)))}
+      onContextMenu={(event) =>
+        onMenu
+          ? onMenu(event, thread)
+          : withLazyMenu(menusChunk, event, ({ threadItems }, at) => openMenu(at, threadItems(ui, thread)), ui.fail)
+      }
     >
       {line ? <Icon name={line.public ? "hash" : "people"} size={18} /> : <ThreadAvatar thread={thread} />}
       <span className="lines">

@@ -1,23 +1,11 @@
-// What the user can do with a message, and its menu.
+// What the user can do with a message.
 
-import { isSaid, limitsOf, may, mayChange, type Message, type Thread } from "messenger-sdk/chat";
-import { channelsToTyped, linkTo, toTyped } from "messenger-sdk/text";
-import { extensionsOf } from "../attention/extensions.js";
-import { extrasChunk, filesChunk } from "../chunks.js";
-import { whyClosed } from "../composer/closed.js";
+import { isSaid, type Message, type Thread } from "messenger-sdk/chat";
+import { menusChunk } from "../chunks.js";
 import { pickEmoji } from "../emoji/pick-emoji.js";
 import type { Ui } from "../shared/context.js";
-import { copy } from "../shared/copy.js";
-import { ask } from "../shared/dialog.js";
-import { Icon } from "../shared/icons.js";
-import { withLazy } from "../shared/lazy.js";
+import { withLazyMenu } from "../shared/lazy.js";
 import type { MenuEvent, MenuItem } from "../shared/overlays.js";
-import actionStrings from "../strings/generated/actions.js";
-import limits from "../strings/generated/limits.js";
-import links from "../strings/generated/links.js";
-import { stringsOf } from "../strings/index.js";
-
-const QUICK = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
 
 /** Features that the application supplies. Each handler adds its entry to the message menu. */
 export interface MessageHandlers {
@@ -41,22 +29,8 @@ export function handlersIn({ onForward, onShowDetails, onShowEdits, messageMenu 
   return { onForward, onShowDetails, onShowEdits, messageMenu };
 }
 
-export function askDeleteForMe(ui: Ui, thread: string, messages: readonly Message[], onDone?: () => void): void {
-  const { t, attempt } = ui;
-  const run = async (): Promise<void> => {
-    if ((await attempt("deleteForMe", { thread, ids: messages.map(({ id }) => id) })) !== undefined) onDone?.();
-  };
-  ask(ui, t.deleteForMeAsk(messages.length), t.deleteForMeHint, t.delete, () => void run());
-}
-
 export const canReact = (thread: Thread, message: Message): boolean =>
   message.outgoing === null && isSaid(message) && !thread.left && !thread.channel?.archived;
-
-/** Whether this user can delete a message for everyone. */
-export function canDelete(ui: Ui, thread: Thread, message: Message): boolean {
-  const { me } = ui;
-  return mayChange(thread, message, me, "delete") || (thread.group && thread.members.some((member) => member.admin && member.id === me));
-}
 
 export function toggleReaction(ui: Ui, message: Message, emoji: string): void {
   const { me, attempt } = ui;
@@ -69,114 +43,6 @@ export function pickReaction(ui: Ui, event: MenuEvent, message: Message): void {
   pickEmoji(ui, event, t.react, (emoji) => toggleReaction(ui, message, emoji));
 }
 
-function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActions): (MenuItem | null)[] {
-  const { t, me, fail, attempt } = ui;
-  const at = { thread: message.thread, id: message.id };
-  const copied = message.text !== "" && {
-    icon: "copy" as const,
-    label: t.copy,
-    run: () => void copy(ui, channelsToTyped(toTyped(message.text))),
-  };
-  if (message.outgoing !== null) {
-    const discard: MenuItem = { icon: "trash", label: t.discard, danger: true, run: () => void attempt("discard", at) };
-    const retry: MenuItem = { icon: "send", label: t.retry, run: () => void attempt("resend", at) };
-    return [message.outgoing === "failed" && retry, copied, discard].filter((item) => item !== false);
-  }
-  const info: MenuItem | false = actions.onShowDetails !== undefined && {
-    icon: "info",
-    label: t.info,
-    run: () => actions.onShowDetails?.(message),
-  };
-  const select: MenuItem | false = actions.onSelectMessage !== undefined && {
-    icon: "select",
-    label: t.select,
-    run: () => actions.onSelectMessage?.(message),
-  };
-  const hide: MenuItem | false = !thread.left && {
-    icon: "trash",
-    label: t.deleteForMe,
-    danger: true,
-    run: () => askDeleteForMe(ui, thread.id, [message]),
-  };
-  const link: MenuItem | false = ui.linkBase !== undefined && {
-    icon: "link",
-    label: stringsOf(t, links).copyLink,
-    run: () => void copy(ui, linkTo(ui.linkBase ?? "", { thread: message.thread, message: message.id })),
-  };
-  if (!isSaid(message)) return [link, info, select, hide].filter((item) => item !== false);
-  const isPinned = thread.pins.includes(message.id);
-  const { maxPins } = limitsOf(thread);
-  const pin = (): void =>
-    !isPinned && thread.pins.length >= maxPins
-      ? ui.notify(stringsOf(t, limits).pinLimit(maxPins))
-      : void attempt("pin", { ...at, on: !isPinned });
-  const canWrite = whyClosed(ui, thread) === null;
-  const canReply = canWrite && actions.reply !== undefined;
-  const remove = (): void => ask(ui, t.deleteAsk, t.deleteHint, t.delete, () => void attempt("remove", at));
-  const words = stringsOf(t, actionStrings);
-  const canMark = !thread.left && thread.state === "accepted" && message.rootId === undefined;
-  const report = (): void => withLazy(extrasChunk, ({ openReport }) => openReport(ui, { message: message.id }), fail);
-  const items: (MenuItem | null | false)[] = [
-    canReply && { icon: "reply", label: t.reply, run: () => actions.reply?.(message) },
-    canReply && { icon: "thread", label: t.replyInThread, run: () => actions.openReplies?.(message.id) },
-    canWrite &&
-      !message.poll?.voters &&
-      mayChange(thread, message, me, "edit") && { icon: "edit", label: t.edit, run: () => actions.edit(message) },
-    actions.onForward !== undefined && { icon: "share", label: t.forward, run: () => actions.onForward?.(message) },
-    copied,
-    link,
-    message.files.length > 0 && {
-      icon: "install",
-      label: t.download,
-      run: () => withLazy(filesChunk, ({ saveAll }) => void saveAll(ui, message), fail),
-    },
-    may(thread, me, "pin") && (isPinned || maxPins > 0) && { icon: "pin", label: isPinned ? t.unpin : t.pin, run: pin },
-    canMark && {
-      icon: "unread",
-      label: words.unreadFromHere,
-      run: () => void attempt("markUnread", { thread: thread.id, on: true, from: message.id }),
-    },
-    ...(thread.left ? [] : (extensionsOf(ui.chat).peek().messageItems?.(ui, message) ?? [])),
-    message.edited !== null &&
-      actions.onShowEdits !== undefined && { icon: "clock", label: t.editHistory, run: () => actions.onShowEdits?.(message) },
-    select,
-    info,
-    (hide !== false || canDelete(ui, thread, message)) && null,
-    !thread.left && message.sender !== me && { icon: "flag", label: words.report, danger: true, run: report },
-    hide,
-    canDelete(ui, thread, message) && { icon: "trash", label: t.delete, danger: true, run: remove },
-  ];
-  return items.filter((item) => item !== false);
-}
-
 export function openActions(ui: Ui, event: MenuEvent, thread: Thread, message: Message, actions: MessageActions): void {
-  const { t, openMenu, closeMenu } = ui;
-  const quick = canReact(thread, message) && (
-    <div className="quick" role="group" aria-label={t.react}>
-      {QUICK.map((emoji) => (
-        <button
-          key={emoji}
-          type="button"
-          role="menuitem"
-          onClick={() => {
-            closeMenu();
-            toggleReaction(ui, message, emoji);
-          }}
-        >
-          {emoji}
-        </button>
-      ))}
-      <button
-        type="button"
-        role="menuitem"
-        aria-label={t.moreEmoji}
-        title={t.moreEmoji}
-        onClick={(event) => pickReaction(ui, event, message)}
-      >
-        <Icon name="plus" />
-      </button>
-    </div>
-  );
-  const items = itemsFor(ui, thread, message, actions);
-  openMenu(event, actions.messageMenu?.(message, items) ?? items, quick);
+  withLazyMenu(menusChunk, event, ({ openMessageMenu }, at) => openMessageMenu(ui, at, thread, message, actions), ui.fail);
 }

@@ -12,7 +12,7 @@ import { toTyped } from "messenger-sdk/text";
 import { ask, openMenu, type MenuItem } from "../shared/dialog";
 import { IconButton } from "#react/shared/icons";
 import { openForward } from "./forward";
-import { askDeleteForMe, canDelete } from "#react/message/actions";
+import { askDeleteForMe, canDelete } from "#react/message/menu";
 import { copy } from "#react/shared/copy";
 
 function askDeleteForAll(thread: string, messages: readonly Message[], onDone: () => void): void {
