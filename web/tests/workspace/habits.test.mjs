@@ -1,8 +1,8 @@
 // What users expect from other team chats: the switcher, commands, code fences, the message menu and input methods.
 
 import assert from "node:assert/strict";
-import { composer, message, send, shared, stage, test } from "../harness.mjs";
-import { choose, create, look, member, open, PHONE, row, sent } from "../support/messaging.mjs";
+import { composer, message, send, shared, signIn, stage, test, writeTo } from "../harness.mjs";
+import { choose, create, eventually, look, member, open, PHONE, row, sent } from "../support/messaging.mjs";
 import { absent, button, closeDialogs, confirm, dialog } from "../support/team.mjs";
 
 const all = stage();
@@ -124,4 +124,29 @@ test("a due reminder covers nothing on a phone", async () => {
   await open(cleo.page, "errands");
   await composer(cleo.page).tap();
   await look(cleo.page, "due-reminder");
+});
+
+test("a contact's new device does not move their chat", async () => {
+  const { page, ann } = await team();
+  const dan = await member(all, "Dan Ruiz");
+  await writeTo(page, dan);
+  await page.getByLabel(`Message to ${dan.name}`).waitFor();
+  await send(page, "earlier");
+  await sent(page, "earlier");
+  const direct = () => ann.api("POST", "/v1/threads", { type: "1_TO_1", participants: [dan.id] });
+  const before = await direct();
+  await open(page, "Secret");
+  await send(page, "later");
+  await sent(page, "later");
+  await open(await signIn(all, dan), ann.name);
+  await eventually("the new device requests the message", async () => (await direct()).updated_at > before.updated_at);
+  // This request follows the list of threads.
+  await Promise.all([page.waitForResponse("**/v1/users/me/blocks"), page.reload()]);
+  await message(page, "later").waitFor();
+  assert.match(
+    await row(page, /Secret|Dan Ruiz/)
+      .first()
+      .innerText(),
+    /Secret/,
+  );
 });
