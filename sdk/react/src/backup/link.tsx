@@ -105,6 +105,7 @@ export function LinkDialog({ device, name }: { device: string; name: string }): 
         className="stack"
         onSubmit={(event) => {
           event.preventDefault();
+          event.stopPropagation();
           run(give);
         }}
       >

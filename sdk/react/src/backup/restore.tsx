@@ -106,6 +106,7 @@ function ByKey({ onRestored }: RestoreProps): ReactElement {
       className="stack"
       onSubmit={(event) => {
         event.preventDefault();
+        event.stopPropagation();
         run(() => ui.chat.call("restore", { key }).then(onRestored));
       }}
     >
