@@ -11,8 +11,6 @@ import { destroySecret } from "./escrow";
 /** `deleting` ends the session if the request to delete the account succeeds. */
 export function accountHandlers(engine: Engine, base: Pick<Handlers, "removeDevice">, deleting: (request: Promise<unknown>) => Promise<void>): Omit<HandlersOf<AccountCalls>, "signOut"> & typeof base {
   const { api } = engine;
-  const { encryption } = engine.requireEncryption();
-  const backup = backupOf(engine);
   return {
     async removeDevice(args) {
       await base.removeDevice(args);
@@ -44,7 +42,8 @@ export function accountHandlers(engine: Engine, base: Pick<Handlers, "removeDevi
     },
     wake: ({ on, language }) => setWoken(engine, on, language),
     async copies() {
-      const isBackedUp = await backup.flush().then(async () => (await encryption.backupState()).state === "own", () => false);
+      const { encryption } = engine.requireEncryption();
+      const isBackedUp = await backupOf(engine).flush().then(async () => (await encryption.backupState()).state === "own", () => false);
       if (isBackedUp) return "backup";
       const { devices } = await api.get("/v1/users/{user_id}/devices", { path: { user_id: engine.user } });
       // The devices of apps and API keys cannot hand messages over. A cluster without accounts lists no sessions.

@@ -1,6 +1,6 @@
 // A key store that is damaged or missing blocks only the encrypted chats, and can be replaced.
 
-import { composer, link, message, send, signInAnew, stage, test, writeTo } from "../harness.mjs";
+import { composer, link, message, PASSWORD, send, signInAnew, stage, test, writeTo } from "../harness.mjs";
 import { create, eventually, look, member, open, sent } from "../support/messaging.mjs";
 import { absent, button } from "../support/team.mjs";
 
@@ -64,4 +64,15 @@ test("channels work without the key store, which can recover or be restored", as
   await message(ben.page, "back again").waitFor();
   await send(ben.page, "welcome");
   await message(page, "welcome").waitFor();
+});
+
+test("the password can be changed without the key store", async () => {
+  const { page } = await member(all, "Cleo Hart");
+  await damage(page, false);
+  await button(page, "Restore encrypted chats").waitFor();
+  for (const name of ["Settings", "Account", "Change password"]) await button(page, name).click();
+  await page.getByLabel("Current password", { exact: true }).fill(PASSWORD);
+  await page.getByLabel("New password", { exact: true }).fill("staple battery horse");
+  await button(page, "Save").click();
+  await page.getByText("Password changed.").waitFor();
 });
