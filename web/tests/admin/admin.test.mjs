@@ -41,6 +41,7 @@ async function setPassword(page) {
 test("administration", async (steps) => {
   const root = await visit(await all.cluster.tell("user", "create", "root", "--name", "Ann Admin", "--role", "admin", "--url", all.site.url));
   await setPassword(root);
+  await root.getByRole("heading", { name: "Set up your workspace" }).waitFor();
   const mallory = await signUp(all, `Mallory ${HOSTILE}`);
   const asMallory = await programOf(all, mallory);
   let ben;

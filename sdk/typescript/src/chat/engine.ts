@@ -485,7 +485,11 @@ export class Engine {
     if (kind.startsWith("new_")) this.backup?.recheck(user);
   }
 
-  async setKeyNews(news: KeyNews[]): Promise<void> {
+  dismissKeys(user: string): Promise<void> {
+    return this.setKeyNews(this.keyNews.filter((item) => item.user !== user));
+  }
+
+  private async setKeyNews(news: KeyNews[]): Promise<void> {
     this.keyNews = news;
     this.push({ t: "keys", news });
     await this.database.setValue(KEY_NEWS, news);

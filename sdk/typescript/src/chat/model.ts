@@ -334,7 +334,7 @@ export interface UnverifiedDevice extends AskingDevice {
 }
 
 /**
- * What this device is told of earlier messages: it is `new` and may get them; there is a `backup` that it can't open; another
+ * The state of earlier messages: this device is `new` and can restore them; there is a `backup` that it can't open; another
  * backup has `replaced` its own, or its own was `ended`; or a backup is `suggested`, because the user has an encrypted conversation
  * and has saved neither a passkey nor a recovery key.
  */

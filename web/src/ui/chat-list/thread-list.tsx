@@ -110,7 +110,7 @@ function Empty({
   );
 }
 
-/** Conversations that match come from what is here. The search for people and channels is loaded on demand. */
+/** Conversations are matched locally. The search for people and channels is loaded on demand. */
 function Found({ text }: { text: string }): JSX.Element {
   const pages = useLoaded(() => import("../pages"));
   const rows = shown.value.slice(0, FOUND_THREADS).map((thread) => (

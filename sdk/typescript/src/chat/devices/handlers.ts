@@ -55,7 +55,7 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
       engine.core.upkeep?.recover();
       return null;
     },
-    dismissKeys: async ({ user: other }) => (await engine.setKeyNews(engine.keyNews.filter(({ user }) => user !== other)), null),
+    dismissKeys: async ({ user: other }) => (await engine.dismissKeys(other), null),
     backup: () => backup.info(),
     beginBackup: ({ remind = false }) => backup.begin(remind),
     keySaved: async () => (await backup.keySaved(), null),
