@@ -34,7 +34,10 @@ async function runCluster(nodes, base, data, store, options = []) {
   assert.ok(binary, "MESSENGER_BIN has to name the server's binary");
   // Idle shards use processor time that the browsers need. Two per node still give every node leaders.
   const args = ["dev", "--nodes", String(nodes), "--shards", String(2 * nodes), "--base-port", String(base), "--data", data, ...store.args];
-  const { child, adopt, stop } = start(binary, [...args, ...options], { env: { ...process.env, ...store.env }, stdio: ["ignore", "pipe", "pipe"] });
+  const { child, adopt, stop } = start(binary, [...args, ...options], {
+    env: { ...process.env, ...store.env },
+    stdio: ["ignore", "pipe", "pipe"],
+  });
   let said = "";
   await new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(new Error(`the cluster did not start:\n${said}`)), START_MS).unref();

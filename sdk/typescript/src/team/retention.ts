@@ -1,6 +1,13 @@
 /** The maximum age of messages, and legal holds. A maximum age also erases existing messages, permanently. */
 import type { Api } from "../api.js";
-import type { ClusterRetention, LegalHold, PendingRetention, PreservedMessage, RetentionPreview, ThreadRetention } from "../generated/schema.js";
+import type {
+  ClusterRetention,
+  LegalHold,
+  PendingRetention,
+  PreservedMessage,
+  RetentionPreview,
+  ThreadRetention,
+} from "../generated/schema.js";
 import { call, items, route } from "./json-calls.js";
 
 export type { ClusterRetention, LegalHold, PendingRetention, PreservedMessage, RetentionPreview, ThreadRetention };
