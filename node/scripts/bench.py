@@ -199,7 +199,7 @@ def backup(run: Run) -> None:
             return servers.enter_context(cluster(binary, directory, port, 3, environment=bucket.environment))
 
         def wait_until_restorable() -> None:
-            now = datetime.datetime.now(datetime.timezone.utc)
+            now = datetime.datetime.now(datetime.UTC)
             command = [binary, "backup", "list", bucket.place, "--key-file", key, "--output", "json"]
 
             def is_restorable() -> bool:
