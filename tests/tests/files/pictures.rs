@@ -179,9 +179,11 @@ fn a_picture_that_takes_too_much_memory_ends_its_process_alone() {
     RgbImage::new(7_000, 7_000).write_to(&mut Cursor::new(&mut large), ImageFormat::Png).expect("a picture");
     let (status, answer) = ask(decoder("768"), &large);
     assert!(status.success() && answer.len() > 1_000, "{status}, {} bytes", answer.len());
-    let (status, answer) = ask(decoder("250"), &large);
+    // The limit includes the program's code, and leaves less than the 140 MiB of the decoded picture.
+    let tight = ((fs::metadata(binary::messenger()).expect("the binary").len() >> 20) + 32).to_string();
+    let (status, answer) = ask(decoder(&tight), &large);
     assert!(!status.success() || answer.len() < 1_000, "{status}, {} bytes", answer.len());
     // The same one has enough for others.
-    let (status, answer) = ask(decoder("250"), &noise(300, 300));
+    let (status, answer) = ask(decoder(&tight), &noise(300, 300));
     assert!(status.success() && answer.len() > 1_000, "{status}, {} bytes", answer.len());
 }
