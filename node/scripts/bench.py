@@ -209,18 +209,21 @@ def backup(run: Run) -> None:
 
             wait("shipping the log", is_restorable, 90)
 
-        def measure(started: Cluster, others: list[int]) -> list[Any]:
+        def measure(started: Cluster) -> list[Any]:
             load = [*PAIRS_ONLY, "--pairs", run.size(250, 20), "--senders", run.size(64, 4)]
             window = ["--warmup", run.seconds(3), "--seconds", run.seconds(10), "--rounds", run.size(10, 3)]
             # One cluster can run alone for part of the first and the last round.
-            return list(run.reports("chat", *started.target(), *pids(started.pids + others), *load, *window))[1:-1]
+            return list(run.reports("chat", *started.target(), *pids(started.pids), *load, *window))[1:-1]
 
         settings = f'\n[backup]\nplace = "{bucket.place}"\ncontinuous = true\nkey_file = "{key}"\noperator = "../keys/operator"\n'
         clusters = [start("backed-up", run.options.port, settings), start("plain", run.options.port + 10, "")]
         wait_until_restorable()
-        on, off = pool.map(measure, clusters, [[bucket.pid], []])
+        groups = [[bucket.pid], clusters[0].pids]
+        before = [processor_seconds(group) for group in groups]
+        on, off = pool.map(measure, clusters)
+        s3, nodes = (processor_seconds(group) - used for group, used in zip(groups, before, strict=True))
         wait_until_restorable()
-        run.results["backup"] = {"on": on, "off": off}
+        run.results["backup"] = {"on": on, "off": off, "s3_share": s3 / nodes}
 
 
 def cores(started: Cluster, seconds: int) -> float:

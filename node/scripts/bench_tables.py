@@ -92,8 +92,9 @@ def backup(results: Any) -> str:
         ratios = [on[key] / off[key] for on, off in zip(results["backup"]["on"], results["backup"]["off"], strict=True)]
         return [name, f"{statistics.median(ratios):.2f}", f"{min(ratios):.2f} to {max(ratios):.2f}"]
 
-    rows = [row("Delivered per second", "delivered_per_s"), row("CPU per message, including the S3 server", "server_cpu_us")]
-    return table(["With a continuous backup, against none", "Median ratio", "Range"], rows)
+    rows = [row("Delivered per second", "delivered_per_s"), row("Node CPU per message", "server_cpu_us")]
+    note = f"The S3 server used another {results['backup']['s3_share']:.0%} of the nodes' CPU time."
+    return table(["With a continuous backup, against none", "Median ratio", "Range"], rows) + "\n\n" + note
 
 
 def p99(windows: Sequence[Any], of: str, summary: Callable[[list[float]], float]) -> float:
