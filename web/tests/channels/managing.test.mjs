@@ -221,7 +221,7 @@ test("a shorter maximum age shows how many messages it erases, and can be cancel
   async function shortenAndCancel(form, path, count) {
     await form.getByLabel("Maximum age").selectOption("86400");
     await button(form, "Save").click();
-    await dialog(page, "Erase messages older than").getByText(count).filter({ hasText: "You can cancel the change until" }).waitFor();
+    await dialog(page, /^Erase messages older than/).getByText(count).filter({ hasText: "You can cancel the change until" }).waitFor();
     await confirm(page, "Erase older messages");
     await form.getByText("will be erased").waitFor();
     assert.equal((await asRoot("GET", path)).pending.max_age_seconds, 86_400);
