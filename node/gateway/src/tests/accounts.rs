@@ -66,8 +66,8 @@ async fn who_was_deleted_does_not_come_back_by_the_same_invitation() {
     register(&world, &[("invitation", &second)]).await.expect(201);
 }
 
-/// A key stands in logs of proxies, and is forgotten after a day.
-#[tokio::test]
+/// A key appears in the logs of proxies, and expires after a day. The clock is paused, so that hashing cannot exceed a deadline.
+#[tokio::test(start_paused = true)]
 async fn a_repeated_registration_takes_the_password_that_the_account_has_now() {
     let world = world();
     let again = async |password: &str| {
