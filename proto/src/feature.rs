@@ -149,6 +149,8 @@ features! {
         SafeGrowth: "In a cluster of two nodes, all shards move to the first node, and the second keeps a copy of each.",
         ReplicaCount: "Operators can change the number of replicas with `messenger cluster replicas`.",
         BundledCommands: "Nodes forward the commands that wait for one shard in a single call.",
+        ZoneLocalStreams: "In a cluster of more than six nodes, a node receives events from a replica in its own zone.",
+        SparseKeepAlives: "In a cluster of more than six nodes, most links need no regular keep-alives.",
         WebhookCursors: "An event is stored once for all webhooks, which reduces the writes of each message.",
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",
     }

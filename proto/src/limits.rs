@@ -7,6 +7,8 @@ use std::time::Duration;
 
 /// The most nodes in a cluster. Before version 9, removed nodes count too.
 pub const NODES_MAX: usize = 1_000;
+/// The largest cluster in which all links stay open and are treated alike. Nearly all of them are in use at that size.
+pub const SMALL_CLUSTER_NODES_MAX: usize = 6;
 /// Bytes of a zone's name at most.
 pub const ZONE_MAX: usize = 64;
 /// Bytes of a node's address at most.

@@ -337,6 +337,12 @@ impl Directory {
         nodes_of(&self.cluster.borrow())
     }
 
+    /// Whether two nodes are in the same zone.
+    pub(crate) fn share_zone(&self, one: NodeId, other: NodeId) -> bool {
+        let state = self.cluster.borrow();
+        state.node(one).zip(state.node(other)).is_some_and(|(one, other)| one.zone == other.zone)
+    }
+
     /// The number of nodes.
     pub(crate) fn node_count(&self) -> usize {
         self.table().node_count

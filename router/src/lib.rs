@@ -16,6 +16,7 @@ pub mod forward;
 mod grouped;
 mod interest;
 pub mod metric_names;
+mod nearest;
 pub mod placement;
 mod retry;
 pub mod ring;

@@ -35,7 +35,7 @@ pub(crate) enum End {
 
 /// An open stream, and what its source was told.
 pub(crate) struct Source {
-    node: NodeId,
+    pub(crate) node: NodeId,
     stream: ShardStream,
     cluster: watch::Receiver<Arc<ClusterState>>,
     /// Where the shard should not be it is until it has moved; the source says when.

@@ -10,11 +10,12 @@ use crate::backoff::Backoff;
 use crate::forward::Shared;
 use crate::interest::{Stamp, Wanted};
 use crate::metric_names as names;
+use crate::nearest::open_nearer;
 use crate::source::{End, Source};
 use crate::transport::{CallError, ShardStream};
 use futures_util::StreamExt;
 use futures_util::stream::{self, BoxStream};
-use messenger_erased::Opaque;
+use messenger_erased::{BoxFuture, Opaque, boxed};
 use messenger_proto::event::Event;
 use messenger_proto::ids::{NodeId, ShardId};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -108,11 +109,19 @@ pub(crate) struct Service {
     pub(crate) covered: watch::Sender<Stamp>,
 }
 
+/// The source in use.
+struct Current {
+    source: Source,
+    /// When its opening began.
+    since: Instant,
+    /// Yields a stream that should replace it.
+    nearer: BoxFuture<'static, (NodeId, ShardStream)>,
+}
+
 /// The sources of a subscription, one after the other.
 struct Sources {
     service: Service,
-    /// With the time at which it was looked for.
-    current: Option<(Source, Instant)>,
+    current: Option<Current>,
     turn: usize,
     failures: u32,
     /// There was one before.
@@ -123,50 +132,68 @@ impl Sources {
     /// The next item, from the source there is or another one.
     async fn next(&mut self) -> SubscriptionItem {
         loop {
-            let Some((source, since)) = &mut self.current else {
+            let Some(Current { source, since, nearer }) = &mut self.current else {
                 self.current = self.find().await;
                 continue;
             };
-            match source.next(&self.service).await {
+            let next = tokio::select! {
+                biased;
+                next = source.next(&self.service) => next,
+                (node, stream) = nearer => {
+                    self.current = Some(self.adopt(node, stream, Instant::now()));
+                    continue;
+                }
+            };
+            match next {
                 Ok(item) => return item,
                 Err(end) => {
                     tracing::debug!(shard = %self.service.shard, ?end, "shard stream ended");
                     let sound = end != End::Silent && since.elapsed() >= SOUND;
+                    let node = source.node;
                     self.current = None;
-                    self.left(sound);
+                    self.left(Some(node), sound);
                 }
             }
         }
     }
 
     /// Opens the stream whose turn it is, after a pause if the one before failed.
-    async fn find(&mut self) -> Option<(Source, Instant)> {
+    async fn find(&mut self) -> Option<Current> {
         if let Some(nth) = self.failures.checked_sub(1) {
             sleep(BACKOFF.nth(nth, rand::random())).await;
         }
-        let sources = self.service.sources();
+        let sources = self.service.shared.sources(self.service.shard);
         // Counting turns wraps around the sources there are.
         let placed = || sources.get(self.turn % sources.len().max(1)).copied();
         let node = self.service.elsewhere(&sources, self.failures).or_else(placed);
         let since = Instant::now();
-        match self.service.open(node).await {
-            Ok((node, stream)) => {
-                let reopened = std::mem::replace(&mut self.opened, true);
-                Some((Source::new(&self.service, node, stream, reopened), since))
-            }
+        match self.service.shared.open_stream(self.service.shard, node).await {
+            Ok((node, stream)) => Some(self.adopt(node, stream, since)),
             Err(error) => {
                 tracing::debug!(shard = %self.service.shard, %error, "cannot open the shard stream");
-                self.left(false);
+                self.left(node, false);
                 None
             }
         }
     }
 
-    /// Takes note of how a source did. After a sound one this node's own is first again.
-    fn left(&mut self, sound: bool) {
-        let is_here = self.service.is_placed(self.service.shared.transport.local());
+    fn adopt(&mut self, node: NodeId, stream: ShardStream, since: Instant) -> Current {
+        let reopened = std::mem::replace(&mut self.opened, true);
+        let nearer = boxed(open_nearer(self.service.shared.clone(), self.service.shard, node));
+        Current { source: Source::new(&self.service, node, stream, reopened), since, nearer }
+    }
+
+    /// Chooses the next source after `node`. After a sound one, that is the local replica, or in a large cluster the nearest other one.
+    fn left(&mut self, node: Option<NodeId>, sound: bool) {
+        let shared = &self.service.shared;
         self.failures = if sound { 0 } else { self.failures.saturating_add(1) };
-        self.turn = if sound && is_here { 0 } else { self.turn + 1 };
+        self.turn = if sound && self.service.is_placed(shared.transport.local()) {
+            0
+        } else if sound && shared.prefers_nearest() {
+            usize::from(shared.sources(self.service.shard).first() == node.as_ref())
+        } else {
+            self.turn + 1
+        };
     }
 }
 
@@ -174,24 +201,6 @@ impl Service {
     /// Whether a node should hold a replica.
     pub(crate) fn is_placed(&self, node: NodeId) -> bool {
         self.shared.directory.replicas(self.shard).contains(&node)
-    }
-
-    /// The nodes to hear the shard from: this one if it can, then the others, in an order that differs from node to node
-    /// and from shard to shard, so that sources share the load.
-    fn sources(&self) -> Vec<NodeId> {
-        let local = self.shared.transport.local();
-        let mut sources = self.shared.directory.replicas(self.shard);
-        if let Some(at) = sources.iter().position(|&node| node == local) {
-            let others = sources.split_off(at + 1);
-            sources.pop();
-            sources.splice(..0, others);
-            sources.insert(0, local);
-        } else if !sources.is_empty() {
-            let length = sources.len() as u64;
-            // Below the length.
-            sources.rotate_left(((local.0 + u64::from(self.shard.0)) % length) as usize);
-        }
-        sources
     }
 
     /// After each round in which all sources failed, a node that should have no replica of the shard: one that moves is where it
@@ -208,10 +217,37 @@ impl Service {
             .filter(|node| others.contains(node))
             .or_else(|| others.get(failures / round % others.len().max(1)).copied())
     }
+}
 
-    async fn open(&self, node: Option<NodeId>) -> Result<(NodeId, ShardStream), CallError> {
+impl Shared {
+    /// The nodes to hear the shard from: this one if it can, then the others, in an order that differs from node to node
+    /// and from shard to shard, so that sources share the load. In a large cluster, those in this node's zone precede the rest.
+    pub(crate) fn sources(&self, shard: ShardId) -> Vec<NodeId> {
+        let local = self.transport.local();
+        let mut sources = self.directory.replicas(shard);
+        if let Some(at) = sources.iter().position(|&node| node == local) {
+            let others = sources.split_off(at + 1);
+            sources.pop();
+            sources.splice(..0, others);
+            sources.insert(0, local);
+        } else if !sources.is_empty() {
+            let length = sources.len() as u64;
+            // Below the length.
+            sources.rotate_left(((local.0 + u64::from(shard.0)) % length) as usize);
+        }
+        if self.prefers_nearest() {
+            sources.sort_by_cached_key(|node| self.distance(*node));
+        }
+        sources
+    }
+
+    pub(crate) async fn open_stream(
+        &self,
+        shard: ShardId,
+        node: Option<NodeId>,
+    ) -> Result<(NodeId, ShardStream), CallError> {
         let node = node.ok_or_else(|| CallError::NotSent("the shard has no replicas".into()))?;
-        let opening = timeout(OPEN_MAX, self.shared.transport.open(node, self.shard)).await;
+        let opening = timeout(OPEN_MAX, self.transport.open(node, shard)).await;
         let result = opening.unwrap_or_else(|_| Err(CallError::Lost("timed out opening the stream".into())));
         let label = if result.is_ok() { "ok" } else { "failed" };
         metrics::counter!(names::SUBSCRIPTION_OPENS, names::RESULT => label).increment(1);

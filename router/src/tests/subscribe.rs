@@ -6,6 +6,7 @@ use futures_util::StreamExt;
 use messenger_proto::ids::{NodeId, ShardId, ThreadId};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::rpc::{Reset, StreamItem};
+use messenger_proto::version::{Version, Versions};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -98,6 +99,51 @@ async fn without_a_local_replica_another_node_is_the_source() {
     let fake = Fake::new(4);
     let (_interest, _heard) = subscribe(&fake, watch_of(state(4, &[&[1, 2, 3]])).1);
     assert!([1, 2, 3].contains(&fake.source().await.node.0));
+}
+
+/// One shard on nodes 1, 2 and 3. Of those, node 1 is in the zone of node 4.
+fn zoned(nodes: u64, version: Version) -> Arc<ClusterState> {
+    let mut state = ClusterState { version, ..ClusterState::clone(&state(nodes, &[&[1, 2, 3]])) };
+    for node in &mut state.nodes {
+        node.zone = format!("zone-{}", node.id.0 % 3);
+    }
+    Arc::new(state)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_subscription_moves_to_its_zone_once_the_cluster_is_large_and_finalized() {
+    for before in [zoned(6, Versions::SPOKEN.newest), zoned(7, Version(9))] {
+        let (fake, (record, cluster)) = (Fake::new(4), watch_of(before));
+        let (_interest, _heard) = subscribe(&fake, cluster);
+        let mut source = fake.source().await;
+        source.greet().await;
+        sleep(Duration::from_mins(5)).await;
+        assert_eq!((source.node, fake.world().opens.len()), (NodeId(2), 1));
+        record.send_replace(zoned(7, Versions::SPOKEN.newest));
+        sleep(Duration::from_secs(1)).await;
+        assert_eq!(fake.source().await.node, NodeId(1));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_subscription_leaves_its_zone_only_while_the_replica_there_is_down() {
+    let fake = Fake::new(4);
+    let (_interest, mut items) = subscribe(&fake, watch_of(zoned(7, Versions::SPOKEN.newest)).1);
+    assert_eq!(fake.source().await.node, NodeId(1));
+    fake.set(1, Health::Down);
+    let mut distant = fake.source().await;
+    distant.greet().await;
+    assert_eq!(next(&mut items).await, SubscriptionItem::Reset);
+    sleep(Duration::from_mins(5)).await;
+    distant.event(1).await;
+    assert_eq!(next(&mut items).await, heard(1), "failed attempts to return do not interrupt the stream");
+
+    fake.set(1, Health::Up);
+    let mut near = fake.source().await;
+    assert_eq!(near.node, NodeId(1));
+    near.greet().await;
+    assert_eq!(next(&mut items).await, SubscriptionItem::Reset);
+    assert!(distant.items.is_closed());
 }
 
 #[tokio::test(start_paused = true)]
