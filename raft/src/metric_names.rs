@@ -51,6 +51,12 @@ pub const PEER_CALLS: &str = "messenger_peer_calls_total";
 pub const PEER_CALL_BYTES: &str = "messenger_peer_call_bytes_total";
 /// `outbound` for calls that this node makes, `inbound` for calls that it serves.
 pub const DIRECTION: &str = "direction";
+/// Bytes sent and received on the peer connections that this node opened, without TLS. Labels: [`CONNECTION`], [`PEER_ZONE`].
+pub const PEER_LINK_BYTES: &str = "messenger_peer_link_bytes_total";
+/// `calls` for Raft messages and calls, `streams` for events and snapshots.
+pub const CONNECTION: &str = "connection";
+/// `same` if the peer is in this node's zone, or else `other`.
+pub const PEER_ZONE: &str = "peer_zone";
 
 /// Jobs that run at the shards led here. Label: [`KIND`].
 pub const JOBS_RUNNING: &str = "messenger_jobs_running";
@@ -102,6 +108,7 @@ pub fn describe() {
     describe_gauge!(ROUND_TRIP_EXCEEDED, Unit::Count, "1 while a round trip exceeds cluster.round_trip_ms");
     describe_counter!(VOTE_REQUESTS, Unit::Count, "Vote requests sent in elections and leadership transfers");
     describe_counter!(PEER_CALLS, Unit::Count, "Calls to and from other nodes, by kind and direction");
+    describe_counter!(PEER_LINK_BYTES, Unit::Bytes, "Bytes in both directions of the links that this node opened");
     describe_counter!(PEER_CALL_BYTES, Unit::Bytes, "Request and response bytes of calls to and from other nodes");
     describe_gauge!(JOBS_RUNNING, Unit::Count, "Running jobs on the shards this node leads, by kind");
     describe_gauge!(BACKGROUND_SHARE, "Share of the node that background work could use at its last step, from 0 to 1");

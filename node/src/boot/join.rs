@@ -130,7 +130,10 @@ fn joined(body: &Bytes) -> Result<(NodeId, Peers), BootError> {
     let answer: JoinAnswer = serde_json::from_slice(body).map_err(|_| unreadable())?;
     let peer = |peer: JoinPeer| {
         let store = peer.store_id.map(|id| id.parse()).transpose().map_err(|_| unreadable())?;
-        Ok((NodeId(peer.id), Peer { addr: peer.peer_addr, store, run: None, on_demand: false }))
+        Ok((
+            NodeId(peer.id),
+            Peer { addr: peer.peer_addr, store, run: None, on_demand: false, is_in_other_zone: false },
+        ))
     };
     let peers = answer.nodes.into_iter().map(peer).collect::<Result<_, BootError>>()?;
     if answer.node_id == 0 {

@@ -18,6 +18,7 @@ pub async fn follow(transport: NodeTransport) {
         return;
     }
     let observe = || {
+        transport.check_suspected_nodes();
         let members = record.borrow().present().map(|node| node.id).collect();
         let led = |replica: &Replica| Some(LedShard { shard: replica.group().shard()?, term: replica.leading_term()? });
         (members, handler.host().replicas().iter().filter_map(led).collect())

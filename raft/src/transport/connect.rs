@@ -5,6 +5,8 @@
 //! Invariants: a connection is published only after both ends know each other, and withdrawn before anything else
 //! happens to it; attempts continue while the peer is listed and needed, and never come faster than the backoff.
 
+mod dial;
+pub(super) mod keep_alive;
 mod silence;
 
 use super::batch::{BatchLimits, batches};
@@ -17,11 +19,11 @@ use super::method::Lane;
 use super::refusals::lasting;
 use super::runs::{Heard, Runs};
 use super::subscribe::SharedStream;
-use super::tls::Wire;
+use super::traffic::sockets::Purpose;
 use crate::clock::HybridClock;
 use crate::types::Identity;
 use bytes::Bytes;
-use hyper_util::rt::TokioIo;
+use keep_alive::{Checks, FALLBACK_INTERVAL, KeepAlive, PING_REQUEST};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Millis, NodeId, StoreId};
 use messenger_proto::rpc::pb;
@@ -33,7 +35,7 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
-use tonic::transport::{Channel, Endpoint, Uri};
+use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 /// How long a peer may still hear this node from another process. One that died without a word is silent before: the peer's
@@ -49,9 +51,11 @@ pub(crate) struct Connection {
     pub(crate) streams: PeerClient<Channel>,
     /// The stream that all subscriptions share; `None` if the peer does not support version 9.
     pub(super) events: Option<SharedStream>,
-    /// Set when the connection has ended.
+    /// Set when the connection has ended, or to end it.
     pub(crate) ended: CancellationToken,
     pub(super) silence: SilenceDetector,
+    /// `None` if the connection has regular HTTP/2 pings instead.
+    pub(super) keep_alive: Option<KeepAlive>,
     /// The highest version that both nodes support.
     pub(super) version: Version,
 }
@@ -59,6 +63,13 @@ pub(crate) struct Connection {
 impl Connection {
     pub(crate) fn lane(&self, lane: Lane) -> &LaneSender {
         &self.lanes[lane.index()]
+    }
+
+    fn note_response(&self) {
+        self.silence.note_response();
+        if let Some(keep_alive) = &self.keep_alive {
+            keep_alive.note_response();
+        }
     }
 }
 
@@ -103,6 +114,7 @@ pub(crate) struct Shared {
     pub(crate) config: TransportConfig,
     pub(crate) peers: watch::Receiver<Arc<Peers>>,
     pub(super) directory: Directory,
+    pub(super) checks: Checks,
     /// Why the cluster knows another data directory under this node's id, once some peer says so.
     pub(crate) supplanted: watch::Sender<Option<String>>,
 }
@@ -147,6 +159,8 @@ impl Keeper {
         let (demand, slot, mut peer) = (self.demand.clone(), self.slot.clone(), self.peer.clone());
         let Some(idle_after) = self.shared.config.idle_after else { return self.keep_connected().await };
         loop {
+            // In a larger cluster, each link is used less often, and opening it again costs more than keeping it.
+            let idle_after = self.shared.config.scaled(idle_after, self.shared.peers.borrow().len());
             tokio::select! {
                 () = self.keep_connected() => return,
                 () = demand.close_when_unused(&slot, &mut peer, idle_after) => {}
@@ -249,6 +263,7 @@ impl Keeper {
             why = self.answers(&published, bulk, &second) => why,
             why = self.answers(&published, calls, &third) => why,
             why = moved(self.peer.clone(), peer, Some(store)) => why.into(),
+            () = published.connection.ended.cancelled() => "no response to a keep-alive".into(),
         };
         tracing::info!(node = %self.node, addr = peer.addr, why, "the connection to the peer has ended");
         Ok(())
@@ -258,10 +273,12 @@ impl Keeper {
         &self,
         peer: &Peer,
     ) -> Result<(Published<'_>, [tonic::Streaming<pb::Frames>; Lane::ALL.len()], StoreId), ConnectError> {
-        let config = &self.shared.config;
+        let (config, nodes) = (&self.shared.config, self.shared.peers.borrow().len());
+        let is_sparse = config.has_sparse_keep_alives(nodes);
+        let ping_every = if is_sparse { FALLBACK_INTERVAL } else { config.keepalive_interval };
         let channel = self
-            .endpoint(&peer.addr, config.lane_window)?
-            .connect_with_connector(self.dialer(peer))
+            .endpoint(&peer.addr, config.lane_window, ping_every)?
+            .connect_with_connector(self.dialer(peer, Purpose::Calls))
             .await
             .map_err(|error| dial_error(&error))?;
         let mut client =
@@ -269,7 +286,8 @@ impl Keeper {
         let Agreed { store, version, heard, found } = self.handshake(&mut client).await?;
         let events = (version.has(Feature::SparseTraffic)).then(SharedStream::default);
         let window = if events.is_some() { config.lane_window } else { config.subscription_window };
-        let streams = self.endpoint(&peer.addr, window)?.connect_with_connector_lazy(self.dialer(peer));
+        let streams = self.endpoint(&peer.addr, window, config.scaled(config.keepalive_interval, nodes))?;
+        let streams = streams.connect_with_connector_lazy(self.dialer(peer, Purpose::Streams));
         let streams =
             PeerClient::new(streams).max_decoding_message_size(MESSAGE_MAX).max_encoding_message_size(MESSAGE_MAX);
 
@@ -281,7 +299,8 @@ impl Keeper {
             self.open_lane(&mut client, third, &found).await?,
         ];
         let (ended, silence) = (CancellationToken::new(), SilenceDetector::new(config.round_trip));
-        let connection = Arc::new(Connection { lanes: senders, streams, events, ended, silence, version });
+        let keep_alive = is_sparse.then(|| KeepAlive::new(config, self.shared.checks.subscribe(self.node)));
+        let connection = Arc::new(Connection { lanes: senders, streams, events, ended, silence, keep_alive, version });
         self.slot.send_replace(Link::Open(connection.clone()));
         self.tried.send_replace(Tried::Yes);
         Ok((Published { slot: &self.slot, connection, pending, heard }, incoming, store))
@@ -292,30 +311,6 @@ impl Keeper {
         let [(a, a_queue, a_pending), (b, b_queue, b_pending), (c, c_queue, c_pending)] =
             Lane::ALL.map(|_| lane(&self.shared.config));
         ([a, b, c], [a_queue, b_queue, c_queue], vec![a_pending, b_pending, c_pending])
-    }
-
-    fn endpoint(&self, addr: &str, window: u32) -> Result<Endpoint, ConnectError> {
-        let config = &self.shared.config;
-        let endpoint = Endpoint::from_shared(format!("http://{addr}")).map_err(|_| ConnectError::Address)?;
-        Ok(endpoint
-            .connect_timeout(config.connect_timeout)
-            .http2_keep_alive_interval(config.keepalive_interval)
-            .keep_alive_timeout(config.keepalive_timeout)
-            .keep_alive_while_idle(true)
-            .initial_stream_window_size(window)
-            .initial_connection_window_size(config.connection_window))
-    }
-
-    /// Opens connections to the peer, and to nobody else where certificates say who is who.
-    fn dialer(
-        &self,
-        peer: &Peer,
-    ) -> impl tower::Service<Uri, Response = TokioIo<Wire>, Error = std::io::Error, Future: Send> + Send + use<> {
-        let (addr, node, tls) = (peer.addr.clone(), self.node, self.shared.config.tls.clone());
-        tower::service_fn(move |_| {
-            let (addr, tls) = (addr.clone(), tls.clone());
-            async move { Wire::dial(&addr, node, tls.as_ref()).await.map(TokioIo::new) }
-        })
     }
 
     async fn handshake(&self, client: &mut PeerClient<Channel>) -> Result<Agreed, ConnectError> {
@@ -362,12 +357,15 @@ impl Keeper {
             match messages.message().await {
                 Ok(Some(message)) => {
                     self.shared.clock.observe(self.node, Millis(message.clock_ms), Millis(message.wall_ms));
-                    published.connection.silence.note_response();
+                    published.connection.note_response();
                     if let Some(heard) = &published.heard {
                         heard.note(message.synced);
                     }
                     for frame in message.frames {
-                        pending.complete(frame);
+                        match frame.call {
+                            PING_REQUEST => published.connection.ping(self.shared.config.keepalive_timeout),
+                            _ => pending.complete(frame),
+                        }
                     }
                 }
                 Ok(None) => return "closed by the peer".into(),
@@ -454,7 +452,13 @@ mod tests {
 
     #[tokio::test]
     async fn a_peer_that_moved_is_told_from_one_that_is_gone() {
-        let peer = Peer { addr: "here:1".into(), store: Some(StoreId([1; 16])), run: None, on_demand: false };
+        let peer = Peer {
+            addr: "here:1".into(),
+            store: Some(StoreId([1; 16])),
+            run: None,
+            on_demand: false,
+            is_in_other_zone: false,
+        };
         let (list, listed) = watch::channel(peer.clone());
         let watching = |connected| moved(listed.clone(), &peer, connected);
         list.send_replace(Peer { store: None, ..peer.clone() });

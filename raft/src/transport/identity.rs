@@ -28,6 +28,8 @@ pub struct Peer {
     pub run: Option<Run>,
     /// Whether the link to it closes while it is unused.
     pub on_demand: bool,
+    /// Whether it is known to be in another zone than this node.
+    pub is_in_other_zone: bool,
 }
 
 /// The nodes to keep links with; this node itself may be among them and is passed over.
@@ -271,7 +273,13 @@ mod tests {
     }
 
     fn check(theirs: &Identity, expected: Option<u64>) -> Result<NodeId, Mismatch> {
-        let registered = Peer { addr: String::new(), store: Some(StoreId([2; 16])), run: None, on_demand: false };
+        let registered = Peer {
+            addr: String::new(),
+            store: Some(StoreId([2; 16])),
+            run: None,
+            on_demand: false,
+            is_in_other_zone: false,
+        };
         let peers = Peers::from([(NodeId(2), registered)]);
         identity(1, 1, 1).check(&hello_of(theirs), Versions::FIRST, &peers, expected.map(NodeId)).map(|met| met.node)
     }
@@ -316,7 +324,13 @@ mod tests {
 
     #[test]
     fn a_hello_for_the_previous_node_at_this_address_is_rejected() {
-        let previous = Peer { addr: String::new(), store: Some(StoreId([3; 16])), run: None, on_demand: false };
+        let previous = Peer {
+            addr: String::new(),
+            store: Some(StoreId([3; 16])),
+            run: None,
+            on_demand: false,
+            is_in_other_zone: false,
+        };
         let (peers, hello) = (Peers::from([(NodeId(3), previous)]), hello_of(&identity(1, 2, 2)));
         let of_older_release = pb::Hello { known_store_id: Bytes::from_static(&[3; 16]), ..hello.clone() };
         for theirs in [pb::Hello { to_node_id: 3, ..hello }, of_older_release] {

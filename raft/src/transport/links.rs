@@ -4,7 +4,10 @@
 //! Must not know: what is called, or how a connection is kept.
 //! Invariants: exactly the listed peers are linked, one connection each; a call on a link that is down fails at once.
 
+mod sweep;
+
 use super::config::TransportConfig;
+use super::connect::keep_alive::Checks;
 use super::connect::{Connection, Keeper, Shared, Tried};
 use super::demand::{Demand, InUse, Link, Slot};
 use super::discovery::{self, Directory};
@@ -73,11 +76,11 @@ impl Links {
         runs: Runs,
         config: TransportConfig,
     ) -> Self {
-        let supplanted = watch::Sender::default();
+        let (supplanted, checks) = (watch::Sender::default(), Checks::default());
         let noting = runs.clone().keep_noting();
         let directory = Directory::new(&config.discovery);
         let mut located = directory.watch_located();
-        let shared = Arc::new(Shared { identity, runs, clock, config, peers, directory, supplanted });
+        let shared = Arc::new(Shared { identity, runs, clock, config, peers, directory, checks, supplanted });
         let links = Self(Arc::new(Inner {
             shared,
             linked: ArcSwap::default(),
@@ -101,6 +104,7 @@ impl Links {
             }
         }));
         messenger_erased::spawn(links.0.stop.clone().run_until_cancelled_owned(discovery::run(links.clone())));
+        messenger_erased::spawn(links.0.stop.clone().run_until_cancelled_owned(links.clone().keep_alive()));
         links
     }
 

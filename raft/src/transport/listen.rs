@@ -12,6 +12,7 @@ use std::future::Future;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -33,6 +34,14 @@ pub(crate) struct Accepted {
     /// What it has yet to say of the preface.
     missing: &'static [u8],
     patience: Option<Pin<Box<Sleep>>>,
+}
+
+impl Accepted {
+    /// Counts the connection's reads in [`Caller::reads`].
+    pub(super) fn counting_reads(mut self) -> Self {
+        self.caller.reads = Some(Arc::default());
+        self
+    }
 }
 
 /// Connections as they come, for as long as the runtime is there.
@@ -79,6 +88,9 @@ impl AsyncRead for Accepted {
         }
         let before = buf.filled().len();
         ready!(Pin::new(&mut self.io).poll_read(context, buf))?;
+        if let Some(reads) = &self.caller.reads {
+            reads.fetch_add(1, Ordering::Relaxed);
+        }
         let said = buf.filled().get(before..).unwrap_or_default();
         let (expected, missing) = self.missing.split_at(said.len().min(self.missing.len()));
         if !said.starts_with(expected) {

@@ -100,7 +100,10 @@ async fn ping(links: &Links, peer: NodeId) -> Option<(NodeId, Duration)> {
     match links.ping(peer, sent + PING_TIMEOUT).await {
         // An earlier release rejects the method, which takes the same time.
         Ok(_) | Err(LinkError::Refused(_)) => Some((peer, sent.elapsed())),
-        Err(_) => None,
+        Err(_) => {
+            links.check(peer);
+            None
+        }
     }
 }
 

@@ -5,12 +5,15 @@
 //! Invariants: every stream is checked for the caller's identity before a byte of it is read; a refusal is logged once
 //! per reason; everything ends when the server does.
 
+mod watchdog;
+
 use super::config::{MESSAGE_MAX, TransportConfig};
+use super::connect::keep_alive::FALLBACK_INTERVAL;
 use super::discovery;
 use super::identity::{Met, Mismatch, Peers};
 use super::inbound::{Answers, Inbound};
 use super::links::Links;
-use super::listen::incoming;
+use super::listen::{Accepted, incoming};
 use super::multiplex::Multiplexer;
 use super::port::{Groups, LinkHandler};
 use super::refusals::Refusals;
@@ -21,8 +24,10 @@ use super::tls::Caller;
 use super::traffic::Kind;
 use crate::clock::HybridClock;
 use crate::types::Identity;
+use futures_util::future::try_join;
 use futures_util::stream::{self, BoxStream};
 use futures_util::{Stream, StreamExt};
+use messenger_erased::{BoxFuture, boxed};
 use messenger_proto::ids::{Millis, NodeId, ShardId};
 use messenger_proto::rpc::pb;
 use std::future::ready;
@@ -32,8 +37,10 @@ use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::time::timeout;
+use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
+use watchdog::Watchdog;
 
 /// Streams of one connection: the lanes, a subscription per shard, a snapshot.
 const STREAMS_MAX: u32 = 20_000;
@@ -109,27 +116,44 @@ impl<G: Groups, H: LinkHandler> PeerServer<G, H> {
     /// [`ServeError`] when the listener fails.
     pub async fn serve(mut self, listener: TcpListener, stop: CancellationToken) -> Result<(), ServeError> {
         self.stop = stop.clone();
-        let (config, refused) = (self.config.clone(), Arc::clone(&self.refused));
+        let (config, refused, peers) = (self.config.clone(), Arc::clone(&self.refused), self.peers.clone());
         let service = pb::peer_server::PeerServer::new(self)
             .max_decoding_message_size(MESSAGE_MAX)
             .max_encoding_message_size(MESSAGE_MAX);
-        let serving = tonic::transport::Server::builder()
-            .initial_stream_window_size(config.lane_window)
-            .initial_connection_window_size(config.connection_window)
-            .max_concurrent_streams(STREAMS_MAX)
-            .http2_keepalive_interval(Some(config.keepalive_interval))
-            .http2_keepalive_timeout(Some(config.keepalive_timeout))
-            .serve_with_incoming_shutdown(
-                service,
-                incoming(listener, &config, refused),
-                stop.clone().cancelled_owned(),
-            );
+        // The interval of HTTP/2 pings is fixed for a server, and a cluster can grow, so each interval has its own server.
+        let server = |ping_every: Duration| {
+            let (connections, accepted) = mpsc::channel::<std::io::Result<Accepted>>(1);
+            let (service, stopped) = (service.clone(), stop.clone().cancelled_owned());
+            let builder = tonic::transport::Server::builder()
+                .initial_stream_window_size(config.lane_window)
+                .initial_connection_window_size(config.connection_window)
+                .max_concurrent_streams(STREAMS_MAX)
+                .http2_keepalive_interval(Some(ping_every))
+                .http2_keepalive_timeout(Some(config.keepalive_timeout));
+            (connections, boxed(builder.serve_with_incoming_shutdown(service, ReceiverStream::new(accepted), stopped)))
+        };
+        let (regular, serving_regular) = server(config.keepalive_interval);
+        let (sparse, serving_sparse) = server(FALLBACK_INTERVAL);
+        let mut connections = incoming(listener, &config, refused).boxed();
+        let accepting = async {
+            while let Some(connection) = connections.next().await {
+                let is_sparse = config.has_sparse_keep_alives(peers.borrow().len());
+                // This fails only if the server is stopping.
+                let _ = if is_sparse {
+                    sparse.send(connection.map(Accepted::counting_reads)).await
+                } else {
+                    regular.send(connection).await
+                };
+            }
+        };
+        let serving = boxed(try_join(serving_regular, serving_sparse));
         let overdue = async {
             stop.cancelled().await;
             tokio::time::sleep(WIND_DOWN).await;
         };
         tokio::select! {
-            served = serving => served.map_err(|error| ServeError(error.to_string())),
+            served = serving => served.map(drop).map_err(|error| ServeError(error.to_string())),
+            () = accepting => Ok(()),
             () = overdue => Ok(()),
         }
     }
@@ -166,6 +190,14 @@ impl<G: Groups, H: LinkHandler> PeerServer<G, H> {
         may.then_some(node).ok_or(Mismatch::Certificate(node))
     }
 
+    /// Resolves if the caller of a stream fails a check, which never happens on a connection with regular keep-alives.
+    fn until_dead<T>(&self, request: &Request<T>, from: NodeId, lane: Option<Answers>) -> BoxFuture<'static, ()> {
+        let reads = request.extensions().get::<Caller>().and_then(|caller| caller.reads.clone());
+        let (Some(reads), Some(links)) = (reads, &self.links) else { return boxed(std::future::pending()) };
+        let timeout = self.config.keepalive_interval + self.config.keepalive_timeout;
+        boxed(Watchdog { checks: links.shared().checks.subscribe(from), reads, timeout }.until_dead(lane))
+    }
+
     fn refuse(&self, mismatch: &Mismatch) -> Status {
         self.refused.note(mismatch.kind(), &mismatch.to_string());
         mismatch.status()
@@ -192,6 +224,10 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
     async fn handshake(&self, request: Request<pb::Hello>) -> Result<Response<pb::Hello>, Status> {
         let peers = self.peers.borrow().clone();
         let node = self.identify(&request, &peers)?;
+        if let Some(links) = &self.links {
+            // The peer may be connecting because it has restarted, or because its connections to this node have failed.
+            links.check(node);
+        }
         let hello = request.into_inner();
         let known = self.identity.is_known(&hello).and_then(|()| self.runs.find(self.identity.node, &hello));
         if let Err(mismatch) = known {
@@ -220,6 +256,7 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
         let (from, heard) = self.meet(caller).await?;
         let (answers, messages) = Answers::new(&self.config, self.clock.clone(), self.runs.clone());
         let (messages, closed) = self.tie(messages.map(Ok));
+        let dead = self.until_dead(&request, from, Some(answers.clone()));
         let inbound = Inbound::new(
             (from, heard),
             self.groups.clone(),
@@ -229,7 +266,14 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
             Handle::current(),
             &self.config,
         );
-        messenger_erased::spawn(inbound.run(request.into_inner(), closed));
+        let serving = boxed(inbound.run(request.into_inner(), closed.clone()));
+        messenger_erased::spawn(async move {
+            tokio::select! {
+                biased;
+                () = serving => {}
+                () = dead => closed.cancel(),
+            }
+        });
         Ok(Response::new(messages))
     }
 
@@ -238,13 +282,17 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
         request: Request<Streaming<pb::SnapshotChunk>>,
     ) -> Result<Response<pb::SnapshotDone>, Status> {
         let caller = self.admit(&request)?;
-        let _heard = self.meet(caller).await?;
+        let (from, _heard) = self.meet(caller).await?;
         let busy = |_| Status::resource_exhausted("another snapshot transfer is in progress");
         let _turn = self.snapshots.try_acquire().map_err(busy)?;
+        let dead = self.until_dead(&request, from, None);
         let received = snapshot_in::receive(&*self.groups, request.into_inner(), self.config.snapshot_stall);
-        let stopped = || Status::unavailable("the node is stopping");
-        let done = self.stop.run_until_cancelled(received).await.ok_or_else(stopped)??;
-        Ok(Response::new(done))
+        tokio::select! {
+            biased;
+            () = self.stop.cancelled() => Err(Status::unavailable("the node is stopping")),
+            done = received => done.map(Response::new),
+            () = dead => Err(Status::deadline_exceeded("the snapshot stalled")),
+        }
     }
 
     async fn events(

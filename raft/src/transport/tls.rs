@@ -20,6 +20,7 @@ use rustls::{CertificateError, ClientConfig, RootCertStore, ServerConfig};
 use std::fmt;
 use std::io;
 use std::pin::Pin;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -206,6 +207,8 @@ pub(crate) struct Caller {
     secure: bool,
     certificate: Arc<OnceLock<CertificateDer<'static>>>,
     refused: Arc<Refusals>,
+    /// The number of reads from the connection; `None` if it has regular keep-alives.
+    pub(super) reads: Option<Arc<AtomicU64>>,
 }
 
 impl Caller {
@@ -235,7 +238,8 @@ pub(crate) enum Wire {
 impl Wire {
     /// A connection that was accepted, and who is at its other end once that is known.
     pub(super) fn accepted(stream: TcpStream, tls: Option<&PeerTls>, refused: &Arc<Refusals>) -> (Self, Caller) {
-        let caller = Caller { secure: tls.is_some(), certificate: Arc::default(), refused: Arc::clone(refused) };
+        let caller =
+            Caller { secure: tls.is_some(), certificate: Arc::default(), refused: Arc::clone(refused), reads: None };
         let Some(tls) = tls else { return (Self::Plain(stream), caller) };
         (Self::Greeting(Box::new(tls.acceptor().accept(stream)), caller.clone()), caller)
     }

@@ -5,6 +5,8 @@
 //! Invariants: both ends derive the kind from the same bytes, so they agree. The set of labels is fixed, whatever a peer sends.
 //! Counting takes no lock, and nothing is counted before [`register`].
 
+pub(super) mod sockets;
+
 use super::confirm::is_confirmation;
 use super::method::Method;
 use crate::metric_names::{DIRECTION, KIND, PEER_CALL_BYTES, PEER_CALLS};
@@ -177,6 +179,7 @@ impl Meter {
 
 /// Creates the counters. Call it after the process has installed its recorder.
 pub fn register() {
+    sockets::register();
     let of_kind = |&(_, kind): &(Kind, &'static str)| {
         ["outbound", "inbound"].map(|direction| Counters {
             calls: counter!(PEER_CALLS, KIND => kind, DIRECTION => direction),

@@ -54,6 +54,13 @@ impl NodeTransport {
         &self.handler
     }
 
+    /// [Checks](Links::check) the connections of the nodes that gossip suspects.
+    pub fn check_suspected_nodes(&self) {
+        for node in self.handler.gossip().suspected_nodes() {
+            self.links.check(node);
+        }
+    }
+
     /// One attempt, with a span of its own if its request is traced.
     async fn one(&self, node: NodeId, request: &ShardRequest, deadline: Instant) -> Result<ShardOutcome, CallError> {
         let attributes = || {
@@ -84,10 +91,10 @@ impl NodeTransport {
         if !matches!(outcome, Err(CallError::NotSent(_))) {
             return outcome;
         }
-        let responsive = self.links.responsive();
-        if responsive.contains(&node) {
+        if self.links.responsive().contains(&node) {
             return outcome;
         }
+        let responsive = self.links.recently_responsive();
         // Two nodes that don't reach each other may both be well, and others reach either.
         let Some(via) = responsive.get(rand::random_range(0..responsive.len().max(1))) else { return outcome };
         Box::pin(self.around(*via, node, request, deadline)).await.unwrap_or(outcome)

@@ -125,7 +125,16 @@ impl Node {
         let peers: Peers = (1..)
             .zip(addresses)
             .map(|(node, address)| {
-                (NodeId(node), Peer { addr: address.to_string(), store: None, run: None, on_demand: false })
+                (
+                    NodeId(node),
+                    Peer {
+                        addr: address.to_string(),
+                        store: None,
+                        run: None,
+                        on_demand: false,
+                        is_in_other_zone: false,
+                    },
+                )
             })
             .collect();
         let (_, peers) = watch::channel(Arc::new(peers));

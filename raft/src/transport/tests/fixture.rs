@@ -355,7 +355,7 @@ impl Drop for Node {
 }
 
 pub(super) fn peer(addr: &str) -> Peer {
-    Peer { addr: addr.to_owned(), store: None, run: None, on_demand: false }
+    Peer { addr: addr.to_owned(), store: None, run: None, on_demand: false, is_in_other_zone: false }
 }
 
 impl Node {

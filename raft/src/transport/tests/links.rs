@@ -169,7 +169,13 @@ async fn a_peer_that_moves_is_followed_and_one_that_leaves_is_dropped() {
     tokio::time::timeout_at(soon(), back).await.expect("followed in time");
 
     // Its registration is no move.
-    let registered = Peer { addr: moved.addr.clone(), store: Some(identity(2).store), run: None, on_demand: false };
+    let registered = Peer {
+        addr: moved.addr.clone(),
+        store: Some(identity(2).store),
+        run: None,
+        on_demand: false,
+        is_in_other_zone: false,
+    };
     let hanging = messenger_erased::spawn({
         let links = one.links.clone();
         let hang = Bytes::from_static(b"hang");

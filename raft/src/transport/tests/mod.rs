@@ -6,6 +6,7 @@ mod copies;
 mod demand;
 mod discovery;
 pub(super) mod fixture;
+mod keep_alive;
 mod links;
 mod memory;
 mod snapshots;

@@ -79,13 +79,25 @@ async fn a_node_of_another_cluster_is_never_linked() {
 async fn a_node_on_another_disk_or_at_anothers_address_is_not_linked() {
     let one = Node::start(identity(1), TransportConfig::default()).await;
     let two = Node::start(identity(2), TransportConfig::default()).await;
-    let wrong_disk = Peer { addr: two.addr.clone(), store: Some(StoreId([99; 16])), run: None, on_demand: false };
+    let wrong_disk = Peer {
+        addr: two.addr.clone(),
+        store: Some(StoreId([99; 16])),
+        run: None,
+        on_demand: false,
+        is_in_other_zone: false,
+    };
     one.peers.send_replace(Arc::new(Peers::from([(NodeId(2), wrong_disk), (NodeId(3), peer(&two.addr))])));
     let a_while = tokio::time::Instant::now() + Duration::from_millis(300);
     assert!(!one.links.wait_connected(NodeId(2), true, a_while).await);
     assert!(one.links.connected().is_empty());
 
-    let right_disk = Peer { addr: two.addr.clone(), store: Some(StoreId([2; 16])), run: None, on_demand: false };
+    let right_disk = Peer {
+        addr: two.addr.clone(),
+        store: Some(StoreId([2; 16])),
+        run: None,
+        on_demand: false,
+        is_in_other_zone: false,
+    };
     one.peers.send_replace(Arc::new(Peers::from([(NodeId(2), right_disk)])));
     assert!(one.links.wait_connected(NodeId(2), true, soon()).await);
 }

@@ -72,6 +72,11 @@ impl Gossip {
         self.table().report(node).is_some_and(|report| report.version.process == process && !report.version.suspected)
     }
 
+    /// The nodes that are suspected to have failed.
+    pub(super) fn suspected_nodes(&self) -> Vec<NodeId> {
+        self.table().reports().filter(|report| report.version.suspected).map(|report| report.version.node).collect()
+    }
+
     /// A counter that increases when a shard gets a new leader, and when contact with its leader resumes after a long absence.
     #[must_use]
     pub fn disruptions(&self, shard: ShardId) -> u64 {
