@@ -187,7 +187,7 @@ pub fn main() -> ExitCode {
         Commands::SimulateRegions { directory, options } => {
             regions::simulate(&directory, options).map(|()| Verdict::Kept).map_err(Into::into)
         }
-        Commands::Scale(options) => scale::report(&options).map(|()| Verdict::Kept),
+        Commands::Scale(options) => scale::report(&options),
         Commands::SimulateScale { directory, nodes, setup } => {
             scale::simulate(&directory, nodes, setup).map(|()| Verdict::Kept).map_err(Into::into)
         }

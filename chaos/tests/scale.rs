@@ -8,7 +8,7 @@ use std::path::Path;
 #[test]
 fn calls_are_counted_by_kind_node_and_window() {
     crate::use_idle_time();
-    let setup = Setup { users: 2, seconds: 5, version: 8, faults: false, seed: 1 };
+    let setup = Setup { users: 2, seconds: 5, version: 8, every_shard: false, faults: false, seed: 1 };
     let figures = run(Path::new(env!("CARGO_BIN_EXE_messenger-chaos")), 4, setup);
     let Figures { idle, loaded, frames, .. } = figures.expect("the simulation completes");
     assert_eq!((frames["sent"], frames["presence"]), (16, 8));
@@ -35,9 +35,28 @@ fn calls_are_counted_by_kind_node_and_window() {
 #[test]
 fn a_silent_node_delays_no_send_through_another_by_three_seconds() {
     crate::use_idle_time();
-    let setup = Setup { users: 4, seconds: 5, version: Versions::SPOKEN.newest.0, faults: true, seed: 1 };
+    let setup =
+        Setup { users: 4, seconds: 5, version: Versions::SPOKEN.newest.0, every_shard: false, faults: true, seed: 1 };
     let figures = run(Path::new(env!("CARGO_BIN_EXE_messenger-chaos")), 3, setup);
     let waits = figures.expect("the simulation completes").longest_wait_ms;
     assert_eq!(waits.len(), 6);
     assert!(waits.values().all(|wait| wait.is_some_and(|ms| ms < 3_000)), "{waits:?}");
+}
+
+#[test]
+fn a_large_cluster_keeps_events_within_zones_and_sends_few_keep_alives() {
+    crate::use_idle_time();
+    let version = Versions::SPOKEN.newest.0;
+    let setup = Setup { users: 2, seconds: 5, version, every_shard: true, faults: false, seed: 1 };
+    let figures = run(Path::new(env!("CARGO_BIN_EXE_messenger-chaos")), 7, setup);
+    let Figures { idle, loaded, per_message, .. } = figures.expect("the simulation completes");
+    let links = &loaded.link_bytes;
+    assert!(links.contains_key("streams_same_zone") && !links.contains_key("streams_other_zone"), "{links:?}");
+    // Only the event streams to and from the up to two other nodes of a zone have HTTP/2 pings, up to three each in the window.
+    assert!(idle.resources["http2_ping_writes"].busiest <= 2.4, "{idle:?}");
+
+    // The nodes' metric agrees with the simulated network.
+    let ratio = links["calls_other_zone"].mean / loaded.resources["cross_zone_bytes_written"].mean;
+    assert!((ratio - 1.0).abs() < 0.01, "{ratio}");
+    assert!(per_message["cross_zone_bytes_written"] > 2.0 * 256.0, "two followers receive a message");
 }

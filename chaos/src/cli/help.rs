@@ -66,10 +66,12 @@ Examples:
   messenger-chaos scale
   messenger-chaos scale --nodes 12,48 --version 8 --output json
   messenger-chaos scale --nodes 3,12 --faults
+  messenger-chaos scale --nodes 12,48 --every-shard --max-write-ratio 1.25 --max-busiest-ratio 1.5
 
 Exit status:
   0  all clusters were measured
-  2  invalid command line, no C compiler, too few open files allowed, or a cluster did not start or deliver its load";
+  2  invalid command line, no C compiler, too few open files allowed, or a cluster did not start or deliver its load
+  4  a ratio exceeded its limit";
 
 pub(super) const DAY_HELP: &str = "\
 Examples:

@@ -61,6 +61,10 @@ struct page {
     struct {
         volatile int64_t count, bytes;
     } allocations[PARTS];          /* set here: each part's calls to the system's allocator */
+    volatile int64_t zones;        /* nodes are assigned to this many zones in turn; with 0, `link_io` is not counted */
+    struct {
+        volatile int64_t pings, cross_zone_writes, cross_zone_bytes;
+    } link_io[PARTS];              /* set here: the shares of `peer_io` */
 };
 
 static struct page *page;
@@ -319,6 +323,17 @@ static void say(int file) {
             page->said[part]++;
 }
 
+/* A connection through a proxy has no node at its other end, and counts as staying within a zone. */
+static void count_link_write(int file, ssize_t bytes) {
+    enum { PING_FRAME_BYTES = 17 };
+    int from = peer_owner[file], to = hearer[file];
+    page->link_io[from].pings += bytes == PING_FRAME_BYTES;
+    if (to && (from - to) % page->zones) {
+        page->link_io[from].cross_zone_writes++;
+        page->link_io[from].cross_zone_bytes += bytes;
+    }
+}
+
 static ssize_t sent(int file, ssize_t count, size_t wanted) {
     if (!is_connection(file))
         return count;
@@ -327,6 +342,8 @@ static ssize_t sent(int file, ssize_t count, size_t wanted) {
     if (count > 0 && peer_owner[file]) {
         page->peer_io[peer_owner[file]].writes++;
         page->peer_io[peer_owner[file]].bytes += count;
+        if (page->zones)
+            count_link_write(file, count);
     }
     fill(file, count < 0 ? errno == EAGAIN : (size_t)count < wanted);
     return count;

@@ -27,6 +27,10 @@ const PEER_IO_BYTES: usize = 3 * FIELD;
 const ALLOCATIONS: u64 = PEER_IO + (PARTS * PEER_IO_BYTES) as u64;
 /// The size of one part's [`Allocations`] in the page.
 const ALLOCATIONS_BYTES: usize = 2 * FIELD;
+const ZONES: u64 = ALLOCATIONS + (PARTS * ALLOCATIONS_BYTES) as u64;
+const LINK_IO: u64 = ZONES + FIELD as u64;
+/// The size of one part's [`LinkIo`] in the page.
+const LINK_IO_BYTES: usize = 3 * FIELD;
 
 /// A part's calls to the system's allocator so far, including reallocations.
 #[derive(Debug, Clone, Copy)]
@@ -46,6 +50,17 @@ pub struct PeerIo {
     pub writes: u64,
     /// Bytes of those writes.
     pub bytes: u64,
+}
+
+/// The shares of a node's [`PeerIo`].
+#[derive(Debug, Clone, Copy)]
+pub struct LinkIo {
+    /// Writes that have the size of an HTTP/2 ping or its response.
+    pub pings: u64,
+    /// Writes to nodes in other zones.
+    pub cross_zone_writes: u64,
+    /// Bytes of those writes.
+    pub cross_zone_bytes: u64,
 }
 
 /// The machine's page.
@@ -69,7 +84,7 @@ impl Page {
     /// # Errors
     /// What the file system says.
     pub fn make(path: &Path) -> io::Result<()> {
-        std::fs::write(path, [0; ALLOCATIONS as usize + PARTS * ALLOCATIONS_BYTES])
+        std::fs::write(path, [0; LINK_IO as usize + PARTS * LINK_IO_BYTES])
     }
 
     /// Opens that of this process.
@@ -114,6 +129,24 @@ impl Page {
         let start = PEER_IO + u64::from(node) * PEER_IO_BYTES as u64;
         let field = |index: u64| self.field(start + index * FIELD as u64).map(i64::unsigned_abs);
         Ok(PeerIo { open: field(0)?, writes: field(1)?, bytes: field(2)? })
+    }
+
+    /// Starts to count [`LinkIo`], for nodes that are assigned to this many zones in turn.
+    ///
+    /// # Errors
+    /// When the page cannot be written.
+    pub fn set_zones(&self, zones: u16) -> io::Result<()> {
+        self.file.write_all_at(&i64::from(zones).to_ne_bytes(), ZONES)
+    }
+
+    /// A node's counts since [`Self::set_zones`].
+    ///
+    /// # Errors
+    /// When the page cannot be read.
+    pub fn link_io(&self, node: u16) -> io::Result<LinkIo> {
+        let start = LINK_IO + u64::from(node) * LINK_IO_BYTES as u64;
+        let field = |index: u64| self.field(start + index * FIELD as u64).map(i64::unsigned_abs);
+        Ok(LinkIo { pings: field(0)?, cross_zone_writes: field(1)?, cross_zone_bytes: field(2)? })
     }
 
     /// A node's allocations.

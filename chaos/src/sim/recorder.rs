@@ -5,7 +5,9 @@
 
 use super::machine::PARTS;
 use super::part::running;
-use messenger_raft::metric_names::{APPLY_ENTRIES, KIND, PEER_CALL_BYTES, PEER_CALLS, ROW_READS, ROWS_WRITTEN};
+use messenger_raft::metric_names::{
+    APPLY_ENTRIES, KIND, PEER_CALL_BYTES, PEER_CALLS, PEER_LINK_BYTES, ROW_READS, ROWS_WRITTEN,
+};
 use metrics::{
     Counter, CounterFn, Gauge, Histogram, HistogramFn, Key, KeyName, Metadata, Recorder, SharedString, Unit,
 };
@@ -54,6 +56,8 @@ pub(super) type ByKind = RefCell<BTreeMap<String, Arc<Series>>>;
 pub(super) struct NodeRecorder {
     pub(super) calls: ByKind,
     pub(super) bytes: ByKind,
+    /// By connection and zone, such as `streams_other_zone`.
+    pub(super) link_bytes: ByKind,
     pub(super) entries: Arc<Series>,
     pub(super) rows_written: Arc<Series>,
     pub(super) row_reads: Arc<Series>,
@@ -70,6 +74,10 @@ impl Recorder for NodeRecorder {
         let by_kind = match key.name() {
             PEER_CALLS => &self.calls,
             PEER_CALL_BYTES => &self.bytes,
+            PEER_LINK_BYTES => {
+                let name = key.labels().map(metrics::Label::value).chain(["zone"]).collect::<Vec<_>>().join("_");
+                return Counter::from_arc(Arc::clone(self.link_bytes.borrow_mut().entry(name).or_default()));
+            }
             ROWS_WRITTEN => return Counter::from_arc(Arc::clone(&self.rows_written)),
             ROW_READS => return Counter::from_arc(Arc::clone(&self.row_reads)),
             _ => return Counter::noop(),

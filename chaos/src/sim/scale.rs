@@ -4,6 +4,7 @@
 //! Must not know: how the figures are measured (see [`measure`]).
 //! Invariants: all figures are counts or simulated times, so they do not depend on the machine.
 
+mod listeners;
 mod load;
 mod measure;
 mod outages;
@@ -14,6 +15,7 @@ pub(super) use measure::settle;
 
 use super::launch::Place;
 use super::machine::NODES_MAX;
+use crate::report::Verdict;
 use crate::workload::Seed;
 use clap::{Args, value_parser};
 use messenger_proto::feature::Feature;
@@ -26,7 +28,7 @@ use std::error::Error;
 use std::path::Path;
 use std::time::Instant;
 use std::{fs, io};
-use tables::Comparison;
+use tables::{Comparison, Select};
 
 /// The file in which a simulation's process leaves its figures.
 const FIGURES: &str = "scale.json";
@@ -40,9 +42,43 @@ pub struct Options {
     nodes: Vec<u16>,
     #[command(flatten)]
     setup: Setup,
+    /// Fail if a node's mean writes to peer sockets under load grow by more than this factor from the baseline to the largest size
+    #[arg(long, value_name = "FACTOR", value_parser = factor)]
+    max_write_ratio: Option<f64>,
+    /// Fail if the calls of the busiest node, idle or under load, grow by more than this factor
+    #[arg(long, value_name = "FACTOR", value_parser = factor)]
+    max_busiest_ratio: Option<f64>,
     /// Output format; text prints Markdown tables
     #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
     output: Output,
+}
+
+fn factor(text: &str) -> Result<f64, &'static str> {
+    text.parse::<f64>().ok().filter(|factor| *factor > 0.0).ok_or("expected a positive number, such as 1.25")
+}
+
+impl Options {
+    /// Prints each ratio that exceeds its limit.
+    fn judge(&self, comparison: &Comparison<'_>) -> Verdict {
+        let ratio = |select: Select, row: &str| {
+            comparison.ratios_of(select).and_then(|rows| rows.get(row).copied()).unwrap_or_default()
+        };
+        let writes = ratio(|figures| &figures.loaded.resources, "peer_socket_writes").mean;
+        let idle = ratio(|figures| &figures.idle.calls, "total").busiest;
+        let loaded = ratio(|figures| &figures.loaded.calls, "total").busiest;
+        let mut verdict = Verdict::Kept;
+        for (name, ratio, limit) in [
+            ("writes to peer sockets under load", writes, self.max_write_ratio),
+            ("calls of the busiest idle node", idle, self.max_busiest_ratio),
+            ("calls of the busiest node under load", loaded, self.max_busiest_ratio),
+        ] {
+            if let Some(limit) = limit.filter(|limit| ratio > *limit) {
+                eprintln!("{name} grew {ratio:.2} times, which exceeds the limit of {limit}");
+                verdict = Verdict::Late;
+            }
+        }
+        verdict
+    }
 }
 
 /// The settings that are the same for every size.
@@ -58,6 +94,9 @@ pub struct Setup {
     #[arg(long, value_name = "N", default_value_t = Versions::SPOKEN.newest.0)]
     #[arg(value_parser = value_parser!(u32).range(i64::from(Feature::Splits.version().0)..=i64::from(Versions::SPOKEN.newest.0)))]
     pub version: u32,
+    /// Connect one more device to each node, with a thread in every shard, so that every node subscribes to every shard
+    #[arg(long)]
+    pub every_shard: bool,
     /// Also measure the longest wait of a send while one node loses its packets, is paused or is killed
     #[arg(long)]
     pub faults: bool,
@@ -68,7 +107,7 @@ pub struct Setup {
 
 impl Setup {
     fn arguments(self, nodes: u16) -> Vec<String> {
-        let Self { users, seconds, version, faults, seed } = self;
+        let Self { users, seconds, version, every_shard, faults, seed } = self;
         let mut all = vec![
             nodes.to_string(),
             format!("--users={users}"),
@@ -76,6 +115,7 @@ impl Setup {
             format!("--version={version}"),
             format!("--seed={seed}"),
         ];
+        all.extend(every_shard.then(|| "--every-shard".to_owned()));
         all.extend(faults.then(|| "--faults".to_owned()));
         all
     }
@@ -100,6 +140,8 @@ pub struct Work {
     pub calls: Rows,
     /// Request and response bytes of those calls per second.
     pub bytes: Rows,
+    /// Bytes per second in both directions of the connections that a node opened, by connection and zone.
+    pub link_bytes: Rows,
     /// Log entries, timer wake-ups and socket writes per second, and open peer connections.
     pub resources: Rows,
 }
@@ -113,6 +155,8 @@ pub struct Figures {
     pub idle: Work,
     /// The window under load.
     pub loaded: Work,
+    /// The writes and bytes of all nodes per message, without those of the idle window.
+    pub per_message: BTreeMap<String, f64>,
     /// The frames that clients received during the load and its warm-up, by type.
     pub frames: BTreeMap<String, usize>,
     /// The longest wait of a send during each fault; `None` if a send was never accepted.
@@ -143,10 +187,13 @@ pub fn run(program: &Path, nodes: u16, setup: Setup) -> Result<Figures, Box<dyn 
 /// Measures all sizes and prints their comparison.
 ///
 /// # Errors
-/// As [`run`].
-pub fn report(options: &Options) -> Result<(), Box<dyn Error>> {
+/// As [`run`], or when a limit is set for a single size.
+pub fn report(options: &Options) -> Result<Verdict, Box<dyn Error>> {
     let (program, setup) = (std::env::current_exe()?, options.setup);
     let sizes: BTreeSet<u16> = options.nodes.iter().copied().collect();
+    if sizes.len() < 2 && options.max_write_ratio.or(options.max_busiest_ratio).is_some() {
+        return Err("a limit on a ratio requires at least two sizes in --nodes".into());
+    }
     // Fails before the smaller sizes have taken minutes.
     allow_files(sizes.last().copied().unwrap_or_default(), setup)?;
     let mut clusters = Vec::new();
@@ -160,7 +207,7 @@ pub fn report(options: &Options) -> Result<(), Box<dyn Error>> {
         Output::Text => print!("{comparison}"),
         Output::Json => println!("{:#}", json!({"setup": setup, "clusters": clusters, "ratios": comparison.ratios()})),
     }
-    Ok(())
+    Ok(options.judge(&comparison))
 }
 
 /// Simulates in this process, which [`run`] has started.

@@ -5,7 +5,7 @@
 //! Invariants: every node has the same number of users and visitors, and the schedule never waits for a response, so the load
 //! per node is the same at every size.
 
-use super::Setup;
+use super::{Setup, listeners};
 use crate::history::presence::Displays;
 use messenger_tests::cluster::Endpoints;
 use messenger_tests::device::{Device, base64};
@@ -118,7 +118,15 @@ impl Clients {
             });
         }
         let (visitors, frames, mut connecting) = (visitors.join_all().await, FrameCounts::default(), JoinSet::new());
-        for (user, queued) in users.join_all().await {
+        let users = users.join_all().await;
+        if setup.every_shard {
+            for device in listeners::create(cluster).await {
+                // The presence that listeners display is not checked.
+                let (socket, (_, queued)) = (device.connect().await, mpsc::channel(1));
+                tokio::spawn(serve(socket, device.user.clone(), queued, frames.clone(), Displays::default()));
+            }
+        }
+        for (user, queued) in users {
             let (frames, displays) = (frames.clone(), displays.clone());
             connecting.spawn_local(async move {
                 // Spreads the sockets' timers over the period.

@@ -5,7 +5,7 @@
 //! Invariants: no status request runs during a window, because it would add calls to every node.
 
 use super::load::{Clients, PERIOD};
-use super::{Figures, Setup, outages};
+use super::{Figures, Setup, Work, outages};
 use crate::links::{Links, Topology, Way};
 use crate::sim::faults::ready;
 use crate::sim::play::settle_metrics;
@@ -30,7 +30,8 @@ const ZONES: u16 = 3;
 const PEER_PORT: u16 = 10_001;
 /// Long enough for delayed acknowledgements to be written, and then for groups to become quiescent.
 const QUIET_AFTER: Duration = Duration::from_secs(12);
-/// Long enough for unused links to close as well, which they do from version 9.
+/// Long enough for unused links to close as well, which they do from version 9. From version 10, they stay open longer
+/// in clusters of more than 12 nodes.
 const LINKS_CLOSED_AFTER: Duration = Duration::from_secs(50);
 /// How long leaders may take to move into place, in seconds.
 const SETTLE_SECONDS_MAX: u32 = 120;
@@ -49,12 +50,14 @@ pub(super) fn measure(home: &Path, nodes: u16, setup: Setup) -> io::Result<Figur
     let topology = Topology { peers: PEER_PORT, nodes, proxied: if setup.faults { outages::VICTIM } else { 0 } };
     let links = Links::on(world.around.runtime(), topology, Way::default());
     world.page.lay_ways(topology)?;
+    world.page.set_zones(ZONES)?;
 
     let endpoints = Arc::clone(&cluster);
     let clients = world.live(async move {
         assert_eq!(settle(&endpoints).await["version"], setup.version, "the requested version is active");
         let clients = Clients::connect(&endpoints, setup).await;
-        sleep(if setup.version >= Feature::SparseTraffic.version().0 { LINKS_CLOSED_AFTER } else { QUIET_AFTER }).await;
+        let closes_links = Version(setup.version).has(Feature::SparseTraffic) && !setup.every_shard;
+        sleep(if closes_links { LINKS_CLOSED_AFTER } else { QUIET_AFTER }).await;
         clients
     });
     let length = Duration::from_secs(setup.seconds.into());
@@ -65,13 +68,23 @@ pub(super) fn measure(home: &Path, nodes: u16, setup: Setup) -> io::Result<Figur
         clients
     });
     let loaded = recorder.window(&mut world, length)?;
-    let orders = world.orders.clone();
+    let (orders, per_message) = (world.orders.clone(), per_message(&idle, &loaded, setup));
     Ok(world.live(async move {
         let frames = clients.verify().await;
         let longest_wait_ms =
             if setup.faults { outages::measure(&cluster, &clients, &links, &orders).await } else { BTreeMap::new() };
-        Figures { nodes, idle, loaded, frames, longest_wait_ms }
+        Figures { nodes, idle, loaded, per_message, frames, longest_wait_ms }
     }))
+}
+
+/// The traffic that the load adds for each message, including its typing frame, its receipts and its share of the visits.
+fn per_message(idle: &Work, loaded: &Work, setup: Setup) -> BTreeMap<String, f64> {
+    let messages_per_second = f64::from(setup.users) / PERIOD.as_secs_f64();
+    let added = |name: &str| {
+        let rate = |work: &Work| work.resources.get(name).map_or(0.0, |rate| rate.mean);
+        (name.to_owned(), (rate(loaded) - rate(idle)) / messages_per_second)
+    };
+    ["peer_socket_writes", "peer_socket_bytes_written", "cross_zone_bytes_written"].map(added).into()
 }
 
 /// Reads a node's file without validation, which allows only nine initial nodes. Joining the others would take far longer.

@@ -12,15 +12,17 @@ use std::fmt;
 /// The size that the largest is compared with. In much smaller clusters, many calls stay within a node.
 const BASELINE_NODES: u16 = 12;
 
-type Select = fn(&Figures) -> &Rows;
+pub(super) type Select = fn(&Figures) -> &Rows;
 
 /// The title of each table, its path in the JSON output, and its rows.
-const TABLES: [(&str, [&str; 2], Select); 6] = [
+const TABLES: [(&str, [&str; 2], Select); 8] = [
     ("Idle: calls", ["idle", "calls"], |figures| &figures.idle.calls),
     ("Idle: bytes", ["idle", "bytes"], |figures| &figures.idle.bytes),
+    ("Idle: bytes by link", ["idle", "link_bytes"], |figures| &figures.idle.link_bytes),
     ("Idle: resources", ["idle", "resources"], |figures| &figures.idle.resources),
     ("Under load: calls", ["loaded", "calls"], |figures| &figures.loaded.calls),
     ("Under load: bytes", ["loaded", "bytes"], |figures| &figures.loaded.bytes),
+    ("Under load: bytes by link", ["loaded", "link_bytes"], |figures| &figures.loaded.link_bytes),
     ("Under load: resources", ["loaded", "resources"], |figures| &figures.loaded.resources),
 ];
 
@@ -38,7 +40,7 @@ impl Comparison<'_> {
     }
 
     /// The ratios of the rows that the baseline has.
-    fn ratios_of(&self, select: Select) -> Option<Rows> {
+    pub(super) fn ratios_of(&self, select: Select) -> Option<Rows> {
         let (largest, baseline) = self.pair()?;
         let ratio = |(name, base): (&String, &PerNode)| {
             let PerNode { mean, busiest } = select(largest).get(name).copied().unwrap_or_default();
@@ -104,11 +106,15 @@ impl fmt::Display for Comparison<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Setup { users, seconds, version, seed, .. } = self.setup;
         writeln!(f, "Version {version}, {users} connected users per node, windows of {seconds} s, seed {seed}.")?;
+        if self.setup.every_shard {
+            writeln!(f, "Every node subscribes to every shard.")?;
+        }
         writeln!(f, "Rates are per node and second: the mean, and the busiest node in parentheses.")?;
         writeln!(f, "A call counts on the node that makes it and on the node that serves it.")?;
         for (title, _, select) in TABLES {
             self.rates(f, title, select)?;
         }
+        self.values(f, "Per message, without idle traffic", |figures| &figures.per_message, |value| rounded(*value))?;
         self.values(f, "Frames that clients received", |figures| &figures.frames, usize::to_string)?;
         let wait =
             |ms: &Option<u64>| ms.map_or_else(|| format!("over {} s", WAIT_MAX.as_secs()), |ms| format!("{ms} ms"));

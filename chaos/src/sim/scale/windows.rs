@@ -17,6 +17,7 @@ type Counts = BTreeMap<String, Vec<u64>>;
 struct Reading {
     calls: Counts,
     bytes: Counts,
+    link_bytes: Counts,
     resources: Counts,
     connections: Vec<u64>,
 }
@@ -30,7 +31,8 @@ impl NodeRecorder {
         let mut resources = rates(&before.resources, &after.resources, length);
         resources.insert("open_peer_connections".into(), per_node(&after.connections, 1.0));
         let calls = rates(&before.calls, &after.calls, length);
-        Ok(Work { calls, bytes: rates(&before.bytes, &after.bytes, length), resources })
+        let link_bytes = rates(&before.link_bytes, &after.link_bytes, length);
+        Ok(Work { calls, bytes: rates(&before.bytes, &after.bytes, length), link_bytes, resources })
     }
 
     fn read(&self, world: &World) -> io::Result<Reading> {
@@ -43,16 +45,21 @@ impl NodeRecorder {
             kinds.chain([("total".to_owned(), total)]).collect()
         };
         let sockets = nodes().map(|node| world.page.peer_io(node)).collect::<io::Result<Vec<_>>>()?;
+        let links = nodes().map(|node| world.page.link_io(node)).collect::<io::Result<Vec<_>>>()?;
         let wakeups = world.nodes.values().map(|node| node.part().map_or(0, |part| part.timer_wakeups));
         let resources = [
             ("log_entries_applied", of_nodes(&self.entries)),
             ("timer_wakeups", wakeups.collect()),
             ("peer_socket_writes", sockets.iter().map(|io| io.writes).collect()),
             ("peer_socket_bytes_written", sockets.iter().map(|io| io.bytes).collect()),
+            ("http2_ping_writes", links.iter().map(|io| io.pings).collect()),
+            ("cross_zone_writes", links.iter().map(|io| io.cross_zone_writes).collect()),
+            ("cross_zone_bytes_written", links.iter().map(|io| io.cross_zone_bytes).collect()),
         ];
         Ok(Reading {
             calls: with_total(&self.calls),
             bytes: with_total(&self.bytes),
+            link_bytes: with_total(&self.link_bytes),
             resources: resources.map(|(name, counts)| (name.to_owned(), counts)).into(),
             connections: sockets.iter().map(|io| io.open).collect(),
         })
