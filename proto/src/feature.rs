@@ -151,6 +151,8 @@ features! {
         BundledCommands: "Nodes forward the commands that wait for one shard in a single call.",
         ZoneLocalStreams: "In a cluster of more than six nodes, a node receives events from a replica in its own zone.",
         SparseKeepAlives: "In a cluster of more than six nodes, most links need no regular keep-alives.",
+        PrivateCommands: "Other members do not see the arguments of a Slack app's slash command.",
+        WorkspaceEvents: "Slack apps receive events about users and channels.",
         WebhookCursors: "An event is stored once for all webhooks, which reduces the writes of each message.",
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",
     }

@@ -9,6 +9,7 @@ use crate::{Slack, socket};
 use messenger_base::auth::{AuthError, Identity};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::UserId;
+use messenger_proto::rpc::RegisterConnection;
 use messenger_proto::webhook::DisabledReason;
 use messenger_service::access::revocations::Decides;
 use messenger_service::integrations::interactions::connections::Undelivered;
@@ -46,6 +47,13 @@ pub(crate) enum Kind {
     Event(Option<(usize, &'static str)>),
     Command,
     Interaction,
+}
+
+/// Where an app receives a request.
+pub(crate) enum Route<'a> {
+    Http(&'a str),
+    /// Its registered Socket Mode connections.
+    Socket(Vec<RegisterConnection>),
 }
 
 /// Why an app did not acknowledge a request.
@@ -157,15 +165,43 @@ impl Slack {
         payload: &Value,
         deadline: Instant,
     ) -> Result<Value, Unacknowledged> {
+        let route = self.route((app, url), deadline).await?;
+        self.send_by((app, &route), kind, payload, deadline).await
+    }
+
+    /// The first step of [`Self::send`], which sends nothing.
+    pub(crate) async fn route<'a>(
+        &self,
+        (app, url): (&App, Option<&'a str>),
+        deadline: Instant,
+    ) -> Result<Route<'a>, Unacknowledged> {
         if let Some(url) = url {
-            let (headers, body) = encode(kind, payload);
-            let (now, timeout) = (self.gateway.now(), Some(deadline.saturating_duration_since(Instant::now())));
-            let request = AppRequest { url, secret: app.signing_secret(), headers, body, now, timeout };
-            let response = self.gateway.webhook_sender().post_to_app(request).await;
-            return response.map(|body| response_of(&body)).map_err(Unacknowledged::Failed);
+            return Ok(Route::Http(url));
         }
+        let endpoints = self.gateway.interactions().connections().endpoints(&app.bot, socket::PROTOCOL, deadline).await;
+        if endpoints.is_empty() { Err(Unacknowledged::Offline) } else { Ok(Route::Socket(endpoints)) }
+    }
+
+    /// The second step of [`Self::send`].
+    pub(crate) async fn send_by(
+        &self,
+        (app, route): (&App, &Route<'_>),
+        kind: Kind,
+        payload: &Value,
+        deadline: Instant,
+    ) -> Result<Value, Unacknowledged> {
+        let endpoints = match route {
+            Route::Socket(endpoints) => endpoints.clone(),
+            Route::Http(url) => {
+                let (headers, body) = encode(kind, payload);
+                let (now, timeout) = (self.gateway.now(), Some(deadline.saturating_duration_since(Instant::now())));
+                let request = AppRequest { url, secret: app.signing_secret(), headers, body, now, timeout };
+                let response = self.gateway.webhook_sender().post_to_app(request).await;
+                return response.map(|body| response_of(&body)).map_err(Unacknowledged::Failed);
+            }
+        };
         let (connections, body) = (self.gateway.interactions().connections(), envelope(kind, payload).to_string());
-        match connections.request(&app.bot, socket::PROTOCOL, body.into(), deadline).await {
+        match connections.request(endpoints, body.into(), deadline).await {
             Ok(body) => Ok(response_of(&body)),
             Err(Undelivered::NoConnection) => Err(Unacknowledged::Offline),
             Err(Undelivered::NoResponse) => Err(Unacknowledged::Failed(AppFailure::new(TIMED_OUT))),

@@ -146,6 +146,8 @@ crate::wire_struct! {
         2 => lease: Option<LeaseOutcome>,
         /// The newest connections of the user of a [`SessionCall::Locate`].
         810 => connections: Vec<RegisterConnection>,
+        /// The leader is new, so `connections` may be incomplete.
+        870 [Compatible] => is_partial: bool,
     }
 }
 

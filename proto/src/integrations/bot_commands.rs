@@ -75,6 +75,8 @@ crate::wire_struct! {
         3 => command: BotCommand,
         /// Whether the bot has an API key that has not expired. Only operators issue keys.
         4 => has_api_key: bool,
+        /// Whether only the bot may see the arguments, which is so for a Slack app.
+        870 [PrivateCommands] => is_private: bool,
     }
 }
 

@@ -90,6 +90,26 @@ crate::wire_struct! {
         11 => reason: Option<DeletionReason>,
         /// The thread's event from which a reaction's emoji is read. Since version 9.
         40 => reaction: Option<Seq>,
+        /// Set in an event that only Slack apps receive.
+        870 [WorkspaceEvents] => channel: Option<ChannelNotice>,
+    }
+}
+
+crate::wire_struct! {
+    /// A change of a channel or a readable group.
+    #[derive(Copy)]
+    pub struct ChannelNotice { 1 => transition: ChannelTransition, 2 => is_public: bool }
+}
+
+crate::wire_code! {
+    /// See [`ChannelNotice`].
+    pub enum ChannelTransition {
+        1 => Created = "created",
+        2 => Renamed = "renamed",
+        3 => Archived = "archived",
+        4 => Unarchived = "unarchived",
+        /// The app's bot left or was removed.
+        5 => Left = "left",
     }
 }
 

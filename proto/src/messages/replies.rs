@@ -73,6 +73,8 @@ crate::wire_struct! {
         800 [Cards] => card: Option<String>,
         /// Readable messages only. Since version 9. A stored message has [`MessageExtras::stream`] instead.
         820 [Streams] => stream: Option<crate::streams::StreamStart>,
+        /// The arguments of a private slash command, which no view of the message includes.
+        879 [PrivateCommands] => command_arguments: Option<String>,
         /// The name of the incoming webhook that posts the message. Since version 10.
         970 [WebhookNames] => webhook_name: Option<String>,
     }
@@ -90,7 +92,11 @@ impl SendExtras {
     pub fn weight(&self) -> usize {
         let poll = self.poll.as_ref().map_or(0, crate::polls::NewPoll::weight);
         let texts = of_text(self.card.as_ref()) + of_text(self.webhook_name.as_ref());
-        self.audience.weight() + metadata::size_of(self.metadata.as_ref()) + poll + texts
+        self.audience.weight()
+            + metadata::size_of(self.metadata.as_ref())
+            + poll
+            + texts
+            + of_text(self.command_arguments.as_ref())
     }
 }
 

@@ -161,14 +161,15 @@ impl NodeHandler {
                 ShardOutcome::Refused(Refusal::wrong_shard())
             }
             (ShardCall::Session(call), Some(term)) => {
-                let outcome = self.sessions.session(shard, term, call.clone());
+                let is_partial = matches!(call, SessionCall::Locate(_)) && self.sessions.is_recovering(shard, term);
+                let mut outcome = self.sessions.session(shard, term, call.clone());
                 // A new leader starts with an empty registry. The router retries this refusal, so a frame for a connected user
                 // waits for the registration instead of being dropped.
-                let is_unlocated = matches!(call, SessionCall::Locate(_)) && outcome.connections.is_empty();
-                if is_unlocated && self.sessions.is_recovering(shard, term) {
+                if is_partial && outcome.connections.is_empty() {
                     let detail = "the shard's new leader is still registering connections";
                     return ShardOutcome::Refused(Refusal::new(ErrorCode::Unavailable, detail));
                 }
+                outcome.is_partial = is_partial;
                 ShardOutcome::Session(outcome)
             }
             (ShardCall::Presence(call), Some(term)) => {

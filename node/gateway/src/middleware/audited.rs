@@ -240,6 +240,7 @@ fn recorded(request: &Request) -> Option<&'static str> {
     Some(match *request.method() {
         Method::HEAD | Method::OPTIONS => return None,
         Method::GET if request.uri().path().starts_with("/v1/admin/") => "GET",
+        Method::GET if request.uri().path() == crate::routes::slack_api::WRITING_GET_PATH => "GET",
         Method::GET => return fits(TAKEN_AT, request.uri().path()).then_some("GET"),
         Method::POST => "POST",
         Method::PUT => "PUT",

@@ -195,6 +195,7 @@ impl SendRequest {
                 offset: message.content.as_ref().map_or(0, |text| offset_of(&text.0)),
                 timeout_s: message.stream_timeout_seconds.map_or(STREAM_TIMEOUT_DEFAULT_S, |timeout| timeout.0),
             }),
+            command_arguments: None,
             card: None,
             webhook_name: None,
         };

@@ -62,6 +62,8 @@ pub enum PostPath {
     Messages(ThreadId),
     /// `/v1/threads/{id}/read`
     Read(ThreadId),
+    /// `/v1/threads/{id}/commands`
+    Commands(ThreadId),
     /// `/v1/threads/{id}/pins`
     Pins(ThreadId),
     /// `/v1/threads/{id}/scheduled-messages`
@@ -108,6 +110,7 @@ impl Display for PostPath {
             Self::Participants(thread) => write!(f, "/v1/threads/{thread}/participants"),
             Self::Messages(thread) => write!(f, "/v1/threads/{thread}/messages"),
             Self::Read(thread) => write!(f, "/v1/threads/{thread}/read"),
+            Self::Commands(thread) => write!(f, "/v1/threads/{thread}/commands"),
             Self::Pins(thread) => write!(f, "/v1/threads/{thread}/pins"),
             Self::Scheduled(thread) => write!(f, "/v1/threads/{thread}/scheduled-messages"),
             Self::Reminders => f.write_str("/v1/users/me/reminders"),

@@ -12,10 +12,12 @@ use messenger_proto::bot_commands::{
     BotCommand, BotCommandsQuery, COMMANDS_LISTED_MAX, Invocation, OfferedCommand, SetBotCommands,
 };
 use messenger_proto::channel::ChannelBotsQuery;
+use messenger_proto::command::{ClaimKey, Retention};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{ThreadId, UserId};
+use messenger_proto::ids::{CommandId, ThreadId, UserId};
 use messenger_proto::query::ThreadQuery;
+use messenger_proto::request::CommandHeader;
 use messenger_proto::slot::Slot;
 use std::collections::BTreeSet;
 
@@ -68,6 +70,9 @@ pub async fn offered(actor: Actor<'_>, thread: ThreadId, name: Option<String>) -
     }
     commands.sort_unstable_by(|a, b| (&a.command.name, &a.bot).cmp(&(&b.command.name, &b.bot)));
     commands.truncate(COMMANDS_LISTED_MAX);
+    for command in &mut commands {
+        command.is_private &= actor.router.has(Feature::PrivateCommands);
+    }
     Ok(commands)
 }
 
@@ -120,6 +125,26 @@ pub(crate) fn resolve(all: &[OfferedCommand], invocation: &Invocation<'_>) -> Re
     Err(Refusal { field: Some("content".to_owned()), ..Refusal::new(ErrorCode::InvalidRequest, detail) })
 }
 
+/// Whether only this bot may see the arguments of its commands.
+pub(crate) fn is_private(all: &[OfferedCommand], bot: &UserId) -> bool {
+    all.iter().any(|it| it.bot == *bot && it.is_private)
+}
+
+/// Records for 24 hours that the invocation `id` is about to be sent, so that no node sends it again.
+///
+/// # Errors
+/// [`ErrorCode::IdempotencyKeyReused`] if it is already recorded; the shard's refusal.
+pub async fn claim(actor: Actor<'_>, thread: ThreadId, id: CommandId) -> Result<(), Refusal> {
+    // With a random hash, only the router's retries of this call count as the same request.
+    let header = CommandHeader { id, retention: Retention::Keyed, body_hash: rand::random(), bearer: None };
+    match actor.router.run_at(Slot::of_thread(thread), header, ClaimKey {}, actor.deadline).await {
+        Err(refusal) if refusal.code == ErrorCode::IdempotencyKeyReused => {
+            Err(Refusal::new(refusal.code, "An earlier request with this key may have run the command."))
+        }
+        result => result.map(drop),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -130,6 +155,7 @@ mod tests {
             username: username.map(str::to_owned),
             command: BotCommand { name: name.to_owned(), description: None, usage: None },
             has_api_key: bot == "key",
+            is_private: false,
         };
         [
             ("build", "u1", Some("CI")),

@@ -17,6 +17,7 @@ use messenger_proto::error::Refusal;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, MessageId, ThreadId, UserId};
 use messenger_proto::query::MessageQuery;
+use messenger_proto::replies::Audience;
 use messenger_proto::send_check::{PlannedSend, SendCheck, SendCheckQuery};
 use std::collections::BTreeSet;
 
@@ -92,8 +93,24 @@ pub(crate) async fn screen(
                 Err(refusal) => Err(refusal.clone()),
             };
         }
+        let offered = offered.unwrap_or_default();
+        for ((_, draft), result) in drafts.iter_mut().zip(&results) {
+            if matches!(result, Ok(Some(bot)) if bot_commands::is_private(&offered, bot)) {
+                hide_arguments(draft);
+            }
+        }
     }
     results
+}
+
+/// Leaves only the command word in the text, and notifies no user whom the arguments mention.
+fn hide_arguments(draft: &mut Draft) {
+    let parts = text_of(&draft.content).and_then(|text| text.split_once(char::is_whitespace));
+    let Some((word, arguments)) = parts else { return };
+    let extras = draft.extras.get_or_insert_default();
+    extras.command_arguments = Some(arguments.trim().to_owned());
+    extras.audience = Audience { root: extras.audience.root, ..Audience::default() };
+    draft.content = Sealed::text(word.to_owned());
 }
 
 async fn review_send(

@@ -2,8 +2,8 @@
 //!
 //! Owns: finding the token, the envelope of a response, and the audit record and the metric of a call.
 //! Must not know: what a method does.
-//! Invariants: a token in the query string is ignored, because proxies log URLs. A method that writes requires POST, because the
-//! gateway does not audit GET.
+//! Invariants: a token in the query string is ignored, because proxies log URLs. A method that writes requires POST, unless the
+//! gateway audits its GET.
 
 use super::methods::{self, Method};
 use super::{Args, Call, Outcome, SlackError, Subject};
@@ -96,7 +96,8 @@ async fn serve(
     request: Request,
     (subject, headers): (&Subject, &mut HeaderMap),
 ) -> Outcome {
-    if method.writes && request.method() != http::Method::POST {
+    let is_audited_get = request.method() == http::Method::GET && request.uri().path() == gateway::WRITING_GET_PATH;
+    if method.writes && request.method() != http::Method::POST && !is_audited_get {
         return Err(SlackError::new("method_not_allowed").because("This method requires POST."));
     }
     let origin = Origin::of(slack, &request);

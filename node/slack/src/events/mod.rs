@@ -8,11 +8,12 @@
 //! Invariants: nothing of an encrypted thread is sent, and nothing after the bot token has ended. An HTTP endpoint receives events
 //! only after it has answered a challenge.
 
-mod commands;
+pub(crate) mod commands;
 mod payloads;
+mod workspace;
 
 use crate::Slack;
-use crate::apps::{Kind, Unacknowledged, retry_reason};
+use crate::apps::{Kind, Route, Unacknowledged, retry_reason};
 use crate::render::Authors;
 use messenger_erased::{BoxFuture, boxed};
 use messenger_gateway::routes::graphql::actor;
@@ -20,19 +21,24 @@ use messenger_proto::delivery::Parcel;
 use messenger_proto::error::Refusal;
 use messenger_proto::webhook::{EventType, Webhook};
 use messenger_service::integrations::slack_apps::{App, TokenKind};
-use messenger_service::integrations::webhooks::{AppAttempt, AppCourier};
+use messenger_service::integrations::webhooks::{AppAttempt, AppCourier, Turn};
 use messenger_service::threads;
 use serde_json::Value;
+use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
+
+/// How long the next event waits for an acknowledgement in Socket Mode. Bolt for Python never acknowledges an event that has no
+/// listener, so waiting for the whole time limit would stall its channels.
+const SOCKET_TURN: Duration = Duration::from_millis(500);
 
 impl AppCourier for Slack {
-    fn attempt<'a>(&'a self, webhook: &'a Webhook, parcel: &'a Parcel) -> BoxFuture<'a, AppAttempt> {
+    fn attempt<'a>(&'a self, webhook: &'a Webhook, parcel: &'a Parcel, turn: &'a Turn) -> BoxFuture<'a, AppAttempt> {
         boxed(async move {
             let Some(app) = App::of(webhook.clone()).filter(|app| payloads::may_concern(app, parcel)) else {
                 return AppAttempt::Skipped;
             };
-            match self.deliver_parcel(app, parcel).await {
+            match self.deliver_parcel(app, parcel, turn).await {
                 Ok(attempt) => attempt,
                 Err(refusal) if refusal.code.status() >= 500 => AppAttempt::Postponed,
                 // For example, the bot has left the thread.
@@ -52,31 +58,39 @@ impl From<Unacknowledged> for AppAttempt {
 }
 
 impl Slack {
-    async fn deliver_parcel(&self, app: App, parcel: &Parcel) -> Result<AppAttempt, Refusal> {
+    async fn deliver_parcel(&self, app: App, parcel: &Parcel, turn: &Turn) -> Result<AppAttempt, Refusal> {
         let event = &parcel.delivery.event;
-        let (Some(thread), Some(identity)) = (event.thread, self.identity(&app, TokenKind::Bot).await?) else {
-            return Ok(AppAttempt::Skipped);
-        };
-        let bot = actor(&self.gateway, &identity);
-        let thread = threads::one(bot, thread).await?;
-        if !thread.encryption.is_readable() {
-            return Ok(AppAttempt::Skipped);
-        }
+        let Some(identity) = self.identity(&app, TokenKind::Bot).await? else { return Ok(AppAttempt::Skipped) };
         if let (EventType::CommandInvoked, Some(message)) = (event.kind, &parcel.message) {
-            return Box::pin(commands::deliver(self, (app, identity), &thread, message)).await;
+            return Box::pin(commands::deliver(self, (Arc::new(app), identity), event.id, message)).await;
         }
-        let authors = Authors::load(bot, parcel.message.as_slice(), self.base_url(&app)).await?;
-        let payloads = payloads::render(&app, parcel, &thread, &authors);
+        let bot = actor(&self.gateway, &identity);
+        let payloads = if let Some(thread) = event.thread.filter(|_| event.channel.is_none()) {
+            let thread = threads::one(bot, thread).await?;
+            if !thread.encryption.is_readable() {
+                return Ok(AppAttempt::Skipped);
+            }
+            let authors = Authors::load(bot, parcel.message.as_slice(), self.base_url(&app)).await?;
+            payloads::render(&app, parcel, &thread, &authors)
+        } else {
+            Vec::from_iter(Box::pin(workspace::render(self, &app, bot, event)).await?)
+        };
         if payloads.is_empty() {
             return Ok(AppAttempt::Skipped);
         }
         let attempts = &parcel.delivery.attempts;
         let retry = attempts.last().map(|last| (attempts.len(), retry_reason(last.status, last.error.as_deref())));
-        let sent = self.send_events(&app, &payloads, Kind::Event(retry)).await;
+        let sent = self.send_events(&app, &payloads, Kind::Event(retry), Some(turn)).await;
         Ok(sent.map_or_else(AppAttempt::from, |()| AppAttempt::Delivered))
     }
 
-    async fn send_events(&self, app: &App, payloads: &[Value], kind: Kind) -> Result<(), Unacknowledged> {
+    async fn send_events(
+        &self,
+        app: &App,
+        payloads: &[Value],
+        kind: Kind,
+        turn: Option<&Turn>,
+    ) -> Result<(), Unacknowledged> {
         let (gateway, url) = (&self.gateway, app.manifest.request_url());
         if url.is_some() && !app.is_verified() {
             app.challenge(gateway.webhook_sender(), gateway.now()).await.map_err(Unacknowledged::Failed)?;
@@ -86,8 +100,19 @@ impl Slack {
         }
         // Both events of a message share the time limit, so that the attempt ends before its batch is canceled.
         let deadline = self.acknowledgement_deadline();
-        let sends: Vec<_> = payloads.iter().map(|payload| self.send((app, url), kind, payload, deadline)).collect();
-        futures_util::future::join_all(sends).await.into_iter().try_for_each(|result| result.map(drop))
+        let route = self.route((app, url), deadline).await?;
+        let sends: Vec<_> =
+            payloads.iter().map(|payload| self.send_by((app, &route), kind, payload, deadline)).collect();
+        let mut sent = std::pin::pin!(futures_util::future::join_all(sends));
+        let results = if let Ok(results) = timeout(SOCKET_TURN, &mut sent).await {
+            results
+        } else {
+            if let (Route::Socket(_), Some(turn)) = (&route, turn) {
+                turn.pass();
+            }
+            sent.await
+        };
+        results.into_iter().try_for_each(|result| result.map(drop))
     }
 
     fn acknowledgement_deadline(&self) -> Instant {

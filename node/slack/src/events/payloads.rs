@@ -8,16 +8,19 @@ use crate::ids;
 use crate::render::{self, Authors};
 use messenger_proto::bot_commands::Invocation;
 use messenger_proto::delivery::{Parcel, WebhookEvent};
+use messenger_proto::ids::Millis;
 use messenger_proto::model::{Message, Thread};
 use messenger_proto::webhook::EventType;
 use messenger_service::integrations::slack_apps::{App, LEGACY_TOKEN, SlashCommand, app_id};
 use serde_json::{Value, json};
 
-/// The command of the app that a message names, and its arguments.
-pub(super) fn command<'a>(app: &'a App, message: &'a Message) -> Option<(&'a SlashCommand, &'a str)> {
-    let invocation = Invocation::parse(message.content()?)?;
-    let is_named = |command: &&SlashCommand| command.command.strip_prefix('/') == Some(invocation.name.as_str());
-    Some((app.manifest.commands().iter().find(is_named)?, invocation.arguments))
+/// The app's command with this name, which has no slash.
+pub(super) fn command<'a>(app: &'a App, name: &str) -> Option<&'a SlashCommand> {
+    app.manifest.commands().iter().find(|command| command.command.strip_prefix('/') == Some(name))
+}
+
+fn is_command(app: &App, message: &Message) -> bool {
+    message.content().and_then(Invocation::parse).is_some_and(|invocation| command(app, &invocation.name).is_some())
 }
 
 /// Rules out, without a query, the new messages that an app does not want. Most apps want only their mentions.
@@ -29,31 +32,40 @@ pub(super) fn may_concern(app: &App, parcel: &Parcel) -> bool {
 
 /// The envelopes of the events that the app subscribes to.
 pub(super) fn render(app: &App, parcel: &Parcel, thread: &Thread, authors: &Authors) -> Vec<Value> {
-    let (source, bot) = (&parcel.delivery.event, ids::user(&app.bot));
+    let source = &parcel.delivery.event;
     let candidates = match &parcel.message {
         Some(message) => of_message(app, source, (thread, message), authors),
-        None => of_member(source, thread).into_iter().collect(),
+        None => of_member(app, source, thread).into_iter().collect(),
     };
-    let is_wanted = |(name, _): &(&str, Value)| app.manifest.events().iter().any(|event| event == name);
-    let wrap = |(name, mut event): (&str, Value)| {
-        event["event_ts"] = ids::ts_at(source.at).into();
-        json!({
-            "token": LEGACY_TOKEN,
-            "team_id": ids::TEAM,
-            "context_team_id": ids::TEAM,
-            "context_enterprise_id": null,
-            "api_app_id": app_id(&app.bot),
-            "type": "event_callback",
-            "event_id": format!("Ev{}{}", source.id, if name == "app_mention" { "M" } else { "" }),
-            "event_time": source.at.0 / 1_000,
-            "event": event,
-            "authorizations": [
-                { "enterprise_id": null, "team_id": ids::TEAM, "user_id": bot, "is_bot": true, "is_enterprise_install": false },
-            ],
-            "is_ext_shared_channel": false,
-        })
+    let wrap = |(name, event): (&str, Value)| {
+        envelope(app, &format!("Ev{}{}", source.id, if name == "app_mention" { "M" } else { "" }), source.at, event)
     };
-    candidates.into_iter().filter(is_wanted).map(wrap).collect()
+    candidates.into_iter().filter(|(name, _)| subscribes(app, name)).map(wrap).collect()
+}
+
+pub(super) fn subscribes(app: &App, name: &str) -> bool {
+    app.manifest.events().iter().any(|event| event == name)
+}
+
+/// Wraps an event that occurred at `at`.
+pub(super) fn envelope(app: &App, id: &str, at: Millis, mut event: Value) -> Value {
+    event["event_ts"] = event.get("ts").cloned().unwrap_or_else(|| ids::ts_at(at).into());
+    let bot = ids::user(&app.bot);
+    json!({
+        "token": LEGACY_TOKEN,
+        "team_id": ids::TEAM,
+        "context_team_id": ids::TEAM,
+        "context_enterprise_id": null,
+        "api_app_id": app_id(&app.bot),
+        "type": "event_callback",
+        "event_id": id,
+        "event_time": at.0 / 1_000,
+        "event": event,
+        "authorizations": [
+            { "enterprise_id": null, "team_id": ids::TEAM, "user_id": bot, "is_bot": true, "is_enterprise_install": false },
+        ],
+        "is_ext_shared_channel": false,
+    })
 }
 
 /// The events about a message, each with the name of its subscription.
@@ -105,7 +117,7 @@ fn of_message(
         EventType::MessagePinned => pin("pin_added"),
         EventType::MessageUnpinned => pin("pin_removed"),
         // In Slack, a slash command is not a message.
-        EventType::MessageCreated if command(app, message).is_none() => {
+        EventType::MessageCreated if !is_command(app, message) => {
             let mut event = render::message(message, authors);
             event["channel"] = json!(channel);
             let is_mention = channel_type != "im" && message.sender != app.bot && render::mentions(message, &app.bot);
@@ -120,19 +132,24 @@ fn of_message(
     }
 }
 
-fn of_member(source: &WebhookEvent, thread: &Thread) -> Option<(&'static str, Value)> {
-    let name = match source.kind {
-        EventType::MemberAdded => "member_joined_channel",
-        EventType::MemberRemoved => "member_left_channel",
+fn of_member(app: &App, source: &WebhookEvent, thread: &Thread) -> Option<(&'static str, Value)> {
+    let (name, user) = match source.kind {
+        EventType::ThreadCreated if render::channel_type(thread) == "im" => {
+            let channel = render::channel(thread, &app.bot);
+            return Some(("im_created", json!({ "type": "im_created", "user": channel["user"], "channel": channel })));
+        }
+        EventType::ThreadCreated => ("member_joined_channel", &app.bot),
+        EventType::MemberAdded => ("member_joined_channel", source.user.as_ref()?),
+        EventType::MemberRemoved => ("member_left_channel", source.user.as_ref()?),
         _ => return None,
     };
-    let user = source.user.as_ref()?;
     let channel_type = if render::channel_type(thread) == "channel" { "C" } else { "G" };
     let mut event = json!({
         "type": name, "user": ids::user(user), "team": ids::TEAM,
         "channel": ids::channel(thread.id, thread.kind), "channel_type": channel_type,
     });
-    if let Some(inviter) = source.actor.as_ref().filter(|actor| source.kind == EventType::MemberAdded && *actor != user)
+    if let Some(inviter) =
+        source.actor.as_ref().filter(|actor| source.kind != EventType::MemberRemoved && *actor != user)
     {
         event["inviter"] = ids::user(inviter).into();
     }

@@ -21,7 +21,7 @@ use messenger_proto::model::Thread;
 use messenger_service::actor::Actor;
 use messenger_service::integrations::cards::block_kit;
 use messenger_service::integrations::interactions::{
-    Action, Handler, Interaction, Kind, Outcome, Source, bot_unavailable,
+    Action, Handler, Interaction, InvokedCommand, Kind, Outcome, Source, bot_unavailable,
 };
 use messenger_service::integrations::slack_apps::{App, LEGACY_TOKEN, TokenKind, app_id};
 use messenger_service::threads;
@@ -30,6 +30,10 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, timeout_at};
 
 impl Handler for Slack {
+    fn invoke<'a>(&'a self, command: &'a InvokedCommand, deadline: Instant) -> BoxFuture<'a, Result<(), Refusal>> {
+        boxed(crate::events::commands::invoke(self, command, deadline))
+    }
+
     fn deliver<'a>(
         &'a self,
         interaction: &'a Interaction,

@@ -22,6 +22,7 @@ use crate::engine::rule::{Replay, Rule, reused};
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::Tables;
 use crate::engine::{self, jobs};
+use crate::integrations::webhooks;
 use crate::threads;
 use crate::threads::rows::head::HeadRow;
 use crate::threads::rows::member::MemberKey;
@@ -132,7 +133,7 @@ fn appoint(step: &mut Step<'_>, thread: ThreadId, user: &UserId) -> Result<(), S
 }
 
 impl Rule for UpdateChannel {
-    fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
+    fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         let (thread, change) = (self.thread, &self.change);
         let before = settings(step, thread)?;
         authorize(step, self, before)?;
@@ -143,6 +144,9 @@ impl Rule for UpdateChannel {
         };
         let title = names::public_title(&step.rows, thread)?;
         threads::change_channel(step, self, after)?;
+        if after.archived != before.archived {
+            webhooks::workspace::archived(step, after.archived, command)?;
+        }
         names::check_permit(step, thread, title.as_deref(), self.name_permit.as_deref())?;
         let entry = directory::entry(&step.rows, thread, &self.actor)?;
         // A repeat sets the same values, so the command is not remembered.

@@ -53,7 +53,7 @@ impl Rule for SetBotCommands {
 
 impl Lookup for BotCommandsQuery {
     fn look_up(&self, tables: &dyn Tables, now: Millis) -> Result<BotCommandsAnswer, Stop> {
-        let mut commands = Vec::new();
+        let (mut commands, mut apps) = (Vec::new(), None);
         for bot in &self.users {
             let Some(row) = rows::get(tables, &BotCommandsKey { user: bot.clone() })? else { continue };
             if suspension::of(tables, bot)?.is_locked() {
@@ -64,7 +64,17 @@ impl Lookup for BotCommandsQuery {
             let keys = keys.look_up(tables, now)?.keys;
             let has_api_key = keys.iter().any(|listed| listed.key.expires_at.is_none_or(|end| now < end));
             let wanted = row.commands.into_iter().filter(|it| self.name.as_ref().is_none_or(|name| *name == it.name));
-            let offer = |command| OfferedCommand { bot: bot.clone(), username: username.clone(), command, has_api_key };
+            if apps.is_none() {
+                apps = Some(super::webhooks::app_bots(tables)?);
+            }
+            let is_private = apps.as_ref().is_some_and(|apps| apps.contains(bot));
+            let offer = |command| OfferedCommand {
+                bot: bot.clone(),
+                username: username.clone(),
+                command,
+                has_api_key,
+                is_private,
+            };
             commands.extend(wanted.map(offer).take(COMMANDS_LISTED_MAX - commands.len()));
         }
         Ok(BotCommandsAnswer { commands })

@@ -227,6 +227,7 @@ pub(crate) fn take_away(
     row.reactions = Vec::new();
     row.guarded = Vec::new();
     if let Some(extras) = &mut row.extras {
+        extras.command_arguments = None;
         (extras.forwarded, extras.metadata, extras.previews) = (false, None, None);
         extras.webhook_name = None;
     }

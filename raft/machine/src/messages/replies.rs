@@ -117,6 +117,7 @@ pub(crate) fn sent(
         forwarded: extras.forwarded,
         metadata: extras.metadata.clone(),
         poll: super::polls::of_sent(op),
+        command_arguments: extras.command_arguments.clone(),
         card: extras.card.clone(),
         webhook_name: extras.webhook_name.clone().filter(|_| step.has(Feature::WebhookNames)),
         ..RowExtras::default()

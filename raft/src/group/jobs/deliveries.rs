@@ -8,6 +8,7 @@
 //! A delivery is not a separate job, because every job costs a read of the leader's quorum and a command.
 
 mod attempts;
+mod order;
 
 use super::courier::Courier;
 use super::queue::{Look, PAUSE_FAILED, Queue};
@@ -27,6 +28,7 @@ use messenger_proto::delivery::{Attempted, BATCH_MAX, DeliveryId, DeliveryStatus
 use messenger_proto::ids::Millis;
 use messenger_proto::request::CommandHeader;
 use messenger_proto::webhook::WebhookId;
+use order::Chains;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -113,10 +115,10 @@ fn batch_interval(count: usize, elapsed: Duration) -> Duration {
 impl Deliveries<'_> {
     /// Sends batches until no attempt is in flight, and returns when the next batch may begin.
     async fn send(&self, id: WebhookId) -> Instant {
-        let mut attempts = Attempts::default();
+        let (mut attempts, mut chains) = (Attempts::default(), Chains::default());
         loop {
             let began = Instant::now();
-            let (batch, interval) = self.next_batch(id, attempts.ids()).await.unwrap_or_else(|error| {
+            let (batch, interval) = self.next_batch(id, attempts.ids(), &mut chains).await.unwrap_or_else(|error| {
                 self.reader.fail("reading webhook deliveries", &error.to_string());
                 (Vec::new(), PAUSE_FAILED)
             });
@@ -142,6 +144,7 @@ impl Deliveries<'_> {
         &self,
         id: WebhookId,
         in_flight: &BTreeSet<DeliveryId>,
+        chains: &mut Chains,
     ) -> Result<(Vec<Attempt>, Duration), TableError> {
         let none = |interval| Ok((Vec::new(), interval));
         // The deliveries in flight are still the first of the queue, so a read would mostly return them.
@@ -168,17 +171,23 @@ impl Deliveries<'_> {
             let parcels = webhooks::due_parcels(&view, &webhook, BATCH_MAX, now)?;
             Ok::<_, TableError>(Some((Arc::new(webhook), parcels, webhooks::pending(&view, id)?)))
         });
-        let Some((webhook, mut parcels, waiting)) = read.await.unwrap_or(Ok(None))? else { return none(PAUSE_FAILED) };
+        let Some((webhook, parcels, waiting)) = read.await.unwrap_or(Ok(None))? else { return none(PAUSE_FAILED) };
         let has_more = parcels.len() == BATCH_MAX || parcels.len() < waiting;
-        parcels.retain(|parcel| !in_flight.contains(&parcel.delivery.id));
-        self.background.charge(WorkKind::Webhooks, ATTEMPT_COST * parcels.len() as u32);
-        let new = || parcels.iter().map(|parcel| &parcel.delivery).filter(|it| it.status == DeliveryStatus::Pending);
+        let idle = || parcels.iter().map(|parcel| &parcel.delivery).filter(|it| !in_flight.contains(&it.id));
+        let new = || idle().filter(|it| it.status == DeliveryStatus::Pending);
         let elapsed_ms = new().next().map_or(0, |oldest| now.0.saturating_sub(oldest.id.queued_at().0));
-        let interval =
-            if has_more { Duration::ZERO } else { batch_interval(new().count(), Duration::from_millis(elapsed_ms)) };
-        let batch =
-            parcels.into_iter().map(|it| (it.delivery.id, self.courier.deliver(Arc::clone(&webhook), vec![it])));
-        Ok((batch.collect(), interval))
+        let (due, interval) = (idle().count(), batch_interval(new().count(), Duration::from_millis(elapsed_ms)));
+        let batch: Vec<Attempt> = if webhook.slack.is_some() {
+            chains.extend(parcels, in_flight, |parcel, turn| {
+                self.courier.deliver_in_turn(Arc::clone(&webhook), parcel, turn)
+            })
+        } else {
+            let idle = parcels.into_iter().filter(|parcel| !in_flight.contains(&parcel.delivery.id));
+            idle.map(|it| (it.delivery.id, self.courier.deliver(Arc::clone(&webhook), vec![it]))).collect()
+        };
+        self.background.charge(WorkKind::Webhooks, ATTEMPT_COST * batch.len() as u32);
+        let interval = if has_more || batch.len() < due { Duration::ZERO } else { interval };
+        Ok((batch, interval))
     }
 
     async fn settle(&self, webhook: WebhookId, outcomes: &[Attempted]) {

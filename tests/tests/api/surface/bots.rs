@@ -3,6 +3,7 @@
 use crate::api::surface::scene::{Scene, post};
 use crate::integrations::bots::{HOOK, configure_hook};
 use crate::integrations::interactions::{self, stage};
+use crate::integrations::slack_apps;
 use http::Method;
 use messenger_proto::ids::ThreadId;
 use messenger_proto::slot::Slot;
@@ -31,6 +32,7 @@ pub async fn all(scene: &Scene) {
     for tool in &tools {
         tool.post(&[], "late").await.expect_problem(401, "unauthenticated");
     }
+    Box::pin(private_commands(scene, &hers)).await;
     after_a_deletion(scene, &hers).await;
     Box::pin(clicks_and_forms(scene)).await;
 }
@@ -89,6 +91,26 @@ async fn commands(person: &Device, bot: &Device, thread: &str) {
     assert_eq!(bot.get("/v1/users/me/commands").await.expect(200), commands);
     let offered = person.get(&format!("/v1/threads/{thread}/commands")).await.expect(200);
     assert_eq!(text(&offered["commands"][0], "bot_id"), bot.user);
+    assert_eq!(offered["commands"][0]["private"], false);
+    let path = format!("/v1/threads/{thread}/commands");
+    post(person, &path, &json!({"content": "/deploy"})).await.expect_problem(404, "not_found");
+}
+
+async fn private_commands(scene: &Scene, person: &Device) {
+    let (admin, node) = (super::admin::admin(scene).await, scene.cluster.client_addr(2));
+    let (admin, person, receiver) = (admin.at(node), person.at(node), Receiver::start());
+    slack_apps::allow_loopback(&scene.cluster, 2);
+    let manifest = slack_apps::manifest(Some(&receiver.url("/app")), &[]).to_string();
+    let app = admin.post("/v1/admin/slack-apps", &[], &json!({"manifest": manifest})).await.expect(201)["app"].take();
+    let thread = scene.readable_group(&person, &[&text(&app, "bot_user_id")]).await;
+    let (path, body) = (format!("/v1/threads/{thread}/commands"), json!({"content": "/deploy web"}));
+    let key = [("idempotency-key", "once")];
+    let _ = person.post(&path, &key, &body).await.expect(204);
+    person.post(&path, &key, &body).await.expect_problem(422, "idempotency_key_reused");
+    receiver.respond("/app/commands", 500, "");
+    person.post(&path, &[], &body).await.expect_problem(409, "bot_unavailable");
+    let _ = admin.delete(&format!("/v1/admin/slack-apps/{}", text(&app, "id"))).await.expect(204);
+    scene.cluster.reload(2, |table| table.retain(|section, _| section != "webhooks"));
 }
 
 async fn rejected_by_the_hook(scene: &Scene, sender: &Device, thread: &str, tools: &[Tool]) {
@@ -97,6 +119,8 @@ async fn rejected_by_the_hook(scene: &Scene, sender: &Device, thread: &str, tool
     configure_hook(&scene.cluster, 2, &receiver, "timeout_ms = 4000");
     let (sender, messages) = (sender.at(scene.cluster.client_addr(2)), format!("/v1/threads/{thread}/messages"));
     post(&sender, &messages, &json!({"client_seq": 1, "content": "x"})).await.expect_problem(403, "forbidden");
+    let commands = format!("/v1/threads/{thread}/commands");
+    post(&sender, &commands, &json!({"content": "/deploy"})).await.expect_problem(403, "forbidden");
     for tool in tools {
         tool.post(&[], "x").await.expect_problem(403, "forbidden");
     }

@@ -2,3 +2,4 @@
 
 mod mcp;
 mod slack;
+mod slack_programs;

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use crate::integrations::slack_api::{App, manifest};
+use crate::integrations::slack_apps::allow_loopback;
 use crate::moderation::administration::with_role;
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, text};
@@ -14,7 +15,6 @@ use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 
 /// A load balancer that connects to the first node that is running. An app has only one base URL.
@@ -117,17 +117,9 @@ impl Conversation {
         assert_eq!(reply["mentions"], json!([self.user.user]));
         assert_eq!(reply["card"]["blocks"][0]["text"], format!("**Deploy** {word}?"));
 
-        // A private message is not stored. A shard's new leader waits 2.5 seconds for the user's connection, which a busy machine
-        // can exceed.
-        for attempt in 1.. {
-            self.user.send_text(&self.thread, &format!("/deploy {word}")).await;
-            let arrival =
-                self.live.next_where("private_message", |frame| frame["content"] == format!("Starting {word}"));
-            if tokio::time::timeout(Duration::from_secs(5), arrival).await.is_ok() {
-                break;
-            }
-            assert!(attempt < 4, "the response to the command did not arrive");
-        }
+        let (path, command) = (format!("/v1/threads/{}/commands", self.thread), format!("/deploy {word}"));
+        let _ = self.user.post(&path, &[], &json!({"content": command})).await.expect(204);
+        self.live.next_where("private_message", |frame| frame["content"] == format!("Starting {word}")).await;
         self.message(&format!("Deployed {word}")).await;
 
         let path = format!("/v1/threads/{}/messages/{}/interactions", self.thread, text(&reply, "id"));
@@ -157,10 +149,7 @@ impl Conversation {
 
 async fn works_before_and_after_its_node_is_killed(runtime: (&str, &str), transport: &str) {
     let cluster = Cluster::start(Size { nodes: 3, shards: 2 });
-    for node in cluster.nodes() {
-        let allowed = "allowed_hosts = ['127.0.0.1']".parse::<toml::Table>().unwrap();
-        cluster.reload(node, |table| drop(table.insert("webhooks".into(), allowed.into())));
-    }
+    cluster.nodes().for_each(|node| allow_loopback(&cluster, node));
     let base = balancer(cluster.nodes().map(|node| cluster.client_addr(node)).collect()).await;
     let user = with_role(&cluster, "admin").await.at(cluster.client_addr(2));
     let app = App::create(&cluster, &user, &full_manifest("deployer", 0)).await;

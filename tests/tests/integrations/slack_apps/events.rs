@@ -94,3 +94,20 @@ async fn the_response_to_a_command_is_private_and_a_failure_is_reported() {
     phone.next_where("private_message", |it| it["content"] == "/deploy failed because the app did not respond.").await;
     app.delete().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_events_of_a_channel_arrive_in_order() {
+    let receiver = Receiver::start();
+    receiver.behave("/app/events", Behavior::Challenge(200));
+    let app = Installed::new(&manifest(Some(&receiver.url("/app")), &["message.groups"])).await;
+    let sent = app.burst().await;
+    let _ = receiver.wait_for("/app/events", |it| it.json()["event"]["text"] == sent[sent.len() - 1]);
+    let mut arrived = Vec::new();
+    for request in receiver.received("/app/events") {
+        // A change of leader repeats events.
+        let new = request.json()["event"]["text"].as_str().map(str::to_owned).filter(|it| !arrived.contains(it));
+        arrived.extend(new);
+    }
+    assert_eq!(arrived, sent);
+    app.delete().await;
+}

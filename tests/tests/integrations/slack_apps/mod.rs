@@ -1,8 +1,10 @@
 //! Slack apps through real nodes: their management, the Events API, Socket Mode, commands and interactions.
 
+mod commands;
 mod events;
 mod management;
 mod socket_mode;
+mod workspace;
 
 use crate::moderation::administration::with_role;
 use messenger_tests::accounts::username;
@@ -32,6 +34,12 @@ pub(crate) fn manifest(url: Option<&str>, events: &[&str]) -> Value {
     })
 }
 
+/// Allows a node to send requests to apps on this machine.
+pub(crate) fn allow_loopback(cluster: &Cluster, node: u16) {
+    let allowed = "allowed_hosts = ['127.0.0.1']".parse::<toml::Table>().expect("TOML");
+    cluster.reload(node, |table| drop(table.insert("webhooks".into(), allowed.into())));
+}
+
 /// Calls a method of the Web API through a node, and repeats it while the cluster is unavailable.
 async fn call(cluster: &Cluster, node: u16, token: &str, (method, args): (&str, Value)) -> Value {
     let (app, path) =
@@ -54,7 +62,10 @@ struct Installed {
 
 impl Installed {
     async fn new(manifest: &Value) -> Self {
-        let cluster = Cluster::shared();
+        Self::on(Cluster::shared(), manifest).await
+    }
+
+    async fn on(cluster: Arc<Cluster>, manifest: &Value) -> Self {
         let admin = with_role(&cluster, "admin").await;
         let mut created = admin.post(APPS, &[], &json!({ "manifest": manifest.to_string() })).await.expect(201);
         let (bot, ann) = (text(&created["app"], "bot_user_id"), cluster.device(1, &unique("ann"), "phone"));
@@ -73,6 +84,17 @@ impl Installed {
     async fn mention(&self, words: &str) -> Value {
         let content = format!("@[Deploy]({}) {words}", self.bot);
         self.ann.send_body(&self.thread, json!({ "content": content, "mentions": [self.bot] })).await
+    }
+
+    /// Sends numbered messages in one request, more than a leader chains at once, and returns their texts.
+    async fn burst(&self) -> Vec<String> {
+        let texts: Vec<String> = (0..40).map(|number| format!("n{number}")).collect();
+        let item =
+            |it: &String| json!({ "idempotency_key": it, "client_seq": self.ann.next_client_seq(), "content": it });
+        let body = json!({ "items": texts.iter().map(item).collect::<Value>() });
+        let sent = self.ann.post(&format!("/v1/threads/{}/messages/batch", self.thread), &[], &body).await;
+        assert!(sent.status.is_success(), "{}", sent.json());
+        texts
     }
 
     /// Posts to a `response_url`.

@@ -50,6 +50,27 @@ fn plain(text: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backlog_arrives_in_order_although_some_events_are_not_acknowledged() {
+    let app = Installed::new(&manifest(None, &["message.groups"])).await;
+    let sent = app.burst().await;
+    let mut socket = AppSocket::open(&app, &AppSocket::url(&app).await).await.expect("a connection");
+    let mut arrived = Vec::new();
+    while arrived.len() < sent.len() {
+        let payload = if arrived.len() < 3 {
+            let mut envelope = socket.next_of("events_api").await;
+            assert_eq!(envelope["retry_attempt"], 0, "an event waited for the time limit of the previous one");
+            envelope["payload"].take()
+        } else {
+            socket.handle("events_api", Value::Null).await
+        };
+        let new = Some(text(&payload["event"], "text")).filter(|it| !arrived.contains(it));
+        arrived.extend(new);
+    }
+    assert_eq!(arrived, sent);
+    app.delete().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn events_wait_for_a_connection_which_ends_with_its_token() {
     let app = Installed::new(&manifest(None, &["app_mention"])).await;
     let _ignored = app.ann.send_text(&app.thread, "not for the bot").await;

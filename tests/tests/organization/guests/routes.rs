@@ -33,6 +33,7 @@ fn input(id: &str) -> (&'static str, Option<Value>) {
         "sendMessages" => json!({"items": [{"idempotency_key": "item", "client_seq": 1_002, "content": "text"}]}),
         "scheduleMessage" => json!({"send_at": "{tomorrow}", "content": "text"}),
         "editMessage" => json!({"content": "edited"}),
+        "runCommand" => json!({"content": "/deploy"}),
         "markRead" => json!({"up_to_msg_id": "{message_id}"}),
         "addReaction" => json!({"emoji": "x"}),
         "addPin" => json!({"message_id": "{message_id}"}),
@@ -57,7 +58,7 @@ fn failure_when_visible(id: &str) -> Option<u16> {
         "updateParticipant" | "removeParticipant" => Some(403),
         // A click needs a card, and a submission needs a form; see `integrations/interactions`.
         "createInteraction" => Some(410),
-        "clickCard" | "getUserNamedBatch" => Some(404),
+        "clickCard" | "runCommand" | "getUserNamedBatch" => Some(404),
         // These need an upgrade and the id of an event.
         "connect" => Some(426),
         "acknowledgeEvents" => Some(400),

@@ -1,17 +1,19 @@
 //! Routes for slash commands.
 //!
-//! Owns: `GET` and `PUT /v1/users/me/commands`, and `GET /v1/threads/{id}/commands`.
+//! Owns: `GET` and `PUT /v1/users/me/commands`, and `GET` and `POST /v1/threads/{id}/commands`.
 //! Must not know: how a message invokes a command.
 
 use crate::GatewayState;
-use crate::parse::body::JsonBody;
-use crate::parse::extract::{Caller, ThreadPath};
-use crate::parse::read::{FromJson, Wrong, request};
+use crate::parse::body::{JsonBody, read_with};
+use crate::parse::extract::{Caller, ThreadPath, idempotency_key};
+use crate::parse::read::{FromJson, Members, Wrong, request};
 use crate::parse::values::{Bounded, List};
-use crate::routes::operation::{OF_THREAD, Operation, PROGRAM_READ, Programs, Verb, WRITE, body, success};
+use crate::routes::operation::{
+    Key, OF_THREAD, Operation, PROGRAM_READ, PROGRAM_WRITE, Programs, Verb, WRITE, bare, body, success,
+};
 use crate::routes::respond::{json, json_done};
 use crate::routing::on;
-use axum::extract::State;
+use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use messenger_base::api::error::ApiError;
@@ -19,7 +21,9 @@ use messenger_base::api::schema::inline_schema;
 use messenger_proto::bot_commands::{
     BotCommand, COMMAND_DESCRIPTION_MAX, COMMAND_USAGE_MAX, COMMANDS_LISTED_MAX, COMMANDS_MAX, is_command_name,
 };
-use messenger_proto::ids::UserId;
+use messenger_proto::error::ErrorCode as E;
+use messenger_proto::ids::{MessageId, UserId};
+use messenger_proto::limits::CIPHERTEXT_MAX;
 use messenger_service::integrations::bot_commands;
 use schemars::{JsonSchema, json_schema};
 use serde::Serialize;
@@ -68,7 +72,32 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         errors: OF_THREAD,
         ..PROGRAM_READ
     },
+    Operation {
+        verb: Verb::Post,
+        path: "/v1/threads/{thread_id}/commands",
+        handler: |method| on(method, run),
+        id: "runCommand",
+        tag: "threads",
+        summary: "Run a private slash command",
+        about: "Sends a command that is listed as `private` to its bot, and waits up to 3 seconds for the acknowledgement. \
+            No message is stored. A request that repeats an `Idempotency-Key` fails, so the command never runs twice.",
+        key: Key::Honoured,
+        body: body::<NewInvocation>(|| json!({ "content": "/deploy web" })),
+        successes: &[bare(204, "The bot acknowledged the command.")],
+        errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::BotUnavailable],
+        ..PROGRAM_WRITE
+    },
 ];
+
+request! {
+    /// A slash command to run.
+    struct NewInvocation {
+        /// The command's `invocation`, and its arguments.
+        content: Bounded<CIPHERTEXT_MAX>,
+        /// The root of the reply thread in which the responses appear.
+        root_id: Option<MessageId>,
+    }
+}
 
 #[derive(Debug, Clone, PartialEq)]
 struct Name(String);
@@ -147,6 +176,8 @@ struct ThreadCommand<'a> {
     bot_id: &'a UserId,
     /// The text that invokes the command: `/name`, or `/name@bot` if several bots have the name.
     invocation: String,
+    /// If true, use `runCommand` instead of sending a message, in which other members would see the command's name.
+    private: bool,
 }
 
 /// `GET /v1/users/me/commands`
@@ -184,6 +215,23 @@ async fn of_thread(
         usage: offered.command.usage.as_deref(),
         bot_id: &offered.bot,
         invocation: bot_commands::invocation_of(&all, offered),
+        private: offered.is_private,
     });
     json(&state, StatusCode::OK, &ThreadCommands { commands: commands.collect() }, 16 + COMMAND_BYTES * all.len())
+}
+
+/// `POST /v1/threads/{id}/commands`
+async fn run(
+    State(state): State<GatewayState>,
+    Caller(user): Caller,
+    path: ThreadPath,
+    request: Request,
+) -> Result<StatusCode, ApiError> {
+    let key = idempotency_key(request.headers());
+    let ((thread, NewInvocation { content, root_id }), key) = read_with(&state, request, |object| {
+        path.beside(object).zip(NewInvocation::take(object)).zip(object.beside(key))
+    })
+    .await?;
+    Box::pin(state.interactions().run_command(state.actor(&user), key.as_ref(), (thread, root_id), content.0)).await?;
+    Ok(StatusCode::NO_CONTENT)
 }

@@ -143,3 +143,6 @@ pub async fn download(
 ) -> Result<Response, ApiError> {
     send_file(state, viewer, &find_file(state, viewer, id).await?, headers).await
 }
+
+/// The only method that writes and also accepts GET, which Apprise uses for it. Such a request is audited like a POST.
+pub const WRITING_GET_PATH: &str = "/slack/api/files.getUploadURLExternal";

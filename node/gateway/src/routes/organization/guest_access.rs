@@ -73,7 +73,7 @@ const OWN: &[&str] = &[
 #[rustfmt::skip]
 const SCOPED: &[&str] = &[
     "createThread", "listThreads", "getThread", "updateThreadSettings", "listParticipants", "removeParticipant",
-    "updateParticipant", "getThreadLimits", "getThreadRetention", "listThreadDevices", "listThreadCommands",
+    "updateParticipant", "getThreadLimits", "getThreadRetention", "listThreadDevices", "listThreadCommands", "runCommand",
     "getChannel", "previewChannel",
     "sendMessage", "sendMessages", "listMessages", "listDirectMessages", "getMessage", "editMessage", "deleteMessage",
     "listEdits", "listRecipients", "markRead", "addReaction", "removeReaction", "listPins", "addPin", "removePin",

@@ -2,9 +2,11 @@
 //!
 //! Owns: finding the connections in the registry of the user's shard, and choosing among them.
 //! Must not know: what is sent, or whether the sender may send it.
-//! Invariants: a request goes to a second connection only if the first certainly did not receive it. Nothing is stored or retried.
+//! Invariants: a request goes to a second connection only if the first certainly did not receive it. Nothing is stored.
 //! The cost is one call to the user's shard and one to each chosen node. The router repeats the first while a new leader that has no
 //! connection of the user is still rebuilding its registry.
+
+mod redelivery;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -13,7 +15,9 @@ use messenger_base::rpc::transport::NodeTransport;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ConnectionId, DeviceId, NodeId, UserId};
-use messenger_proto::rpc::{CallEndpoint, Handover, LocateUser, NodeCall, PushFrame, RegisterConnection, SessionCall};
+use messenger_proto::rpc::{
+    CallEndpoint, Handover, LocateUser, NodeCall, PushFrame, RegisterConnection, SessionCall, SessionOutcome,
+};
 use messenger_proto::slot::Slot;
 use messenger_proto::wire::Wire;
 use messenger_router::{CallError, Router};
@@ -21,6 +25,7 @@ use rand::seq::SliceRandom;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 /// How long a node may take to queue a frame.
@@ -42,6 +47,8 @@ pub enum Undelivered {
 pub struct Connections {
     router: Router,
     transport: Arc<OnceLock<NodeTransport>>,
+    /// One permit for each byte of the frames that wait for a connection.
+    held: Arc<Semaphore>,
 }
 
 /// The device id under which an endpoint is registered. Each endpoint has its own, so it replaces no other connection.
@@ -57,13 +64,13 @@ impl Connections {
     /// Reaches no connection until [`Self::connect`] is called.
     #[must_use]
     pub fn new(router: Router) -> Self {
-        Self { router, transport: Arc::default() }
+        Self { router, transport: Arc::default(), held: Arc::new(Semaphore::new(redelivery::HELD_BYTES_MAX)) }
     }
 
     /// Reaches connections through `transport`.
     #[must_use]
     pub fn over(router: Router, transport: NodeTransport) -> Self {
-        Self { router, transport: Arc::new(transport.into()) }
+        Self { transport: Arc::new(transport.into()), ..Self::new(router) }
     }
 
     /// Sets the transport. Only the first call has an effect.
@@ -83,21 +90,19 @@ impl Connections {
         endpoints.unwrap_or_default().open(user, connection)
     }
 
-    /// Sends a request to one of the user's endpoints for a protocol, chosen at random, and returns its reply.
+    /// Sends a request to one of a user's [`Self::endpoints`], chosen at random, and returns its reply.
     ///
     /// # Errors
     /// Whether an endpoint may have received the request.
     pub async fn request(
         &self,
-        user: &UserId,
-        protocol: &str,
+        mut endpoints: Vec<RegisterConnection>,
         body: Bytes,
         deadline: Instant,
     ) -> Result<Bytes, Undelivered> {
-        let mut endpoints = self.endpoints(user, protocol, deadline).await;
         endpoints.shuffle(&mut rand::rng());
-        for RegisterConnection { node, connection, .. } in endpoints {
-            match self.call(user, (node, connection), body.clone(), deadline).await {
+        for RegisterConnection { user, node, connection, .. } in endpoints {
+            match self.call(&user, (node, connection), body.clone(), deadline).await {
                 Err(Undelivered::NoConnection) => {}
                 result => return result,
             }
@@ -127,7 +132,7 @@ impl Connections {
         deadline: Instant,
     ) -> Result<bool, Refusal> {
         let mut by_node = BTreeMap::<NodeId, Vec<RegisterConnection>>::new();
-        for connection in self.locate(user, deadline).await? {
+        for connection in self.locate(user, deadline).await?.connections {
             if device.is_none_or(|device| connection.device == *device) {
                 by_node.entry(connection.node).or_default().push(connection);
             }
@@ -147,7 +152,7 @@ impl Connections {
         members: Bytes,
         deadline: Instant,
     ) -> Result<bool, Refusal> {
-        let mut connections = self.locate(user, deadline).await?;
+        let mut connections = self.locate(user, deadline).await?.connections;
         connections
             .sort_by_key(|connection| (Some(&connection.device) != preferred, std::cmp::Reverse(connection.opened_at)));
         for connection in connections {
@@ -160,16 +165,17 @@ impl Connections {
         Ok(false)
     }
 
-    async fn locate(&self, user: &UserId, deadline: Instant) -> Result<Vec<RegisterConnection>, Refusal> {
+    async fn locate(&self, user: &UserId, deadline: Instant) -> Result<SessionOutcome, Refusal> {
         self.router.require(Feature::Cards)?;
         let call = SessionCall::Locate(LocateUser { user: user.clone() });
         // The call changes nothing, so no failure leaves its outcome in doubt.
         let failed = |refusal: Refusal| Refusal::new(ErrorCode::Unavailable, refusal.detail);
-        Ok(self.router.session(Slot::of_user(user), call, deadline).await.map_err(failed)?.connections)
+        self.router.session(Slot::of_user(user), call, deadline).await.map_err(failed)
     }
 
-    async fn endpoints(&self, user: &UserId, protocol: &str, deadline: Instant) -> Vec<RegisterConnection> {
-        let mut connections = self.locate(user, deadline).await.unwrap_or_default();
+    /// A user's endpoints for a protocol. There are none while the user's shard does not respond.
+    pub async fn endpoints(&self, user: &UserId, protocol: &str, deadline: Instant) -> Vec<RegisterConnection> {
+        let mut connections = self.locate(user, deadline).await.unwrap_or_default().connections;
         connections.retain(|it| it.device.as_str().rsplit_once('-').is_some_and(|(name, _)| name == protocol));
         connections
     }

@@ -31,13 +31,22 @@ impl Interactions {
         interaction: &Interaction,
         deadline: Instant,
     ) -> Result<Outcome, Refusal> {
+        self.wait_for_bot(deadline, |deadline| self.route(id, interaction, deadline)).await
+    }
+
+    /// Runs `send` within the limits on time and concurrency, and records its outcome.
+    pub(super) async fn wait_for_bot<T, F: Future<Output = Result<T, Refusal>>>(
+        &self,
+        deadline: Instant,
+        send: impl FnOnce(Instant) -> F,
+    ) -> Result<T, Refusal> {
         let Ok(_permit) = self.0.waiting.try_acquire() else {
             metrics::counter!(INTERACTIONS, "outcome" => "overloaded").increment(1);
             return Err(Refusal::new(ErrorCode::Overloaded, "too many interactions are waiting for their bots"));
         };
         let started = Instant::now();
         let deadline = deadline.min(started + ACKNOWLEDGE_WITHIN);
-        let result = timeout_at(deadline, self.route(id, interaction, deadline)).await;
+        let result = timeout_at(deadline, send(deadline)).await;
         let result = result.unwrap_or_else(|_| Err(bot_unavailable()));
         let outcome = if result.is_ok() { "acknowledged" } else { "unacknowledged" };
         metrics::counter!(INTERACTIONS, "outcome" => outcome).increment(1);

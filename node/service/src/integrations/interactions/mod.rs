@@ -13,6 +13,7 @@
 #![allow(clippy::similar_names, reason = "an interaction has a context, and a message has content")]
 
 mod clicks;
+mod commands;
 pub mod connections;
 mod delivery;
 mod model;
@@ -21,6 +22,7 @@ mod seals;
 mod tokens;
 
 pub use clicks::{Click, Completion, Inputs, Submission};
+pub use commands::InvokedCommand;
 pub use messenger_base::api::interactions::Action;
 pub use model::{Content, Interaction, Kind, NewForm, OpenForm, Outcome, PrivateMessage, Sent, Source};
 pub use tokens::{Grant, Origin, command_token};
@@ -50,6 +52,9 @@ const WAITING_MAX: usize = 512;
 
 /// Delivers the interactions of bots that speak another protocol.
 pub trait Handler: Send + Sync {
+    /// Sends a private slash command, and waits for its acknowledgement.
+    fn invoke<'a>(&'a self, command: &'a InvokedCommand, deadline: Instant) -> BoxFuture<'a, Result<(), Refusal>>;
+
     /// Returns `None` if the bot is not one of this handler's.
     fn deliver<'a>(
         &'a self,

@@ -77,7 +77,7 @@ impl Interactions {
         let content = content.checked()?;
         let context = self.begin(bot, token).await?.context;
         if context.private_id.is_some() {
-            return self.push_private(bot, context, PrivateMessageOp::Updated, Some(content)).await.map(drop);
+            return self.push_private(bot, (context, None), PrivateMessageOp::Updated, Some(content)).await.map(drop);
         }
         let sealed = match &content.card {
             Some(card) => Sealed::with_card(Some(content.content), card),
@@ -96,7 +96,7 @@ impl Interactions {
         self.accept(bot, &token).await?;
         let context = token.context;
         if context.private_id.is_some() {
-            return self.push_private(bot, context, PrivateMessageOp::Deleted, None).await.map(drop);
+            return self.push_private(bot, (context, None), PrivateMessageOp::Deleted, None).await.map(drop);
         }
         let (id, cluster_limits) =
             (own_message(&context)?, window_of(bot).apply(thread_limits::for_command(bot).await?));
@@ -111,8 +111,9 @@ impl Interactions {
     pub async fn reply_privately(&self, bot: Actor<'_>, token: &str, content: Content) -> Result<Sent, Refusal> {
         let token = self.open_token(bot, token)?;
         let content = content.checked()?;
-        let context = Context { private_id: Some(new_private_id()), ..self.begin(bot, token).await?.context };
-        self.push_private(bot, context, PrivateMessageOp::Created, Some(content)).await
+        let Token { context, device, .. } = self.begin(bot, token).await?;
+        let context = Context { private_id: Some(new_private_id()), ..context };
+        self.push_private(bot, (context, Some(device)), PrivateMessageOp::Created, Some(content)).await
     }
 
     /// Opens a form on the device on which the user interacted. After a click in a form, the new form covers that one.
@@ -175,7 +176,7 @@ impl Interactions {
         }
         let (user, private_id) = (user.clone(), Some(id));
         let context = Context { bot: sender, user, thread, message: None, is_command: false, root, private_id };
-        self.push_private(bot, context, PrivateMessageOp::Created, Some(content)).await
+        self.push_private(bot, (context, None), PrivateMessageOp::Created, Some(content)).await
     }
 
     /// Returns a token for a slash command that invokes the bot, and its expiry. Its time limits count from the message.
@@ -248,11 +249,11 @@ impl Interactions {
         Ok(Sent { id, delivered: self.push(bot, (&context.user, Some(&device)), frame).await? })
     }
 
-    /// `context` names the private message. A deletion has no content.
+    /// `context` names the private message, and `awaited` the device that expects it. A deletion has no content.
     async fn push_private(
         &self,
         bot: Actor<'_>,
-        context: Context,
+        (context, awaited): (Context, Option<DeviceId>),
         op: PrivateMessageOp,
         content: Option<Content>,
     ) -> Result<Sent, Refusal> {
@@ -281,7 +282,9 @@ impl Interactions {
             state: state.map(|state| seals.seal(&state, now)),
             at: Rfc3339(now),
         })?;
-        Ok(Sent { id, delivered: self.push(bot, (&context.user, None), frame).await? })
+        let delivered = !is_blocked(bot, &context.bot, &context.user).await?
+            && self.connections().push_and_hold((context.user, awaited), frame, bot.deadline).await;
+        Ok(Sent { id, delivered })
     }
 
     async fn push(&self, bot: Actor<'_>, to: (&UserId, Option<&DeviceId>), frame: Bytes) -> Result<bool, Refusal> {
@@ -292,7 +295,7 @@ impl Interactions {
     }
 
     /// Passes a private message through the send hook. As for a stored message, a replaced text drops the card.
-    async fn review(&self, bot: Actor<'_>, thread: ThreadId, content: Content) -> Result<Content, Refusal> {
+    pub(super) async fn review(&self, bot: Actor<'_>, thread: ThreadId, content: Content) -> Result<Content, Refusal> {
         let card = content.card.as_ref().map(Card::to_json);
         let proposed = Proposed {
             id: idempotency::Origin::minted().id,

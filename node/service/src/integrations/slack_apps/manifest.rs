@@ -21,6 +21,8 @@ pub const TEXT_MAX: usize = 64 * 1024;
 const NAME_MAX: usize = 64;
 
 const MESSAGES: &[EventType] = &[EventType::MessageCreated, EventType::MessageUpdated, EventType::MessageDeleted];
+/// A bot that is among the first members of a thread is not added to it.
+const JOINS: &[EventType] = &[EventType::MemberAdded, EventType::ThreadCreated];
 
 /// Each supported event, the scopes of which it needs one, and the queued events that produce it.
 const EVENTS: &[(&str, &[&str], &[EventType])] = &[
@@ -29,11 +31,23 @@ const EVENTS: &[(&str, &[&str], &[EventType])] = &[
     ("message.groups", &["groups:history"], MESSAGES),
     ("message.im", &["im:history"], MESSAGES),
     ("message.mpim", &["mpim:history"], MESSAGES),
+    ("team_join", &["users:read"], &[EventType::UserCreated]),
+    ("user_change", &["users:read"], &[EventType::UserUpdated, EventType::UserDeleted]),
+    ("im_created", &["im:read"], &[EventType::ThreadCreated]),
+    ("channel_created", &["channels:read"], &[EventType::ThreadCreated]),
+    ("channel_rename", &["channels:read"], &[EventType::ThreadUpdated]),
+    ("channel_archive", &["channels:read"], &[EventType::ThreadUpdated]),
+    ("channel_unarchive", &["channels:read"], &[EventType::ThreadUpdated]),
+    ("channel_left", &["channels:read"], &[EventType::MemberRemoved]),
+    ("group_rename", &["groups:read"], &[EventType::ThreadUpdated]),
+    ("group_archive", &["groups:read"], &[EventType::ThreadUpdated]),
+    ("group_unarchive", &["groups:read"], &[EventType::ThreadUpdated]),
+    ("group_left", &["groups:read"], &[EventType::MemberRemoved]),
     ("reaction_added", &["reactions:read"], &[EventType::ReactionAdded]),
     ("reaction_removed", &["reactions:read"], &[EventType::ReactionRemoved]),
     ("pin_added", &["pins:read"], &[EventType::MessagePinned]),
     ("pin_removed", &["pins:read"], &[EventType::MessageUnpinned]),
-    ("member_joined_channel", &["channels:read", "groups:read", "mpim:read"], &[EventType::MemberAdded]),
+    ("member_joined_channel", &["channels:read", "groups:read", "mpim:read"], JOINS),
     ("member_left_channel", &["channels:read", "groups:read", "mpim:read"], &[EventType::MemberRemoved]),
 ];
 

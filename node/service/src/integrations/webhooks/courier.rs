@@ -17,7 +17,7 @@ use messenger_proto::delivery::{Attempt, Attempted, DeadReason, Delivery, ERROR_
 use messenger_proto::ids::Millis;
 use messenger_proto::webhook::{WEBHOOKS_MAX, Webhook, WebhookId};
 use messenger_raft::clock::HybridClock;
-use messenger_raft::group::jobs::courier::Courier;
+use messenger_raft::group::jobs::courier::{Courier, Turn};
 use metrics::{counter, histogram};
 use std::num::NonZeroUsize;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -105,14 +105,14 @@ impl HttpCourier {
         webhook: &Webhook,
         endpoint: &Endpoint,
         parcel: Parcel,
-        latest: Instant,
+        (latest, turn): (Instant, Option<&Turn>),
     ) -> Option<Attempted> {
         let _permit = timeout_at(latest, endpoint.permits.acquire()).await.ok()?.ok()?;
         // A free permit is granted even after the deadline.
         let now = Some(Instant::now()).filter(|now| *now < latest && !endpoint.is_disabling())?;
         let admission = endpoint.breaker().admit(now)?;
         if webhook.slack.is_some() {
-            return self.attempt_app(webhook, endpoint, &parcel).await;
+            return self.attempt_app(webhook, endpoint, &parcel, &turn.cloned().unwrap_or_default()).await;
         }
         let (at, body) = (self.clock.agreed(), payload(webhook, &parcel));
         let headers = request_headers(webhook, &parcel.delivery, &body, at);
@@ -143,13 +143,19 @@ impl HttpCourier {
     }
 
     /// Makes one attempt for a Slack app. Failures do not open the breaker, because an event has only four attempts.
-    async fn attempt_app(&self, webhook: &Webhook, endpoint: &Endpoint, parcel: &Parcel) -> Option<Attempted> {
+    async fn attempt_app(
+        &self,
+        webhook: &Webhook,
+        endpoint: &Endpoint,
+        parcel: &Parcel,
+        turn: &Turn,
+    ) -> Option<Attempted> {
         let (at, delivery) = (self.clock.agreed(), &parcel.delivery);
         let result = match self.sender.app_courier() {
             _ if slack::is_stale(delivery, at) => {
                 AppAttempt::Failed(AppFailure { may_retry: false, ..AppFailure::new("the event has expired") })
             }
-            Some(courier) => courier.attempt(webhook, parcel).await,
+            Some(courier) => courier.attempt(webhook, parcel, turn).await,
             None => AppAttempt::Postponed,
         };
         let failure = match result {
@@ -181,8 +187,18 @@ impl Courier for HttpCourier {
         let (courier, latest) = (self.clone(), Instant::now() + BEGIN_WITHIN);
         async move {
             let Some(endpoint) = courier.endpoint(&webhook) else { return Vec::new() };
-            let attempts = stream::iter(parcels).map(|parcel| courier.attempt(&webhook, &endpoint, parcel, latest));
+            let attempts =
+                stream::iter(parcels).map(|parcel| courier.attempt(&webhook, &endpoint, parcel, (latest, None)));
             attempts.buffer_unordered(endpoint.settings.concurrency).filter_map(std::future::ready).collect().await
+        }
+        .boxed()
+    }
+
+    fn deliver_in_turn(&self, webhook: Arc<Webhook>, parcel: Parcel, turn: Turn) -> BoxFuture<'static, Vec<Attempted>> {
+        let (courier, latest) = (self.clone(), Instant::now() + BEGIN_WITHIN);
+        async move {
+            let Some(endpoint) = courier.endpoint(&webhook) else { return Vec::new() };
+            Vec::from_iter(courier.attempt(&webhook, &endpoint, parcel, (latest, Some(&turn))).await)
         }
         .boxed()
     }

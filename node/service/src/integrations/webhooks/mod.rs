@@ -26,6 +26,7 @@ mod slack;
 mod tests;
 
 pub(crate) use check::is_authorized;
+pub use messenger_raft::group::jobs::courier::Turn;
 pub use payload::{payload, request_headers};
 pub use registry::{Statistics, reconcile, statistics, sync};
 pub use sender::{CALLBACK_POLICY, Exchange, SenderSettings, SignedRequest, Verdict, WebhookSender};

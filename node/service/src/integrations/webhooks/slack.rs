@@ -6,7 +6,7 @@
 //! recognize a repeated one.
 
 use super::sender::WebhookSender;
-use super::signing;
+use super::{Turn, signing};
 use messenger_erased::BoxFuture;
 use messenger_proto::delivery::{Attempt, Attempted, DeadReason, Delivery, ERROR_MAX, Parcel};
 use messenger_proto::ids::Millis;
@@ -55,7 +55,7 @@ pub enum AppAttempt {
 /// Renders queued events in Slack's format and sends them.
 pub trait AppCourier: Send + Sync {
     /// Makes one attempt for the app of `webhook`.
-    fn attempt<'a>(&'a self, webhook: &'a Webhook, parcel: &'a Parcel) -> BoxFuture<'a, AppAttempt>;
+    fn attempt<'a>(&'a self, webhook: &'a Webhook, parcel: &'a Parcel, turn: &'a Turn) -> BoxFuture<'a, AppAttempt>;
 }
 
 /// A request to an app's HTTP endpoint.

@@ -73,6 +73,7 @@ pub(super) fn parcel(number: u64, text: &str) -> Parcel {
         report: None,
         reason: None,
         reaction: None,
+        channel: None,
     };
     let message = Message {
         id,

@@ -7,6 +7,7 @@
 
 use super::feed::{self, Feed};
 use super::queue::Queue;
+use super::workspace;
 use crate::engine::step::{Step, Stop};
 use crate::integrations::rows::event_sequence::{EventSequenceKey, EventSequenceRow};
 use crate::integrations::rows::webhook_filters::{Filter, WebhookFiltersKey};
@@ -39,11 +40,12 @@ pub(super) fn blank(kind: EventType, at: Millis, sequence: u64) -> WebhookEvent 
         report: None,
         reason: None,
         reaction: None,
+        channel: None,
     }
 }
 
 /// The filters that subscribe to an event type.
-fn subscribers(step: &Step<'_>, kind: EventType) -> Result<Vec<Filter>, Stop> {
+pub(super) fn subscribers(step: &Step<'_>, kind: EventType) -> Result<Vec<Filter>, Stop> {
     if !step.feeds_webhooks() {
         return Ok(Vec::new());
     }
@@ -65,6 +67,9 @@ pub(crate) fn of_command(step: &mut Step<'_>, command: &Command) -> Result<(), S
                     event.reaction = source.seq;
                 }
                 let (thread, hidden_from) = (source.thread, source.hidden_from.clone());
+                if let Some(transition) = workspace::transition(&source.body) {
+                    workspace::of_channel(step, transition, event.clone(), &hidden_from, command.id)?;
+                }
                 let filters = subscribers(step, event.kind)?;
                 of_thread(step, filters, (thread, event), &hidden_from, command.id)?;
             }
@@ -95,7 +100,7 @@ pub(crate) fn invoked(step: &mut Step<'_>, bot: &UserId, command: &Command) -> R
     of_thread(step, filters, (thread, event), &hidden_from, command.id)
 }
 
-/// Queues an event of a user for the webhooks that receive all threads.
+/// Queues an event of a user for the webhooks that receive all threads, and for Slack apps.
 pub(crate) fn of_user(
     step: &mut Step<'_>,
     kind: EventType,
@@ -103,8 +108,9 @@ pub(crate) fn of_user(
     report: Option<ReportId>,
     command: CommandId,
 ) -> Result<(), Stop> {
-    let mut filters = subscribers(step, kind)?;
-    filters.retain(|filter| filter.all_threads);
+    let (mut filters, others): (Vec<_>, Vec<_>) =
+        subscribers(step, kind)?.into_iter().partition(|filter| filter.all_threads);
+    filters.extend(workspace::apps_for_user(step, others, user)?);
     if filters.is_empty() {
         return Ok(());
     }
@@ -138,7 +144,7 @@ fn of_thread(
 }
 
 /// Whether a user is in the thread and may see the event. A user who is removed sees the removal.
-fn is_witness(step: &Step<'_>, thread: ThreadId, user: &UserId, event: &WebhookEvent) -> Result<bool, Stop> {
+pub(super) fn is_witness(step: &Step<'_>, thread: ThreadId, user: &UserId, event: &WebhookEvent) -> Result<bool, Stop> {
     let Some(member) = step.get(&MemberKey { thread, user: user.clone() })? else { return Ok(false) };
     let is_removed = event.kind == EventType::MemberRemoved && event.user.as_ref() == Some(user);
     let sees_message = event.message.as_ref().is_none_or(|message| member.sees(message.seq));
@@ -147,7 +153,7 @@ fn is_witness(step: &Step<'_>, thread: ThreadId, user: &UserId, event: &WebhookE
         && !hidden::is_hidden(&step.rows, &step.head(thread)?, thread, user)?)
 }
 
-fn queue(
+pub(super) fn queue(
     step: &mut Step<'_>,
     filters: &[Filter],
     mut event: WebhookEvent,
@@ -197,7 +203,7 @@ fn of_update(update: Option<&PolicyUpdate>) -> Option<(EventType, Option<&UserId
 }
 
 /// The webhook event for an event of a thread, if there is one.
-fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
+pub(super) fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
     use ThreadEventBody as Body;
     let either = |present: bool, added, removed| if present { added } else { removed };
     let about = |kind, actor: Option<&UserId>| WebhookEvent {

@@ -20,5 +20,7 @@ pub(crate) mod recount;
 mod registry;
 pub(crate) mod responses;
 mod slack_apps;
+pub(crate) mod workspace;
 
 pub use reads::{Work, changes_queues, due_parcels, is_half_full, next_work, pending, webhook};
+pub(crate) use slack_apps::app_bots;

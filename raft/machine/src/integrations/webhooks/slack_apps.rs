@@ -9,13 +9,18 @@ use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse, refuse_field};
-use crate::engine::tables::Tables;
+use crate::engine::tables::{TableError, Tables};
 use crate::integrations::rows::webhook::WebhookKey;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::Millis;
+use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::slack_app::{BASE_URL_MAX, FoundSlackApp, MANIFEST_MAX, NoteSlackApp, PutSlackApp, SlackAppQuery};
+
+/// The bot users of all apps, including disabled ones, from this shard's copy of the registry.
+pub(crate) fn app_bots(tables: &dyn Tables) -> Result<Vec<UserId>, TableError> {
+    Ok(load(tables)?.webhooks.into_iter().filter_map(|webhook| webhook.slack.and(webhook.owner)).collect())
+}
 
 impl Rule for PutSlackApp {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {

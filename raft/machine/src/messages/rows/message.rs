@@ -87,6 +87,8 @@ messenger_proto::wire_struct! {
         800 => card: Option<String>,
         /// Since version 9.
         820 => stream: Option<StreamRow>,
+        /// The arguments of a private slash command, which no view of the message includes.
+        879 [PrivateCommands] => command_arguments: Option<String>,
         /// The name of the incoming webhook that posted the message. Since version 10.
         970 [WebhookNames] => webhook_name: Option<String>,
         /// A user sent it from a device whose id has the form of an incoming webhook's id. Since version 10.
@@ -288,11 +290,20 @@ impl MessageRow {
             previews,
             card,
             stream,
+            command_arguments,
             webhook_name,
             imitates_webhook,
         } = *self.extras.take().unwrap_or_default();
         let audience = Audience { group_members: Vec::new(), ..*self.meta.audience.take().unwrap_or_default() };
-        let sent = SendExtras { audience, forwarded, metadata, card, webhook_name, ..SendExtras::default() };
+        let sent = SendExtras {
+            audience,
+            forwarded,
+            metadata,
+            card,
+            command_arguments,
+            webhook_name,
+            ..SendExtras::default()
+        };
         let StoredPreviews { list: link_previews, card_pictures, .. } = previews.unwrap_or_default();
         let mut extras = MessageExtras {
             sent,
