@@ -291,6 +291,8 @@ crate::wire_struct! {
         660 [ThreadLimits] => cluster_limits: Option<crate::thread_limits::Limits>,
         /// The JSON of the new card. `None` removes the card. Since version 9.
         800 [Cards] => card: Option<String>,
+        /// The JSON from which a Slack app's text and card were converted. Since version 10.
+        1870 [SlackPosts] => slack_source: Option<String>,
     }
 }
 

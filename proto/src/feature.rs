@@ -154,6 +154,7 @@ features! {
         PrivateCommands: "Other members do not see the arguments of a Slack app's slash command.",
         WorkspaceEvents: "Slack apps receive events about users and channels.",
         WebhookCursors: "An event is stored once for all webhooks, which reduces the writes of each message.",
+        SlackPosts: "Posts of Slack apps keep their original payload, name and icon, and new Slack apps get shorter channel ids.",
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",
     }
 }

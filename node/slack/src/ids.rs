@@ -1,6 +1,6 @@
 //! Slack's forms of our ids.
 //!
-//! Owns: the ids of users, channels and files, and the `ts` of a message.
+//! Owns: the ids of users, user groups, channels and files, and the `ts` of a message.
 //! Must not know: whether the object exists.
 //! Invariants: an id has only capital letters and digits, and contains our whole id, so no table is needed to translate it.
 
@@ -9,6 +9,8 @@ use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
 use messenger_proto::later::LaterId;
 use messenger_proto::model::ThreadKind;
 use messenger_proto::slot::Slot;
+use messenger_proto::user_groups::GroupId;
+use messenger_service::integrations::slack_apps::App;
 use std::fmt::{self, Write};
 
 /// The id of the only workspace.
@@ -47,14 +49,45 @@ pub(crate) fn parse_user(id: &str) -> Option<UserId> {
     UserId::new(&text).ok().filter(|parsed| user(parsed) == id)
 }
 
-/// Apps recognize a direct message by the `D`.
-pub(crate) fn channel(thread: ThreadId, kind: ThreadKind) -> String {
-    let prefix = if kind == ThreadKind::OneToOne { 'D' } else { 'C' };
-    format!("{prefix}{:032X}", u128::from_be_bytes(thread.0))
+/// The number of digits of a 128-bit number in base 36.
+const SHORT_DIGITS: u32 = 25;
+
+fn short(bytes: [u8; 16]) -> String {
+    let digit = |place: u32| char::from_digit((u128::from_be_bytes(bytes) / 36_u128.pow(place) % 36) as u32, 36);
+    (0..SHORT_DIGITS).rev().filter_map(digit).map(|c| c.to_ascii_uppercase()).collect()
 }
 
+fn parse_short(digits: &str) -> Option<[u8; 16]> {
+    u128::from_str_radix(digits, 36).ok().map(u128::to_be_bytes).filter(|bytes| short(*bytes) == digits)
+}
+
+/// The id of a conversation, in the form that an app receives.
+pub(crate) fn channel(app: &App, thread: ThreadId, kind: ThreadKind) -> String {
+    channel_in_form(app.has_short_ids(), thread, kind)
+}
+
+/// Apps recognize a direct message by the `D`.
+pub(crate) fn channel_in_form(is_short: bool, thread: ThreadId, kind: ThreadKind) -> String {
+    let prefix = if kind == ThreadKind::OneToOne { 'D' } else { 'C' };
+    if is_short {
+        format!("{prefix}{}", short(thread.0))
+    } else {
+        format!("{prefix}{:032X}", u128::from_be_bytes(thread.0))
+    }
+}
+
+/// Accepts both forms from every app.
 pub(crate) fn parse_channel(id: &str) -> Option<ThreadId> {
-    parse_number(id.strip_prefix(['C', 'D'])?).map(|number| ThreadId(number.to_be_bytes()))
+    let digits = id.strip_prefix(['C', 'D'])?;
+    parse_short(digits).or_else(|| parse_number(digits).map(u128::to_be_bytes)).map(ThreadId)
+}
+
+pub(crate) fn group(id: GroupId) -> String {
+    format!("S{}", short(id.0))
+}
+
+pub(crate) fn parse_group(id: &str) -> Option<GroupId> {
+    parse_short(id.strip_prefix('S')?).map(GroupId)
 }
 
 pub(crate) fn file(asset: AssetId) -> String {
@@ -171,7 +204,11 @@ mod tests {
             let (id, thread) = (UserId::new(&name).unwrap(), ThreadId(number.to_be_bytes()));
             prop_assert!(user(&id).bytes().all(|byte| byte.is_ascii_digit() || byte.is_ascii_uppercase()));
             prop_assert_eq!(parse_user(&user(&id)), Some(id));
-            prop_assert_eq!(parse_channel(&channel(thread, ThreadKind::OneToOne)), Some(thread));
+            for (is_short, length) in [(true, 26), (false, 33)] {
+                let written = channel_in_form(is_short, thread, ThreadKind::OneToOne);
+                prop_assert_eq!((parse_channel(&written), written.len()), (Some(thread), length));
+            }
+            prop_assert_eq!(parse_group(&group(GroupId(thread.0))), Some(GroupId(thread.0)));
             prop_assert_eq!(parse_file(&file(AssetId(number))), Some(AssetId(number)));
         }
 

@@ -12,12 +12,14 @@
 mod api;
 mod apps;
 mod auth;
+mod avatars;
 mod error;
 mod events;
 mod ids;
 mod interactions;
 mod render;
 mod socket;
+mod source;
 
 use axum::Extension;
 use axum::http::Uri;
@@ -54,6 +56,8 @@ pub fn routes(gateway: &GatewayState, realtime: Realtime, node_url: &str) -> axu
     slack.gateway.webhook_sender().serve_apps(weak.clone());
     slack.gateway.interactions().set_handler(weak);
     api::routes()
+        .route(avatars::PATH, get(avatars::download))
+        .route(avatars::DEFAULT_PATH, get(avatars::default_picture))
         .route(socket::PATH, get(socket::upgrade))
         .route(interactions::responses::PATH, post(interactions::responses::respond))
         .route_layer(Extension(Slack::clone(&slack)))

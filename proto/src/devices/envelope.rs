@@ -194,6 +194,7 @@ mod tests {
                 reason: None,
                 cluster_limits: None,
                 card: None,
+                slack_source: None,
             };
             assert_eq!(crate::command::EditMessage::from_wire(&edit.to_wire()).unwrap(), edit);
         }

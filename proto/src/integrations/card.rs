@@ -37,9 +37,12 @@ impl Message {
         self.extras.as_ref().map_or(&[], |extras| &extras.card_pictures)
     }
 
-    /// The message with the card of another version, and without the pictures of the current one.
+    /// The message with the card of another version, and without the pictures and the original payload of the current one.
     #[must_use]
     pub fn with_card(mut self, card: Option<String>) -> Self {
+        if let Some(extras) = &mut self.extras {
+            extras.sent.slack_source = None;
+        }
         if self.card() != card.as_deref() {
             let extras = self.extras.get_or_insert_default();
             (extras.sent.card, extras.card_pictures) = (card, Vec::new());

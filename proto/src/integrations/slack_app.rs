@@ -26,6 +26,8 @@ crate::wire_struct! {
         4 => is_verified: bool,
         /// The scheme and host through which the app last reached the cluster. The shard sets it.
         5 => base_url: Option<String>,
+        /// The app receives channel ids of 26 characters instead of 33. It never changes. Since version 10.
+        1870 [SlackPosts] => has_short_ids: bool,
     }
 }
 

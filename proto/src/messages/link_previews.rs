@@ -70,6 +70,8 @@ crate::wire_struct! {
         /// The JSON of the card that accompanies `text`.
         800 => card: Option<String>,
         801 => card_pictures: Vec<CardPicture>,
+        /// The URL of the icon that the sender chose for the message. Since version 10.
+        1870 [SlackPosts] => icon_url: Option<String>,
     }
 }
 

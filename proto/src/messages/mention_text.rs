@@ -35,6 +35,24 @@ pub fn spans(text: &str) -> impl Iterator<Item = MentionSpan> {
     text.match_indices("@[").filter_map(|(start, _)| span_at(text, start))
 }
 
+/// The `@[name](id)` that a text starts with.
+#[must_use]
+pub fn leading_span(text: &str) -> Option<MentionSpan> {
+    text.starts_with("@[").then(|| span_at(text, 0)).flatten()
+}
+
+/// The code or the escaped character that a text starts with. It contains no mention.
+#[must_use]
+pub fn literal_at<'a>(before: &str, text: &'a str) -> Option<&'a str> {
+    let after = match text.chars().next()? {
+        '\\' => text[1..].strip_prefix(['\\', '`', '@', '＠'])?,
+        '`' => after_fenced_block(before, text, '`').unwrap_or_else(|| after_backticks(before, text)),
+        '~' => after_fenced_block(before, text, '~')?,
+        _ => return None,
+    };
+    Some(&text[..text.len() - after.len()])
+}
+
 fn span_at(text: &str, start: usize) -> Option<MentionSpan> {
     let run = |from: usize, max: usize, ends: fn(char) -> bool| {
         let (length, _) = text[from..].char_indices().take(max + 1).find(|(_, c)| ends(*c))?;
@@ -67,7 +85,8 @@ pub fn handle_at(text: &str) -> &str {
 
 /// The handles that the `@` between two texts may start, longest first. In a script without spaces, the sentence can continue
 /// directly after a handle.
-fn mentioned_handles<'a>(before: &str, after: &'a str) -> Vec<&'a str> {
+#[must_use]
+pub fn mentioned_handles<'a>(before: &str, after: &'a str) -> Vec<&'a str> {
     let word = if starts_mention(before) { handle_at(after) } else { "" };
     let ends = word.char_indices().take(HANDLE_MAX).filter(|(_, last)| last.is_alphanumeric());
     let mut handles: Vec<&str> = ends
@@ -129,11 +148,9 @@ fn scan(text: &str) -> (Audience, Vec<Vec<&str>>) {
     while let Some(first) = text[at..].chars().next() {
         let (before, rest) = text.split_at(at);
         let after = match first {
-            '\\' => rest[1..].strip_prefix(['\\', '`', '@', '＠']),
-            '`' => after_fenced_block(before, rest, first).or_else(|| Some(after_backticks(before, rest))),
-            '~' => after_fenced_block(before, rest, first),
+            '\\' | '`' | '~' => literal_at(before, rest).map(|literal| &rest[literal.len()..]),
             '@' | '＠' => {
-                let span = rest.starts_with("@[").then(|| span_at(rest, 0)).flatten();
+                let span = leading_span(rest);
                 let id =
                     span.as_ref().map(|span| &rest[span.id.clone()]).filter(|id| !matches!(*id, "me" | "." | ".."));
                 let user = id.and_then(|id| UserId::new(id).ok());

@@ -77,6 +77,12 @@ crate::wire_struct! {
         879 [PrivateCommands] => command_arguments: Option<String>,
         /// The name of the incoming webhook that posts the message. Since version 10.
         970 [WebhookNames] => webhook_name: Option<String>,
+        /// The JSON from which a Slack app's text and card were converted. Since version 10.
+        1870 [SlackPosts] => slack_source: Option<String>,
+        /// Since version 10.
+        1871 [SlackPosts] => persona: Option<Box<crate::app_post::Persona>>,
+        /// The reply also belongs to the main timeline. Since version 10.
+        1872 [SlackPosts] => broadcast: bool,
     }
 }
 
@@ -97,6 +103,8 @@ impl SendExtras {
             + poll
             + texts
             + of_text(self.command_arguments.as_ref())
+            + of_text(self.slack_source.as_ref())
+            + self.persona.as_deref().map_or(0, crate::app_post::Persona::weight)
     }
 }
 

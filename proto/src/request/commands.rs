@@ -25,7 +25,7 @@ macro_rules! command_table {
             };
             12 => EditMessage(EditMessage) -> MessageReply, Core, message, |op| {
                 op.ciphertext.len() + of_sealed(op.envelopes.as_ref()) + of_text(op.reason.as_ref())
-                    + of_text(op.card.as_ref())
+                    + of_text(op.card.as_ref()) + of_text(op.slack_source.as_ref())
             };
             13 => DeleteMessage(DeleteMessage) -> Done, Core, message;
             14 => React(React) -> Option<MessageReply>, Core, message;

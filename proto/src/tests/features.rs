@@ -78,6 +78,7 @@ fn text_and_an_edit_reason_need_version_8() {
             reason,
             cluster_limits: None,
             card: None,
+            slack_source: None,
         })
         .since()
     };

@@ -7,5 +7,5 @@ pub(crate) mod guests;
 mod interop;
 mod ldap;
 mod repair;
-mod scim;
+pub(crate) mod scim;
 mod user_groups;

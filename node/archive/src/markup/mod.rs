@@ -42,6 +42,10 @@ pub fn webhook_text(payload: &Value) -> String {
 
 /// Translates the ids in the mentions of a live message. `()` knows none.
 pub trait SlackNames {
+    /// The handle of this user group, which follows `@`.
+    fn group(&self, _slack_id: &str) -> Option<String> {
+        None
+    }
     /// The Markdown that follows `@` in a mention of this user. It is inserted unchanged.
     fn user(&self, slack_id: &str) -> Option<String>;
     /// The name of this channel, which follows `#`.

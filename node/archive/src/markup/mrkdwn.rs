@@ -194,6 +194,7 @@ impl Converter<'_> {
             }
             ("!", group) => {
                 let id = group.strip_prefix("subteam^")?;
+                let name = self.names.group(id).unwrap_or(name);
                 self.unlinked(if name.is_empty() { id } else { &name })
             }
             _ if is_link(&target) => {

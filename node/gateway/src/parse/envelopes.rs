@@ -285,7 +285,7 @@ impl Content {
                 (ciphertext, Some(Envelopes { list, allow_mismatch, device_list: Some(version) }))
             }
         };
-        messenger_service::messages::Sealed { ciphertext, envelopes, readable: false, card: None }
+        messenger_service::messages::Sealed { ciphertext, envelopes, readable: false, card: None, slack_source: None }
     }
 }
 

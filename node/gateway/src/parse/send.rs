@@ -198,6 +198,9 @@ impl SendRequest {
             command_arguments: None,
             card: None,
             webhook_name: None,
+            slack_source: None,
+            persona: None,
+            broadcast: false,
         };
         Some(Self {
             client_seq: message.client_seq,

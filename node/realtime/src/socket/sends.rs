@@ -134,7 +134,13 @@ mod tests {
     fn send(thread: u8, n: u64) -> Send {
         let draft = Draft {
             client_seq: ClientSeq(n),
-            content: Sealed { ciphertext: Bytes::new(), envelopes: None, readable: false, card: None },
+            content: Sealed {
+                ciphertext: Bytes::new(),
+                envelopes: None,
+                readable: false,
+                card: None,
+                slack_source: None,
+            },
             content_type: ContentType::Text,
             attachments: Vec::new(),
             assets: BTreeSet::new(),

@@ -24,6 +24,7 @@ fn edit(id: MessageId, text: &str) -> Op {
         reason: None,
         cluster_limits: None,
         card: None,
+        slack_source: None,
     })
 }
 

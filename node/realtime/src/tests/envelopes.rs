@@ -53,6 +53,7 @@ impl Cluster {
             reason: None,
             cluster_limits: None,
             card: None,
+            slack_source: None,
         });
         self.command(Slot::of_message(id), op).await.unwrap();
     }

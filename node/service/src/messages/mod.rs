@@ -5,6 +5,7 @@
 
 pub mod activity;
 pub mod app_messages;
+mod content;
 pub mod history;
 pub mod later;
 pub mod link_previews;
@@ -16,6 +17,8 @@ pub mod replies;
 pub mod unread;
 pub mod unread_messages;
 
+pub use content::Sealed;
+
 use crate::access::rates::Rates;
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
@@ -23,13 +26,10 @@ use crate::files::assets;
 use crate::integrations::screening::{self, Source};
 use crate::integrations::send_hook::SendHook;
 use crate::threads::thread_limits;
-use bytes::Bytes;
-use messenger_base::api::card::Card;
 use messenger_proto::asset::AssetId;
 use messenger_proto::command::{DeleteMessage, EditMessage, MarkRead, MessageReply, React, SendMessage};
 use messenger_proto::edit_history::{EditsAnswer, EditsQuery};
 use messenger_proto::emoji::Emoji;
-use messenger_proto::envelope::Envelopes;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
@@ -38,7 +38,6 @@ use messenger_proto::query::{HistoryQuery, HistoryRange, MessageQuery, MessagesA
 use messenger_proto::replies::SendExtras;
 use messenger_proto::request::{CommandHeader, Replied};
 use messenger_proto::slot::Slot;
-use messenger_proto::version::Version;
 use messenger_proto::wake::Notify;
 use messenger_raft::send_phase::SendPhase;
 use std::collections::BTreeSet;
@@ -67,45 +66,6 @@ pub struct Draft {
     pub extras: Option<Box<SendExtras>>,
     /// By which a repeat is told from another message.
     pub body_hash: u64,
-}
-
-/// The content of a message: one ciphertext, an envelope for each device, or the text of a readable message.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Sealed {
-    /// Empty when there are envelopes, unless they name a device list.
-    pub ciphertext: Bytes,
-    /// One for each device, or for some devices if they name a device list.
-    pub envelopes: Option<Envelopes>,
-    /// `ciphertext` is UTF-8 text, for a server-readable thread.
-    pub readable: bool,
-    /// The JSON of a card, for which the text is the fallback.
-    pub card: Option<String>,
-}
-
-impl Sealed {
-    /// The content of a message in a server-readable thread.
-    #[must_use]
-    pub fn text(text: String) -> Self {
-        Self { ciphertext: text.into(), envelopes: None, readable: true, card: None }
-    }
-
-    /// The content of a message with a validated card. Without a text, the fallback is derived from the card.
-    #[must_use]
-    pub fn with_card(text: Option<String>, card: &Card) -> Self {
-        Self { card: Some(card.to_json()), ..Self::text(card.text_or_fallback(text)) }
-    }
-
-    /// Rejects content that the active version cannot store.
-    fn check_version(&self, active: Version) -> Result<(), Refusal> {
-        if self.readable {
-            active.require(Feature::ReadableThreads)?;
-        }
-        if self.card.is_some() {
-            active.require(Feature::Cards)?;
-        }
-        let names_list = self.envelopes.as_ref().is_some_and(|envelopes| envelopes.device_list.is_some());
-        if names_list && !active.has(Feature::DeviceLists) { Err(Feature::DeviceLists.inactive()) } else { Ok(()) }
-    }
 }
 
 /// Whether sending a draft calls a hook, resolves a slash command or user groups, or attaches files. Those steps run before the
@@ -252,6 +212,9 @@ async fn prepare(
     if content.card.is_some() {
         extras.get_or_insert_default().card = content.card;
     }
+    if content.slack_source.is_some() {
+        extras.get_or_insert_default().slack_source = content.slack_source;
+    }
     if let Some(extras) = extras.as_mut().filter(|extras| !extras.audience.groups.is_empty()) {
         Box::pin(crate::organization::groups::mentions::resolve(actor, thread, &mut extras.audience)).await?;
     }
@@ -373,10 +336,21 @@ pub(crate) async fn edit_within(
     if content.readable && hook.is_configured() {
         content = Box::pin(screening::screen_edit(actor, hook, id, (content, reason.as_deref()))).await?;
     }
-    let Sealed { ciphertext, envelopes, readable, card } = content;
+    let Sealed { ciphertext, envelopes, readable, card, slack_source } = content;
     let (user, device) = (actor.identity.user.clone(), Some(actor.identity.device.clone()));
     let cluster_limits = window.apply(thread_limits::for_command(actor).await?);
-    let op = EditMessage { id, actor: user, ciphertext, envelopes, device, readable, reason, cluster_limits, card };
+    let op = EditMessage {
+        id,
+        actor: user,
+        ciphertext,
+        envelopes,
+        device,
+        readable,
+        reason,
+        cluster_limits,
+        card,
+        slack_source,
+    };
     let reply = actor.do_once(op).await?;
     Ok(actor.redact_edited(reply.message))
 }

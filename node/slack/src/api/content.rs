@@ -5,15 +5,17 @@
 //! Invariants: only a tag such as `<@U…>` or `<!here>` notifies users, so text that an app repeats from a user does not.
 
 use super::lookup::{self, Visible};
-use super::{Args, SlackError};
-use crate::ids;
+use super::{Args, SlackError, usergroups};
+use crate::{ids, source};
 use futures_util::future::try_join_all;
 use messenger_base::api::card::Card;
-use messenger_proto::error::Refusal;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::limits::CIPHERTEXT_MAX;
 use messenger_proto::mention_text;
 use messenger_proto::replies::MENTIONS_MAX;
+use messenger_proto::user_groups::{GROUP_MENTIONS_MAX, GroupId};
 use messenger_service::actor::Actor;
 use messenger_service::integrations::cards::block_kit::{self, Names};
 use messenger_service::users::profiles::{self, SeenUser};
@@ -31,6 +33,10 @@ pub(crate) struct Content {
     /// Markdown. With a card, it is the fallback.
     pub(crate) text: String,
     pub(crate) card: Option<Card>,
+    /// The original payload and the metadata, as they are stored.
+    pub(crate) source: Option<String>,
+    /// The handles of the user groups that it mentions.
+    pub(super) groups: Vec<String>,
     pub(super) mentions: Vec<UserId>,
     pub(super) mentions_everyone: bool,
 }
@@ -40,6 +46,7 @@ pub(crate) struct Content {
 struct References {
     users: BTreeSet<UserId>,
     channels: BTreeSet<ThreadId>,
+    groups: BTreeSet<GroupId>,
     has_broadcast: bool,
 }
 
@@ -47,6 +54,8 @@ impl References {
     fn add(&mut self, id: &str) {
         let user = ids::parse_user(id).filter(|_| self.users.len() < MENTIONS_MAX);
         let channel = ids::parse_channel(id).filter(|_| self.channels.len() < CHANNELS_MAX);
+        let group = ids::parse_group(id).filter(|_| self.groups.len() < GROUP_MENTIONS_MAX);
+        self.groups.extend(group);
         self.users.extend(user);
         self.channels.extend(channel);
     }
@@ -55,7 +64,7 @@ impl References {
         match value {
             Value::String(text) => {
                 for tag in text.split('<').skip(1).filter_map(|rest| rest.split_once(['>', '|'])).map(|(tag, _)| tag) {
-                    self.add(tag.strip_prefix(['@', '#']).unwrap_or_default());
+                    self.add(tag.strip_prefix(['@', '#']).or(tag.strip_prefix("!subteam^")).unwrap_or_default());
                     self.has_broadcast |= matches!(tag, "!here" | "!channel" | "!everyone");
                 }
             }
@@ -74,6 +83,7 @@ impl References {
 pub(crate) struct Directory {
     users: BTreeMap<UserId, String>,
     channels: BTreeMap<ThreadId, String>,
+    groups: BTreeMap<GroupId, String>,
     has_broadcast: bool,
 }
 
@@ -86,11 +96,25 @@ fn label(seen: &SeenUser) -> String {
     if name.is_empty() { "user" } else { name }.to_owned()
 }
 
+/// The handles of those groups that exist. A bot that is a guest gets none.
+async fn handles(actor: Actor<'_>, wanted: BTreeSet<GroupId>) -> Result<BTreeMap<GroupId, String>, Refusal> {
+    if wanted.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    let groups = match usergroups::readable(actor).await {
+        Err(refusal) if refusal.code == ErrorCode::Forbidden => return Ok(BTreeMap::new()),
+        result => result?,
+    };
+    let reads: Vec<_> = wanted.into_iter().map(|id| groups.get(id)).collect();
+    Ok(try_join_all(reads).await?.into_iter().flatten().map(|group| (group.id, group.handle)).collect())
+}
+
 impl Directory {
     pub(crate) async fn load(actor: Actor<'_>, payload: &Value) -> Result<Self, Refusal> {
         let mut references = References::default();
         references.collect(payload);
-        let References { users, channels, has_broadcast } = references;
+        let References { users, channels, groups, has_broadcast } = references;
+        let groups = handles(actor, groups).await?;
         let users: Vec<UserId> = users.into_iter().collect();
         // The time affects only presence, which is not used.
         let seen = if users.is_empty() { Vec::new() } else { profiles::several(actor, &users, Millis(0)).await? };
@@ -105,7 +129,7 @@ impl Directory {
             Visible::Public(entry) => Some((entry.id, entry.title?)),
         });
         let users = seen.iter().map(|seen| (seen.user.clone(), label(seen))).collect();
-        Ok(Self { users, channels: titles.collect(), has_broadcast })
+        Ok(Self { users, channels: titles.collect(), groups, has_broadcast })
     }
 
     /// Replaces Slack's tags in Markdown.
@@ -130,6 +154,7 @@ impl Directory {
             }
             ("!", word @ ("here" | "channel")) => Some(format!("@{word}")),
             ("!", "everyone") => Some("@all".to_owned()),
+            ("!", group) => Some(format!("@{}", self.group(group.strip_prefix("subteam^")?)?)),
             _ => None,
         }
     }
@@ -140,11 +165,24 @@ impl Directory {
         let mut mentions = audience.mentions;
         mentions.retain(|user| self.users.contains_key(user));
         mentions.sort_unstable();
-        Content { text, card, mentions, mentions_everyone: audience.everyone && self.has_broadcast }
+        let written = mention_text::handles_of(whole).concat();
+        let groups = self.groups.values().filter(|handle| written.contains(&handle.as_str())).cloned().collect();
+        Content {
+            text,
+            card,
+            source: None,
+            groups,
+            mentions,
+            mentions_everyone: audience.everyone && self.has_broadcast,
+        }
     }
 }
 
 impl Names for Directory {
+    fn group(&self, slack_id: &str) -> Option<String> {
+        self.groups.get(&ids::parse_group(slack_id)?).cloned()
+    }
+
     fn user(&self, slack_id: &str) -> Option<String> {
         let (id, name) = self.users.get_key_value(&ids::parse_user(slack_id)?)?;
         Some(format!("[{name}]({id})"))
@@ -179,18 +217,21 @@ pub(super) async fn read_optional(actor: Actor<'_>, args: &Args) -> Result<Conte
     let text = args.text("text").unwrap_or_default();
     let blocks = args.array("blocks", "invalid_blocks_format")?.unwrap_or_default();
     let attachments = args.array("attachments", "invalid_attachments")?.unwrap_or_default();
-    if let Some(source) = args.text("markdown_text") {
+    let metadata = source::metadata(args.all().get("metadata")).unwrap_or_default();
+    let stored = |payload| source::encode(payload, metadata).filter(|_| actor.router.has(Feature::SlackPosts));
+    if let Some(written) = args.text("markdown_text") {
         if !text.is_empty() || !blocks.is_empty() || !attachments.is_empty() {
             return Err(SlackError::new("markdown_text_conflict"));
         }
-        return markdown(actor, &source).await;
+        return Ok(Content { source: stored(None), ..markdown(actor, &written).await? });
     }
     let is_formatted = args.flag("mrkdwn").unwrap_or(true);
-    let payload = json!({ "text": text, "blocks": blocks, "attachments": attachments, "mrkdwn": is_formatted });
+    let mut payload = json!({ "text": text, "blocks": blocks, "attachments": attachments, "mrkdwn": is_formatted });
     messenger_archive::check_message_size(&payload).map_err(|error| {
         SlackError::new(if error.member == "text" { "msg_too_long" } else { "invalid_blocks" })
             .because(error.to_string())
     })?;
+    source::add_action_ids(&mut payload);
     let mut directory = Directory::load(actor, &payload).await?;
     directory.has_broadcast |= args.flag("link_names") == Some(true);
     let card = block_kit::card_from_slack(&payload, &directory)
@@ -204,7 +245,7 @@ pub(super) async fn read_optional(actor: Actor<'_>, args: &Args) -> Result<Conte
     };
     check_length(&fallback)?;
     let fallback = card.as_ref().filter(|_| fallback.is_empty()).map_or(fallback, Card::fallback);
-    Ok(directory.content(fallback, card, &whole))
+    Ok(Content { source: stored(Some(payload)), ..directory.content(fallback, card, &whole) })
 }
 
 #[cfg(test)]
@@ -213,7 +254,7 @@ mod tests {
 
     fn directory() -> Directory {
         let users = BTreeMap::from([(UserId::new("ann").unwrap(), "Ann_B".to_owned())]);
-        Directory { users, channels: BTreeMap::new(), has_broadcast: false }
+        Directory { users, channels: BTreeMap::new(), groups: BTreeMap::new(), has_broadcast: false }
     }
 
     #[test]

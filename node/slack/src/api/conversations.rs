@@ -26,7 +26,7 @@ const INVITES: &[&str] = &["channels:write.invites", "groups:write.invites", "im
 const TOPIC: &[&str] = &["channels:write.topic", "groups:write.topic", "im:write.topic", "mpim:write.topic"];
 
 fn described(call: Call<'_>, thread: &Thread) -> Value {
-    json!({ "channel": render::channel(thread, &call.identity().user) })
+    json!({ "channel": render::channel(call.app(), thread) })
 }
 
 /// The thread in `channel`, if the app may manage it or has the narrower scope in `scopes`.

@@ -10,13 +10,17 @@ use crate::ids::Ts;
 use crate::render::{self, Authors};
 use messenger_proto::ids::{MessageId, Seq, ThreadId};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
-use messenger_proto::model::Message;
+use messenger_proto::model::{Message, Thread};
 use messenger_proto::query::{HistoryRange, IdBound, SeqBound};
 use messenger_proto::replies::HistoryFilter;
-use messenger_service::messages::history;
+use messenger_service::messages::{history, pins};
 use serde_json::{Value, json};
 
 const QUERIES_MAX: usize = 12;
+/// The prefix of a cursor in the usual direction of its method.
+const CURSOR: &str = "seq_";
+/// The prefix of a cursor that pages forward through a channel.
+const FORWARD_CURSOR: &str = "after_";
 
 /// The messages between two positions.
 struct Window {
@@ -35,6 +39,11 @@ impl Window {
         Ok(Self { oldest, latest, inclusive: call.args.flag("inclusive") == Some(true) })
     }
 
+    /// An id that precedes the window.
+    fn start(&self, thread: ThreadId) -> Option<MessageId> {
+        self.oldest?.predecessors(thread).first().copied()
+    }
+
     fn is_too_old(&self, ts: Ts) -> bool {
         self.oldest.is_some_and(|oldest| ts < oldest || (ts == oldest && !self.inclusive))
     }
@@ -44,10 +53,18 @@ impl Window {
     }
 }
 
-/// The position after which a page continues.
-fn cursor(call: Call<'_>) -> Result<Option<Seq>, SlackError> {
-    let parse = |text: &str| text.strip_prefix("seq_")?.parse().ok().map(Seq);
+/// The prefix of the cursor, and the position after which a page continues.
+fn cursor(call: Call<'_>) -> Result<Option<(&'static str, Seq)>, SlackError> {
+    let parse = |text: &str| {
+        [CURSOR, FORWARD_CURSOR]
+            .into_iter()
+            .find_map(|prefix| Some((prefix, Seq(text.strip_prefix(prefix)?.parse().ok()?))))
+    };
     call.args.text("cursor").map(|text| parse(&text).ok_or_else(|| SlackError::new("invalid_cursor"))).transpose()
+}
+
+fn is_forward(range: &HistoryRange) -> bool {
+    matches!(range, HistoryRange::OldestAfter(_) | HistoryRange::OldestAfterMessage(_))
 }
 
 /// A deleted message is listed only as the root of its replies.
@@ -55,13 +72,14 @@ fn is_listed(message: &Message) -> bool {
     !message.deleted || message.extras.as_ref().is_some_and(|extras| extras.replies.is_some())
 }
 
-/// Reads a channel's messages, newest first, or the replies under `root`, oldest first. Also returns where to continue.
+/// Reads a channel's messages or the replies under `root`, in the direction of `range`. Also returns where to continue.
 async fn read(
     call: Call<'_>,
     (thread, root): (ThreadId, Option<MessageId>),
     (mut range, window): (HistoryRange, &Window),
     limit: usize,
 ) -> Result<(Vec<Message>, Option<Seq>), SlackError> {
+    let ascends = is_forward(&range);
     let filter = HistoryFilter { root, without_replies: root.is_none(), with_attachments: false };
     let (actor, mut found, mut bytes, mut next) = (call.actor(), Vec::<Message>::new(), 0, None);
     for _ in 0..QUERIES_MAX {
@@ -71,7 +89,7 @@ async fn read(
         for message in page.messages {
             let ts = Ts::of(message.id);
             let (is_too_old, is_too_new) = (window.is_too_old(ts), window.is_too_new(ts));
-            let has_ended = if root.is_some() { is_too_new } else { is_too_old };
+            let has_ended = if ascends { is_too_new } else { is_too_old };
             if has_ended {
                 return Ok((found, None));
             }
@@ -82,53 +100,69 @@ async fn read(
                 let last = found.last().map(|last| last.seq);
                 return Ok((found, last));
             }
-            bytes += message.content().map_or(0, str::len) + message.card().map_or(0, str::len);
+            let converted = message.content().map_or(0, str::len) + message.card().map_or(0, str::len);
+            bytes += converted.max(message.slack_source().map_or(0, str::len));
             bytes += message.reactions.iter().map(|reaction| 32 * reaction.by.len()).sum::<usize>();
             found.push(message);
         }
         next = page.next;
         let Some(seq) = next else { break };
         let bound = SeqBound { seq };
-        range = if root.is_some() { HistoryRange::OldestAfter(bound) } else { HistoryRange::NewestBefore(bound) };
+        range = if ascends { HistoryRange::OldestAfter(bound) } else { HistoryRange::NewestBefore(bound) };
     }
     Ok((found, next))
 }
 
-async fn respond(call: Call<'_>, messages: Vec<Message>, next: Option<Seq>) -> Outcome {
-    let authors = Authors::load(call.actor(), &messages, &call.caller.base_url).await?;
-    let messages: Value = messages.iter().map(|message| render::message(message, &authors)).collect();
-    let cursor = next.map(|seq| format!("seq_{seq}")).unwrap_or_default();
-    Ok(json!({ "messages": messages, "has_more": next.is_some(), "response_metadata": { "next_cursor": cursor } }))
+async fn respond(call: Call<'_>, thread: &Thread, messages: Vec<Message>, next: Option<String>) -> Outcome {
+    let authors = Authors::load(call.actor(), call.app(), &messages, &call.caller.base_url).await?.in_thread(thread);
+    let mut messages: Vec<Value> = messages.iter().map(|message| render::message(message, &authors)).collect();
+    if call.args.flag("include_all_metadata") != Some(true) {
+        for metadata in messages.iter_mut().filter_map(|message| message.get_mut("metadata")) {
+            *metadata = json!({ "event_type": metadata["event_type"] });
+        }
+    }
+    let (has_more, cursor) = (next.is_some(), next.unwrap_or_default());
+    Ok(json!({ "messages": messages, "has_more": has_more, "response_metadata": { "next_cursor": cursor } }))
 }
 
-/// `conversations.history`
+/// `conversations.history`. As in Slack, `oldest` without `latest` pages forward, and each page is still newest first.
 pub(super) async fn of_channel(call: Call<'_>) -> Outcome {
     let (window, limit) = (Window::of(call)?, call.args.limit(100)?);
-    let thread = lookup::channel_with(call, HISTORY).await?.id;
-    let range = match (cursor(call)?, window.latest) {
-        (None, Some(latest)) => HistoryRange::NewestBeforeMessage(IdBound { id: latest.successor(thread) }),
-        (seq, _) => HistoryRange::NewestBefore(SeqBound { seq: seq.unwrap_or_default() }),
+    let thread = lookup::channel_with(call, HISTORY).await?;
+    let range = match (cursor(call)?, window.latest, window.start(thread.id)) {
+        (Some((FORWARD_CURSOR, seq)), ..) => HistoryRange::OldestAfter(SeqBound { seq }),
+        (Some((_, seq)), ..) => HistoryRange::NewestBefore(SeqBound { seq }),
+        (None, Some(latest), _) => HistoryRange::NewestBeforeMessage(IdBound { id: latest.successor(thread.id) }),
+        (None, None, Some(id)) => HistoryRange::OldestAfterMessage(IdBound { id }),
+        (None, None, None) => HistoryRange::NewestBefore(SeqBound { seq: Seq::default() }),
     };
-    let (messages, next) = read(call, (thread, None), (range, &window), limit).await?;
-    respond(call, messages, next).await
+    let prefix = if is_forward(&range) { FORWARD_CURSOR } else { CURSOR };
+    let (mut messages, next) = read(call, (thread.id, None), (range, &window), limit).await?;
+    if prefix == FORWARD_CURSOR {
+        messages.reverse();
+    }
+    let pin_count = pins::list(call.actor(), thread.id).await?.len();
+    let mut response = respond(call, &thread, messages, next.map(|seq| format!("{prefix}{seq}"))).await?;
+    response["pin_count"] = pin_count.into();
+    Ok(response)
 }
 
 /// `conversations.replies`. As in Slack, every page starts with the root, and the `ts` of a reply returns only that reply.
 pub(super) async fn of_thread(call: Call<'_>) -> Outcome {
     let (window, limit) = (Window::of(call)?, call.args.limit(1_000)?);
-    let thread = lookup::channel_with(call, HISTORY).await?.id;
+    let channel = lookup::channel_with(call, HISTORY).await?;
+    let thread = channel.id;
     let not_found = || SlackError::new("thread_not_found");
     let ts = Ts::parse(&call.args.required("ts")?).ok_or_else(not_found)?;
     let root = lookup::message_at(call.actor(), thread, ts).await?.filter(is_listed).ok_or_else(not_found)?;
     if lookup::root_of(&root) != root.id {
-        return respond(call, vec![root], None).await;
+        return respond(call, &channel, vec![root], None).await;
     }
-    let start = window.oldest.and_then(|oldest| oldest.predecessors(thread).first().copied());
-    let range = match (cursor(call)?, start) {
+    let range = match (cursor(call)?.map(|(_, seq)| seq), window.start(thread)) {
         (None, Some(id)) => HistoryRange::OldestAfterMessage(IdBound { id }),
         (seq, _) => HistoryRange::OldestAfter(SeqBound { seq: seq.unwrap_or_default() }),
     };
     let (mut messages, next) = read(call, (thread, Some(root.id)), (range, &window), limit).await?;
     messages.insert(0, root);
-    respond(call, messages, next).await
+    respond(call, &channel, messages, next.map(|seq| format!("{CURSOR}{seq}"))).await
 }

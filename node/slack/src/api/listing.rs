@@ -33,8 +33,8 @@ pub(super) fn page(name: &str, items: Vec<Value>, next: Option<String>) -> Value
 
 pub(super) async fn info(call: Call<'_>) -> Outcome {
     let (kind, channel) = match lookup::find(call, lookup::channel_id(call, "channel")?).await? {
-        Visible::Joined(thread) => (render::channel_type(&thread), render::channel(&thread, &call.identity().user)),
-        Visible::Public(entry) => ("channel", render::directory_entry(&entry)),
+        Visible::Joined(thread) => (render::channel_type(&thread), render::channel(call.app(), &thread)),
+        Visible::Public(entry) => ("channel", render::directory_entry(call.app(), &entry)),
     };
     call.require_scope(&[scope_for(READ, kind)])?;
     Ok(json!({ "channel": channel }))
@@ -95,7 +95,7 @@ async fn list(call: Call<'_>, start: &str, own_types: &[&str]) -> Outcome {
         let inner = |text: &str| (!text.is_empty()).then(|| text.to_owned());
         if let Some(after) = position.strip_prefix(DIRECTORY).filter(|_| start == DIRECTORY) {
             let found = rest::list_channels(gateway, bot, ("", archived_too), inner(after), size).await?;
-            channels.extend(found.items.iter().map(render::directory_entry));
+            channels.extend(found.items.iter().map(|entry| render::directory_entry(call.app(), entry)));
             let following = (!own_types.is_empty()).then(|| JOINED.to_owned());
             cursor = found.next.map(|next| format!("{DIRECTORY}{next}")).or(following);
         } else {
@@ -107,7 +107,7 @@ async fn list(call: Call<'_>, start: &str, own_types: &[&str]) -> Outcome {
                     && own_types.contains(&render::channel_type(thread))
                     && (archived_too || !is_archived)
             });
-            channels.extend(threads.map(|thread| render::channel(thread, &bot.user)));
+            channels.extend(threads.map(|thread| render::channel(call.app(), thread)));
             cursor = found.next.map(|next| format!("{JOINED}{next}"));
         }
     }

@@ -11,6 +11,7 @@ use messenger_gateway::routes::graphql as rest;
 use messenger_proto::channel::ChannelEntry;
 use messenger_proto::error::{ErrorCode as E, Refusal};
 use messenger_proto::ids::{MessageId, ThreadId, UserId};
+use messenger_proto::inbox::ThreadList;
 use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::model::{Message, Thread, ThreadKind};
 use messenger_proto::query::{HistoryRange, IdBound};
@@ -24,6 +25,14 @@ pub(super) const TYPES: [&str; 4] = ["channel", "group", "im", "mpim"];
 pub(super) const READ: &[&str] = &["channels:read", "groups:read", "im:read", "mpim:read"];
 pub(super) const HISTORY: &[&str] = &["channels:history", "groups:history", "im:history", "mpim:history"];
 pub(super) const MANAGE: &[&str] = &["channels:manage", "groups:write", "im:write", "mpim:write"];
+
+/// The maximum number of pages of the bot's threads that are searched for a name.
+const NAME_PAGES_MAX: usize = 20;
+
+/// The scope that an app needs to read the messages of a thread.
+pub(crate) fn history_scope(thread: &Thread) -> &'static str {
+    scope_for(HISTORY, render::channel_type(thread))
+}
 
 /// The scope of a list that applies to a type of conversation.
 pub(super) fn scope_for(scopes: &[&'static str], kind: &str) -> &'static str {
@@ -39,13 +48,13 @@ pub(super) fn channel_not_found() -> SlackError {
 }
 
 /// The error for a text that is not a channel id. `otherwise` explains it unless it is a thread id of the REST API.
-fn not_a_channel_id(text: &str, otherwise: &str) -> SlackError {
+fn not_a_channel_id(has_short_ids: bool, text: &str, otherwise: &str) -> SlackError {
     let hint = text.parse::<ThreadId>().map_or_else(
         |_| format!("{otherwise} Pass a channel id, which conversations.list returns."),
         |id| {
             format!(
                 "This is a thread id of the REST API. Pass its channel id, {}.",
-                ids::channel(id, ThreadKind::Group)
+                ids::channel_in_form(has_short_ids, id, ThreadKind::Group)
             )
         },
     );
@@ -84,7 +93,9 @@ pub(super) async fn find(call: Call<'_>, id: ThreadId) -> Result<Visible, SlackE
 /// The id in the argument `name`.
 pub(super) fn channel_id(call: Call<'_>, name: &str) -> Result<ThreadId, SlackError> {
     let text = call.args.required(name)?;
-    ids::parse_channel(&text).ok_or_else(|| not_a_channel_id(&text, "This method does not accept a channel name."))
+    ids::parse_channel(&text).ok_or_else(|| {
+        not_a_channel_id(call.app().has_short_ids(), &text, "This method does not accept a channel name.")
+    })
 }
 
 /// A thread of which the bot is a member.
@@ -107,7 +118,7 @@ pub(super) async fn channel_with(call: Call<'_>, scopes: &[&'static str]) -> Res
     Ok(thread)
 }
 
-/// The thread to post in: a channel's id, the name of a public channel, or a user's id for a direct message.
+/// The thread to post in: a channel's id or name, or a user's id for a direct message.
 pub(super) async fn destination(call: Call<'_>, text: &str) -> Result<Thread, SlackError> {
     if let Some(user) = ids::parse_user(text) {
         let unknown = |error: SlackError| if error.code() == "user_not_found" { channel_not_found() } else { error };
@@ -131,24 +142,54 @@ pub(super) async fn destination(call: Call<'_>, text: &str) -> Result<Thread, Sl
     Ok(thread)
 }
 
-/// The only public channel with a name, or the one whose title is exactly that name.
+/// The only public channel with a name, or the one whose title is exactly that name. Without any, the bot's private channel.
 async fn named(call: Call<'_>, text: &str) -> Result<ThreadId, SlackError> {
     let name = render::channel_name(text);
     let words: Vec<&str> = name.split('-').filter(|word| !word.is_empty()).take(4).collect();
     let query = words.join(" ");
     let page = rest::list_channels(call.gateway(), call.identity(), (&query, true), None, PAGE_MAX).await;
-    let page = page.map_err(|error| SlackError::naming(error, &[(E::InvalidRequest, "channel_not_found")]))?;
+    let public = match page {
+        Ok(page) => page.items,
+        Err(error) if matches!(error.code(), E::InvalidRequest | E::Forbidden) => Vec::new(),
+        Err(error) => return Err(error.into()),
+    };
     let has_name =
         |entry: &&ChannelEntry| entry.title.as_deref().is_some_and(|title| render::channel_name(title) == name);
-    let mut found: Vec<&ChannelEntry> = page.items.iter().filter(has_name).collect();
+    let mut found: Vec<&ChannelEntry> = public.iter().filter(has_name).collect();
+    if found.is_empty() {
+        return private_named(call, text).await;
+    }
     // `Team News` and `team-news` have the same name here. So have `#general` and `general`, which an earlier release allowed.
     if found.len() > 1 {
         found.retain(|entry| entry.title.as_deref() == Some(name.as_str()));
     }
     match found[..] {
         [entry] => Ok(entry.id),
-        _ => Err(not_a_channel_id(text, "No public channel has this name, or several have it.")),
+        _ => Err(not_a_channel_id(call.app().has_short_ids(), text, "Several public channels have this name.")),
     }
+}
+
+/// The bot's only private channel with a name. Any user can add the bot to another one with that name, so the search must be complete.
+async fn private_named(call: Call<'_>, text: &str) -> Result<ThreadId, SlackError> {
+    let failure = |cause: &str| not_a_channel_id(call.app().has_short_ids(), text, cause);
+    let (name, mut found, mut cursor) = (render::channel_name(text), Vec::new(), None);
+    for _ in 0..NAME_PAGES_MAX {
+        let page = rest::list_threads(call.gateway(), call.identity(), ThreadList::Accepted, cursor, PAGE_MAX).await?;
+        for thread in page.items.iter().map(|row| &row.thread) {
+            let has_name = thread.title.as_deref().is_some_and(|title| render::channel_name(title) == name);
+            if has_name && thread.encryption.is_readable() && !found.contains(&thread.id) {
+                found.push(thread.id);
+            }
+        }
+        cursor = page.next;
+        match (&cursor, &found[..]) {
+            (None, [id]) => return Ok(*id),
+            (None, []) => return Err(failure("No public channel and no private channel of the bot has this name.")),
+            (None, _) => return Err(failure("Several private channels of the bot have this name.")),
+            (Some(_), _) => {}
+        }
+    }
+    Err(failure("The bot is in too many conversations to find a private channel by name."))
 }
 
 /// Rejects ids that no user has, which the use cases would treat as new users.
@@ -213,7 +254,7 @@ mod tests {
 
     #[test]
     fn a_name_or_a_thread_id_is_answered_with_the_id_to_pass() {
-        let explained = |text: &str| format!("{:?}", not_a_channel_id(text, "No names."));
+        let explained = |text: &str| format!("{:?}", not_a_channel_id(false, text, "No names."));
         assert!(explained("#general").contains("No names. Pass a channel id"));
         assert!(explained("0b9c6d1e-52f4-4c0e-9a57-3f1d8e2b7a64").contains("C0B9C6D1E52F44C0E9A573F1D8E2B7A64"));
     }

@@ -6,9 +6,11 @@
 
 use super::lookup::{HISTORY, MANAGE, READ};
 use super::{
-    Call, Outcome, SlackError, chat, conversations, files, history, listing, reactions, scheduled, streams, users,
+    Call, Outcome, SlackError, chat, conversations, files, history, listing, reactions, scheduled, streams, usergroups,
+    users,
 };
 use futures_util::future::BoxFuture;
+use messenger_service::integrations::slack_apps::EMAIL_SCOPE;
 
 /// The token that a method needs.
 #[derive(Clone, Copy)]
@@ -85,10 +87,13 @@ const METHODS: &[Method] = methods! {
     GET "reactions.get", Token::Bot("getMessage"), &["reactions:read"], reactions::get;
     POST "reactions.remove", Token::Bot("removeReaction"), &["reactions:write"], reactions::remove;
     GET "team.info", Token::Bot("getMe"), &["team:read"], users::team;
+    GET "usergroups.list", Token::Bot("listUserGroups"), &["usergroups:read"], usergroups::list;
+    GET "usergroups.users.list", Token::Bot("listUserGroupMembers"), &["usergroups:read"], usergroups::members;
     GET "users.conversations", Token::Bot("listThreads"), READ, listing::joined;
     GET "users.getPresence", Token::Bot("getUser"), USERS, users::presence;
     GET "users.info", Token::Bot("getUser"), USERS, users::info;
     GET "users.list", Token::Bot("listUserDirectory"), USERS, users::list;
+    GET "users.lookupByEmail", Token::Bot("getUser"), &[EMAIL_SCOPE], users::by_email;
     GET "users.profile.get", Token::Bot("getUser"), &["users.profile:read"], users::profile;
     POST "views.open", Token::Bot("editMessage"), &[], open_view;
     POST "views.push", Token::Bot("editMessage"), &[], push_view;

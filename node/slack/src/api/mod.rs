@@ -21,11 +21,13 @@ mod methods;
 mod reactions;
 mod scheduled;
 mod streams;
+mod usergroups;
 mod users;
 
 pub(crate) use crate::error::SlackError;
 pub(crate) use args::Args;
 pub(crate) use http::routes;
+pub(crate) use lookup::history_scope;
 
 use crate::Slack;
 use crate::auth::Caller;
@@ -35,6 +37,7 @@ use messenger_gateway::routes::graphql as rest;
 use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_service::access::rates::Class;
 use messenger_service::actor::Actor;
+use messenger_service::integrations::slack_apps::App;
 use methods::{Method, Token};
 use serde_json::{Map, Value};
 use std::sync::OnceLock;
@@ -61,6 +64,10 @@ struct Call<'a> {
 impl<'a> Call<'a> {
     fn gateway(self) -> &'a GatewayState {
         &self.slack.gateway
+    }
+
+    fn app(self) -> &'a App {
+        &self.caller.app
     }
 
     fn identity(self) -> &'a Identity {

@@ -19,13 +19,16 @@ async fn item(call: Call<'_>) -> Result<(Thread, Message), SlackError> {
     Ok((thread, message))
 }
 
-/// The standard emoji in the argument `name`, or `:name:` for a custom one.
 fn emoji(call: Call<'_>) -> Result<Emoji, SlackError> {
-    let name = call.args.required("name")?;
+    emoji_named(&call.args.required("name")?).ok_or_else(|| SlackError::new("invalid_name"))
+}
+
+/// The standard emoji with a name, or `:name:` for a custom one.
+pub(super) fn emoji_named(name: &str) -> Option<Emoji> {
     let name = name.trim_matches(':');
     let is_custom = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_+-".contains(&byte));
     let text = messenger_archive::emoji_named(name).map(str::to_owned).or(is_custom.then(|| format!(":{name}:")));
-    text.and_then(|text| Emoji::new(&text).ok()).ok_or_else(|| SlackError::new("invalid_name"))
+    text.and_then(|text| Emoji::new(&text).ok())
 }
 
 fn has_reacted(call: Call<'_>, message: &Message, emoji: &Emoji) -> bool {
@@ -50,15 +53,16 @@ pub(super) async fn remove(call: Call<'_>) -> Outcome {
     Ok(json!({}))
 }
 
-fn described(thread: &Thread, message: &Message, authors: &Authors) -> Value {
-    let channel = ids::channel(thread.id, thread.kind);
+fn described(call: Call<'_>, thread: &Thread, message: &Message, authors: &Authors<'_>) -> Value {
+    let channel = ids::channel(call.app(), thread.id, thread.kind);
     json!({ "type": "message", "channel": channel, "message": render::message(message, authors) })
 }
 
 pub(super) async fn get(call: Call<'_>) -> Outcome {
     let (thread, message) = item(call).await?;
-    let authors = Authors::load(call.actor(), std::slice::from_ref(&message), &call.caller.base_url).await?;
-    Ok(described(&thread, &message, &authors))
+    let authors =
+        Authors::load(call.actor(), call.app(), std::slice::from_ref(&message), &call.caller.base_url).await?;
+    Ok(described(call, &thread, &message, &authors))
 }
 
 async fn is_pinned(call: Call<'_>, message: &Message) -> Result<bool, SlackError> {
@@ -94,9 +98,9 @@ pub(super) async fn pins(call: Call<'_>) -> Outcome {
     for answer in join_all(reads).await {
         found.extend(MessageQuery::readable(answer)?);
     }
-    let authors = Authors::load(call.actor(), &found, &call.caller.base_url).await?;
+    let authors = Authors::load(call.actor(), call.app(), &found, &call.caller.base_url).await?;
     let items = pinned.iter().filter_map(|pin| {
-        let mut item = described(&thread, found.iter().find(|message| message.id == pin.message)?, &authors);
+        let mut item = described(call, &thread, found.iter().find(|message| message.id == pin.message)?, &authors);
         (item["created"], item["created_by"]) = ((pin.at.0 / 1_000).into(), ids::user(&pin.by).into());
         Some(item)
     });

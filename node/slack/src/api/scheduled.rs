@@ -32,12 +32,13 @@ pub(super) async fn create(call: Call<'_>) -> Outcome {
     let thread = lookup::destination(call, &call.args.required("channel")?).await?;
     let everyone = content.mentions_everyone && chat::may_mention_everyone(&thread, &call.identity().user);
     let root = lookup::root(call, &thread).await?;
-    let audience = Audience { root, mentions: content.mentions, everyone, ..Audience::default() };
+    let groups = chat::mentioned_groups(call, &thread, &content).await?;
+    let audience = Audience { root, groups, mentions: content.mentions, everyone, ..Audience::default() };
     let text = content.card.map_or(content.text, |card| card.fallback());
     let content = ScheduledContent { text, audience, attachments: Vec::new(), assets: Vec::new() };
     let message = scheduled::create(call.actor(), None, thread.id, (send_at, content)).await?.body;
     Ok(json!({
-        "channel": ids::channel(thread.id, thread.kind),
+        "channel": ids::channel(call.app(), thread.id, thread.kind),
         "scheduled_message_id": ids::scheduled(message.id),
         "post_at": seconds,
         "message": { "type": "message", "user": ids::user(&call.identity().user), "text": render::mrkdwn(&message.content.text) },
@@ -70,7 +71,7 @@ pub(super) async fn list(call: Call<'_>) -> Outcome {
     let messages = page.messages.iter().map(|message| {
         json!({
             "id": ids::scheduled(message.id),
-            "channel_id": ids::channel(message.thread, kinds.get(&message.thread).copied().unwrap_or(ThreadKind::Channel)),
+            "channel_id": ids::channel(call.app(), message.thread, kinds.get(&message.thread).copied().unwrap_or(ThreadKind::Channel)),
             "post_at": message.send_at.0 / 1_000,
             "text": render::mrkdwn(&message.content.text),
         })

@@ -46,7 +46,7 @@ pub(super) async fn start(call: Call<'_>) -> Outcome {
     let root = lookup::root(call, &thread).await?;
     let members = vec![("streaming", true.into()), ("stream_timeout_seconds", TIMEOUT_SECONDS.into())];
     let message = chat::send(call, &thread, Post { content, root, members }).await?;
-    Ok(json!({ "channel": ids::channel(thread.id, thread.kind), "ts": ids::ts(message.id) }))
+    Ok(json!({ "channel": ids::channel(call.app(), thread.id, thread.kind), "ts": ids::ts(message.id) }))
 }
 
 pub(super) async fn append(call: Call<'_>) -> Outcome {
@@ -54,7 +54,9 @@ pub(super) async fn append(call: Call<'_>) -> Outcome {
     let (text, hook) = (new_text(call).await?.text, call.gateway().send_hook());
     let appended = streams::append(call.actor(), hook, (thread.id, message.id), None, text).await;
     match appended.map_err(stream_error)?.state {
-        StreamState::Open => Ok(json!({ "channel": ids::channel(thread.id, thread.kind), "ts": ids::ts(message.id) })),
+        StreamState::Open => {
+            Ok(json!({ "channel": ids::channel(call.app(), thread.id, thread.kind), "ts": ids::ts(message.id) }))
+        }
         StreamState::Stopped => Err(SlackError::new("stopped_by_user")),
         StreamState::Finished | StreamState::TimedOut => Err(SlackError::new(NOT_STREAMING)),
     }
@@ -69,7 +71,7 @@ pub(super) async fn stop(call: Call<'_>) -> Outcome {
     let card = content::read_optional(call.actor(), &blocks).await?.card;
     let ending = Ending { content: Some(text), offset: None, card: card.map(|card| card.to_json()) };
     let finished = streams::finish(call.actor(), call.gateway().send_hook(), at, ending).await.map_err(stream_error)?;
-    Ok(chat::own_message(call, &thread, &finished))
+    Ok(chat::own_message(call, &thread, &finished).await)
 }
 
 /// Shows the bot as typing, which is the nearest equivalent of a status.

@@ -5,18 +5,19 @@
 
 use super::listing::{QUERIES_MAX, page, page_size};
 use super::{Call, Outcome, SlackError};
-use crate::{ids, render};
+use crate::{avatars, ids, render};
 use messenger_gateway::routes::slack_api;
 use messenger_proto::ephemeral::PresenceStatus;
 use messenger_proto::error::ErrorCode as E;
-use messenger_service::integrations::slack_apps::{App, app_id, bot_id};
+use messenger_service::accounts::Email;
+use messenger_service::integrations::slack_apps::{App, bot_id};
 use messenger_service::users::profiles::{self, SeenUser};
-use serde_json::{Value, json};
+use serde_json::json;
 
 const TEAM_NAME: &str = "Messenger";
 
-fn described(seen: &SeenUser) -> Value {
-    render::user(&seen.user, Some(&seen.profile))
+async fn described(call: Call<'_>, seen: SeenUser) -> Outcome {
+    Ok(render::users(call.actor(), call.app(), &call.caller.base_url, &[seen]).await?.pop().unwrap_or_default())
 }
 
 /// The user in the argument `user`, or else the bot.
@@ -29,7 +30,8 @@ async fn user(call: Call<'_>) -> Result<SeenUser, SlackError> {
 
 pub(super) async fn auth_test(call: Call<'_>) -> Outcome {
     crate::auth::note_base_url(call.slack, call.caller).await;
-    let bot = described(&profiles::own(call.actor(), call.gateway().now()).await?);
+    let seen = profiles::own(call.actor(), call.gateway().now()).await?;
+    let bot = render::user(call.app(), &call.caller.base_url, &seen.user, Some(&seen.profile));
     Ok(json!({
         "url": format!("{}/", call.caller.base_url),
         "team": TEAM_NAME,
@@ -43,16 +45,23 @@ pub(super) async fn auth_test(call: Call<'_>) -> Outcome {
 
 pub(super) async fn team(call: Call<'_>) -> Outcome {
     let url = format!("{}/", call.caller.base_url);
-    Ok(json!({ "team": { "id": ids::TEAM, "name": TEAM_NAME, "url": url, "domain": "messenger", "icon": {} } }))
+    let mut icon = json!({ "image_default": true });
+    for size in [34, 44, 68, 88, 102, 132, 230] {
+        icon[format!("image_{size}")] = format!("{}{}", call.caller.base_url, avatars::DEFAULT_PATH).into();
+    }
+    Ok(json!({
+        "team": { "id": ids::TEAM, "name": TEAM_NAME, "url": url, "domain": "messenger", "email_domain": "", "icon": icon },
+    }))
 }
 
 pub(super) async fn info(call: Call<'_>) -> Outcome {
     call.args.required("user")?;
-    Ok(json!({ "user": described(&user(call).await?) }))
+    let user = described(call, user(call).await?).await?;
+    Ok(json!({ "user": user }))
 }
 
 pub(super) async fn profile(call: Call<'_>) -> Outcome {
-    let user = described(&user(call).await?);
+    let user = described(call, user(call).await?).await?;
     Ok(json!({ "profile": user["profile"] }))
 }
 
@@ -67,13 +76,15 @@ pub(super) async fn list(call: Call<'_>) -> Outcome {
     for _ in 0..QUERIES_MAX {
         let size = page_size(limit, members.len());
         let found = slack_api::list_users(call.gateway(), call.identity(), cursor, size).await?;
-        members.extend(found.items.iter().map(described));
+        members.extend(render::users(call.actor(), call.app(), &call.caller.base_url, &found.items).await?);
         cursor = found.next;
         if cursor.is_none() || members.len() >= limit {
             break;
         }
     }
-    Ok(page("members", members, cursor))
+    let mut response = page("members", members, cursor);
+    response["cache_ts"] = (call.gateway().now().0 / 1_000).into();
+    Ok(response)
 }
 
 pub(super) async fn bot(call: Call<'_>) -> Outcome {
@@ -82,16 +93,19 @@ pub(super) async fn bot(call: Call<'_>) -> Outcome {
     let id = id.strip_prefix('B').and_then(|digits| format!("A{digits}").parse().ok()).ok_or_else(not_found)?;
     let app = App::find(call.gateway().router(), id, call.gateway().deadline()).await?.ok_or_else(not_found)?;
     let seen = profiles::one(call.actor(), app.bot, call.gateway().now()).await?;
-    let user = described(&seen);
-    Ok(json!({
-        "bot": {
-            "id": bot_id(&seen.user),
-            "app_id": app_id(&seen.user),
-            "user_id": user["id"],
-            "name": user["real_name"],
-            "deleted": user["deleted"],
-            "updated": user["updated"],
-            "icons": {},
-        },
-    }))
+    let bot = render::bot_profile(call.app(), &call.caller.base_url, &seen.user, Some(&seen.profile));
+    Ok(json!({ "bot": bot }))
+}
+
+/// The error is the same for every cause, so that it does not reveal a user whom the bot cannot see.
+pub(super) async fn by_email(call: Call<'_>) -> Outcome {
+    let not_found = || SlackError::new("users_not_found").because("No active user has verified this email address.");
+    let email = Email::new(&call.args.required("email")?).map_err(|_| not_found())?;
+    let id = slack_api::user_with_email(call.gateway(), email).await?.ok_or_else(not_found)?;
+    let seen = profiles::several(call.actor(), &[id], call.gateway().now()).await?.pop().ok_or_else(not_found)?;
+    let user = described(call, seen).await?;
+    if user["deleted"] == true || user["profile"].get("email").is_none() {
+        return Err(not_found());
+    }
+    Ok(json!({ "user": user }))
 }

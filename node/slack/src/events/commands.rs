@@ -32,11 +32,6 @@ use tokio::time::{Instant, sleep};
 /// How often the message in an acknowledgement is attempted while a shard is unavailable.
 const RESPONSE_ATTEMPTS: u32 = 4;
 
-/// The arguments as the app receives them. They contain no broadcast tag, so an app that repeats them does not notify everyone.
-fn command_text(arguments: &str, should_escape: bool) -> String {
-    if should_escape { render::without_broadcasts(arguments) } else { arguments.replace("<!", "&lt;!") }
-}
-
 /// The URL of a command, unless the app uses Socket Mode, and the payload of its invocation.
 async fn request<'a>(
     slack: &Slack,
@@ -46,12 +41,12 @@ async fn request<'a>(
     let command = payloads::command(app, &invoked.name).ok_or_else(bot_unavailable)?;
     let bot = actor(&slack.gateway, identity);
     let (thread, user_name) = tokio::try_join!(threads::one(bot, invoked.thread), username(bot, &invoked.user))?;
-    let text = command_text(&invoked.arguments, command.should_escape);
+    let text = render::command_text(bot, app, &invoked.arguments, command.should_escape).await?;
     let payload = json!({
         "token": LEGACY_TOKEN,
         "team_id": ids::TEAM,
         "team_domain": "messenger",
-        "channel_id": ids::channel(thread.id, thread.kind),
+        "channel_id": ids::channel(app, thread.id, thread.kind),
         "channel_name": channel_name(&thread),
         "user_id": ids::user(&invoked.user),
         "user_name": user_name,
@@ -135,16 +130,4 @@ fn respond(slack: &Slack, (app, identity): (Arc<App>, Arc<Identity>), token: Str
             sleep(Duration::from_secs(1)).await;
         }
     });
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_text_of_a_command_has_no_broadcast_tag() {
-        let typed = "a < b <!channel> @here";
-        assert_eq!(command_text(typed, false), "a < b &lt;!channel> @here");
-        assert_eq!(command_text(typed, true), "a &lt; b &lt;!channel&gt; @here");
-    }
 }

@@ -70,8 +70,8 @@ impl Slack {
             if !thread.encryption.is_readable() {
                 return Ok(AppAttempt::Skipped);
             }
-            let authors = Authors::load(bot, parcel.message.as_slice(), self.base_url(&app)).await?;
-            payloads::render(&app, parcel, &thread, &authors)
+            let authors = Authors::load(bot, &app, parcel.message.as_slice(), self.base_url(&app)).await?;
+            payloads::render(&app, parcel, &thread, &authors.in_thread(&thread))
         } else {
             Vec::from_iter(Box::pin(workspace::render(self, &app, bot, event)).await?)
         };

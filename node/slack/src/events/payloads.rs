@@ -31,7 +31,7 @@ pub(super) fn may_concern(app: &App, parcel: &Parcel) -> bool {
 }
 
 /// The envelopes of the events that the app subscribes to.
-pub(super) fn render(app: &App, parcel: &Parcel, thread: &Thread, authors: &Authors) -> Vec<Value> {
+pub(super) fn render(app: &App, parcel: &Parcel, thread: &Thread, authors: &Authors<'_>) -> Vec<Value> {
     let source = &parcel.delivery.event;
     let candidates = match &parcel.message {
         Some(message) => of_message(app, source, (thread, message), authors),
@@ -73,9 +73,9 @@ fn of_message(
     app: &App,
     source: &WebhookEvent,
     (thread, message): (&Thread, &Message),
-    authors: &Authors,
+    authors: &Authors<'_>,
 ) -> Vec<(&'static str, Value)> {
-    let (channel, channel_type) = (ids::channel(thread.id, thread.kind), render::channel_type(thread));
+    let (channel, channel_type) = (ids::channel(app, thread.id, thread.kind), render::channel_type(thread));
     let subscription = match channel_type {
         "channel" => "message.channels",
         "group" => "message.groups",
@@ -135,7 +135,7 @@ fn of_message(
 fn of_member(app: &App, source: &WebhookEvent, thread: &Thread) -> Option<(&'static str, Value)> {
     let (name, user) = match source.kind {
         EventType::ThreadCreated if render::channel_type(thread) == "im" => {
-            let channel = render::channel(thread, &app.bot);
+            let channel = render::channel(app, thread);
             return Some(("im_created", json!({ "type": "im_created", "user": channel["user"], "channel": channel })));
         }
         EventType::ThreadCreated => ("member_joined_channel", &app.bot),
@@ -146,7 +146,7 @@ fn of_member(app: &App, source: &WebhookEvent, thread: &Thread) -> Option<(&'sta
     let channel_type = if render::channel_type(thread) == "channel" { "C" } else { "G" };
     let mut event = json!({
         "type": name, "user": ids::user(user), "team": ids::TEAM,
-        "channel": ids::channel(thread.id, thread.kind), "channel_type": channel_type,
+        "channel": ids::channel(app, thread.id, thread.kind), "channel_type": channel_type,
     });
     if let Some(inviter) =
         source.actor.as_ref().filter(|actor| source.kind != EventType::MemberRemoved && *actor != user)

@@ -47,7 +47,7 @@ pub(super) async fn render(
         (Some(change), _) => of_channel(app, bot, change, source.actor.as_ref().map(ids::user)).await?,
         (None, Some(user)) => {
             let seen = profiles::one(bot, user.clone(), slack.gateway.now()).await?;
-            let user = render::user(&seen.user, Some(&seen.profile));
+            let user = render::users(bot, app, slack.base_url(app), &[seen]).await?.pop();
             json!({ "user": user, "cache_ts": source.at.0 / 1_000 })
         }
         (None, None) => return Ok(None),
@@ -63,12 +63,12 @@ async fn of_channel(
     actor: Option<String>,
 ) -> Result<Value, Refusal> {
     if notice.transition == Transition::Left {
-        return Ok(json!({ "channel": ids::channel(thread, ThreadKind::Channel), "actor_id": actor }));
+        return Ok(json!({ "channel": ids::channel(app, thread, ThreadKind::Channel), "actor_id": actor }));
     }
     let channel = if notice.is_public {
-        render::directory_entry(&channels::preview(bot, thread, 0).await?.entry)
+        render::directory_entry(app, &channels::preview(bot, thread, 0).await?.entry)
     } else {
-        render::channel(&threads::one(bot, thread).await?, &app.bot)
+        render::channel(app, &threads::one(bot, thread).await?)
     };
     Ok(match notice.transition {
         Transition::Created | Transition::Renamed => json!({ "channel": channel }),

@@ -17,7 +17,7 @@ use messenger_erased::{BoxFuture, boxed};
 use messenger_gateway::routes::graphql::actor;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{Millis, UserId};
-use messenger_proto::model::Thread;
+use messenger_proto::model::{Message, Thread};
 use messenger_service::actor::Actor;
 use messenger_service::integrations::cards::block_kit;
 use messenger_service::integrations::interactions::{
@@ -124,13 +124,14 @@ async fn payload(slack: &Slack, app: &App, bot: Actor<'_>, interaction: &Interac
             return Ok(payload);
         }
         Source::Message(message) => {
-            let base_url = slack.base_url(app).to_owned();
-            payload["message"] = render::message(message, &Authors { bots: [app.bot.clone()].into(), base_url });
+            let authors =
+                Authors::load(bot, app, std::slice::from_ref::<Message>(message), slack.base_url(app)).await?;
+            payload["message"] = render::message(message, &authors.in_thread(&thread));
             (Card::of(message), ids::ts(message.id))
         }
         Source::Private(private) => (private.card.clone(), ids::ts_at(*created_at)),
     };
-    let channel = ids::channel(thread.id, thread.kind);
+    let channel = ids::channel(app, thread.id, thread.kind);
     let is_ephemeral = matches!(source, Source::Private(_));
     payload["container"] =
         json!({ "type": "message", "message_ts": message_ts, "channel_id": channel, "is_ephemeral": is_ephemeral });

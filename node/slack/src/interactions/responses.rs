@@ -25,8 +25,17 @@ use std::sync::Arc;
 /// The path of every `response_url`.
 pub(crate) const PATH: &str = "/slack/respond";
 /// The members of a response that describe its message.
-const MESSAGE_MEMBERS: [&str; 7] =
-    ["text", "markdown_text", "blocks", "attachments", "mrkdwn", "link_names", "thread_ts"];
+const MESSAGE_MEMBERS: [&str; 9] = [
+    "text",
+    "markdown_text",
+    "blocks",
+    "attachments",
+    "mrkdwn",
+    "link_names",
+    "thread_ts",
+    "metadata",
+    "reply_broadcast",
+];
 
 /// The `response_url` of an interaction.
 pub(crate) fn url(slack: &Slack, app: &App, token: &str) -> String {
@@ -113,7 +122,7 @@ async fn apply(
     rest::charge(gateway, client, rest::class_of("sendMessage")?).outcome?;
     let content = Content { content: message.text, card: message.card };
     if replaces {
-        interactions.update_message(bot, token, content).await?;
+        interactions.update_with_source(bot, token, content, message.source).await?;
     } else {
         interactions.reply_privately(bot, token, content).await?;
     }
@@ -123,7 +132,7 @@ async fn apply(
 /// Posts for everyone in the interaction's thread. As in Slack, that needs no scope.
 async fn post(slack: &Slack, caller: &Caller, grant: &Grant, mut args: Map<String, Value>) -> Result<(), SlackError> {
     // The kind affects only the prefix of the id, which is ignored when it is read.
-    args.insert("channel".into(), ids::channel(grant.thread, ThreadKind::Group).into());
+    args.insert("channel".into(), ids::channel(&caller.app, grant.thread, ThreadKind::Group).into());
     if let Some(root) = grant.root {
         args.entry("thread_ts").or_insert_with(|| ids::ts(root).into());
     }

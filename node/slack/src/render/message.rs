@@ -2,66 +2,21 @@
 //!
 //! Owns: their text, reply threads, reactions, files and cards.
 //! Must not know: who may see a message.
-//! Invariants: the message of a bot or an incoming webhook has `bot_id`, by which apps avoid answering each other forever.
 
-use super::mrkdwn::{mrkdwn, without_broadcasts};
-use crate::ids;
+use super::authors::{Authors, root_id};
+use super::mrkdwn::{Tags, with_tags};
+use super::typed;
+use crate::{ids, source};
 use messenger_base::api::card::Card;
 use messenger_proto::asset::AssetId;
-use messenger_proto::error::Refusal;
-use messenger_proto::ids::{Millis, UserId};
-use messenger_proto::incoming_webhook::INCOMING_ID_PREFIX;
+use messenger_proto::ids::{ThreadId, UserId};
+use messenger_proto::import::IMPORT_DEVICE;
 use messenger_proto::model::{Message, Reaction};
-use messenger_service::actor::Actor;
 use messenger_service::integrations::cards::block_kit;
-use messenger_service::integrations::slack_apps::{app_id, bot_id};
-use messenger_service::users::profiles;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
 
-/// What rendering needs in addition to the messages.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Authors {
-    /// The senders that are bots.
-    pub(crate) bots: BTreeSet<UserId>,
-    /// The scheme and host of the URLs of files.
-    pub(crate) base_url: String,
-}
-
-impl Authors {
-    /// Reads the profiles of the senders.
-    pub(crate) async fn load(actor: Actor<'_>, messages: &[Message], base_url: &str) -> Result<Self, Refusal> {
-        let senders: BTreeSet<UserId> = messages.iter().map(|message| message.sender.clone()).collect();
-        let senders: Vec<UserId> = senders.into_iter().collect();
-        let mut bots = BTreeSet::new();
-        for some in senders.chunks(messenger_proto::limits::PROFILES_MAX) {
-            // The time affects only presence, which is not used.
-            let seen = profiles::several(actor, some, Millis(0)).await?;
-            bots.extend(seen.into_iter().filter(|seen| seen.profile.is_bot).map(|seen| seen.user));
-        }
-        Ok(Self { bots, base_url: base_url.to_owned() })
-    }
-
-    /// The members of a message object that name its author. As in Slack, the post of an incoming webhook has no `user`, unless
-    /// the webhook belongs to a bot.
-    pub(crate) fn of(&self, message: &Message) -> Value {
-        let (sender, webhook) = (&message.sender, message.webhook_author());
-        let mut object = match webhook {
-            _ if self.bots.contains(sender) => {
-                json!({ "user": ids::user(sender), "bot_id": bot_id(sender), "app_id": app_id(sender) })
-            }
-            Some(webhook) => {
-                let number = webhook.id.as_str().trim_start_matches(INCOMING_ID_PREFIX).to_ascii_uppercase();
-                json!({ "subtype": "bot_message", "bot_id": format!("B{number}") })
-            }
-            None => json!({ "user": ids::user(sender) }),
-        };
-        if let Some(webhook) = webhook {
-            object["username"] = webhook.label().into();
-        }
-        object
-    }
-}
+/// The maximum length of `reply_users`, as in Slack.
+const REPLY_USERS_MAX: usize = 5;
 
 /// Whether a message mentions a user by id.
 pub(crate) fn mentions(message: &Message, user: &UserId) -> bool {
@@ -74,38 +29,91 @@ pub(crate) fn emoji_name(emoji: &str) -> String {
 }
 
 /// A message, without its channel.
-pub(crate) fn message(message: &Message, authors: &Authors) -> Value {
-    let mentions_everyone = message.extras.as_ref().is_some_and(|extras| extras.sent.audience.everyone);
-    let convert = |text: &str| if mentions_everyone { mrkdwn(text) } else { without_broadcasts(text) };
+pub(crate) fn message(message: &Message, authors: &Authors<'_>) -> Value {
     let mut object = authors.of(message);
-    (object["type"], object["text"]) = ("message".into(), convert(message.content().unwrap_or_default()).into());
+    object["type"] = "message".into();
     (object["ts"], object["team"]) = (ids::ts(message.id).into(), ids::TEAM.into());
+    if object.get("bot_id").is_none() || message.is_broadcast() {
+        // It must have the form of a UUID, in which thread ids are written.
+        object["client_msg_id"] = ThreadId(message.id.0.to_be_bytes()).to_string().into();
+    }
+    add_content(&mut object, message, authors);
+    add_replies(&mut object, message, authors);
     if message.deleted {
         (object["subtype"], object["text"]) = ("tombstone".into(), "This message was deleted.".into());
     }
     if let Some(at) = message.edited_at {
         object["edited"] = json!({ "user": ids::user(&message.sender), "ts": ids::ts_at(at) });
     }
-    if let Some(root) = message.extras.as_ref().and_then(|extras| extras.sent.audience.root) {
-        object["thread_ts"] = ids::ts(root).into();
-    }
-    if let Some(replies) = message.extras.as_ref().and_then(|extras| extras.replies) {
-        object["thread_ts"] = ids::ts(message.id).into();
-        (object["reply_count"], object["latest_reply"]) = (replies.count.into(), ids::ts(replies.last).into());
-    }
-    let card = Card::of(message).map(|card| block_kit::card_to_slack(&card, &convert));
-    let (blocks, attachments) = card.map(|parts| (parts.blocks, parts.attachments)).unwrap_or_default();
-    let files = message.attachments.iter().filter_map(|text| attached(text, &message.sender, &authors.base_url));
-    let lists = [
-        ("blocks", blocks),
-        ("attachments", attachments),
-        ("files", files.collect()),
-        ("reactions", message.reactions.iter().map(reaction).collect()),
-    ];
-    for (name, list) in lists.into_iter().filter(|(_, list)| !list.is_empty()) {
-        object[name] = list.into();
-    }
+    let files = message.attachments.iter().filter_map(|text| attached(text, &message.sender, authors.base_url));
+    add_list(&mut object, "files", files.collect());
+    add_list(&mut object, "reactions", message.reactions.iter().map(reaction).collect());
     object
+}
+
+/// Slack omits an empty list.
+fn add_list(object: &mut Value, name: &str, list: Value) {
+    if list.as_array().is_some_and(|items| !items.is_empty()) {
+        object[name] = list;
+    }
+}
+
+/// Adds `text`, `blocks`, `attachments` and `metadata`.
+fn add_content(object: &mut Value, message: &Message, authors: &Authors<'_>) {
+    let mut tags = Tags { has_short_ids: authors.app.has_short_ids(), ..Tags::default() };
+    if let Some(extras) = &message.extras {
+        (tags.everyone, tags.groups) = (extras.sent.audience.everyone, extras.sent.audience.groups.as_slice());
+    }
+    let (text, mut posted) = (message.content().unwrap_or_default(), source::of(message));
+    if let Some(metadata) = posted.get_mut("metadata") {
+        object["metadata"] = metadata.take();
+    }
+    // Another app must not receive a broadcast tag that had no effect, because repeating it could notify everyone.
+    let is_safe = tags.everyone || message.sender == authors.app.bot || !source::may_broadcast(message);
+    if posted["text"].is_string() && is_safe {
+        add_list(object, "blocks", posted["blocks"].take());
+        add_list(object, "attachments", posted["attachments"].take());
+        let needs_fallback = posted["text"] == "" && object.get("blocks").is_some();
+        object["text"] = if needs_fallback { with_tags(text, tags).into() } else { posted["text"].take() };
+    } else {
+        let is_typed = object.get("bot_id").is_none() && message.device.as_str() != IMPORT_DEVICE;
+        object["text"] = if is_typed { typed::message_text(text, tags) } else { with_tags(text, tags) }.into();
+        if let Some(card) = Card::of(message) {
+            let parts = block_kit::card_to_slack(&card, &|text: &str| with_tags(text, tags));
+            add_list(object, "blocks", parts.blocks.into());
+            add_list(object, "attachments", parts.attachments.into());
+        }
+    }
+    source::add_other_ids(object, message);
+}
+
+/// Adds the members of a reply or of a root.
+fn add_replies(object: &mut Value, own: &Message, authors: &Authors<'_>) {
+    if let Some(id) = root_id(own) {
+        object["thread_ts"] = ids::ts(id).into();
+        let root = authors.roots.get(&id);
+        if let Some(root) = root.filter(|root| authors.of(root).get("user").is_some()) {
+            object["parent_user_id"] = ids::user(&root.sender).into();
+        }
+        if own.is_broadcast() {
+            // Some apps recognize their own posts only by the subtype `bot_message`.
+            if own.persona().is_none() {
+                object["subtype"] = "thread_broadcast".into();
+            }
+            object["root"] = match root.filter(|_| authors.shows_roots) {
+                Some(root) => message(root, authors),
+                None => json!({ "type": "message", "ts": ids::ts(id), "thread_ts": ids::ts(id), "text": "" }),
+            };
+        }
+    }
+    if let Some(replies) = own.extras.as_ref().and_then(|extras| extras.replies) {
+        let users = authors.repliers.get(&own.id).map_or(&[][..], Vec::as_slice);
+        object["thread_ts"] = ids::ts(own.id).into();
+        (object["reply_count"], object["latest_reply"]) = (replies.count.into(), ids::ts(replies.last).into());
+        object["reply_users"] = users.iter().take(REPLY_USERS_MAX).cloned().collect();
+        object["reply_users_count"] = users.len().into();
+        (object["is_locked"], object["subscribed"]) = (false.into(), false.into());
+    }
 }
 
 fn reaction(reaction: &Reaction) -> Value {
@@ -129,6 +137,7 @@ pub(crate) fn file(
     base_url: &str,
 ) -> Value {
     let (name, url) = (name.unwrap_or("file"), format!("{base_url}/slack/files/{}", ids::file(id)));
+    let filetype = name.rsplit_once('.').map_or_else(|| "binary".to_owned(), |(_, ending)| ending.to_lowercase());
     json!({
         "id": ids::file(id),
         "created": id.created_at().0 / 1_000,
@@ -136,11 +145,21 @@ pub(crate) fn file(
         "name": name,
         "title": name,
         "mimetype": media_type.unwrap_or("application/octet-stream"),
-        "filetype": name.rsplit_once('.').map_or_else(|| "binary".to_owned(), |(_, ending)| ending.to_lowercase()),
+        "filetype": filetype,
+        "pretty_type": filetype.to_uppercase(),
         "user": ids::user(owner),
         "size": size,
         "mode": "hosted",
         "is_external": false,
+        "external_type": "",
+        "editable": false,
+        "is_public": false,
+        "public_url_shared": false,
+        "display_as_bot": false,
+        "username": "",
+        "channels": [],
+        "groups": [],
+        "ims": [],
         "url_private": url,
         "url_private_download": url,
         "permalink": url,

@@ -1,4 +1,4 @@
-//! Conversion of our Markdown to Slack's text syntax, mrkdwn.
+//! Conversion of the Markdown that programs write to Slack's text syntax, mrkdwn.
 //!
 //! Owns: styles, blocks, and the tags of mentions and links.
 //! Must not know: messages, or whether a mentioned user exists.
@@ -8,6 +8,7 @@ use crate::ids;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::mention_text;
 use messenger_proto::model::ThreadKind;
+use messenger_proto::user_groups::MentionedGroup;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, TextMergeWithOffset};
 use std::ops::Range;
 
@@ -16,36 +17,70 @@ const INDENT_MAX: usize = 6;
 /// The words that mention everyone, and their tags.
 const BROADCASTS: [(&str, &str); 3] = [("@here", "<!here>"), ("@channel", "<!channel>"), ("@all", "<!everyone>")];
 
-/// Converts the text of a message or of a card.
+/// `]:` with a noncharacter in it. The parser would drop a line such as `[a]: b` as a link definition, which our clients display.
+const NOT_A_DEFINITION: &str = "]\u{fdd0}:";
+
+/// How the tags of a text depend on its message and on the app that reads it.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Tags<'a> {
+    pub(super) has_short_ids: bool,
+    /// Without it, `@here` stays a word, because an app that repeated its tag would notify everyone for a user who may not.
+    pub(super) everyone: bool,
+    /// The user groups that the message mentions.
+    pub(super) groups: &'a [MentionedGroup],
+}
+
+impl Tags<'_> {
+    /// The tag of a channel. `name` is already escaped.
+    pub(super) fn channel(self, thread: ThreadId, name: &str) -> String {
+        format!("<#{}|{name}>", ids::channel_in_form(self.has_short_ids, thread, ThreadKind::Channel))
+    }
+
+    /// The length and the tag of the mention of a group with which `text` begins.
+    pub(super) fn group(self, before: &str, text: &str) -> Option<(usize, String)> {
+        let after = text.strip_prefix(['@', '＠']).filter(|_| !self.groups.is_empty())?;
+        mention_text::mentioned_handles(before, after).into_iter().find_map(|handle| {
+            let group = self.groups.iter().find(|group| group.handle.to_lowercase() == handle.to_lowercase())?;
+            Some((text.len() - after.len() + handle.len(), format!("<!subteam^{}|@{handle}>", ids::group(group.id))))
+        })
+    }
+}
+
+/// Converts Markdown that the reading app wrote itself.
 pub(crate) fn mrkdwn(markdown: &str) -> String {
-    let mut writer = Writer { source: markdown, ..Writer::default() };
-    let events = Parser::new_ext(markdown, Options::ENABLE_STRIKETHROUGH).into_offset_iter();
+    with_tags(markdown, Tags { everyone: true, ..Tags::default() })
+}
+
+/// Converts the text of a card, or of a message that a program wrote.
+pub(super) fn with_tags(markdown: &str, tags: Tags<'_>) -> String {
+    let source = markdown.replace("]:", NOT_A_DEFINITION);
+    let mut writer = Writer { source: &source, tags, ..Writer::default() };
+    let events = Parser::new_ext(&source, Options::ENABLE_STRIKETHROUGH).into_offset_iter();
     for (event, range) in TextMergeWithOffset::new(events) {
         writer.event(event, &range);
     }
-    writer.out.trim_end().to_owned()
+    writer.out.trim_end().replace("\u{fdd0}:", ":")
 }
 
-/// Converts a text whose message does not mention everyone. `@here` stays a word, because an app that repeated its tag would
-/// notify everyone for a user who may not.
-pub(crate) fn without_broadcasts(markdown: &str) -> String {
-    BROADCASTS.into_iter().fold(mrkdwn(markdown), |text, (word, tag)| text.replace(tag, word))
+/// The thread and Slack's name of the channel that a link refers to.
+pub(super) fn channel_reference(label: &str, url: &str) -> Option<(ThreadId, String)> {
+    Some((url.rsplit_once("#/t/")?.1.parse().ok()?, super::channel_name(label.strip_prefix('#')?)))
 }
 
-fn escaped(text: &str) -> String {
+pub(super) fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
-fn is_address(url: &str) -> bool {
+pub(super) fn is_address(url: &str) -> bool {
     ["https://", "http://", "mailto:"].iter().any(|scheme| url.starts_with(scheme))
 }
 
-fn address(url: &str) -> String {
+pub(super) fn address(url: &str) -> String {
     escaped(url).replace('|', "%7C")
 }
 
 /// The web address with which `text` begins, without the punctuation of its sentence.
-fn leading_url(text: &str) -> Option<&str> {
+pub(super) fn leading_url(text: &str) -> Option<&str> {
     if !text.starts_with("https://") && !text.starts_with("http://") {
         return None;
     }
@@ -55,7 +90,7 @@ fn leading_url(text: &str) -> Option<&str> {
 }
 
 /// The word that mentions everyone with which `text` begins, and its tag.
-fn leading_broadcast<'a>(before: &str, text: &'a str) -> Option<(&'a str, &'static str)> {
+pub(super) fn leading_broadcast<'a>(before: &str, text: &'a str) -> Option<(&'a str, &'static str)> {
     let typed = mention_text::everyone_at(before, text)?;
     BROADCASTS.into_iter().find(|(word, _)| typed.ends_with(&word[1..])).map(|(_, tag)| (typed, tag))
 }
@@ -71,6 +106,7 @@ struct Link {
 #[derive(Default)]
 struct Writer<'a> {
     source: &'a str,
+    tags: Tags<'a>,
     out: String,
     /// The next number of each open list; `None` for bullets.
     lists: Vec<Option<u64>>,
@@ -139,7 +175,7 @@ impl Writer<'_> {
             }
             Tag::Item => self.item(range.start),
             Tag::Emphasis => self.out.push(self.emphasis(range)),
-            Tag::Strong => self.out.push('*'),
+            Tag::Strong => self.strong(range),
             Tag::Strikethrough => self.out.push('~'),
             Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. } => {
                 let before = self.source.get(..range.start).and_then(|before| before.strip_suffix('@'));
@@ -169,10 +205,16 @@ impl Writer<'_> {
         if before.ends_with(char::is_alphanumeric) { '*' } else { '_' }
     }
 
+    /// Two underscores are usually part of a name, as in `__init__.py`.
+    fn strong(&mut self, range: &Range<usize>) {
+        let has_underscores = self.source.get(range.start..).is_some_and(|rest| rest.starts_with('_'));
+        self.out.push_str(if has_underscores { "__" } else { "*" });
+    }
+
     fn end(&mut self, tag: TagEnd, range: &Range<usize>) {
         match tag {
             TagEnd::Emphasis => return self.out.push(self.emphasis(range)),
-            TagEnd::Strong => return self.out.push('*'),
+            TagEnd::Strong => return self.strong(range),
             TagEnd::Strikethrough => return self.out.push('~'),
             TagEnd::Link | TagEnd::Image => return self.end_link(),
             TagEnd::Heading(_) => self.out.push('*'),
@@ -195,10 +237,9 @@ impl Writer<'_> {
             return;
         }
         let label = self.out.split_off(start.min(self.out.len()));
-        let thread = url.rsplit_once("#/t/").and_then(|(_, id)| id.parse::<ThreadId>().ok());
-        let tag = match (mentions, thread.zip(label.strip_prefix('#'))) {
+        let tag = match (mentions, channel_reference(&label, &url)) {
             (Some(user), _) => format!("<@{}>", ids::user(&user)),
-            (None, Some((thread, name))) => format!("<#{}|{name}>", ids::channel(thread, ThreadKind::Channel)),
+            (None, Some((thread, name))) => self.tags.channel(thread, &name),
             _ if label == escaped(&url) && !is_address(&url) => label,
             _ if !is_address(&url) => format!("[{label}]({})", escaped(&url)),
             _ if label.is_empty() || label == escaped(&url) => format!("<{}>", address(&url)),
@@ -212,8 +253,12 @@ impl Writer<'_> {
             let starts_word = self.links.is_empty() && !self.out.ends_with(|c: char| c.is_alphanumeric() || c == '/');
             let (length, written) = if let Some(url) = starts_word.then(|| leading_url(rest)).flatten() {
                 (url.len(), format!("<{}>", address(url)))
-            } else if let Some((word, tag)) = leading_broadcast(&self.out, rest).filter(|_| self.links.is_empty()) {
+            } else if let Some((word, tag)) =
+                leading_broadcast(&self.out, rest).filter(|_| self.tags.everyone && self.links.is_empty())
+            {
                 (word.len(), tag.to_owned())
+            } else if let Some(mention) = self.tags.group(&self.out, rest).filter(|_| self.links.is_empty()) {
+                mention
             } else if matches!(first, '&' | '<' | '>') {
                 (1, escaped(&rest[..1]))
             } else {
@@ -238,6 +283,8 @@ mod tests {
             ("**bold** _italic_ *too* ~~struck~~ `a<b`", "*bold* _italic_ _too_ ~struck~ `a&lt;b`"),
             ("2*3*4 and 2\\*3", "2*3*4 and 2*3"),
             ("one\ntwo\n\nthree", "one\ntwo\n\nthree"),
+            ("[a]: b", "[a]: b"),
+            ("show __init__.py", "show __init__.py"),
             ("# Title\ntext", "*Title*\ntext"),
             ("list:\n- a\n  - b\n- c\n\n3. d\n4. e", "list:\n• a\n    • b\n• c\n\n3. d\n4. e"),
             ("> quoted\n> twice\n\nafter", "&gt; quoted\n&gt; twice\n\nafter"),
@@ -264,7 +311,7 @@ mod tests {
 
     #[test]
     fn a_message_that_does_not_mention_everyone_has_no_broadcast_tag() {
-        let converted = without_broadcasts("**a** @here @channel @all @[Ann](ann) <!here>");
+        let converted = with_tags("**a** @here @channel @all @[Ann](ann) <!here>", Tags::default());
         assert_eq!(converted, "*a* @here @channel @all <@U1616E6E> &lt;!here&gt;");
     }
 

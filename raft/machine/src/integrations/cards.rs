@@ -38,9 +38,10 @@ pub(crate) fn of_sent(op: &SendMessage) -> Option<&str> {
     op.extras.as_ref()?.card.as_deref()
 }
 
-/// Replaces or removes the card of a message.
+/// Replaces or removes the card of a message, and removes the payload from which the previous content was converted.
 pub(crate) fn set(row: &mut MessageRow, card: Option<String>) {
     if card.is_some() || row.extras.is_some() {
-        row.extras.get_or_insert_default().card = card;
+        let extras = row.extras.get_or_insert_default();
+        (extras.card, extras.slack_source) = (card, None);
     }
 }

@@ -25,7 +25,7 @@ use crate::engine::rule::{Replay, Rule, reused};
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::TableError;
 use crate::files::named_assets;
-use crate::integrations::{cards, streams};
+use crate::integrations::{app_posts, cards, streams};
 use crate::moderation::preserved;
 use crate::notifications::withdrawal;
 use crate::threads::membership::members;
@@ -75,9 +75,11 @@ fn edit(step: &mut Step<'_>, op: &EditMessage) -> Result<Outcome, Stop> {
     Form { is_text: op.readable, bytes: &op.ciphertext, envelopes: op.envelopes.as_ref(), has_attachments }
         .check(row.readable)?;
     cards::check(step, op.card.as_deref(), op.readable)?;
+    app_posts::check_source(step, op.slack_source.as_deref(), op.readable)?;
     let shared = envelopes::shared(&op.ciphertext, op.envelopes.as_ref());
     let same = row.ciphertext == shared
         && row.card() == op.card.as_deref()
+        && row.extras.as_ref().and_then(|extras| extras.slack_source.as_ref()) == op.slack_source.as_ref()
         && match &op.envelopes {
             Some(sent) => row.enveloped && envelopes::same(&step.rows, key, sent)?,
             None => !row.enveloped,
@@ -105,6 +107,9 @@ fn edit(step: &mut Step<'_>, op: &EditMessage) -> Result<Outcome, Stop> {
         clear(step, key, &mut row)?;
         row.ciphertext = shared;
         cards::set(&mut row, op.card.clone());
+        if op.slack_source.is_some() {
+            row.extras.get_or_insert_default().slack_source.clone_from(&op.slack_source);
+        }
         row.enveloped = sealed.is_some();
         row.meta.control = envelopes::are_control(step, op.envelopes.as_ref());
         envelopes::put(step, key, &sealed.unwrap_or_default());
@@ -229,7 +234,7 @@ pub(crate) fn take_away(
     if let Some(extras) = &mut row.extras {
         extras.command_arguments = None;
         (extras.forwarded, extras.metadata, extras.previews) = (false, None, None);
-        extras.webhook_name = None;
+        (extras.webhook_name, extras.persona, extras.broadcast) = (None, None, false);
     }
     polls::forget(step, key, &mut row)?;
     row.meta.deleted = true;

@@ -42,16 +42,20 @@ fn text(row: &MessageRow) -> Option<&str> {
     row.ciphertext.as_deref().filter(|_| row.readable).and_then(|text| str::from_utf8(text).ok())
 }
 
+fn icon_url(row: &MessageRow) -> Option<&str> {
+    row.extras.as_ref()?.persona.as_ref()?.icon_url.as_deref()
+}
+
 /// The event that wrote the message's current text.
 fn written(key: MessageKey, row: &MessageRow) -> Seq {
     row.last_edit.as_ref().map_or(key.seq, |edit| edit.event)
 }
 
-/// Enqueues the job for a new text that may contain a link, or a new card that may reference a picture.
+/// Enqueues the job for a new text that may contain a link, a new card that may reference a picture, or an icon.
 pub(crate) fn schedule(step: &mut Step<'_>, key: MessageKey, row: &MessageRow) -> Result<(), Stop> {
     if !step.has(Feature::LinkPreviews)
         || row.is_streaming()
-        || !row.card().or(text(row)).is_some_and(|text| text.contains("://"))
+        || !icon_url(row).or(row.card()).or(text(row)).is_some_and(|text| text.contains("://"))
     {
         return Ok(());
     }
@@ -81,7 +85,9 @@ pub(crate) fn edited(step: &mut Step<'_>, key: MessageKey, row: &mut MessageRow)
         let card = row.card();
         previews.list.retain(|preview| card.is_none() && text(row).is_some_and(|text| has_link(text, &preview.url)));
         // The URL of a picture has no character that JSON escapes.
-        previews.card_pictures.retain(|it| card.is_some_and(|card| card.contains(&format!("\"{}\"", it.url))));
+        previews.card_pictures.retain(|it| {
+            icon_url(row) == Some(it.url.as_str()) || card.is_some_and(|card| card.contains(&format!("\"{}\"", it.url)))
+        });
         replace(step, key, row, previews)?;
     }
     schedule(step, key, row)
@@ -119,6 +125,7 @@ impl Lookup for LinksQuery {
         let written = written(key, &row);
         let card = row.card().filter(|_| text.is_some()).map(str::to_owned);
         Ok(MessageLinks {
+            icon_url: icon_url(&row).filter(|_| text.is_some()).map(str::to_owned),
             thread: key.thread,
             sender: row.meta.sender,
             text,

@@ -55,6 +55,7 @@ pub(crate) fn validate(step: &Step<'_>, op: &SendMessage, sender: &MemberRow) ->
             return refuse_field("metadata", "exceeds the limits on metadata");
         }
     }
+    crate::integrations::app_posts::validate(step, extras, op.readable)?;
     if !extras.audience.groups.is_empty() {
         step.require(Feature::UserGroups)?;
     }
@@ -119,6 +120,9 @@ pub(crate) fn sent(
         poll: super::polls::of_sent(op),
         command_arguments: extras.command_arguments.clone(),
         card: extras.card.clone(),
+        slack_source: extras.slack_source.clone(),
+        persona: extras.persona.clone(),
+        broadcast: extras.broadcast,
         webhook_name: extras.webhook_name.clone().filter(|_| step.has(Feature::WebhookNames)),
         ..RowExtras::default()
     };

@@ -58,6 +58,7 @@ fn edit(id: MessageId, text: &str) -> EditMessage {
         reason: None,
         cluster_limits: None,
         card: None,
+        slack_source: None,
     }
 }
 

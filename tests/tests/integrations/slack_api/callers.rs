@@ -52,6 +52,7 @@ async fn rejects_other_credentials(cluster: &Cluster, ann: &Device, app: &App) {
     let plain_key = key("chat.read,chat.write");
     let others = [
         ann.token.clone(),
+        crate::organization::guests::invited_guest(cluster, ann, &[&public_channel(ann, "Lobby").await]).await.token,
         cluster.key().token(&app.user, "phone"),
         format!("xoxb-{plain_key}"),
         plain_key,
@@ -59,7 +60,9 @@ async fn rejects_other_credentials(cluster: &Cluster, ann: &Device, app: &App) {
         key("scim"),
     ];
     for token in &others {
-        assert_eq!(app.call_with(token, "auth.test", &json!({})).await.expect(200)["error"], "invalid_auth");
+        for method in ["auth.test", "users.lookupByEmail", "usergroups.list", "usergroups.users.list"] {
+            assert_eq!(app.call_with(token, method, &json!({})).await.expect(200)["error"], "invalid_auth");
+        }
     }
     let app_token = text(&app.credentials, "app_token");
     for (method, _) in methods() {

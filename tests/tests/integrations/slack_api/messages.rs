@@ -17,12 +17,13 @@ struct Scene<'a> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_app_reads_and_writes_messages() {
-    let (_cluster, ann, app) = workspace().await;
+    let (cluster, ann, app) = workspace().await;
     let scene = async || {
         let thread = ann.readable_group("Plans", &[&app.user]).await;
         Scene { app: &app, ann: &ann, channel: channel_id(&thread), thread }
     };
     scene().await.posts_updates_and_deletes().await;
+    super::posts::check(&cluster, &ann, &app).await;
     scene().await.pages_through_history().await;
     scene().await.reacts_and_pins().await;
     scene().await.streams().await;
@@ -171,7 +172,8 @@ impl Scene<'_> {
         assert_eq!(second["message"]["thread_ts"], ts[1]);
         for (mut args, expected) in [
             (json!({"limit": 2}), vec!["3", "2", "1"]),
-            (json!({"oldest": ts[0], "limit": 1}), vec!["3", "2"]),
+            (json!({"oldest": ts[0], "limit": 1}), vec!["2", "3"]),
+            (json!({"oldest": "1", "limit": 2}), vec!["2", "1", "3"]),
             (json!({"oldest": "0", "latest": ts[2]}), vec!["2", "1"]),
             (json!({"oldest": ts[1], "latest": ts[1], "inclusive": true}), vec!["2"]),
         ] {

@@ -5,6 +5,8 @@
 mod callers;
 mod conversations;
 mod messages;
+mod people;
+mod posts;
 
 use crate::moderation::administration::with_role;
 use http::Method;
@@ -19,6 +21,7 @@ const SCOPES: &[&str] = &[
     "channels:manage",
     "channels:read",
     "chat:write",
+    "chat:write.customize",
     "files:read",
     "files:write",
     "groups:history",
@@ -35,8 +38,10 @@ const SCOPES: &[&str] = &[
     "reactions:read",
     "reactions:write",
     "team:read",
+    "usergroups:read",
     "users.profile:read",
     "users:read",
+    "users:read.email",
 ];
 
 pub(crate) fn manifest(name: &str, scopes: &[&str]) -> Value {
@@ -110,8 +115,11 @@ async fn workspace() -> (Cluster, Device, App) {
     (cluster, admin, app)
 }
 
-fn channel_id(thread: &str) -> String {
-    format!("C{}", thread.replace('-', "").to_uppercase())
+/// The Slack id of a thread, as a new app receives it.
+pub(crate) fn channel_id(thread: &str) -> String {
+    let number = u128::from_str_radix(&thread.replace('-', ""), 16).unwrap();
+    let digit = |place: u32| char::from_digit((number / 36_u128.pow(place) % 36) as u32, 36).unwrap();
+    format!("C{}", (0..25).rev().map(digit).collect::<String>().to_uppercase())
 }
 
 /// The Slack id of an account.

@@ -55,6 +55,7 @@ async fn events_are_verified_signed_retried_and_limited_to_readable_threads() {
     assert_eq!(mention["text"], format!("<@{bot}> *ship* it"));
     assert_eq!(first.json()["authorizations"][0]["user_id"], bot);
     let created = event(&receiver, "message");
+    assert_eq!([&created["event_ts"], &mention["event_ts"]], [&mention["ts"]; 2]);
     assert_eq!((&created["ts"], &created["channel_type"]), (&mention["ts"], &json!("group")));
 
     let path = format!("/v1/messages/{}", text(&message, "id"));

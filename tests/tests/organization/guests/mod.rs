@@ -120,7 +120,7 @@ async fn upload(by: &Device, bytes: Vec<u8>) -> String {
 }
 
 /// Registers a person with keys, a name and a picture. Returns the picture's id too.
-async fn person(cluster: &Cluster, name: &str) -> (Device, String) {
+pub(crate) async fn person(cluster: &Cluster, name: &str) -> (Device, String) {
     let device = register(cluster, &username("person"), None).await;
     let _ = device.publish(1, 1..20).await.expect(200);
     let mut png = Cursor::new(Vec::new());

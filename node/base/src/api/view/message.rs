@@ -8,6 +8,7 @@ use super::{Ciphertext, ContentView, KindView, LinkPreviewsView, MetadataView, P
 use crate::api::card::{CardPicturesView, CardView};
 use crate::api::schema::{always, described_as, or_null};
 use crate::api::time::Rfc3339;
+use messenger_proto::app_post::Persona;
 use messenger_proto::emoji::Emoji;
 use messenger_proto::envelope::{DeviceMismatch, DeviceName};
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, Seq, ThreadId, UserId};
@@ -105,6 +106,24 @@ struct PostingWebhookView<'a> {
     name: Option<&'a str>,
 }
 
+/// The name and icon that a bot chose for one message. Display them only together with a label that marks the sender as a bot.
+#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
+#[schemars(rename = "Persona")]
+struct PersonaView<'a> {
+    name: Option<&'a str>,
+    /// A Unicode emoji, or a custom one as `:name:`.
+    icon_emoji: Option<&'a str>,
+    /// The server's copy of this picture is in `card_pictures`, once it has been fetched.
+    icon_url: Option<&'a str>,
+}
+
+impl<'a> PersonaView<'a> {
+    fn of(message: &'a Message) -> Option<Self> {
+        let Persona { name, icon_emoji, icon_url } = message.persona().filter(|it| **it != Persona::default())?;
+        Some(Self { name: name.as_deref(), icon_emoji: icon_emoji.as_deref(), icon_url: icon_url.as_deref() })
+    }
+}
+
 /// A message.
 #[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
 #[schemars(rename = "Message", transform = always("ciphertext"))]
@@ -118,6 +137,9 @@ pub struct MessageView<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "PostingWebhookView")]
     incoming_webhook: Option<PostingWebhookView<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "PersonaView")]
+    persona: Option<PersonaView<'a>>,
     client_seq: ClientSeq,
     #[serde(skip_serializing_if = "Told::is_apart")]
     #[schemars(schema_with = "message_ciphertext")]
@@ -135,6 +157,9 @@ pub struct MessageView<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "MessageId")]
     root_id: Option<MessageId>,
+    /// Present and true if the reply also belongs to the main timeline.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    broadcast: bool,
     /// The reply's position under its root, from 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "u64")]
@@ -225,6 +250,8 @@ impl<'a> MessageView<'a> {
             sender_id: &message.sender,
             sender_device_id: &message.device,
             incoming_webhook: message.incoming_webhook().map(|it| PostingWebhookView { id: it.id, name: it.name }),
+            persona: PersonaView::of(message),
+            broadcast: message.is_broadcast(),
             client_seq: message.client_seq,
             ciphertext,
             content,
@@ -272,10 +299,10 @@ impl<'a> MessageView<'a> {
         Self { receipts: None, poll: self.poll.map(PollView::for_all), ..self }
     }
 
-    /// The view for a push notification, which has too little space for a card.
+    /// The view for a push notification, which has too little space for a card or the URL of an icon.
     #[must_use]
     pub fn without_card(self) -> Self {
-        Self { card: None, card_pictures: None, ..self }
+        Self { card: None, card_pictures: None, persona: None, ..self }
     }
 
     /// The view for an export, which may be passed on and so omits the viewer's vote in an anonymous poll.

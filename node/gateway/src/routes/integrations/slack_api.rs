@@ -20,8 +20,10 @@ use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
 use messenger_proto::asset::{AssetId, KeptAsset};
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{MessageId, ThreadId};
+use messenger_proto::ids::{MessageId, ThreadId, UserId};
 use messenger_service::access::rates::Class;
+use messenger_service::accounts::Email;
+use messenger_service::accounts::flows::Login;
 use messenger_service::files::assets;
 use messenger_service::moderation::audit::Target;
 use messenger_service::threads::AsksConsent;
@@ -120,6 +122,28 @@ pub async fn list_users(
 ) -> Result<Page<SeenUser>, ApiError> {
     let (items, next) = people_directory::page(state, viewer, cursor, limit).await?;
     Ok(Page { items, next, partial: false })
+}
+
+/// Returns the user whose account has an email address, which may be unverified.
+///
+/// # Errors
+/// Built-in accounts are disabled; a shard's refusal.
+pub async fn user_with_email(state: &GatewayState, email: Email) -> Result<Option<UserId>, ApiError> {
+    Ok(state.accounts()?.user_of(&Login::Email(email)).await?)
+}
+
+/// Responds with a file that the caller has found to be a profile picture.
+///
+/// # Errors
+/// The errors of a download.
+pub async fn download_picture(
+    state: &GatewayState,
+    viewer: &Identity,
+    id: AssetId,
+    headers: &HeaderMap,
+) -> Result<Response, ApiError> {
+    let file = assets::find_download(state.actor(viewer), state.media()?, id).await?;
+    send_file(state, viewer, &file, headers).await
 }
 
 /// Returns a file that the viewer may download, other than through an encrypted thread.

@@ -73,6 +73,20 @@ impl Interactions {
     /// # Errors
     /// `interaction_expired`; `forbidden` if there is no such message of the bot; the refusal of the send hook or of the edit.
     pub async fn update_message(&self, bot: Actor<'_>, token: &str, content: Content) -> Result<(), Refusal> {
+        self.update_with_source(bot, token, content, None).await
+    }
+
+    /// The same for a Slack app. A stored message keeps the JSON from which the content was converted.
+    ///
+    /// # Errors
+    /// As [`Self::update_message`].
+    pub async fn update_with_source(
+        &self,
+        bot: Actor<'_>,
+        token: &str,
+        content: Content,
+        slack_source: Option<String>,
+    ) -> Result<(), Refusal> {
         let token = self.open_token(bot, token)?;
         let content = content.checked()?;
         let context = self.begin(bot, token).await?.context;
@@ -83,7 +97,7 @@ impl Interactions {
             Some(card) => Sealed::with_card(Some(content.content), card),
             None => Sealed::text(content.content),
         };
-        let id = own_message(&context)?;
+        let (id, sealed) = (own_message(&context)?, Sealed { slack_source, ..sealed });
         messages::edit_within(bot, &self.0.hook, id, (sealed, None), window_of(bot)).await.map(drop).map_err(lost)
     }
 

@@ -13,7 +13,7 @@ use crate::actor::Actor;
 use crate::integrations::api_keys::{self, NewApiKey};
 use crate::integrations::webhooks::WebhookSender;
 use crate::users::profiles;
-use messenger_base::auth::{ApiKeyText, Identity};
+use messenger_base::auth::Identity;
 use messenger_proto::accounts::ServerRole;
 use messenger_proto::api_key::KeyScope;
 use messenger_proto::bot_commands::SetBotCommands;
@@ -129,7 +129,14 @@ impl AppManager<'_> {
             issuer: None,
             slack: None,
         };
-        let record = SlackApp { revision: 0, manifest: String::new(), app_key, is_verified: false, base_url: None };
+        let record = SlackApp {
+            revision: 0,
+            manifest: String::new(),
+            app_key,
+            is_verified: false,
+            base_url: None,
+            has_short_ids: router.has(Feature::SlackPosts),
+        };
         let app = self.put_with_new_keys(App { bot, manifest, bot_key, record, webhook }).await?;
         Ok(SavedApp { app, credentials: Some(credentials), warnings })
     }
@@ -271,7 +278,7 @@ impl AppManager<'_> {
         };
         let new =
             NewApiKey { user: bot.clone(), name: Some(name.into()), scopes, networks: Vec::new(), expires_at: None };
-        let shown = ApiKeyText::draw(bot.clone());
+        let shown = kind.draw(bot);
         let key = shown.derived(&self.secret.0);
         api_keys::store(self.context.router, new, &key, self.admin, self.context.deadline).await?;
         Ok((key.device, kind.text(&shown)))

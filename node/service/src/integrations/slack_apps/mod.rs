@@ -8,12 +8,14 @@
 //! Invariants: the secret of a token's key is derived with the cluster's secret, so the holder of a token cannot use the key under
 //! `/v1`, where Slack's scopes do not apply.
 
+mod emails;
 mod management;
 mod manifest;
 #[cfg(test)]
 mod tests;
 mod yaml;
 
+pub use emails::EMAIL_SCOPE;
 pub use management::{AppManager, Credentials, SavedApp};
 pub use manifest::{Manifest, SlashCommand, TEXT_MAX};
 
@@ -103,6 +105,17 @@ impl TokenKind {
         }
     }
 
+    /// Draws a key whose token has only letters, digits and hyphens, as Slack's have. Only the random secret can produce an
+    /// underscore, so about every second attempt succeeds. Nodes of earlier releases can read the result.
+    fn draw(self, bot: &UserId) -> ApiKeyText {
+        loop {
+            let key = ApiKeyText::draw(bot.clone());
+            if !self.text(&key).contains('_') {
+                return key;
+            }
+        }
+    }
+
     fn text(self, shown: &ApiKeyText) -> String {
         shown.text_after(self.prefix())
     }
@@ -163,6 +176,12 @@ impl App {
     #[must_use]
     pub fn bot_id(&self) -> String {
         bot_id(&self.bot)
+    }
+
+    /// Whether the app receives the short form of channel ids. An app from before version 10 may have stored the long form.
+    #[must_use]
+    pub fn has_short_ids(&self) -> bool {
+        self.record.has_short_ids
     }
 
     /// Whether the bot token has one of Slack's scopes.

@@ -88,6 +88,12 @@ fn a_token_does_not_reveal_its_key() {
 
 proptest! {
     #[test]
+    fn a_new_token_has_only_slacks_characters(bot in "[A-Za-z0-9_~-]{3,64}") {
+        let token = TokenKind::Bot.text(&TokenKind::Bot.draw(&UserId::new(&bot).unwrap()));
+        prop_assert!(token.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-'));
+    }
+
+    #[test]
     fn a_damaged_manifest_is_rejected_or_stable(at in 0..YAML.len(), removed in 0_usize..8, added in "[ -~\n]{0,4}") {
         let text = format!("{}{added}{}", &YAML[..at], &YAML[(at + removed).min(YAML.len())..]);
         if let Ok((manifest, _)) = Manifest::parse(&text) {

@@ -25,7 +25,7 @@ use futures_util::future::join_all;
 use messenger_base::api::card::Card;
 use messenger_base::config::LinkPreviewsConfig;
 use messenger_proto::asset::{AssetAbout, AssetId, AttachAsset, BeginAsset, ExtendAsset, WholeAsset};
-use messenger_proto::card::CardPicture;
+use messenger_proto::card::{CARD_PICTURES_MAX, CardPicture};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::MessageId;
@@ -77,8 +77,10 @@ impl Previewer {
         let Some(fetcher) = &self.fetcher else { return Ok(()) };
         let mut message = router.ask(LinksQuery { id }, deadline()).await?;
         let Some(text) = message.text.take() else { return Ok(()) };
-        if let Some(card) = message.card.as_deref().and_then(Card::stored) {
-            return self.update_card(router, fetcher, (id, &message), &card).await;
+        let card = message.card.as_deref().and_then(Card::stored);
+        message.card_pictures = self.update_pictures(router, fetcher, (id, &message), card.as_ref()).await?;
+        if card.is_some() {
+            return Ok(());
         }
         let urls = tokio::task::spawn_blocking(move || links::find(&text)).await;
         let mut urls = urls.map_err(|_| Refusal::new(ErrorCode::Internal, "failed to find the links in a message"))?;
@@ -106,21 +108,26 @@ impl Previewer {
         }
         if previews != message.previews {
             attach(router, &message, &mut previews).await?;
-            let op = SetLinkPreviews { id, written: message.written, previews, card_pictures: Vec::new() };
+            let op = SetLinkPreviews { id, written: message.written, previews, card_pictures: message.card_pictures };
             router.run(CommandHeader::INTERNAL, op, deadline()).await?;
         }
         Ok(())
     }
 
-    /// Updates the stored pictures of a message to match its card.
-    async fn update_card(
+    /// Updates the stored pictures of a message to match its icon and its card, and returns them.
+    async fn update_pictures(
         &self,
         router: &Router,
         fetcher: &Fetcher,
         (id, message): (MessageId, &MessageLinks),
-        card: &Card,
-    ) -> Result<(), Refusal> {
-        let mut urls = card.picture_urls();
+        card: Option<&Card>,
+    ) -> Result<Vec<CardPicture>, Refusal> {
+        let mut urls = card.map(Card::picture_urls).unwrap_or_default();
+        if let Some(icon) =
+            message.icon_url.as_deref().filter(|icon| urls.len() < CARD_PICTURES_MAX && !urls.contains(icon))
+        {
+            urls.push(icon);
+        }
         let mut card_pictures = message.card_pictures.clone();
         card_pictures.retain(|known| urls.contains(&known.url.as_str()));
         urls.retain(|url| card_pictures.iter().all(|known| known.url != *url));
@@ -139,10 +146,15 @@ impl Previewer {
             }
         }
         if card_pictures != message.card_pictures {
-            let op = SetLinkPreviews { id, written: message.written, previews: Vec::new(), card_pictures };
+            let op = SetLinkPreviews {
+                id,
+                written: message.written,
+                previews: message.previews.clone(),
+                card_pictures: card_pictures.clone(),
+            };
             router.run(CommandHeader::INTERNAL, op, deadline()).await?;
         }
-        Ok(())
+        Ok(card_pictures)
     }
 
     /// Stores a picture as a file of the sender. Returns `None` if the quota or the file storage does not allow it.

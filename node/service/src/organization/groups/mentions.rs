@@ -33,7 +33,10 @@ pub(crate) async fn resolve(actor: Actor<'_>, thread: ThreadId, audience: &mut A
 
 /// The groups that a text mentions, for a sender that cannot react to a rejection. There are none if the mention would be rejected.
 /// `mentions` has the handles that each mention may stand for, of which the first that exists counts.
-pub(crate) async fn by_handle(
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn by_handle(
     actor: Actor<'_>,
     thread: ThreadId,
     mentions: &[Vec<&str>],

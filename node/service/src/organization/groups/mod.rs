@@ -5,7 +5,7 @@
 //! Invariants: everything here requires version 9. A change returns when it is stored; channels and roles follow by a job in
 //! [`sync`]. An update or a member list that changes nothing proposes no command.
 
-pub(crate) mod mentions;
+pub mod mentions;
 mod names;
 pub mod sync;
 #[cfg(test)]

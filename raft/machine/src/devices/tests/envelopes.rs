@@ -64,6 +64,7 @@ fn edit_sealed(id: MessageId, list: Vec<Envelope>) -> Op {
         reason: None,
         cluster_limits: None,
         card: None,
+        slack_source: None,
     })
 }
 

@@ -339,6 +339,7 @@ pub(crate) fn edit(name: &str, id: MessageId, text: &str) -> Op {
         reason: None,
         cluster_limits: None,
         card: None,
+        slack_source: None,
     })
 }
 

@@ -9,7 +9,14 @@ use messenger_proto::webhook::{CopyWebhooks, DeleteWebhook, Webhook, WebhookId, 
 const ID: WebhookId = WebhookId(7);
 
 fn put(revision: u64, url: Option<&str>) -> Op {
-    let app = SlackApp { revision, manifest: "{}".into(), app_key: device("key-1"), is_verified: true, base_url: None };
+    let app = SlackApp {
+        revision,
+        manifest: "{}".into(),
+        app_key: device("key-1"),
+        is_verified: true,
+        base_url: None,
+        has_short_ids: false,
+    };
     let app = Webhook { url: url.map(str::to_owned), slack: Some(app.into()), ..webhook(ID, Some("bot")) };
     PutSlackApp { webhook: app.into() }.into()
 }

@@ -166,7 +166,8 @@ fn page(
     for range in ranges {
         let mut visit = |key: MessageKey, row: &[u8]| -> Result<ControlFlow<()>, TableError> {
             let row = rows::decode::<MessageKey>(Bytes::copy_from_slice(row))?;
-            let is_filtered_out = (filter.without_replies && row.meta.root().is_some())
+            let is_broadcast = row.extras.as_ref().is_some_and(|extras| extras.broadcast);
+            let is_filtered_out = (filter.without_replies && row.meta.root().is_some() && !is_broadcast)
                 || (filter.with_attachments && row.attachments.is_empty());
             if is_filtered_out || view.visibility.hides(view.tables, &row.meta.sender, key.seq)? {
                 hidden += 1;

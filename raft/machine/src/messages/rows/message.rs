@@ -93,6 +93,12 @@ messenger_proto::wire_struct! {
         970 [WebhookNames] => webhook_name: Option<String>,
         /// A user sent it from a device whose id has the form of an incoming webhook's id. Since version 10.
         990 [WebhookNames] => imitates_webhook: bool,
+        /// The JSON from which a Slack app's text and card were converted. Since version 10.
+        1870 [SlackPosts] => slack_source: Option<String>,
+        /// Since version 10.
+        1871 [SlackPosts] => persona: Option<Box<messenger_proto::app_post::Persona>>,
+        /// The reply also belongs to the main timeline. Since version 10.
+        1872 [SlackPosts] => broadcast: bool,
     }
 }
 
@@ -293,6 +299,9 @@ impl MessageRow {
             command_arguments,
             webhook_name,
             imitates_webhook,
+            slack_source,
+            persona,
+            broadcast,
         } = *self.extras.take().unwrap_or_default();
         let audience = Audience { group_members: Vec::new(), ..*self.meta.audience.take().unwrap_or_default() };
         let sent = SendExtras {
@@ -302,6 +311,9 @@ impl MessageRow {
             card,
             command_arguments,
             webhook_name,
+            slack_source,
+            persona,
+            broadcast,
             ..SendExtras::default()
         };
         let StoredPreviews { list: link_previews, card_pictures, .. } = previews.unwrap_or_default();

@@ -1,6 +1,7 @@
 //! Tests of messages: sending, editing, reactions, replies, receipts and history.
 
 pub(crate) mod activity;
+mod app_posts;
 pub(crate) mod cards;
 pub(crate) mod changes;
 pub(crate) mod compact_rows;

@@ -15,7 +15,7 @@ use schemars::json_schema;
 pub(super) const ROOT: Parameter = parameter::<MessageId>("root_id", "Return only the replies under this message.");
 pub(super) const REPLIES: Parameter = Parameter {
     name: "replies",
-    about: "`exclude` leaves out messages that have a `root_id`. The default is `include`.",
+    about: "`exclude` leaves out messages that have a `root_id`, unless they have `broadcast`. The default is `include`.",
     shape: Shape::inline(|_| json_schema!({ "type": "string", "enum": ["include", "exclude"] })),
     is_required: false,
 };
