@@ -102,6 +102,9 @@ async fn opens_and_accepts_writes(release: &str) {
     let cluster = Cluster::released(release);
     assert_eq!(cluster.status(1)["version"], Versions::SPOKEN.newest.0);
     compare(&cluster, release).await;
+    if release == released::FOURTH {
+        slack_app_keeps_its_channel_ids(&cluster).await;
+    }
 
     let ann = cluster.device(2, "ann", "new-phone");
     let threads = ann.get("/v1/threads").await.expect(200);
@@ -119,6 +122,15 @@ async fn opens_and_accepts_writes(release: &str) {
     let after = ids(&cluster.device(3, "ann", "new-phone").history(&thread).await);
     assert_eq!(after.len(), before.len() + 1);
     assert!(after.contains(&sent), "{sent} is not in {after:?}");
+}
+
+async fn slack_app_keeps_its_channel_ids(cluster: &Cluster) {
+    let rosa = sign_in(cluster, "rosa").await;
+    let saved = rosa.post("/v1/admin/slack-apps/A9E8B63A00E5CF962/credentials", &[], &json!({})).await.expect(200);
+    let thread = rosa.readable_group("Orders", &[&text(&saved["app"], "bot_user_id")]).await;
+    let app = Device::new(cluster.client_addr(1), "app", "app", text(&saved["credentials"], "bot_token"));
+    let post = json!({"channel": format!("C{}", thread.replace('-', "").to_uppercase()), "text": "Hello"});
+    assert_eq!(app.post("/slack/api/chat.postMessage", &[], &post).await.expect(200)["channel"], post["channel"]);
 }
 
 /// Unpacks a release's cluster into a directory. The caller must hold [`PORTS`].

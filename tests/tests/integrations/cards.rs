@@ -1,6 +1,8 @@
 //! Tests of cards through real nodes: frames, GraphQL, search, pictures and the send hook.
 
 use super::bots::{HOOK, configure_hook};
+use super::slack_api::{App, manifest};
+use crate::moderation::administration::with_role;
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{text, unique};
 use messenger_tests::servers::{Behavior, Receiver};
@@ -84,4 +86,16 @@ async fn the_server_copies_the_pictures_of_a_card_and_the_send_hook_sees_it() {
     assert_eq!(allowed["card"], section("4111"));
     let reviewed: Vec<_> = site.received(HOOK).iter().map(|request| request.json()["data"]["content"].take()).collect();
     assert_eq!(reviewed[reviewed.len() - 2..], ["harmless", "4111"]);
+    copies_the_icon_and_screens_the_post_of_an_app(&cluster, &site).await;
+}
+
+async fn copies_the_icon_and_screens_the_post_of_an_app(cluster: &Cluster, site: &Receiver) {
+    let admin = with_role(cluster, "admin").await;
+    let app = App::create(cluster, &admin, &manifest("relay", &["chat:write", "chat:write.customize"])).await;
+    let (thread, icon) = (admin.readable_group("Relayed", &[&app.user]).await, site.url("/chart/"));
+    site.respond(HOOK, 200, r#"{"action": "replace", "content": "hidden"}"#);
+    let posted = app.ok("chat.postMessage", json!({"channel": "relayed", "text": "4111", "icon_url": icon})).await;
+    assert_eq!(posted["message"]["text"], "hidden");
+    let is_copied = async || (admin.history(&thread).await[0]["card_pictures"][0]["url"] == icon).then_some(());
+    eventually("the icon is copied", is_copied).await;
 }

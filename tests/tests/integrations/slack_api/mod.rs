@@ -81,7 +81,7 @@ impl App {
         self.request(Method::POST, &format!("/slack/api/{method}"), &headers, &args.to_string()).await
     }
 
-    async fn ok(&self, method: &str, args: Value) -> Value {
+    pub(crate) async fn ok(&self, method: &str, args: Value) -> Value {
         let response = self.call_with(&self.token, method, &args).await.expect(200);
         assert_eq!(response["ok"], true, "{method}: {response}");
         response
