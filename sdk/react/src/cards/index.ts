@@ -1,5 +1,6 @@
 // The cards, forms, private messages and stream states of bots. Loaded on demand.
 
+export { BroadcastLink, PersonaAvatar, PersonaName } from "./app-post.js";
 export { Card } from "./card.js";
 export { Forms } from "./forms.js";
 export { PrivateMessage } from "./private.js";

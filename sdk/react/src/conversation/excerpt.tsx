@@ -66,7 +66,7 @@ export function Excerpt({ message: target, onShow, onOpenReplies }: ExcerptProps
     jump: leaving((id) => pane.list?.jump(id)),
   });
   const rows = messages
-    .filter(({ hidden, rootId }) => !hidden && rootId === undefined)
+    .filter(({ hidden, rootId, broadcast }) => !hidden && (rootId === undefined || broadcast))
     .map((message): Row & { kind: "message" } => ({ kind: "message", key: message.key, at: message.at, upTo: message.id, message }));
   const button = (side: Side, from: Message | undefined): ReactElement | false =>
     more[side] && (

@@ -82,7 +82,7 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
   const report = (): void => withLazy(extrasChunk, ({ openReport }) => openReport(ui, { message: message.id }), fail);
   const items: (MenuItem | null | false)[] = [
     canReply && { icon: "reply", label: t.reply, run: () => actions.reply?.(message) },
-    canReply && { icon: "thread", label: t.replyInThread, run: () => actions.openReplies?.(message.id) },
+    canReply && { icon: "thread", label: t.replyInThread, run: () => actions.openReplies?.(message.rootId ?? message.id) },
     canWrite &&
       !message.poll?.voters &&
       mayChange(thread, message, me, "edit") && { icon: "edit", label: t.edit, run: () => actions.edit(message) },

@@ -3,7 +3,7 @@
 import { isMentioned, isPending, isSaid, mayChange, type Message, type PrivateRow, type Row, type Thread } from "messenger-sdk/chat";
 import type * as React from "react";
 import { memo, useEffect, useRef, useState, type ReactElement } from "react";
-import { extrasChunk, filesChunk } from "../chunks.js";
+import { cardsChunk, extrasChunk, filesChunk } from "../chunks.js";
 import { whyClosed } from "../composer/closed.js";
 import { focusField } from "../conversation/pane.js";
 import { Emoji } from "../emoji/emoji.js";
@@ -209,7 +209,7 @@ function Tools({ thread, message, actions }: { thread: Thread; message: Message;
           {actions.reply !== undefined && whyClosed(ui, thread) === null && (
             <>
               <IconButton icon="reply" label={t.reply} onClick={() => actions.reply?.(message)} />
-              <IconButton icon="thread" label={t.replyInThread} onClick={() => actions.openReplies?.(message.id)} />
+              <IconButton icon="thread" label={t.replyInThread} onClick={() => actions.openReplies?.(message.rootId ?? message.id)} />
             </>
           )}
         </>
@@ -260,9 +260,11 @@ const MessageBubble = /* @__PURE__ */ replaceable(
     };
     const said = isSaid(message);
     const isFirst = first || isFirstUnread;
-    const hasAuthor = isCompact || (thread.group && !isOwn);
+    const { persona, broadcast, rootId } = message;
+    const cards = useLazy(cardsChunk, !!(persona ?? broadcast));
+    const hasAuthor = isCompact || ((thread.group || !!persona) && !isOwn);
     // A screen reader repeats the label of the focused message whenever it changes.
-    const label = `${isOwn ? t.you : name}, ${when(message.at)}: ${message.stream === "open" ? t.typing : spoken(ui, message)}`;
+    const label = `${isOwn ? t.you : name}${persona?.name ? ` (${persona.name})` : ""}, ${when(message.at)}: ${message.stream === "open" ? t.typing : spoken(ui, message)}`;
     const isSent = !isPending(message.id);
     const isSelecting = selected !== undefined;
     const keys = (event: React.KeyboardEvent): void => {
@@ -278,7 +280,8 @@ const MessageBubble = /* @__PURE__ */ replaceable(
       else if (isSelecting) return;
       else if (event.key === "Enter" || event.key === " " || event.key === "ContextMenu") openActions(ui, event, thread, message, actions);
       else if (event.key === "r" && said && isSent) actions.reply?.(message);
-      else if (event.key === "t" && (said || replies > 0) && isSent && actions.reply !== undefined) actions.openReplies?.(message.id);
+      else if (event.key === "t" && (said || replies > 0) && isSent && actions.reply !== undefined)
+        actions.openReplies?.(message.rootId ?? message.id);
       else if (event.key === "f" && actions.onForward && said && isSent) actions.onForward?.(message);
       else if (event.key === "e" && said && mayChange(thread, message, me, "edit")) actions.edit(message);
       else return;
@@ -326,7 +329,11 @@ const MessageBubble = /* @__PURE__ */ replaceable(
           <span className="who">
             {(isCompact ? isFirst : last) ? (
               <ProfileTrigger user={message.sender} isRedundant>
-                <Avatar id={message.sender} name={name} size="s" />
+                {persona && cards ? (
+                  <cards.PersonaAvatar thread={thread} message={message} />
+                ) : (
+                  <Avatar id={message.sender} name={name} size="s" />
+                )}
               </ProfileTrigger>
             ) : (
               isCompact && <Time message={message} />
@@ -337,7 +344,7 @@ const MessageBubble = /* @__PURE__ */ replaceable(
           <div className={`bubble ${said ? "" : "quietly"}`}>
             {hasAuthor && isFirst && (
               <span className={`sender ${hueOf(message.sender)}`}>
-                <AuthorName user={message.sender} />
+                {persona && cards ? <cards.PersonaName message={message} /> : <AuthorName user={message.sender} />}
                 {isCompact && <Time message={message} />}
               </span>
             )}
@@ -355,6 +362,7 @@ const MessageBubble = /* @__PURE__ */ replaceable(
           </div>
           {message.reactions.length > 0 && <Reactions message={message} />}
           {replies > 0 && <ReplyCount thread={thread} root={message.id} count={replies} actions={actions} />}
+          {broadcast && rootId && cards && actions.openReplies && <cards.BroadcastLink onOpen={() => actions.openReplies?.(rootId)} />}
           {message.error !== null && <Unsent thread={thread} message={message} />}
         </div>
         {isPointed && !isSelecting && <Tools thread={thread} message={message} actions={actions} />}

@@ -1,6 +1,6 @@
 // The values of the stores. They are plain data, because they are sent between tabs and stored on the device.
 
-import type { Card, CardPicture, Form, LinkPreview, Poll, NotificationPreferences, StreamState } from "../index.js";
+import type { Card, CardPicture, Form, LinkPreview, Persona, Poll, NotificationPreferences, StreamState } from "../index.js";
 
 /** Milliseconds since 1970. */
 export type Millis = number;
@@ -146,6 +146,10 @@ export interface Message extends Extras {
   card?: Card | undefined;
   /** The server's copies of the pictures that `card` names by URL. */
   cardPictures?: readonly CardPicture[] | undefined;
+  /** The name and icon that a bot chose for this message. Display them only with a label that marks the sender as a bot. */
+  persona?: Persona | undefined;
+  /** Set for a reply that also belongs to the main timeline. */
+  broadcast?: boolean | undefined;
   /** The state of a streamed reply. While it is `open`, `text` grows. */
   stream?: StreamState | undefined;
   /** The state of an unsent message, or `null` once it is committed. */

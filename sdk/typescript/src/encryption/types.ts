@@ -4,7 +4,7 @@
  * Arguments and results are plain data, so the implementation can run in a worker. Changes are on disk when a method resolves: a message
  * can be acknowledged after {@link Encryption.take}, and cannot be lost after {@link Encryption.queue}.
  */
-import type { Card, CardPicture, LinkPreview, Poll, Stream } from "../generated/schema.js";
+import type { Card, CardPicture, LinkPreview, Persona, Poll, Stream } from "../generated/schema.js";
 
 /** An HTTP request that the encryption layer needs to send. */
 export interface ClusterCall {
@@ -132,6 +132,10 @@ export interface KeptMessage extends MessageExtras {
   readonly card?: Card;
   /** The server's copies of the pictures that `card` names by URL. */
   readonly cardPictures?: readonly CardPicture[];
+  /** The name and icon that a bot chose for this message. Display them only with a label that marks the sender as a bot. */
+  readonly persona?: Persona;
+  /** Set for a reply that also belongs to the main timeline. */
+  readonly broadcast?: boolean;
   /** Set for a streamed reply. While it is open, `text` is its last checkpoint. */
   readonly stream?: Stream;
   /** Whether decryption is deferred: the message arrived in a replay and is decrypted when the `caught_up` frame is processed. */

@@ -317,15 +317,15 @@ export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
 }
 
 /** The members that a deletion erases. */
-const CONTENT = ["mentions", "groupMentions", "mentionAll", "forwarded", "metadata", "poll", "linkPreviews", "card", "cardPictures", "stream"];
+const CONTENT = ["mentions", "groupMentions", "mentionAll", "forwarded", "metadata", "poll", "linkPreviews", "card", "cardPictures", "stream", "persona", "broadcast"];
 
 function without(message: KeptMessage, erased: readonly string[]): KeptMessage {
   return Object.fromEntries(Object.entries(message).filter(([name]) => !erased.includes(name))) as unknown as KeptMessage;
 }
 
-function extrasOf({ root_id, reply_number, replies, mentions, group_mentions, mention_all, forwarded, metadata, poll, link_previews, card, card_pictures, stream }: Message): Partial<KeptMessage> {
+function extrasOf({ root_id, reply_number, replies, mentions, group_mentions, mention_all, forwarded, metadata, poll, link_previews, card, card_pictures, stream, persona, broadcast }: Message): Partial<KeptMessage> {
   const summary = replies && { count: replies.count, lastReplyId: replies.last_reply_id, lastReplyAt: replies.last_reply_at };
-  const extras = { rootId: root_id, replyNumber: reply_number, replies: summary, mentions, groupMentions: group_mentions, mentionAll: mention_all, forwarded, metadata, poll, linkPreviews: link_previews, card, cardPictures: card_pictures, stream };
+  const extras = { rootId: root_id, replyNumber: reply_number, replies: summary, mentions, groupMentions: group_mentions, mentionAll: mention_all, forwarded, metadata, poll, linkPreviews: link_previews, card, cardPictures: card_pictures, stream, persona, broadcast };
   return Object.fromEntries(Object.entries(extras).filter(([, value]) => value !== undefined));
 }
 

@@ -73,7 +73,7 @@ export function messageOf(kept: KeptMessage, expires: Millis | null = null): Mes
     ...(kept.mentions && { mentions: kept.mentions }),
     ...(kept.groupMentions && { groupMentions: kept.groupMentions }),
     ...(kept.mentionAll && { mentionAll: true }),
-    ...(kept.kind === "plain" && !isOver && { poll: kept.poll, linkPreviews: kept.linkPreviews, card: kept.card, cardPictures: kept.cardPictures, stream: kept.stream?.state }),
+    ...(kept.kind === "plain" && !isOver && { poll: kept.poll, linkPreviews: kept.linkPreviews, card: kept.card, cardPictures: kept.cardPictures, stream: kept.stream?.state, persona: kept.persona, broadcast: kept.broadcast }),
     reactions: isOver ? [] : [...reactions].map(([emoji, by]) => ({ emoji, by })),
     outgoing: null,
     error: null,

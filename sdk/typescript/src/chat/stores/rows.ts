@@ -66,7 +66,7 @@ export function rowsOf({ messages, more }: Timeline, notes: readonly Note[]): Ro
   const displayed = new Set<string>();
   for (const message of inOrder(messages)) {
     const { rootId: root } = message;
-    if (root !== undefined) {
+    if (root !== undefined && !message.broadcast) {
       if (displayed.has(root) || !isSaid(message) || (more && root < (messages[0]?.id ?? ""))) continue;
       displayed.add(root);
       rows.push({ kind: "replies", key: `replies.${root}`, at: rows.at(-1)?.at ?? message.at, upTo, root });
@@ -117,6 +117,7 @@ function isRun(before: Row | PrivateRow | undefined, after: Row | PrivateRow | u
     before?.kind === "message" &&
     after?.kind === "message" &&
     before.message.sender === after.message.sender &&
+    JSON.stringify(before.message.persona) === JSON.stringify(after.message.persona) &&
     after.at - before.at < RUN_MS &&
     isSameDay(before.at, after.at)
   );
