@@ -223,6 +223,8 @@ crate::wire_struct! {
         30 => channel: Option<crate::channel::ChannelSettings>,
         /// Since version 9.
         620 [UniqueChannelNames] => name_permit: Option<Box<crate::channel_names::NamePermit>>,
+        /// The first entry of a signed group's membership log.
+        860 [SignedGroups] => membership: Option<Box<crate::membership_log::MembershipEntry>>,
     }
 }
 

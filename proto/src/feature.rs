@@ -142,6 +142,7 @@ features! {
         ExpiryBuckets: "Idempotency keys expire in groups, which saves a write per request.",
         NodeRelocation: "The cluster records a node's changed addresses and zone.",
         AtomicGroupEdits: "A request that changes a user group takes effect completely or not at all.",
+        SignedGroups: "Clients sign the membership of new encrypted groups.",
         SecretRotation: "Operators can rotate the signing secret with `messenger cluster rotate-secret`.",
         AssetRepair: "A restored cluster repairs the references to files that its restore lost.",
         RetentionDelay: "Admins can preview a maximum age of messages, and `threads.retention_delay_seconds` can delay a shorter one.",

@@ -68,7 +68,9 @@ pub use organization::{deactivation, people};
 pub use organization::{group_sync, user_groups};
 pub use search::message_search;
 use threads::encryption;
-pub use threads::{inbox, member_snapshot, thread_id, thread_invite, thread_limits, thread_policy, thread_update};
+pub use threads::{
+    inbox, member_snapshot, membership_log, thread_id, thread_invite, thread_limits, thread_policy, thread_update,
+};
 pub use users::{changed, export, leaving, mutual_contacts, privacy, profile, sidebar};
 
 #[cfg(test)]

@@ -120,6 +120,7 @@ pub(crate) fn of_sent(op: &SendMessage) -> usize {
 /// Bytes of a thread to be made.
 pub(crate) fn of_new_thread(op: &CreateThread) -> usize {
     (op.others.len() + op.requests.len()) * ITEM
+        + crate::membership_log::weight(op.membership.as_deref())
         + of_text(op.title.as_ref())
         + of_text(op.description.as_ref())
         + crate::metadata::size_of(op.metadata.as_ref())

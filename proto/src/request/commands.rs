@@ -191,7 +191,10 @@ macro_rules! command_table {
             342 => SetBan($crate::thread_policy::SetBan) -> Done, GroupAdministration, thread;
             343 => CreateThreadInvite($crate::thread_invite::CreateThreadInvite) -> Done, GroupAdministration, thread, |_| BASE;
             344 => RevokeThreadInvite($crate::thread_invite::RevokeThreadInvite) -> Done, GroupAdministration, thread;
-            345 => AcceptThreadInvite($crate::thread_invite::AcceptThreadInvite) -> Option<ThreadReply>, GroupAdministration, thread, |_| BASE;
+            345 => AcceptThreadInvite($crate::thread_invite::AcceptThreadInvite) -> Option<ThreadReply>, GroupAdministration, thread, |op| {
+                BASE + $crate::membership_log::weight(op.membership.as_deref())
+            };
+            860 => AppendMembership($crate::membership_log::AppendMembership) -> Done, SignedGroups, thread, |op| op.entry.content.len();
             346 => DecideJoinRequest($crate::thread_invite::DecideJoinRequest) -> Done, GroupAdministration, thread;
             347 => SetThreadMaxAge($crate::retention::SetThreadMaxAge) -> Done, Retention, thread;
             348 => SetClusterMaxAge($crate::retention::SetClusterMaxAge) -> Done, Retention, webhooks;

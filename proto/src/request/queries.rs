@@ -113,6 +113,7 @@ macro_rules! query_table {
             340 => Bans($crate::thread_policy::BansQuery) -> Bans($crate::thread_policy::BansAnswer), GroupAdministration, thread;
             341 => ThreadInvites($crate::thread_invite::ThreadInvitesQuery) -> ThreadInvites($crate::thread_invite::ThreadInvites), GroupAdministration, thread;
             342 => JoinRequests($crate::thread_invite::JoinRequestsQuery) -> JoinRequests($crate::thread_invite::JoinRequests), GroupAdministration, thread;
+            860 => MembershipLog($crate::membership_log::MembershipLogQuery) -> MembershipLog($crate::membership_log::MembershipLogPage), SignedGroups, thread;
             343 => InvitePreview($crate::thread_invite::InvitePreviewQuery) -> InvitePreview($crate::thread_invite::InvitePreview), GroupAdministration, thread;
             344 => ClusterMaxAge($crate::retention::ClusterMaxAgeQuery) -> ClusterMaxAge($crate::thread_policy::MaxAge), Retention, webhooks;
             345 => OverdueThreads($crate::retention::OverdueThreadsQuery) -> OverdueThreads($crate::retention::OverdueThreads), Retention, for_shard;

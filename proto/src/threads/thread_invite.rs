@@ -76,6 +76,8 @@ crate::wire_struct! {
         3 => hash: Bytes,
         /// The reply to [`crate::command::BeginThread`].
         4 => access: Option<KnownAccess>,
+        /// An entry for the membership log of a signed group, which proves that the user has the link.
+        860 [SignedGroups] => membership: Option<Box<crate::membership_log::MembershipEntry>>,
     }
 }
 

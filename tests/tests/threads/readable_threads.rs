@@ -114,7 +114,7 @@ async fn an_operator_can_forbid_either_kind_without_closing_existing_threads() {
     let alice = cluster.device(1, "alice", "phone");
     assert_eq!(
         alice.get("/v1/capabilities").await.expect(200),
-        json!({ "encryption": ["e2e", "server"], "thread_types": ["1_TO_1", "GROUP", "CHANNEL"], "polls": true })
+        json!({ "encryption": ["e2e", "server"], "thread_types": ["1_TO_1", "GROUP", "CHANNEL"], "polls": true, "signed_groups": true })
     );
     for encryption in ["e2e", "server"] {
         let _ = create(&alice, "1_TO_1", "bob", encryption).await.expect(201);
@@ -129,7 +129,7 @@ async fn an_operator_can_forbid_either_kind_without_closing_existing_threads() {
         let types = &["1_TO_1", "GROUP", "CHANNEL"][..if allowed == "server" { 3 } else { 2 }];
         assert_eq!(
             alice.get("/v1/capabilities").await.expect(200),
-            json!({ "encryption": [allowed], "thread_types": types, "polls": true })
+            json!({ "encryption": [allowed], "thread_types": types, "polls": true, "signed_groups": true })
         );
         for kind in ["GROUP", "1_TO_1"] {
             let other = unique("carol");

@@ -73,6 +73,7 @@ const FEATURES: &[&[Operation]] = &[
     threads::group_admin::OPERATIONS,
     threads::thread_limits::OPERATIONS,
     threads::thread_invites::OPERATIONS,
+    threads::membership_log::OPERATIONS,
     devices::device_list::OPERATIONS,
     channels::OPERATIONS,
     messages::OPERATIONS,

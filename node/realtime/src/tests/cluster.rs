@@ -446,6 +446,7 @@ impl Cluster {
             channel: None,
             metadata: None,
             name_permit: None,
+            membership: None,
         });
         match self.command(Slot::of_thread(thread), op).await.unwrap().body {
             ReplyBody::Thread(reply) => reply.thread,

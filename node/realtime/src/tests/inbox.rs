@@ -76,6 +76,7 @@ async fn a_request_shows_neither_of_the_two_to_the_other_before_it_is_accepted()
         channel: None,
         metadata: None,
         name_permit: None,
+        membership: None,
     });
     cluster.command(Slot::of_thread(thread), op).await.unwrap();
     let known = cluster.group("ann", &["bob", "eve"]).await;

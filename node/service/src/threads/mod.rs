@@ -6,6 +6,7 @@
 pub mod groups;
 pub mod inbox;
 mod list;
+pub mod membership_log;
 pub mod thread_exports;
 pub mod thread_invites;
 pub mod thread_limits;
@@ -60,6 +61,8 @@ pub struct NewThread {
     pub metadata: Option<messenger_proto::metadata::Metadata>,
     /// Set exactly for a channel. The caller has checked that only a server admin creates a default channel.
     pub channel: Option<ChannelSettings>,
+    /// The first entry of a signed group's membership log. The caller has checked that the thread is an encrypted group.
+    pub membership: Option<bytes::Bytes>,
 }
 
 impl NewThread {
@@ -79,6 +82,9 @@ impl NewThread {
         if let Some(channel) = self.channel {
             hash.bytes(channel.visibility.as_str().as_bytes());
             hash.integer(channel.is_default.into());
+        }
+        if let Some(entry) = &self.membership {
+            hash.bytes(entry);
         }
         hash.finish()
     }
@@ -142,7 +148,12 @@ pub async fn create(
 ) -> Result<Replied<ThreadReply>, Refusal> {
     let creator = &actor.identity.user;
     let (origin, body_hash) = (Origin::of(creator, PostPath::Threads, key), new.body_hash());
-    let NewThread { kind, named, others, title, description, encryption, channel, metadata } = new;
+    let NewThread { kind, named, others, title, description, encryption, channel, metadata, membership } = new;
+    let membership = membership.map(|content| Box::new(membership_log::entry_of(actor, content)));
+    let signed = membership.as_ref().map(|entry| entry.group_id());
+    if signed.is_some() {
+        actor.require(Feature::SignedGroups)?;
+    }
     if metadata.is_some() {
         actor.require(Feature::Metadata)?;
     }
@@ -154,7 +165,7 @@ pub async fn create(
         Some(_) => {}
         None => actor.refuse_guest().await?,
     }
-    let thread = other.map_or(group, |other| secret.pair(creator, other, encryption));
+    let thread = other.map_or(signed.unwrap_or(group), |other| secret.pair(creator, other, encryption));
     check_encryption(actor, allowed, encryption, other.map(|_| thread)).await?;
     if channel.is_some_and(|channel| channel.is_default) {
         channels::check_default_limit(actor, thread).await?;
@@ -166,7 +177,11 @@ pub async fn create(
     let said = check_thread_capacity(actor, room).await?;
     let requests = contacts::requests(actor, asks.0, &others, said).await?;
     let access = begin(actor, thread).await?;
-    let origin = if pair { claim_key(actor, Slot::of_thread(group), origin, body_hash).await? } else { origin };
+    let origin = if pair || signed.is_some() {
+        claim_key(actor, Slot::of_thread(group), origin, body_hash).await?
+    } else {
+        origin
+    };
     let op = CreateThread {
         thread,
         kind,
@@ -180,6 +195,7 @@ pub async fn create(
         channel,
         metadata,
         name_permit: None,
+        membership,
     };
     let run = |name_permit| actor.run(origin, body_hash, CreateThread { name_permit, ..op.clone() });
     let Replied { replayed, body } =
@@ -211,7 +227,7 @@ pub async fn prepare_join(actor: Actor<'_>, thread: ThreadId) -> Result<Option<K
     access.and_then(|access| capacity.map(|_| access))
 }
 
-/// Before a keyed creation of a pair's thread, whose shard depends on the pair: remembers the key where a group made
+/// Before a keyed creation of a direct thread or a signed group, whose shard depends on the body: remembers the key where a group made
 /// under it would be, so that the key meets any other body there. Gives the id of the creation itself.
 async fn claim_key(actor: Actor<'_>, slot: Slot, origin: Origin, body_hash: u64) -> Result<Origin, Refusal> {
     if origin.retention != Retention::Keyed {

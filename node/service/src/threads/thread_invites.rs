@@ -148,16 +148,18 @@ pub async fn preview(actor: Actor<'_>, code: &str) -> Result<InvitePreview, Refu
 }
 
 /// Joins the thread of an invite. Returns its id, and the thread unless the actor now waits for approval.
+/// `entry` is appended to the membership log of a signed group.
 ///
 /// # Errors
 /// As [`preview`]; [`ErrorCode::Conflict`] if the actor is in too many threads; the shard's refusal.
-pub async fn accept(actor: Actor<'_>, code: &str) -> Result<(ThreadId, Option<Thread>), Refusal> {
+pub async fn accept(actor: Actor<'_>, code: &str, entry: Option<Bytes>) -> Result<(ThreadId, Option<Thread>), Refusal> {
     actor.refuse_guest().await?;
     actor.require(Feature::GroupAdministration)?;
     let code = InviteCode::parse(code)?;
     let thread = code.thread;
     let access = threads::prepare_join(actor, thread).await?;
-    let op = AcceptThreadInvite { thread, user: actor.identity.user.clone(), hash: code.hash(), access };
+    let membership = entry.map(|content| Box::new(threads::membership_log::entry_of(actor, content)));
+    let op = AcceptThreadInvite { thread, user: actor.identity.user.clone(), hash: code.hash(), access, membership };
     Ok((thread, actor.do_once(op).await?.map(|reply| actor.redact_thread(reply.thread, &[], [false; 3]))))
 }
 

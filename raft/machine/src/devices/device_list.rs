@@ -13,6 +13,7 @@ use crate::engine::rule::Lookup;
 use crate::engine::step::{Stop, refuse};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::threads::membership::{is_arriving, members};
+use crate::threads::membership_log;
 use crate::threads::rows::head::HeadRow;
 use crate::threads::rows::thread::ThreadKey;
 use crate::threads::view::View;
@@ -29,14 +30,14 @@ impl Lookup for DeviceListQuery {
         if view.head.channel {
             return Ok(DeviceList {
                 kind: messenger_proto::model::ThreadKind::Channel,
-                version: version(&[]),
+                version: hash(&[]),
                 members: Vec::new(),
             });
         }
         require_complete(tables, self.thread)?;
         let members = listed(tables, (self.thread, &view.head), &self.viewer)?;
         let kind = rows::expect(tables, &ThreadKey { thread: self.thread })?.kind;
-        Ok(DeviceList { kind, version: version(&members), members })
+        Ok(DeviceList { kind, version: version(tables, self.thread, &members)?, members })
     }
 
     fn answerable(self, tables: &dyn Tables) -> Result<Option<Self>, TableError> {
@@ -76,8 +77,13 @@ pub(crate) fn listed(
     Ok(list)
 }
 
-/// The version of a list. Every replica must compute the same value, so a change of this function needs a new protocol version.
-pub(crate) fn version(members: &[ListedMember]) -> u64 {
+/// The version of a list. In a signed group it also changes with the membership log, which decides who receives keys.
+pub(crate) fn version(tables: &dyn Tables, thread: ThreadId, members: &[ListedMember]) -> Result<u64, TableError> {
+    Ok(hash(members) ^ u64::from(membership_log::extent(tables, thread)?.0))
+}
+
+/// Every replica must compute the same value, so a change of this function needs a new protocol version.
+fn hash(members: &[ListedMember]) -> u64 {
     let mut bytes = Vec::with_capacity(members.len() * 96);
     for member in members {
         let start = bytes.len();

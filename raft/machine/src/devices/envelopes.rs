@@ -61,7 +61,7 @@ pub(crate) fn check(
         // Devices without an envelope receive the shared ciphertext.
         mismatch.missing.clear();
         let members = device_list::listed(&step.rows, (thread, &step.head(thread)?), sender.user)?;
-        is_current = device_list::version(&members) == version;
+        is_current = device_list::version(&step.rows, thread, &members)? == version;
     }
     if is_current && mismatch.is_none() {
         return Ok(sealed);

@@ -11,7 +11,7 @@ use super::rows::member::{MemberKey, MemberRow};
 use super::rows::thread::ThreadKey;
 use super::rows::thread_invites::{ThreadInvitesKey, ThreadInvitesRow};
 use super::thread_policy::{self, Action};
-use super::{bans, group_admin, inbox, membership};
+use super::{bans, group_admin, inbox, membership, membership_log};
 use crate::devices::access;
 use crate::devices::rows::member_access::MemberAccessKey;
 use crate::engine::apply::Outcome;
@@ -252,6 +252,10 @@ impl Rule for AcceptThreadInvite {
                 return Ok(Outcome::done(None));
             }
             JoinStatus::None => admit(step, thread, user, |invite| invite.id == id)?,
+        }
+        // The entry is part of this write, so no sender sees the member without it. If the log is full, the member is unverified.
+        if let Some(entry) = self.membership.as_ref().filter(|_| thread.is_signed_group()) {
+            membership_log::append(step, thread, entry, Role::Member)?;
         }
         let view = View::open(&step.rows, thread, user)?;
         Ok(threads::answer(view.thread()?, false, view.head.seq, from_ref(user)))

@@ -16,6 +16,7 @@ pub(crate) mod invites;
 pub(crate) mod list;
 pub(crate) mod member_snapshot;
 pub(crate) mod membership;
+pub(crate) mod membership_log;
 pub(crate) mod rows;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -122,6 +123,9 @@ fn create(step: &mut Step<'_>, op: &CreateThread) -> Result<Outcome, Stop> {
     }
     step.put(&ThreadKey { thread: op.thread }, &row);
     crate::threads::thread_policy::created(step, op, &mut head)?;
+    if let Some(entry) = &op.membership {
+        membership_log::append(step, op.thread, entry, Role::Admin)?;
+    }
     step.put(&HeadKey { thread: op.thread }, &head);
     directory::insert(step, op.thread, &row);
     channels::names::check_permit(step, op.thread, None, op.name_permit.as_deref())?;

@@ -237,6 +237,7 @@ pub fn create() -> Command {
         channel: None,
         metadata: None,
         name_permit: None,
+        membership: None,
     });
     Command { id: CommandId([1; 16]), retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op }
 }

@@ -121,6 +121,7 @@ async fn create(node: &Node, number: u16, others: Vec<UserId>) -> ShardOutcome {
         channel: None,
         metadata: None,
         name_permit: None,
+        membership: None,
     });
     let command =
         Command { id: CommandId(thread), retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op };

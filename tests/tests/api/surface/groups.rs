@@ -21,6 +21,34 @@ pub async fn all(scene: &Scene) {
     metadata(&ann, &bob, &thread, &mut socket).await;
     retention(scene, &ann, &thread, &mut socket).await;
     without_capacity(scene, &ann).await;
+    membership_log(scene, &ann, &bob, &path).await;
+}
+
+async fn membership_log(scene: &Scene, ann: &Device, bob: &Device, unsigned: &str) {
+    let new = |kind: &str| json!({"type": kind, "participants": [bob.user], "membership_entry": "AAAA"});
+    post(ann, "/v1/threads", &new("1_TO_1")).await.expect_problem(400, "invalid_request");
+    let thread = format!("/v1/threads/{}", text(&post(ann, "/v1/threads", &new("GROUP")).await.expect(201), "id"));
+    let (log, devices) = (format!("{thread}/membership-log"), format!("{thread}/devices"));
+    let large = "AAAA".repeat(10_000);
+    let entry = |position: u32| json!({"position": position, "entry": large});
+    let before = ann.get(&devices).await.expect(200);
+    for position in [1, 1, 2] {
+        let _ = post(bob, &log, &entry(position)).await.expect(204);
+    }
+    assert_ne!(ann.get(&devices).await.expect(200)["device_list_version"], before["device_list_version"]);
+    post(bob, &log, &entry(3)).await.expect_problem(409, "quota_exceeded");
+    for position in [2, 4] {
+        post(ann, &log, &entry(position)).await.expect_problem(409, "conflict");
+    }
+    post(ann, &format!("{unsigned}/membership-log"), &entry(0)).await.expect_problem(404, "not_found");
+
+    let cid = scene.phone(2, "cid");
+    cid.get(&log).await.expect_problem(403, "not_a_member");
+    post(&cid, &log, &entry(3)).await.expect_problem(403, "not_a_member");
+    let join = json!({"code": link(ann, &thread, &json!({})).await["code"], "membership_entry": "BBBB"});
+    let _ = post(&cid, "/v1/invites/accept", &join).await.expect(200);
+    let last = json!({"entries": [{"user_id": cid.user, "entry": "BBBB"}], "length": 4});
+    assert_eq!(cid.get(&format!("{log}?start=3")).await.expect(200), last);
 }
 
 async fn bare(device: &Device, method: Method, path: &str) -> Answer {

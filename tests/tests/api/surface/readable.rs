@@ -14,7 +14,7 @@ async fn messages_and_search(scene: &Scene) {
     let (hers, his, encrypted) = scene.pair().await;
     assert_eq!(
         hers.get("/v1/capabilities").await.expect(200),
-        json!({"encryption": ["e2e", "server"], "thread_types": ["1_TO_1", "GROUP", "CHANNEL"], "polls": true})
+        json!({"encryption": ["e2e", "server"], "thread_types": ["1_TO_1", "GROUP", "CHANNEL"], "polls": true, "signed_groups": true})
     );
     let thread = scene.readable_group(&hers, &[&his.user]).await;
     assert_eq!(his.thread(&thread).await["encryption"], "server");

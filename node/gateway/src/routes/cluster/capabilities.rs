@@ -38,6 +38,9 @@ struct CapabilitiesView {
     /// Whether readable threads can contain polls. Absent if they cannot.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     polls: bool,
+    /// Whether a new encrypted group can have a membership log. Absent if it cannot.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    signed_groups: bool,
 }
 
 /// `GET /v1/capabilities`
@@ -46,5 +49,6 @@ async fn capabilities(State(state): State<GatewayState>) -> Result<Response, Api
     let is_offered = |kind: &ThreadKind| *kind != ThreadKind::Channel || encryption.contains(&Encryption::Server);
     let thread_types = ThreadKind::ALL.iter().copied().filter(is_offered).collect();
     let polls = state.router().has(Feature::Polls);
-    json(&state, StatusCode::OK, &CapabilitiesView { encryption, thread_types, polls }, 64)
+    let signed_groups = state.router().has(Feature::SignedGroups);
+    json(&state, StatusCode::OK, &CapabilitiesView { encryption, thread_types, polls, signed_groups }, 128)
 }

@@ -74,6 +74,7 @@ const OWN: &[&str] = &[
 const SCOPED: &[&str] = &[
     "createThread", "listThreads", "getThread", "updateThreadSettings", "listParticipants", "removeParticipant",
     "updateParticipant", "getThreadLimits", "getThreadRetention", "listThreadDevices", "listThreadCommands", "runCommand",
+    "getMembershipLog", "appendToMembershipLog",
     "getChannel", "previewChannel",
     "sendMessage", "sendMessages", "listMessages", "listDirectMessages", "getMessage", "editMessage", "deleteMessage",
     "listEdits", "listRecipients", "markRead", "addReaction", "removeReaction", "listPins", "addPin", "removePin",

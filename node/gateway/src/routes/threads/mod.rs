@@ -8,6 +8,7 @@
 pub(crate) mod group_admin;
 pub(crate) mod inbox;
 pub(crate) mod member_list;
+pub(crate) mod membership_log;
 pub(crate) mod participants;
 pub(crate) mod thread_invites;
 pub(crate) mod thread_limits;
@@ -24,7 +25,7 @@ use crate::parse::extract::{Caller, ThreadPath, idempotency_key, json_body};
 use crate::parse::input::{Complaint, Object};
 use crate::parse::metadata::MetadataInput;
 use crate::parse::read::{Members, request};
-use crate::parse::values::{Bounded, Change, List, Picture};
+use crate::parse::values::{Blob, Bounded, Change, List, Picture};
 use crate::routing::on;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -37,6 +38,7 @@ use messenger_proto::command::ThreadReply;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::UserId;
 use messenger_proto::limits::{DESCRIPTION_MAX, THREAD_MEMBERS_MAX, TITLE_MAX};
+use messenger_proto::membership_log::LOG_ENTRY_MAX;
 use messenger_proto::model::{Encryption, Thread, ThreadKind};
 use messenger_proto::request::Replied;
 use messenger_service::access::rates::Class;
@@ -129,6 +131,8 @@ request! {
         default: Option<bool>,
         /// Ignored if the one-to-one thread already exists.
         metadata: Option<MetadataInput>,
+        /// Only for an encrypted group: the first entry of its membership log, which makes it a signed group. The SDKs set it.
+        membership_entry: Option<Blob<LOG_ENTRY_MAX>>,
     }
 }
 
@@ -212,7 +216,7 @@ pub(crate) async fn update(
 
 /// Reads a thread to be made by this user.
 fn take_new(object: &mut Object<'_>, creator: &UserId) -> Option<threads::NewThread> {
-    let (kind, named, title, description, encryption, visibility, default, metadata) = NewThread::parts(object);
+    let (kind, named, title, description, encryption, visibility, default, metadata, entry) = NewThread::parts(object);
     let named = take_participants(object, kind, named?);
     let (kind, named) = (kind?, named?);
     let others = without_repeats(&named, Some(creator));
@@ -229,7 +233,11 @@ fn take_new(object: &mut Object<'_>, creator: &UserId) -> Option<threads::NewThr
         object.complain("title", "must not be empty for a channel");
     }
     let metadata = metadata?.and_then(|MetadataInput(metadata)| metadata.stored());
-    Some(threads::NewThread { kind, named, others, title, description, encryption, metadata, channel })
+    let membership = entry?.map(|Blob(entry)| entry);
+    if membership.is_some() && (kind != ThreadKind::Group || encryption.is_readable()) {
+        object.complain("membership_entry", "is accepted only for an end-to-end encrypted GROUP");
+    }
+    Some(threads::NewThread { kind, named, others, title, description, encryption, metadata, channel, membership })
 }
 
 /// Only a channel can be created without participants.

@@ -10,7 +10,7 @@ use crate::parse::body::JsonBody;
 use crate::parse::count::Count;
 use crate::parse::extract::{Caller, MemberPath, ThreadPath};
 use crate::parse::read::request;
-use crate::parse::values::Bounded;
+use crate::parse::values::{Blob, Bounded};
 use crate::routes::operation::{DONE, Operation, PROGRAM_READ, PROGRAM_WRITE, Programs, Verb, WRITE, body, success};
 use crate::routes::respond::{json, json_done, no_content};
 use crate::routing::on;
@@ -22,6 +22,7 @@ use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::ThreadView;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{ThreadId, UserId};
+use messenger_proto::membership_log::LOG_ENTRY_MAX;
 use messenger_proto::model::{Encryption, ThreadKind};
 use messenger_proto::thread_invite::{
     INVITE_LIFETIME_MAX_S, INVITE_USES_MAX, JOIN_REQUESTS_MAX, JoinStatus, THREAD_INVITES_MAX, ThreadInvite,
@@ -160,7 +161,12 @@ request! {
 
 request! {
     /// The code of an invite link.
-    struct ThreadInviteCode { code: Bounded<128> }
+    struct ThreadInviteCode {
+        /// If the code in a link contains a dot, send only the part before it. The rest is a secret that the server must not receive.
+        code: Bounded<128>,
+        /// Used only to accept an invite to a signed group: an entry for its membership log. The SDKs set it.
+        membership_entry: Option<Blob<LOG_ENTRY_MAX>>,
+    }
 }
 
 /// An invite link, without its code.
@@ -298,7 +304,7 @@ async fn revoke(
 async fn preview(
     State(state): State<GatewayState>,
     Caller(who): Caller,
-    JsonBody(ThreadInviteCode { code: Bounded(code) }): JsonBody<ThreadInviteCode>,
+    JsonBody(ThreadInviteCode { code: Bounded(code), .. }): JsonBody<ThreadInviteCode>,
 ) -> Result<Response, ApiError> {
     let preview = thread_invites::preview(state.actor(&who), &code).await?;
     let view = ThreadInvitePreview {
@@ -320,9 +326,10 @@ async fn preview(
 async fn accept(
     State(state): State<GatewayState>,
     Caller(who): Caller,
-    JsonBody(ThreadInviteCode { code: Bounded(code) }): JsonBody<ThreadInviteCode>,
+    JsonBody(ThreadInviteCode { code: Bounded(code), membership_entry }): JsonBody<ThreadInviteCode>,
 ) -> Result<Response, ApiError> {
-    let (thread_id, thread) = thread_invites::accept(state.actor(&who), &code).await?;
+    let entry = membership_entry.map(|Blob(entry)| entry);
+    let (thread_id, thread) = thread_invites::accept(state.actor(&who), &code, entry).await?;
     let status = if thread.is_some() { JoinStatus::Joined } else { JoinStatus::Pending };
     let view = AcceptedThreadInvite { status, thread_id, thread: thread.as_ref().map(ThreadView::of) };
     json_done(&state, StatusCode::OK, &view, 2_048)

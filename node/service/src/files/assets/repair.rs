@@ -156,6 +156,7 @@ mod tests {
             channel: None,
             metadata: None,
             name_permit: None,
+            membership: None,
         });
         let intact = shard.upload(true);
         shard.run(SendMessage {

@@ -126,6 +126,7 @@ impl World {
                 channel: Some(settings),
                 metadata: None,
                 name_permit: None,
+                membership: None,
             };
             rows.apply(plain(op.into())).unwrap();
         }

@@ -174,6 +174,8 @@ families! {
     channels::channel_name::ChannelNameKey => Derived(division::named_channel), // one per channel
     channels::default_channel::DefaultChannelKey => Prefix, // one per default channel that is not archived
     channels::channel_bot::ChannelBotKey => Prefix, // one per member of a channel who has slash commands
+    threads::membership_entry::MembershipEntryKey => Prefix, // one per entry of a signed group's log, up to 10,000 per group
+    threads::membership_usage::MembershipUsageKey => Prefix, // one per member who has appended to that log while not an admin
     threads::thread_policy::ThreadPolicyKey => Prefix, // one per thread whose rules, maximum age or metadata were set
     threads::thread_invites::ThreadInvitesKey => Prefix, // one per thread with invite links
     threads::ban::BanKey => Prefix, // one per user who is banned from a thread, up to 10,000 per thread

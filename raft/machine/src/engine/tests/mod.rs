@@ -255,6 +255,7 @@ pub(crate) fn create(thread: ThreadId, kind: ThreadKind, creator: &str, others: 
         channel: None,
         metadata: None,
         name_permit: None,
+        membership: None,
     })
 }
 

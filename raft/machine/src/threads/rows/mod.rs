@@ -13,6 +13,8 @@ pub mod head;
 pub mod last_post;
 pub mod member;
 pub mod member_snapshot_due;
+pub mod membership_entry;
+pub mod membership_usage;
 pub mod thread;
 pub mod thread_invites;
 pub mod thread_policy;

@@ -48,7 +48,8 @@ fn preview(shard: &Shard, name: &str, id: u8) -> Result<JoinStatus, ErrorCode> {
 }
 
 fn accept(shard: &mut Shard, name: &str, id: u8) -> Result<JoinStatus, ErrorCode> {
-    let op = AcceptThreadInvite { thread: GROUP, user: user(name), hash: vec![id].into(), access: None };
+    let op =
+        AcceptThreadInvite { thread: GROUP, user: user(name), hash: vec![id].into(), access: None, membership: None };
     let reply = shard.run(op.into()).map_err(|refusal| refusal.code)?;
     let is_member = shard.thread(GROUP, name).is_ok();
     assert_eq!((matches!(reply.body, ReplyBody::Thread(_)), reply.barrier.is_some()), (is_member, is_member));
