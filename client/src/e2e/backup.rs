@@ -33,6 +33,8 @@ const HEAD_VALUE: &[u8] = b"1";
 pub(super) const ACCOUNT_KEY_ENTRY: &str = "backup-account-key";
 /// How the names of messages begin.
 const MESSAGES: &str = "message.";
+/// The prefix of the entries that hold the recovery key, encrypted for a passkey. The TypeScript SDK writes them.
+const PASSKEYS: &str = "recovery-passkey.";
 /// Bytes that are sent at a time, but for one message.
 const BATCH_BYTES: usize = 256 * 1024;
 /// Older messages that are marked in one write when a backup begins.
@@ -388,7 +390,7 @@ impl<C: Caller> E2e<C> {
         }
     }
 
-    /// Deletes the backup from the cluster, whoever began it.
+    /// Deletes the backup and its passkey entries from the cluster, regardless of which device created them.
     ///
     /// # Errors
     /// [`E2eError`]; what was not deleted goes with the next call.
@@ -396,13 +398,16 @@ impl<C: Caller> E2e<C> {
         self.key_store.forget_recovery_key()?;
         let gone = |name: String| DataChange { name, value: None };
         endpoints::change_data(&self.caller, vec![gone(HEAD.into()), gone(ACCOUNT_KEY_ENTRY.into())], false).await?;
-        loop {
-            let page = endpoints::data(&self.caller, MESSAGES, None).await?;
-            if page.entries.is_empty() {
-                return Ok(());
+        for prefix in [PASSKEYS, MESSAGES] {
+            loop {
+                let page = endpoints::data(&self.caller, prefix, None).await?;
+                if page.entries.is_empty() {
+                    break;
+                }
+                let changes = page.entries.into_iter().map(|entry| gone(entry.name)).collect();
+                endpoints::change_data(&self.caller, changes, false).await?;
             }
-            let changes = page.entries.into_iter().map(|entry| gone(entry.name)).collect();
-            endpoints::change_data(&self.caller, changes, false).await?;
         }
+        Ok(())
     }
 }

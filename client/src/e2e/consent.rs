@@ -7,7 +7,7 @@
 
 use super::key_store::KeyStore;
 use super::peers::{put_user, user_row};
-use super::rows::{PEERS, PeerRow, REQUESTS, RequestRow, UserRow, peer_key, requester_of};
+use super::rows::{PEERS, PeerRow, REQUESTS, RequestRow, UserRow, peer_key, requester_of, requests_of};
 use crate::devices::DeviceRef;
 use crate::e2e::keys::account_key::{approve, is_trusted, own_account_key};
 use crate::store::{StoreError, Tx};
@@ -23,6 +23,31 @@ impl KeyStore {
         let UserRow { compared, account_keys, .. } = user_row(tx, user)?;
         let is_covered = compared.contains(&peer.account_key) && account_keys.contains(&peer.account_key);
         Ok(compared.is_empty() || compared.contains(&peer.identity) || is_covered)
+    }
+
+    /// The users whose devices have held requests.
+    #[cfg(feature = "os")]
+    pub(crate) fn held_users(&self) -> Result<Vec<UserId>, StoreError> {
+        let requests = self.store.read(|view| view.with_prefix::<RequestRow>(REQUESTS, b""))?;
+        let held = requests.iter().filter(|(_, request)| request.held).filter_map(|(key, _)| requester_of(key));
+        let mut users: Vec<UserId> = held.map(|whose| whose.user_id).collect();
+        users.dedup();
+        Ok(users)
+    }
+
+    /// Releases the held requests of a device that has been signed, if the displayed safety number covered its account key.
+    pub(super) fn release_requests(
+        &self,
+        tx: &mut Tx<'_>,
+        whose: &DeviceRef,
+        peer: &PeerRow,
+    ) -> Result<(), StoreError> {
+        if self.is_agreed(tx, &whose.user_id, peer)? {
+            for (key, request) in tx.with_prefix::<RequestRow>(REQUESTS, &requests_of(whose))? {
+                tx.put(REQUESTS, &key, &RequestRow { held: false, ..request })?;
+            }
+        }
+        Ok(())
     }
 
     /// Records that a user's safety number was shown. From then on, devices that it did not cover receive past messages only if

@@ -272,6 +272,7 @@ impl KeyStore {
                 let warns = peer.is_suspect || !user_row(tx, user)?.account_keys.is_empty();
                 let is_known = self.accept_account_key(tx, user, &peer, warns)?;
                 if is_known && peer.is_suspect {
+                    self.release_requests(tx, &whose, &peer)?;
                     found.signed.push(whose);
                 } else if !is_known && warns {
                     found.news.push(News::NewKeys(whose));

@@ -100,7 +100,13 @@ impl Inner {
         let config = options.rest_config(tokens.clone());
         let (servers, rest) = (config.servers.clone(), Rest::with_policy(config, true));
         let (for_news, for_notices, shown) = (Arc::clone(&events), Arc::clone(&events), Arc::clone(&members));
+        let upkeep = Upkeep::default();
+        let recovery = upkeep.clone();
         let notified = move |notice: Notice| {
+            if matches!(notice, Notice::DeviceSigned(_)) {
+                // The device's resend requests are no longer held.
+                recovery.recover();
+            }
             if let Notice::RecipientAdded(thread, user) | Notice::RecipientRemoved(thread, user) = &notice {
                 shown.set(*thread, user, matches!(notice, Notice::RecipientAdded(..)));
             }
@@ -119,7 +125,7 @@ impl Inner {
             interactions: Interactions::new(),
             outbox_turn: Arc::default(),
             erasing: Mutex::default(),
-            upkeep: Upkeep::default(),
+            upkeep,
             stopped: CancellationToken::new(),
             servers,
             tokens,

@@ -135,6 +135,8 @@ impl Inner {
                 if user == *self.key_store.user() {
                     // This adopts an account key that another device has replaced, and then checks the user's devices.
                     self.upkeep.check_keys();
+                } else if matches!(self.e2e.has_warning(&user), Ok(true)) {
+                    self.upkeep.recover();
                 }
                 self.outbox.hurry();
             }

@@ -70,7 +70,7 @@ impl Status {
     }
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Upkeep(watch::Sender<Status>);
 
 impl Upkeep {
@@ -207,6 +207,9 @@ impl Inner {
         for (sender, arrival) in fetched? {
             self.take_arrival(sender, arrival)?;
         }
+        // A device whose request is held may have been signed since. If this fails, the next send to its user checks again.
+        let held = self.key_store.held_users()?;
+        let _ = Box::pin(self.e2e.devices_of(&held)).await;
         let transport = Transport::new(self);
         self.e2e.with_caller(transport.clone()).recover(&transport).await?;
         Ok(self.key_store.next_request()?.map(|wait| wait.max(REQUEST_PAUSE)))

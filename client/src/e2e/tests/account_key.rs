@@ -221,3 +221,26 @@ fn linking_from_a_device_with_the_old_account_key_does_not_undo_a_reset() {
     run(cluster.clients[BOB].e2e.publish_if_gone()).unwrap();
     assert_eq!([BOB, pc].map(|at| cluster.clients[at].store.account_key().unwrap()), [reset.clone(), reset]);
 }
+
+#[test]
+fn a_held_request_is_released_when_its_device_is_linked() {
+    let mut cluster = met();
+    number(&cluster, ANN, "bob");
+    cluster.send(ANN, "unread");
+    let pc = cluster.join("bob", "pc");
+    cluster.recover(&[pc, ANN]);
+    assert!(cluster.texts(pc).is_empty());
+    link(&cluster, pc, BOB);
+    run(cluster.clients[ANN].e2e.find_out(&user("bob"))).unwrap();
+    cluster.recover(&[ANN, pc]);
+    assert!(cluster.texts(pc).contains(&"unread".to_owned()));
+}
+
+#[test]
+fn deleting_the_backup_deletes_its_passkey_entries() {
+    let cluster = Cluster::of(&[("ann", "phone")]);
+    run(cluster.clients[ANN].e2e.begin_backup()).unwrap();
+    cluster.state().data.insert(("ann".into(), "recovery-passkey.1".into()), "AAAA".into());
+    run(cluster.clients[ANN].e2e.end_backup()).unwrap();
+    assert!(cluster.state().data.is_empty());
+}
