@@ -1,6 +1,6 @@
 //! Typed calls for messages that are encrypted once for a thread's device list.
 //!
-//! Owns: the paths and JSON of the device list, of batched key claims, and of sends and edits that name a device list.
+//! Owns: the paths and JSON of the device list, of the membership log, of batched key claims, and of sends and edits that name a device list.
 //! Must not know: what a key or a ciphertext contains.
 //! Invariants: every POST carries an `Idempotency-Key`.
 
@@ -10,11 +10,14 @@ use crate::endpoints::with_reason;
 use crate::error::ClientError;
 use crate::model::{Message, Readers, naming};
 use crate::text::{base64_bytes, shown};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http::Method;
 use messenger_proto::asset::AssetId;
 use messenger_proto::envelope::CONTROL;
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
+use messenger_proto::membership_log::{MembershipEntry, MembershipLogPage};
 use serde::{Deserialize, Serialize};
 
 /// The members of a thread and their devices.
@@ -43,6 +46,43 @@ pub(crate) async fn device_list(caller: &impl Caller, thread: ThreadId) -> Resul
         Err(ClientError::Refused(problem)) if problem.status == 404 => Ok(None),
         Err(error) => Err(error),
     }
+}
+
+#[derive(Deserialize)]
+struct LogPage {
+    entries: Vec<LogEntry>,
+    length: u32,
+}
+
+#[derive(Deserialize)]
+struct LogEntry {
+    #[serde(with = "shown")]
+    user_id: UserId,
+    #[serde(with = "base64_bytes")]
+    entry: Bytes,
+}
+
+/// Returns a page of a signed group's membership log.
+pub(crate) async fn membership_log(
+    caller: &impl Caller,
+    thread: ThreadId,
+    start: u32,
+) -> Result<MembershipLogPage, ClientError> {
+    let call = Call::new(Method::GET, format!("/v1/threads/{thread}/membership-log?start={start}"));
+    let LogPage { entries, length } = from_json(&caller.call(call).await?)?;
+    let entries = entries.into_iter().map(|it| MembershipEntry { author: it.user_id, content: it.entry }).collect();
+    Ok(MembershipLogPage { entries, length })
+}
+
+pub(crate) async fn append_membership(
+    caller: &impl Caller,
+    thread: ThreadId,
+    position: u32,
+    entry: &Bytes,
+) -> Result<(), ClientError> {
+    let body = format!(r#"{{"position":{position},"entry":"{}"}}"#, STANDARD.encode(entry));
+    let call = Call::new(Method::POST, format!("/v1/threads/{thread}/membership-log")).body(body);
+    caller.call(call.header(IDEMPOTENCY_KEY, key_value(&crate::fresh_key())?)).await.map(drop)
 }
 
 /// The prekeys to claim for one user.

@@ -365,6 +365,10 @@ impl<C: Caller> E2e<C> {
 /// Whether a message of this size is encrypted once for the device list. A direct thread prefers pairwise sessions, which renew
 /// their keys with every reply.
 fn uses_list(roster: &Roster, bytes: usize) -> bool {
+    // Without a device list, the cluster would require envelopes for the unverified members.
+    if roster.version.is_some() && !roster.unverified.is_empty() {
+        return true;
+    }
     let devices = roster.keyed.len() + roster.pairwise.len();
     !roster.keyed.is_empty() && (!roster.is_direct || bytes * devices > PAIRWISE_BYTES_MAX)
 }

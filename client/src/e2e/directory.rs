@@ -36,6 +36,8 @@ pub(super) struct Roster {
     pub(super) version: Option<String>,
     pub(super) is_direct: bool,
     pub(super) members: Vec<UserId>,
+    /// Users whom the server lists in a signed group without a valid signature. They are in none of the other lists.
+    pub(super) unverified: Vec<UserId>,
     /// Members who block this user, and so do not receive the messages.
     pub(super) blockers: Vec<UserId>,
     /// Members whom this user blocks.
@@ -142,7 +144,6 @@ impl<C: Caller> E2e<C> {
     }
 
     /// Drops the cached recipients of a thread, because its members changed.
-    #[cfg(feature = "os")]
     pub(crate) fn forget_thread(&self, thread: ThreadId) {
         self.directory().rosters.retain(|(of, _)| *of != thread);
     }
@@ -265,8 +266,10 @@ impl<C: Caller> E2e<C> {
             .find(|(of, _)| *of == thread && !is_stale)
             .map(|(_, roster)| Arc::clone(roster));
         let is_current = |roster: &Roster| {
+            let mut verified = shown.iter().filter(|user| !roster.unverified.contains(user));
             shown.is_empty()
-                || (shown.len() == roster.members.len() && shown.iter().all(|user| roster.members.contains(user)))
+                || (verified.clone().count() == roster.members.len()
+                    && verified.all(|user| roster.members.contains(user)))
         };
         let list = match cached {
             Some(roster) if roster.version.is_none() => None,
@@ -297,14 +300,22 @@ impl<C: Caller> E2e<C> {
             is_direct = fetched.kind == DIRECT;
             members = fetched.users();
         }
-        let is_direct = self.check_members(thread, (&members, is_direct), shown)?;
+        let unverified = Box::pin(self.exclude_unverified(thread, &mut members, false)).await?;
+        let is_direct = self.check_members(thread, (&members, is_direct), shown, &unverified)?;
         let pairwise = self.devices_of(&members).await?;
-        Ok(Roster { is_direct, members, pairwise, ..Roster::default() })
+        Ok(Roster { is_direct, members, unverified, pairwise, ..Roster::default() })
     }
 
-    async fn listed_roster(&self, thread: ThreadId, list: ThreadDevices, shown: &[UserId]) -> Result<Roster, E2eError> {
-        let members: Vec<UserId> = list.members.iter().map(|member| member.user_id.clone()).collect();
-        let is_direct = self.check_members(thread, (&members, list.kind == DIRECT), shown)?;
+    async fn listed_roster(
+        &self,
+        thread: ThreadId,
+        mut list: ThreadDevices,
+        shown: &[UserId],
+    ) -> Result<Roster, E2eError> {
+        let mut members: Vec<UserId> = list.members.iter().map(|member| member.user_id.clone()).collect();
+        let unverified = Box::pin(self.exclude_unverified(thread, &mut members, true)).await?;
+        list.members.retain(|member| !unverified.contains(&member.user_id));
+        let is_direct = self.check_members(thread, (&members, list.kind == DIRECT), shown, &unverified)?;
         let mut news = Vec::new();
         let claims = self.key_store.survey(&list.members, &mut news)?;
         self.tell(news);
@@ -321,7 +332,8 @@ impl<C: Caller> E2e<C> {
         if !batch.is_empty() {
             self.claim(&batch, &list.members).await?;
         }
-        let mut roster = Roster { version: Some(list.device_list_version), is_direct, members, ..Roster::default() };
+        let mut roster =
+            Roster { version: Some(list.device_list_version), is_direct, members, unverified, ..Roster::default() };
         for MemberDevices { user_id: user, devices, blocks_you, blocked, .. } in list.members {
             self.enter(&user, devices, &mut roster)?;
             roster.blockers.extend(blocks_you.then(|| user.clone()));

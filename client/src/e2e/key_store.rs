@@ -54,6 +54,9 @@ pub enum Notice {
     RecipientRemoved(ThreadId, UserId),
     /// A device that caused a warning has been signed by a known account key of its user.
     DeviceSigned(DeviceRef),
+    /// The server lists this user in a signed group, but no authorized member signed the addition, so the user receives no keys. It
+    /// can be this device's own user. It is reported whenever the group's recipients are fetched.
+    MemberUnverified(ThreadId, UserId),
 }
 
 /// A device's own state.

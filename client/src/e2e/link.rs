@@ -26,7 +26,7 @@ use vodozemac::sas::{EstablishedSas, Sas};
 /// What a device has not answered for so long is over.
 const WITHIN: Duration = Duration::from_mins(10);
 /// Digits of a code.
-const CODE_DIGITS: u32 = 8;
+pub(super) const CODE_DIGITS: u32 = 8;
 
 /// The steps, by the entries in which they are written; the new device's id follows.
 const ASKS: &str = "link-1.";
@@ -83,7 +83,7 @@ pub enum Asked {
 
 /// A device that is about to hand over the recovery key.
 pub struct Offering {
-    device: DeviceId,
+    pub(super) device: DeviceId,
     commitment: Bytes,
     sas: Option<Sas>,
     public: Curve25519PublicKey,
@@ -123,13 +123,13 @@ fn no_steps(device: &DeviceId) -> [DataChange; 4] {
 }
 
 impl<C: Caller> E2e<C> {
-    async fn written(&self, step: &str, device: &DeviceId) -> Result<Option<Bytes>, E2eError> {
+    pub(super) async fn written(&self, step: &str, device: &DeviceId) -> Result<Option<Bytes>, E2eError> {
         let name = format!("{step}{}", device.as_str());
         let page = endpoints::data(&self.caller, &name, None).await?;
         Ok(page.entries.into_iter().find(|entry| entry.name == name).map(|entry| entry.value))
     }
 
-    async fn write_step(&self, step: &str, device: &DeviceId, value: Bytes) -> Result<(), E2eError> {
+    pub(super) async fn write_step(&self, step: &str, device: &DeviceId, value: Bytes) -> Result<(), E2eError> {
         let change = DataChange { name: format!("{step}{}", device.as_str()), value: Some(value) };
         Ok(endpoints::change_data(&self.caller, vec![change], false).await?)
     }

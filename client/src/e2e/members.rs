@@ -68,12 +68,13 @@ impl KeyStore {
 
 impl<C: Caller> E2e<C> {
     /// Checks the users that a message is about to be encrypted for against the pin, and against `shown`, the members that the
-    /// caller knows of. Returns whether the thread is direct.
+    /// caller knows of. Returns whether the thread is direct. `unverified` users are reported separately.
     pub(super) fn check_members(
         &self,
         thread: ThreadId,
         (users, is_direct): (&[UserId], bool),
         shown: &[UserId],
+        unverified: &[UserId],
     ) -> Result<bool, E2eError> {
         let shown = if shown.is_empty() { users } else { shown };
         if !self.key_store.is_pinned(thread)? {
@@ -95,7 +96,9 @@ impl<C: Caller> E2e<C> {
             has_changed |= !is_pinned;
         }
         for user in pinned.users.iter().filter(|user| !users.contains(user) && *user != self.key_store.user()) {
-            self.notify(Notice::RecipientRemoved(thread, user.clone()));
+            if !unverified.contains(user) {
+                self.notify(Notice::RecipientRemoved(thread, user.clone()));
+            }
             has_changed = true;
         }
         if has_changed {

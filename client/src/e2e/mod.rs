@@ -22,7 +22,10 @@ mod inbox;
 mod key_store;
 pub(crate) mod keys;
 mod link;
+#[cfg(feature = "os")]
+pub(crate) mod link_receipt;
 mod members;
+mod membership;
 mod outbox;
 mod payload;
 mod peers;
@@ -59,6 +62,7 @@ pub use keys::identity::{BadBundle, Identity};
 pub use keys::recovery_key::{InvalidRecoveryKey, RecoveryKey};
 pub use keys::safety::{Compared, safety_number};
 pub use link::{Asked, Asking, Offering};
+pub use membership::{MembershipAction, SignedEntry, SignedMember};
 pub use outbox::{Outgoing, SealError};
 pub use payload::{TEXT_MAX, is_encrypted};
 pub use recovery::ControlReceived;

@@ -65,7 +65,9 @@ pub(super) const READABLE_THREADS: Table = Table::new("readable_threads");
 pub(super) const READABLE_OUTBOX: Table = Table::new("readable_outbox");
 /// By thread, message and time of the edit: earlier texts of encrypted messages.
 pub(super) const VERSIONS: Table = Table::new("versions");
-pub(crate) const ALL: [Table; 27] = [
+/// By thread: what this device has verified of a signed group.
+pub(super) const SIGNED_MEMBERS: Table = Table::new("signed_members");
+pub(crate) const ALL: [Table; 28] = [
     ACCOUNT,
     PEERS,
     USERS,
@@ -93,6 +95,7 @@ pub(crate) const ALL: [Table; 27] = [
     READABLE_THREADS,
     READABLE_OUTBOX,
     VERSIONS,
+    SIGNED_MEMBERS,
 ];
 
 /// The key of the only row of a table.

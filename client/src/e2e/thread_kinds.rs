@@ -44,10 +44,14 @@ impl KeyStore {
 
     /// Whether this device has seen a thread as encrypted: it was pinned as such, or a message in it was queued for encryption,
     /// received as ciphertext or restored from a backup. A program must not send or show plain text in such a thread.
+    /// A signed group is always encrypted.
     ///
     /// # Errors
     /// [`StoreError`].
     pub fn was_encrypted(&self, thread: ThreadId) -> Result<bool, StoreError> {
+        if thread.is_signed_group() {
+            return Ok(true);
+        }
         if STORES_READABLE && self.has_pin(READABLE_THREADS, thread)? {
             return Ok(false);
         }

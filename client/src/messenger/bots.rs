@@ -201,10 +201,15 @@ impl Messenger {
 
     /// Sends a request to any JSON route of the API, with the client's token and retries, and returns the response, or `null` if it
     /// is empty. Nothing is encrypted or checked against what this device knows of a thread, so do not send messages this way.
+    /// Changes to the members, roles, rules and invites of a signed group are signed.
     ///
     /// # Errors
     /// `invalid_argument` for an invalid method or path; the request failed.
     pub async fn request(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value> {
+        Box::pin(self.signed_request(method, path, body)).await
+    }
+
+    pub(super) async fn unsigned_request(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value> {
         self.ensure_open()?;
         let response = self.rest().call(call(method, path, body)?).await?;
         if response.body.is_empty() { Ok(Value::Null) } else { Ok(from_json(&response)?) }

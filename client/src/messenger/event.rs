@@ -225,6 +225,7 @@ impl DeviceEvent {
             Self::News(News::NotBelieved(..)) => "not_believed",
             Self::News(News::Joined(_)) | Self::Notice(Notice::RecipientAdded(..)) => "recipient_added",
             Self::Notice(Notice::RecipientRemoved(..)) => "recipient_removed",
+            Self::Notice(Notice::MemberUnverified(..)) => "member_unverified",
             Self::Notice(Notice::DeviceSigned(_)) => "device_signed",
             Self::ResendRequested { is_held: false, .. } => "resend_requested",
             Self::ResendRequested { is_held: true, .. } => "resend_held",
@@ -249,7 +250,9 @@ impl DeviceEvent {
     pub fn user(&self) -> Option<&UserId> {
         match self {
             Self::News(News::Joined(user))
-            | Self::Notice(Notice::RecipientAdded(_, user) | Notice::RecipientRemoved(_, user)) => Some(user),
+            | Self::Notice(
+                Notice::RecipientAdded(_, user) | Notice::RecipientRemoved(_, user) | Notice::MemberUnverified(_, user),
+            ) => Some(user),
             _ => self.subject().map(|device| &device.user_id),
         }
     }
@@ -264,7 +267,11 @@ impl DeviceEvent {
     #[must_use]
     pub fn thread(&self) -> Option<ThreadId> {
         match self {
-            Self::Notice(Notice::RecipientAdded(thread, _) | Notice::RecipientRemoved(thread, _)) => Some(*thread),
+            Self::Notice(
+                Notice::RecipientAdded(thread, _)
+                | Notice::RecipientRemoved(thread, _)
+                | Notice::MemberUnverified(thread, _),
+            ) => Some(*thread),
             _ => None,
         }
     }

@@ -116,7 +116,7 @@ impl Messenger {
     /// [`OpenError`].
     pub async fn open_thread(&self, target: &Target, encryption: Encryption) -> Result<Opened, OpenError> {
         self.ensure_usable(encryption)?;
-        let opened = unblocked(Box::pin(open(self.rest(), self.key_store(), target, encryption))).await?;
+        let opened = unblocked(Box::pin(open(self, target, encryption))).await?;
         self.note_thread(&opened.thread);
         Ok(opened)
     }
@@ -128,8 +128,9 @@ impl Messenger {
     }
 }
 
-async fn open(rest: &Rest, key_store: &KeyStore, target: &Target, wanted: Encryption) -> Result<Opened, OpenError> {
-    let opened = find_or_recall(rest, key_store, target, wanted).await?;
+async fn open(messenger: &Messenger, target: &Target, wanted: Encryption) -> Result<Opened, OpenError> {
+    let key_store = messenger.key_store();
+    let opened = find_or_recall(messenger, target, wanted).await?;
     let thread = &opened.thread;
     if key_store.pin_encryption(thread.id, wanted)? != wanted {
         return Err(OpenError::IsEncrypted);
@@ -157,15 +158,10 @@ fn pin_members(key_store: &KeyStore, thread: ThreadId, users: &[UserId], is_dire
     })
 }
 
-async fn find_or_recall(
-    rest: &Rest,
-    key_store: &KeyStore,
-    target: &Target,
-    wanted: Encryption,
-) -> Result<Opened, OpenError> {
-    let name = target.name(wanted);
+async fn find_or_recall(messenger: &Messenger, target: &Target, wanted: Encryption) -> Result<Opened, OpenError> {
+    let (key_store, name) = (messenger.key_store(), target.name(wanted));
     let recalled = |thread, why| Opened { thread, offline: Some(why), is_misreported: false };
-    let mut finding = pin!(find(rest, key_store, target, wanted));
+    let mut finding = pin!(find(messenger, target, wanted));
     let found = match timeout(SOON, &mut finding).await {
         Ok(found) => found,
         Err(_) => match key_store.remembered(&name)? {
@@ -199,12 +195,8 @@ fn other_kind(wanted: Encryption) -> OpenError {
 }
 
 /// Returns the thread, and the kind that the server reports for it.
-async fn find(
-    rest: &Rest,
-    key_store: &KeyStore,
-    target: &Target,
-    wanted: Encryption,
-) -> Result<(Thread, Encryption), OpenError> {
+async fn find(messenger: &Messenger, target: &Target, wanted: Encryption) -> Result<(Thread, Encryption), OpenError> {
+    let (rest, key_store) = (messenger.rest(), messenger.key_store());
     let found = match target {
         Target::With(user) => rest.create_thread_as(&NewThread::one_to_one(user), wanted, &fresh_key()).await?,
         Target::Channel(name) => super::channels::open(rest, name).await?,
@@ -220,8 +212,9 @@ async fn find(
             Group::OtherKind if members.is_empty() => return Err(other_kind(wanted)),
             Group::Missing if members.is_empty() => return Err(OpenError::NoGroup(title.clone())),
             Group::OtherKind | Group::Missing => {
-                let new = NewThread::group(Some(title.clone()), members);
-                let created = rest.create_thread_as(&new, wanted, &fresh_key()).await?;
+                let created = Box::pin(messenger.new_group(title, members, wanted)).await.map_err(|error| {
+                    error.client_error().cloned().map_or(OpenError::Other(error), OpenError::Client)
+                })?;
                 if wanted == Encryption::E2e {
                     // Any member other than those who were invited is then reported.
                     pin_members(key_store, created.thread.id, members, false)?;

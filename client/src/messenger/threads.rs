@@ -5,12 +5,14 @@
 //! Invariants: every returned thread has the kind that this device applies to it, which the server cannot change from encrypted to
 //! readable.
 
+mod signed;
+
 use super::open::kind_of;
 use super::{Message, Messenger, OpenError, Result, Target};
 use crate::e2e::KeyStore;
 use crate::readable::{Capabilities, Encryption, FullMessage, MemberPage, ThreadInfo, Unread};
 use crate::text::shown_option;
-use crate::{ClientError, NewThread, Thread, endpoints, fresh_key};
+use crate::{ClientError, Thread, endpoints};
 use messenger_proto::ids::{MessageId, ThreadId, UserId};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -160,14 +162,13 @@ impl Messenger {
         Ok(ThreadInfo { thread: opened.thread, encryption })
     }
 
-    /// Creates a group.
+    /// Creates a group. An encrypted one has signed membership if the cluster supports that and this device has the account key.
     ///
     /// # Errors
     /// As [`Messenger::open_direct`].
     pub async fn create_group(&self, title: &str, members: &[UserId], encryption: Encryption) -> Result<ThreadInfo> {
         self.ensure_usable(encryption)?;
-        let new = NewThread::group(Some(title.to_owned()), members);
-        let created = self.rest().create_thread_as(&new, encryption, &fresh_key()).await?;
+        let created = Box::pin(self.new_group(title, members, encryption)).await?;
         self.accept_created(created.thread, encryption, members).await
     }
 
@@ -207,7 +208,7 @@ impl Messenger {
     /// # Errors
     /// The request failed.
     pub async fn add_members(&self, thread: ThreadId, users: &[UserId]) -> Result<()> {
-        self.ensure_open()?;
+        self.approve_members(thread, users).await?;
         self.note_thread(&self.rest().add_participants(thread, users).await?);
         Ok(())
     }
@@ -217,8 +218,7 @@ impl Messenger {
     /// # Errors
     /// The request failed.
     pub async fn remove_member(&self, thread: ThreadId, user: &UserId) -> Result<()> {
-        self.ensure_open()?;
-        Ok(self.rest().remove_participant(thread, user).await?)
+        self.request("DELETE", &format!("/v1/threads/{thread}/participants/{user}"), None).await.map(drop)
     }
 
     /// Leaves a group or a channel. Its messages stay in the store.

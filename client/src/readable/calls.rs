@@ -65,7 +65,7 @@ impl Rest {
     pub async fn capabilities(&self) -> Result<Capabilities, ClientError> {
         match self.read("/v1/capabilities".into()).await {
             Err(ClientError::Refused(problem)) if problem.status == 404 => {
-                Ok(Capabilities { encryption: vec![Encryption::E2e.as_str().into()] })
+                Ok(Capabilities { encryption: vec![Encryption::E2e.as_str().into()], signed_groups: false })
             }
             other => other,
         }

@@ -280,6 +280,9 @@ pub struct MessageVersion {
 pub struct Capabilities {
     /// The names of the kinds of thread that can be created.
     pub encryption: Vec<String>,
+    /// Whether new encrypted groups can have signed membership.
+    #[serde(default)]
+    pub signed_groups: bool,
 }
 
 impl Capabilities {

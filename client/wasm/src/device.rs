@@ -9,7 +9,7 @@ use crate::folding::fold;
 use crate::host::{Disk, Host};
 use crate::shown::{Failure, Shown, ShownNews};
 use crate::taking::{Taken, Taking, tell};
-use messenger_client::e2e::{Asked, Asking, BackupState, E2e, E2eError, KeyStore, Offering};
+use messenger_client::e2e::{Asked, Asking, BackupState, E2e, E2eError, KeyStore, MembershipAction, Offering};
 use messenger_client::files::MessageFile;
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, ThreadId, UserId};
 use serde::Serialize;
@@ -249,6 +249,18 @@ impl Device {
             "pinEncrypted" => json(&store.pin_encrypted(arguments.id()?)?),
             "wasEncrypted" => json(&store.was_encrypted(arguments.id()?)?),
             "pinMembers" => json(&store.pin_members(arguments.id()?, &arguments.ids()?, arguments.value()?)?),
+            "signedMembers" => json(&self.e2e.signed_members(arguments.id()?, arguments.value()?).await?),
+            "signNewGroup" => json(&store.sign_new_group(&arguments.text()?, &arguments.ids()?)?),
+            "signJoin" => json(&store.sign_join(&arguments.text()?)?),
+            "signMembership" => {
+                let (thread, action) = (arguments.id()?, MembershipAction::parse(&arguments.text()?));
+                let action = action.ok_or_else(|| Failure::argument("unknown membership action"))?;
+                json(&self.e2e.sign_membership(thread, action, &arguments.value::<Vec<String>>()?).await?)
+            }
+            "signInvite" => {
+                let (thread, invite, code) = (arguments.id()?, arguments.text()?, arguments.text()?);
+                json(&self.e2e.sign_invite(thread, (&invite, &code), arguments.value()?, arguments.value()?).await?)
+            }
             "safetyNumber" => {
                 let compared = self.e2e.safety_numbers(&[arguments.id()?]).await?.pop();
                 let compared =

@@ -94,6 +94,7 @@ impl ShownNews {
         let (r#type, thread, user) = match notice {
             Notice::RecipientAdded(thread, user) => ("recipient_added", thread, user),
             Notice::RecipientRemoved(thread, user) => ("recipient_removed", thread, user),
+            Notice::MemberUnverified(thread, user) => ("member_unverified", thread, user),
             Notice::DeviceSigned(whose) => return Some(Self::of("device_signed", whose)),
             _ => return None,
         };

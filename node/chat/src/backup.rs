@@ -147,7 +147,7 @@ impl Conversation {
             Step::Notice(text) => self.notice(&text),
             Step::Given => {
                 self.notice(
-                    "the code matches; to finish, confirm this on your other device (in a terminal: /link yes)",
+                    "the code matches; if your other device asks, confirm this there (in a terminal: /link yes)",
                 );
                 let messenger = self.messenger.clone();
                 self.backup.start(async move {

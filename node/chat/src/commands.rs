@@ -15,6 +15,7 @@ use messenger_proto::ids::UserId;
 const HELP: &str = "  /who           list the participants and who has read your last message
   /verify        show safety numbers; compare them with the other person over another channel
   /devices       list the participants' devices; /devices approve ID trusts one of yours, /devices remove ID removes it
+  /approve user  let an unverified member of a signed group read new messages
   /resend        resend messages to another user's new device, after you have compared safety numbers
   /send file     send one or more files; any text after them is the caption
   /save [n] [to] save file n (default: the last) to a path (default: the current folder)
@@ -60,6 +61,7 @@ impl Conversation {
                 let text = self.devices().await;
                 self.answer(text);
             }
+            Line::ApproveMember(user) => self.approve_member(&user).await,
             Line::Resend => self.resend()?,
             Line::Edit(_) | Line::Delete if !self.all_sent().await? => {
                 self.notice("your last message has not been sent yet; try again when it has");
@@ -207,7 +209,8 @@ impl Conversation {
             Some(id) => self.messenger.rest().recipients(id).await?,
             None => Vec::new(),
         };
-        Ok(self.view.who(&self.thread.participants, &recipients))
+        let membership = self.membership().await?;
+        Ok(format!("{}{membership}", self.view.who(&self.thread.participants, &recipients)))
     }
 
     fn members(&self) -> Vec<UserId> {

@@ -89,6 +89,8 @@ pub(super) struct Conversation {
     pub(super) elsewhere: usize,
     /// Whether the last membership change shown for a user was a join.
     pub(super) announced: BTreeMap<UserId, bool>,
+    /// The unverified members that the user was warned about.
+    pub(super) unverified: BTreeSet<UserId>,
     /// Users whose resend requests were held during this chat, in any conversation.
     pub(super) held: BTreeSet<UserId>,
     pub(super) own_devices: OwnDevices,
@@ -216,6 +218,7 @@ impl Conversation {
             end: None,
             elsewhere: 0,
             announced: BTreeMap::new(),
+            unverified: BTreeSet::new(),
             held: BTreeSet::new(),
             own_devices: OwnDevices::default(),
             typing: config.tells_typing.then(Typing::default),

@@ -68,6 +68,8 @@ pub enum Line {
     History(Option<usize>),
     /// `/threads`.
     Threads,
+    /// `/approve USER`.
+    ApproveMember(String),
     /// `/backup`.
     Backup,
     /// `/backup end`.
@@ -152,6 +154,8 @@ impl Line {
                 _ => Self::Wrong("type /devices, /devices approve ID or /devices remove ID".into()),
             },
             ("reset-key", answer) => Self::ResetKey(answer == Some("yes")),
+            ("approve", Some(user)) => Self::ApproveMember(user.to_owned()),
+            ("approve", None) => Self::Wrong("/approve requires the user id that /who shows".into()),
             ("resend", None) => Self::Resend,
             ("delete", None) => Self::Delete,
             ("react", Some(emoji)) if super::reactions::is_shown(emoji) => Self::React(emoji.to_owned()),

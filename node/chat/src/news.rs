@@ -8,7 +8,7 @@ use super::backup::{interrupted, restored};
 use super::conversation::Conversation;
 use messenger_client::Participant;
 use messenger_client::e2e::Notice;
-use messenger_client::messenger::DeviceEvent;
+use messenger_client::messenger::{DeviceEvent, Result};
 use messenger_proto::ids::{ThreadId, UserId};
 
 impl Conversation {
@@ -25,6 +25,12 @@ impl Conversation {
             }
             DeviceEvent::Notice(Notice::RecipientRemoved(thread, user)) => {
                 self.recipient_changed(thread, &user, false).await;
+            }
+            DeviceEvent::Notice(Notice::MemberUnverified(thread, user))
+                if thread == self.thread.id && !self.unverified.contains(&user) =>
+            {
+                let warning = self.unverified_warning(user).await;
+                self.notice(&warning);
             }
             DeviceEvent::Notice(Notice::DeviceSigned(device)) => {
                 if device.user_id != *self.messenger.user_id() {
@@ -49,6 +55,54 @@ impl Conversation {
             DeviceEvent::Restored { count } => self.notice(&restored(count)),
             DeviceEvent::RestoreDelayed(error) => self.notice(&interrupted(&error)),
             _ => {}
+        }
+    }
+
+    async fn unverified_warning(&mut self, user: UserId) -> String {
+        self.unverified.insert(user.clone());
+        if user == *self.messenger.user_id() {
+            return "warning: you cannot read new messages here until an admin approves you".into();
+        }
+        self.view.names.learn(self.messenger.rest(), std::iter::once(&user)).await;
+        let name = self.view.names.of(&user);
+        format!(
+            "warning: {name} was added without a valid signature and cannot read new messages; to allow it, type /approve {user}"
+        )
+    }
+
+    /// The lines that `/who` appends for an encrypted group.
+    pub(super) async fn membership(&mut self) -> Result<String> {
+        if self.thread.kind != "GROUP" || self.view.is_readable {
+            return Ok(String::new());
+        }
+        let Some(signed) = Box::pin(self.messenger.signed_members(self.thread.id)).await? else {
+            return Ok(format!("\n{}", self.view.notice("membership is not signed: the server could add a reader")));
+        };
+        let summary = if signed.iter().any(|member| member.is_outdated) {
+            "membership is signed, but some members use an older app that does not check it"
+        } else {
+            "membership is signed"
+        };
+        let mut lines = vec![String::new(), self.view.notice(summary)];
+        for Participant { user_id, .. } in self.thread.participants.clone() {
+            if signed.iter().all(|member| member.user_id != user_id) {
+                let warning = self.unverified_warning(user_id).await;
+                lines.push(self.view.notice(&warning));
+            }
+        }
+        Ok(lines.join("\n"))
+    }
+
+    pub(super) async fn approve_member(&mut self, id: &str) {
+        let Some(user) = UserId::new(id).ok().filter(|user| self.unverified.contains(user)) else {
+            return self.notice("no unverified member has this id; /who lists them");
+        };
+        match self.messenger.approve_members(self.thread.id, std::slice::from_ref(&user)).await {
+            Ok(()) => {
+                self.unverified.remove(&user);
+                self.notice("approved; unless you are an admin, this applies only to your own messages");
+            }
+            Err(error) => self.notice(&error.to_string()),
         }
     }
 

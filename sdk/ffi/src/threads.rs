@@ -276,6 +276,22 @@ impl Client {
         self.call(move |messenger| async move { Ok(messenger.add_members(thread, &users).await?) }).await
     }
 
+    /// The participants of a signed group whose addition is not verified, or nothing for any other thread.
+    pub async fn unverified_members(&self, thread: String) -> Result<Option<Vec<String>>> {
+        let thread = parse(&thread)?;
+        self.call(move |messenger| async move {
+            let users = messenger.unverified_members(thread).await?;
+            Ok(users.map(|users| users.iter().map(ToString::to_string).collect()))
+        })
+        .await
+    }
+
+    /// Approves unverified members of a signed group.
+    pub async fn approve_members(&self, thread: String, users: Vec<String>) -> Result<()> {
+        let (thread, users) = (parse(&thread)?, parse_all(&users)?);
+        self.call(move |messenger| async move { Ok(messenger.approve_members(thread, &users).await?) }).await
+    }
+
     /// Removes a user from a group or channel.
     pub async fn remove_member(&self, thread: String, user: String) -> Result<()> {
         let (thread, user) = (parse(&thread)?, parse(&user)?);

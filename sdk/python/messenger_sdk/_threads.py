@@ -59,6 +59,17 @@ class ThreadCalls:
         await self._client.add_members(thread_id, strings(user_ids))
 
     @native_call
+    async def unverified_members(self, thread_id: str) -> list[str] | None:
+        """Return the members of a signed group who receive no keys, or `None` for any other thread."""
+        users = await self._client.unverified_members(thread_id)
+        return None if users is None else list(users)
+
+    @native_call
+    async def approve_members(self, thread_id: str, user_ids: Iterable[str]) -> None:
+        """Let unverified members read later messages. Ask the user first: the server may have added them."""
+        await self._client.approve_members(thread_id, strings(user_ids))
+
+    @native_call
     async def remove_member(self, thread_id: str, user_id: str) -> None:
         """Remove a user from a group or channel."""
         await self._client.remove_member(thread_id, user_id)

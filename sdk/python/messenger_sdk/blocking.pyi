@@ -197,6 +197,10 @@ class Messenger:
         """Return a page of a thread's members."""
     def add_members(self, thread_id: str, user_ids: Iterable[str]) -> None:
         """Add users to a group or channel."""
+    def unverified_members(self, thread_id: str) -> list[str] | None:
+        """Return the members of a signed group who receive no keys, or `None` for any other thread."""
+    def approve_members(self, thread_id: str, user_ids: Iterable[str]) -> None:
+        """Let unverified members read later messages. Ask the user first: the server may have added them."""
     def remove_member(self, thread_id: str, user_id: str) -> None:
         """Remove a user from a group or channel."""
     def leave(self, thread_id: str) -> None:

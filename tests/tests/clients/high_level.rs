@@ -1,6 +1,7 @@
 //! The Rust client's `Messenger`, through real nodes.
 
 mod messaging;
+mod signed_groups;
 
 use messenger_client::Draft;
 use messenger_client::accounts::{Accounts, Registration};
@@ -338,7 +339,8 @@ async fn a_linked_device_receives_the_history_and_keeps_the_safety_number() {
         let (shown, asked) = within(async { tokio::join!(new.next(), old.next()) }).await;
         let (Ok(LinkStep::ShowCode(shown)), Ok(LinkStep::EnterCode)) = (shown, asked) else { panic!("no code") };
         assert_eq!(code(new.confirm(true).await), "invalid_argument");
-        assert_eq!(old.enter_code(if is_correct { &shown } else { "1" }).await.unwrap(), is_correct);
+        // Without the receipt that follows the first eight digits, the new device asks for confirmation.
+        assert_eq!(old.enter_code(if is_correct { &shown[..9] } else { "1" }).await.unwrap(), is_correct);
         let step = within(new.next()).await.unwrap();
         assert_eq!(step, if is_correct { LinkStep::Confirm } else { LinkStep::Refused });
         if is_correct {

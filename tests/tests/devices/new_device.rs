@@ -21,15 +21,21 @@ fn recovery_key(talker: &Talker) -> String {
     wait::until("the recovery key is shown", wait::PATIENCE, found)
 }
 
-/// Links two devices up to the point at which the receiving one asks for confirmation.
-fn enter_code(giver: &mut Talker, receiver: &mut Talker) {
+/// Starts a link on two devices, and returns the code that the receiving one displays.
+fn start_link(giver: &mut Talker, receiver: &mut Talker) -> String {
     giver.types("/link");
     giver.sees("looking for your other device");
     receiver.types("/link");
     let code = after(receiver, "enter this code on your other device: /link ");
     giver.sees("enter it here: /link CODE");
-    giver.types(&format!("/link {code}"));
-    giver.sees("the code matches; to finish, confirm this on your other device");
+    code
+}
+
+/// Enters the code with a wrong receipt, so that the receiving device asks for confirmation.
+fn enter_code(giver: &mut Talker, receiver: &mut Talker) {
+    let code = start_link(giver, receiver);
+    giver.types(&format!("/link {code}0"));
+    giver.sees("the code matches; if your other device asks, confirm this there");
     receiver.sees("did your other device report that the code matches?");
 }
 
@@ -69,8 +75,8 @@ async fn a_new_device_reads_what_was_said_before_it_came() {
     let mut laptop = Talker::start(&cluster, 3, &ann, "laptop", &ben);
     laptop.sees("end-to-end encrypted");
     // The one with the messages gives them, whichever asks first.
-    enter_code(&mut phone, &mut laptop);
-    laptop.types("/link yes");
+    let code = start_link(&mut phone, &mut laptop);
+    phone.types(&format!("/link {code}"));
     laptop.sees("restored 2 messages from the backup");
     laptop.types("/history");
     laptop.sees_at_the_end(": the first thing");

@@ -5,7 +5,7 @@ import { execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { attach, composer, confirmLink, idOf, link, message, openBrowser, photo, send, signIn, signUp, stage, test, writeTo } from "../harness.mjs";
+import { attach, composer, idOf, link, message, openBrowser, photo, send, signIn, signUp, stage, test, writeTo } from "../harness.mjs";
 import { terminal } from "../support/terminal.mjs";
 
 const all = stage();
@@ -72,7 +72,6 @@ test("the terminal chat hands its messages to a browser of the same person", asy
   const code = await page.getByLabel("Code for your other device").filter({ hasText: /\d{4} \d{4}/ }).innerText();
   await gus.hears(/is showing a code/);
   gus.type(`/link ${code}`);
-  await confirmLink(page);
   await page.getByText("1 message restored.").waitFor();
   await page.getByRole("button", { name: "Go to chats" }).click();
   await page.getByRole("link", { name: "Fay Moss" }).click();

@@ -30,6 +30,8 @@ messenger_proto::wire_struct! {
         3 => created_at: Millis,
         /// The user created it to replace another key, which must not come back.
         4 => is_reset: bool,
+        /// The secret of the key that it replaced, which transfers the user's rights in signed groups to this one.
+        5 => replaced: Bytes,
     }
 }
 
@@ -70,21 +72,32 @@ impl KeyStore {
         Ok(self.account_key_row()?.is_some())
     }
 
+    /// The secret account key, or with `is_replaced` the one before the last reset.
+    pub(crate) fn signing_key(&self, is_replaced: bool) -> Result<Option<Ed25519SecretKey>, StoreError> {
+        let secret = self.account_key_row()?.map(|row| if is_replaced { row.replaced } else { row.secret });
+        Ok(secret.and_then(|secret| secret[..].try_into().ok().map(Ed25519SecretKey::from_slice)))
+    }
+
     fn create_account_key(&self, is_reset: bool) -> Result<(), StoreError> {
         // A new key must count as newer than the one it replaces, whatever the clock of the device that created that one.
         let created_at =
             self.account_key_row()?.map_or(now(), |old| now().max(Millis(old.created_at.0.saturating_add(1))));
+        let replaced = self.account_key_row()?.map(|old| old.secret).unwrap_or_default();
         let key = Ed25519SecretKey::new();
         let secret = Bytes::copy_from_slice(&key.to_bytes()[..]);
-        let row =
-            AccountKeyRow { secret, public: Bytes::copy_from_slice(key.public_key().as_bytes()), created_at, is_reset };
+        let row = AccountKeyRow {
+            secret,
+            public: Bytes::copy_from_slice(key.public_key().as_bytes()),
+            created_at,
+            is_reset,
+            replaced,
+        };
         self.store.write(|tx| tx.put(ACCOUNT_KEY, ONLY, &row))
     }
 
     /// The attestation that this device should have published.
     pub(crate) fn attestation(&self) -> Result<Bytes, StoreError> {
-        let key =
-            self.account_key_row()?.and_then(|row| row.secret[..].try_into().ok().map(Ed25519SecretKey::from_slice));
+        let key = self.signing_key(false)?;
         self.store.write(|tx| Ok(attest(&account(tx)?.1, &self.whose(), key.as_ref())))
     }
 

@@ -14,6 +14,8 @@ use vodozemac::{Ed25519PublicKey, Ed25519SecretKey, Ed25519Signature};
 
 /// The feature bit of a device that reads messages encrypted with a group key.
 pub(crate) const GROUP_KEYS: u32 = 1;
+/// The feature bit of a device that shares keys only with the verified members of a signed group.
+pub(crate) const SIGNED_GROUPS: u32 = 2;
 
 const DEVICE_CONTEXT: &[u8] = b"messenger attestation v1\0";
 const ACCOUNT_CONTEXT: &[u8] = b"messenger signed device v1\0";
@@ -43,7 +45,7 @@ fn signed_bytes(context: &[u8], whose: &DeviceRef, identity: &Identity, statemen
 /// Creates the attestation of this device. The same keys always produce the same bytes.
 pub(crate) fn attest(account: &Account, whose: &DeviceRef, account_key: Option<&Ed25519SecretKey>) -> Bytes {
     let identity = Identity::of(account);
-    let mut statement = Statement { features: GROUP_KEYS, ..Statement::default() };
+    let mut statement = Statement { features: GROUP_KEYS | SIGNED_GROUPS, ..Statement::default() };
     if let Some(key) = account_key {
         let signature = key.sign(&signed_bytes(ACCOUNT_CONTEXT, whose, &identity, &[]));
         statement.account_key = Bytes::copy_from_slice(key.public_key().as_bytes());
@@ -90,7 +92,10 @@ mod tests {
         let (account, key, phone) = (Account::new(), Ed25519SecretKey::new(), device("bob", "phone"));
         let (attestation, identity) = (attest(&account, &phone, Some(&key)), Identity::of(&account));
         let statement = verify(&phone, &identity, &attestation).unwrap();
-        assert_eq!((statement.features, &statement.account_key[..]), (GROUP_KEYS, &key.public_key().as_bytes()[..]));
+        assert_eq!(
+            (statement.features, &statement.account_key[..]),
+            (GROUP_KEYS | SIGNED_GROUPS, &key.public_key().as_bytes()[..])
+        );
         assert_eq!(verify(&device("bob", "tablet"), &identity, &attestation), None);
         assert_eq!(verify(&device("eve", "phone"), &identity, &attestation), None);
         let rogue = Account::new();

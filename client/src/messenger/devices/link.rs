@@ -2,16 +2,18 @@
 //!
 //! Owns: which device provides the messages, polling for the other one, and the time limit.
 //! Must not know: how the code is derived and the key is encrypted.
-//! Invariants: a recovery key from another device is used only after the user confirms that this device's code was accepted there.
+//! Invariants: a recovery key from another device is used only after a receipt or the user confirms that this device's code was
+//! accepted there.
 //!
 //! Both devices call [`Messenger::link`], and then [`Link::next`] in a loop:
 //!
 //! | New device | Device with more messages |
 //! |---|---|
 //! | [`LinkStep::ShowCode`] | [`LinkStep::EnterCode`], then [`Link::enter_code`] |
-//! | [`LinkStep::Confirm`], then [`Link::confirm`] | |
+//! | Without a valid receipt: [`LinkStep::Confirm`], then [`Link::confirm`] | |
 //! | [`LinkStep::Received`], then [`Messenger::restore_backup`] | [`Messenger::await_account_key`] |
 
+use crate::e2e::link_receipt::Receipt;
 use crate::e2e::{Asked, Asking, BackupState, E2eClient, E2eError, Offering, RecoveryKey};
 use crate::messenger::{Error, Messenger, Result, unblocked};
 use messenger_proto::ids::DeviceId;
@@ -33,7 +35,7 @@ pub enum LinkStep {
     /// Ask for the code that the other device displays, and call [`Link::enter_code`].
     EnterCode,
     /// Ask whether the other device reported that the code matches, and call [`Link::confirm`]. Never confirm automatically: the
-    /// server could respond in place of the other device.
+    /// server could respond in place of the other device. This step is skipped if the other device proves that it accepted the code.
     Confirm,
     /// The link is complete. Pass the key to [`Messenger::restore_backup`].
     Received(RecoveryKey),
@@ -55,8 +57,15 @@ pub enum Confirmation {
 }
 
 enum Phase {
-    Asking { asking: Box<Asking>, is_code_shown: bool },
-    Offering { offering: Box<Offering>, is_code_shown: bool },
+    /// `receipt` is set once the code is displayed.
+    Asking {
+        asking: Box<Asking>,
+        receipt: Option<Receipt>,
+    },
+    Offering {
+        offering: Box<Offering>,
+        is_code_shown: bool,
+    },
     Ended,
 }
 
@@ -83,26 +92,34 @@ async fn waiting_device(e2e: &E2eClient, until: Instant) -> Result<Option<Device
 impl Phase {
     async fn begin(e2e: &E2eClient, until: Instant) -> Result<Self, E2eError> {
         Ok(match waiting_device(e2e, until).await? {
-            Some(device) => Self::Offering { offering: Box::new(e2e.offer_key(device).await?), is_code_shown: false },
-            None => Self::Asking { asking: Box::new(e2e.ask_for_key().await?), is_code_shown: false },
+            Some(device) => {
+                Self::Offering { offering: Box::new(e2e.offer_with_receipt(device).await?), is_code_shown: false }
+            }
+            None => Self::Asking { asking: Box::new(e2e.ask_with_receipt().await?), receipt: None },
         })
     }
 
     /// Checks once what the other device has done.
     async fn poll(&mut self, e2e: &E2eClient, until: Instant) -> Result<Option<LinkStep>, E2eError> {
         match self {
-            Self::Asking { asking, is_code_shown } => match e2e.asked(asking).await? {
+            Self::Asking { asking, receipt } => match e2e.asked(asking).await? {
                 Asked::Received(key) => Ok(Some(LinkStep::Received(key))),
                 Asked::Code(_) if matches!(e2e.is_refused(asking).await, Ok(true)) => Ok(Some(LinkStep::Refused)),
-                Asked::Code(code) if !*is_code_shown => {
-                    *is_code_shown = true;
+                Asked::Code(code) if receipt.is_none() => {
+                    let (code, expected) = e2e.code_with_receipt(code).await?;
+                    *receipt = Some(expected);
                     Ok(Some(LinkStep::ShowCode(code)))
                 }
-                Asked::Code(_) => Ok(asking.needs_confirmation().then_some(LinkStep::Confirm)),
+                Asked::Code(_) if !asking.needs_confirmation() => Ok(None),
+                Asked::Code(_) => match e2e.check_receipt(receipt.get_or_insert_default()).await? {
+                    Some(true) => e2e.confirm_link(asking, true).await.map(|()| None),
+                    Some(false) => Ok(Some(LinkStep::Confirm)),
+                    None => Ok(None),
+                },
                 Asked::Waiting => {
                     // Both devices may have sent a request. The one with more messages responds.
                     if let Ok(Some(device)) = waiting_device(e2e, until).await
-                        && let Ok(offering) = e2e.offer_key(device).await
+                        && let Ok(offering) = e2e.offer_with_receipt(device).await
                     {
                         *self = Self::Offering { offering: Box::new(offering), is_code_shown: false };
                     }
@@ -151,7 +168,7 @@ impl Link {
         self.messenger.ensure_open()?;
         match std::mem::replace(&mut self.phase, Phase::Ended) {
             Phase::Offering { offering, is_code_shown: true } => {
-                let given = unblocked(Box::pin(self.messenger.e2e().give_key(*offering, code))).await;
+                let given = unblocked(Box::pin(self.messenger.e2e().give_with_receipt(*offering, code))).await;
                 self.messenger.check_devices();
                 Ok(given?)
             }

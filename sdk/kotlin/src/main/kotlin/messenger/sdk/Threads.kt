@@ -24,6 +24,12 @@ class Threads internal constructor(private val client: Client) {
     /** Adds users to a group or channel. */
     suspend fun addMembers(threadId: String, userIds: List<String>): Unit = native { client.addMembers(threadId, userIds) }
 
+    /** The members of a signed group who receive no keys, or `null` for any other thread. */
+    suspend fun unverifiedMembers(threadId: String): List<String>? = native { client.unverifiedMembers(threadId) }
+
+    /** Lets unverified members read later messages. Ask the user first: the server may have added them. */
+    suspend fun approveMembers(threadId: String, userIds: List<String>): Unit = native { client.approveMembers(threadId, userIds) }
+
     /** Removes a user from a group or channel. */
     suspend fun removeMember(threadId: String, userId: String): Unit = native { client.removeMember(threadId, userId) }
 

@@ -150,7 +150,8 @@ class FeaturesTest {
         }
 
         val link = phone.security.link()
-        code.complete(assertIs<LinkStep.ShowCode>(link.next()).code)
+        // Without the last six digits, which are the receipt, the new device asks for confirmation.
+        code.complete(assertIs<LinkStep.ShowCode>(link.next()).code.take(9))
         assertTrue(matched.await())
         assertEquals(LinkStep.Confirm, link.next())
         assertEquals(Confirmation.ACCEPTED, link.confirm(true))

@@ -1,0 +1,182 @@
+//! Tests of the rules of a membership log, with entries that an honest client would not write.
+
+use super::entry::{self, Change, MembershipAction as Action, NEW_GROUP, public_key};
+use super::state::Group;
+use bytes::Bytes;
+use messenger_proto::ids::{ThreadId, UserId};
+use messenger_proto::membership_log::MembershipEntry;
+use proptest::prelude::*;
+use sha2::{Digest, Sha256};
+use vodozemac::Ed25519SecretKey;
+
+fn user(name: &str) -> UserId {
+    UserId::new(name).unwrap()
+}
+
+fn key(name: &str) -> Ed25519SecretKey {
+    Ed25519SecretKey::from_slice(&Sha256::digest(name).into())
+}
+
+fn change(action: Action, subject: &str, version: u64) -> Change {
+    Change::new(action, subject, version, public_key(&key(subject)))
+}
+
+/// A log, and a device that reads it. Ann is the admin, and Ben is a member.
+struct Log {
+    thread: ThreadId,
+    entries: Vec<MembershipEntry>,
+    group: Group,
+}
+
+impl Log {
+    fn new() -> Self {
+        let changes =
+            vec![change(Action::Add, "ann", 1), change(Action::Add, "ben", 1), change(Action::Promote, "ann", 2)];
+        let first = entry::sign(NEW_GROUP, (&user("ann"), &key("ann")), Bytes::new(), changes);
+        let mut log = Self { thread: first.group_id(), entries: Vec::new(), group: Group::default() };
+        assert!(log.thread.is_signed_group() && log.read(first));
+        log
+    }
+
+    fn read(&mut self, entry: MembershipEntry) -> bool {
+        let is_valid = self.group.read(self.thread, &entry, (&user("reader"), &Bytes::new()));
+        self.entries.push(entry);
+        is_valid
+    }
+
+    fn next(&self, action: Action, subject: &str) -> Change {
+        change(action, subject, 10 + self.entries.len() as u64)
+    }
+
+    fn signed(&mut self, author: &str, signer: &str, change: Change) {
+        self.read(entry::sign(self.thread, (&user(author), &key(signer)), self.group.head.clone(), vec![change]));
+    }
+
+    fn by(&mut self, author: &str, action: Action, subject: &str) {
+        self.signed(author, author, self.next(action, subject));
+    }
+
+    fn adds(&mut self, author: &str, subject: &str) -> bool {
+        self.by(author, Action::Add, subject);
+        self.has(subject)
+    }
+
+    fn joins(&mut self, author: &str, link: &str) -> bool {
+        self.signed(author, link, self.next(Action::Join, author));
+        self.has(author)
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.group.member(name).is_some()
+    }
+}
+
+#[test]
+fn only_a_member_who_currently_has_the_right_can_add() {
+    for (grant, revoke) in
+        [(Action::Promote, Action::Demote), (Action::Promote, Action::Remove), (Action::Open, Action::Close)]
+    {
+        let mut log = Log::new();
+        log.by("ben", grant, "ben");
+        log.signed("ann", "node", log.next(grant, "ben"));
+        assert!(!log.adds("ben", "eve"));
+        log.by("ann", grant, "ben");
+        assert!(log.adds("ben", "cleo") && !log.adds("eve", "eve"));
+        log.by("ann", revoke, "ben");
+        assert!(!log.adds("ben", "eve") && log.has("cleo"));
+    }
+}
+
+#[test]
+fn neither_a_member_nor_a_link_can_replace_the_key_of_an_admin() {
+    let mut log = Log::new();
+    log.by("ann", Action::Open, "");
+    log.by("ann", Action::Invite, "link");
+    for (author, signer, action) in
+        [("ben", "ben", Action::Add), ("ben", "ben", Action::Rekey), ("ann", "link", Action::Join)]
+    {
+        log.signed(author, signer, Change { key: public_key(&key("ben")), ..log.next(action, "ann") });
+        assert_eq!(log.group.member("ann").unwrap().key, public_key(&key("ann")));
+    }
+}
+
+#[test]
+fn a_replayed_log_does_not_undo_a_removal() {
+    for is_signed in [true, false] {
+        let mut log = Log::new();
+        log.by("ann", Action::Invite, "link");
+        assert!(log.adds("ann", "eve") && log.joins("dan", "link"));
+        let earlier = log.entries.clone();
+        if is_signed {
+            for name in ["ben", "dan", "eve"] {
+                log.by("ann", Action::Remove, name);
+            }
+        } else {
+            log.group.compare(&["ann", "ben", "dan", "eve"].map(user));
+            log.group.compare(&[user("ann")]);
+        }
+        log.group.rewind();
+        assert!(earlier.into_iter().all(|entry| log.read(entry)));
+        assert!(!log.has("ben") && !log.has("dan") && !log.has("eve"));
+        assert!(log.adds("ann", "eve"), "the group continues on the shorter log");
+    }
+}
+
+#[test]
+fn entries_after_an_omitted_one_are_skipped() {
+    let (mut log, mut other) = (Log::new(), Log::new());
+    log.by("ann", Action::Remove, "ben");
+    assert!(log.adds("ann", "cleo"));
+    other.read(log.entries[2].clone());
+    assert!(!other.has("cleo"));
+}
+
+#[test]
+fn a_link_ends_with_its_limits_its_revocation_and_its_creators_role() {
+    let ends: [fn(&mut Log); 4] = [
+        |log| assert!(log.joins("dan", "link")),
+        |log| log.group.end_links(4_000_000),
+        |log| log.by("ann", Action::Revoke, "link"),
+        |log| log.by("ann", Action::Demote, "ann"),
+    ];
+    for end in ends {
+        let mut log = Log::new();
+        log.signed("ann", "ann", Change { max_uses: 2, expires_at: 1_000, ..log.next(Action::Invite, "link") });
+        assert!(log.joins("cleo", "link") && !log.joins("eve", "guess"));
+        end(&mut log);
+        assert!(!log.joins("eve", "link"));
+    }
+}
+
+#[test]
+fn a_removed_member_needs_a_newer_link_and_cannot_prevent_the_removal() {
+    let mut log = Log::new();
+    log.by("ann", Action::Invite, "old");
+    log.by("ben", Action::Remove, "ben");
+    assert!(!log.has("ben") && log.joins("ben", "old"));
+    log.by("ann", Action::Remove, "ben");
+    assert!(!log.joins("ben", "old"));
+    log.by("ann", Action::Invite, "new");
+    log.signed("ben", "new", change(Action::Join, "ben", u64::MAX));
+    assert!(log.has("ben"));
+    log.by("ann", Action::Remove, "ben");
+    assert!(!log.has("ben"));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(32))]
+
+    #[test]
+    fn a_modified_or_moved_entry_is_invalid(at: prop::sample::Index, bit in 0..8_u8, noise: Vec<u8>) {
+        let mut log = Log::new();
+        let first = log.entries[0].clone();
+        prop_assert!(entry::verify(log.thread, &first).is_none());
+        let mut flipped = first.content.to_vec();
+        *at.get_mut(&mut flipped) ^= 1_u8 << bit;
+        log.group.rewind();
+        for (author, content) in [("eve", first.content), ("ann", flipped.into()), ("ann", noise.into())] {
+            let forged = MembershipEntry { author: user(author), content };
+            prop_assert!(entry::verify(NEW_GROUP, &forged).is_none() && !log.read(forged));
+        }
+    }
+}

@@ -1,0 +1,30 @@
+//! Signed membership through the Rust client. The SDK's tests cover a dishonest node.
+
+use super::{World, event, say};
+use messenger_client::messenger::{Event, Messenger};
+use messenger_client::readable::Encryption;
+use serde_json::json;
+
+async fn reads(client: &Messenger, text: &str) {
+    event(client, |event| matches!(event, Event::Message(message) if message.text == text).then_some(())).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_link_and_the_next_admin_add_readers_but_a_plain_request_does_not() {
+    let world = World::new();
+    let ((ann, ben), (cleo, eve)) = (world.pair().await, world.pair().await);
+    let thread = ann.create_group("signed", &[ben.user_id().clone()], Encryption::E2e).await.unwrap().thread.id;
+    let invite = ann.request("POST", &format!("/v1/threads/{thread}/invites"), Some(&json!({}))).await.unwrap();
+    cleo.request("POST", "/v1/invites/accept", Some(&json!({"code": invite["code"]}))).await.unwrap();
+    let added = [eve.user_id().clone()];
+    ann.rest().add_participants(thread, &added).await.unwrap();
+    assert_eq!(ben.unverified_members(thread).await.unwrap().unwrap(), added);
+    say(&ben, thread, "secret").await;
+    reads(&cleo, "secret").await;
+
+    ann.leave(thread).await.unwrap();
+    ben.approve_members(thread, &added).await.unwrap();
+    say(&cleo, thread, "welcome").await;
+    reads(&eve, "welcome").await;
+    assert!(eve.history(thread, 10, None).await.unwrap().iter().all(|message| message.text != "secret"));
+}
